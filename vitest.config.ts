@@ -1,9 +1,12 @@
-/** Test projects for `npm test`, and for `npm run test:quick` (`--mode quick`), which starts no daemon. */
+/** Test projects for `npm test`, `npm run test:quick` (`--mode quick`) and `test:release` (`--mode release`). */
 import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 
 // ONNX Runtime reads this from the process environment, which a test's thread cannot change.
 process.env.ORT_DISABLE_TELEMETRY = "1";
+// Every worker thread and process that a test starts would otherwise strip types from the same sources again.
+process.env.NODE_COMPILE_CACHE = join(import.meta.dirname, "reports/compiled");
 
 /** Tests that start daemons. The quick run leaves them out. */
 const DAEMON_TESTS = [
@@ -39,7 +42,6 @@ const ISOLATED_PROCESS_TESTS = filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\
 const COMMON = {
 	setupFiles: ["test/seededProperties.ts"],
 	maxWorkers: 2,
-	tags: [{ name: "slow", description: "Takes more than about half a second, so the quick run skips it." }],
 };
 
 const COMPUTING = {
@@ -68,23 +70,34 @@ export default defineConfig(({ mode }) => {
 	const isQuick = mode === "quick";
 	// Read by test/sampleSize.ts.
 	if (isQuick) process.env.ALTHING_TEST_QUICK = "1";
+	if (mode === "release") process.env.ALTHING_TEST_RELEASE = "1";
 	const leftOut = isQuick ? DAEMON_TESTS : [];
+	const tags = [
+		{ name: "slow", description: "Takes more than about half a second, so the quick run skips it." },
+		{
+			name: "release",
+			description: "Does not fit in CI's time limit, so only the release run has it.",
+			skip: mode !== "release",
+		},
+	];
+	const computing = { ...COMPUTING, tags };
+	const withProcesses = { ...WITH_PROCESSES, tags };
 	return {
 		test: {
 			projects: [
 				{
 					test: {
-						...COMPUTING,
+						...computing,
 						name: "unit",
 						include: ["test/**/*.test.ts"],
 						exclude: [...PROCESS_TESTS, ...ISOLATED_TESTS],
 						isolate: false,
 					},
 				},
-				{ test: { ...COMPUTING, name: "alone", include: ISOLATED_TESTS } },
+				{ test: { ...computing, name: "alone", include: ISOLATED_TESTS } },
 				{
 					test: {
-						...WITH_PROCESSES,
+						...withProcesses,
 						name: "process",
 						include: PROCESS_TESTS,
 						exclude: [...ISOLATED_PROCESS_TESTS, ...leftOut],
@@ -93,7 +106,7 @@ export default defineConfig(({ mode }) => {
 				},
 				{
 					test: {
-						...WITH_PROCESSES,
+						...withProcesses,
 						name: "process alone",
 						include: ISOLATED_PROCESS_TESTS,
 						exclude: leftOut,

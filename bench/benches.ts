@@ -15,8 +15,11 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	dpsgd: async () => (await import("./training/dpsgd.ts")).dpsgd as unknown as AnyBench,
 	trainers: async () => (await import("./training/trainers.ts")).trainers as unknown as AnyBench,
 	trees: async () => (await import("./trees/accuracy.ts")).treeAccuracy as unknown as AnyBench,
+	untuned: async () => (await import("./training/untuned.ts")).untuned as unknown as AnyBench,
 	forecast: async () => (await import("./privacy/forecast.ts")).forecastBench as unknown as AnyBench,
 	persons: async () => (await import("./privacy/persons.ts")).persons as unknown as AnyBench,
+	study: async () => (await import("./studies/study.ts")).study as unknown as AnyBench,
+	coverage: async () => (await import("./studies/coverage.ts")).coverage as unknown as AnyBench,
 	"reported-quality": async () =>
 		(await import("./training/reportedQuality.ts")).reportedQuality as unknown as AnyBench,
 	"tree-passes": async () => (await import("./trees/passes.ts")).treePasses as unknown as AnyBench,

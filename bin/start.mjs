@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { useCompileCache } from "./compileCache.mjs";
 
 const MIN_NODE = [24, 7];
@@ -32,12 +32,26 @@ function endWithNpx(end) {
 	watch.unref();
 }
 
-function installedNode() {
-	const name = `node-${process.platform === "win32" ? "win" : process.platform}-${process.arch}`;
-	try {
-		return createRequire(import.meta.url).resolve(
-			`${name}/bin/node${process.platform === "win32" ? ".exe" : ""}`,
+function refuse(message) {
+	process.stderr.write(`${message}\n`);
+	process.exit(1);
+}
+
+function requireSupportedSystem() {
+	if (process.platform === "win32")
+		refuse(
+			"althing does not run on Windows. Install it in WSL 2: https://learn.microsoft.com/windows/wsl/install",
 		);
+	const binaries = new URL("../dist/vendor/onnxruntime-node/bin/napi-v6/", import.meta.url);
+	if (!isCheckout && existsSync(binaries) && !existsSync(new URL(process.platform, binaries)))
+		refuse(
+			`This package of althing was packed for another operating system than ${process.platform}. On Linux or macOS, run npm pack in a clone on this system.`,
+		);
+}
+
+function installedNode() {
+	try {
+		return createRequire(import.meta.url).resolve(`node-${process.platform}-${process.arch}/bin/node`);
 	} catch {
 		return undefined;
 	}
@@ -49,6 +63,7 @@ function installedNode() {
  * @returns the exit code
  */
 export async function startCommand(script, args) {
+	requireSupportedSystem();
 	await requireNewNode(script);
 	useCompileCache(dirname(import.meta.dirname));
 	const { main } = await import(isCheckout ? "../node/cli/main.ts" : "../dist/althing.js");
@@ -57,6 +72,7 @@ export async function startCommand(script, args) {
 
 /** Like {@link startCommand}, for the testnet. */
 export async function startTestnet(script, args) {
+	requireSupportedSystem();
 	await requireNewNode(script);
 	return launchTestnet(args);
 }
@@ -84,16 +100,19 @@ async function launchTestnet(args) {
 async function requireNewNode(script) {
 	if (isNewEnough()) return endWithNpx(() => process.kill(process.pid, "SIGTERM"));
 	const node = installedNode();
-	if (node === undefined) {
-		process.stderr.write(
-			`althing needs Node.js ${MIN_NODE.join(".")} or newer, but this is ${process.versions.node}, and the package has no bundled Node.js for this system. Install a newer Node.js.\n`,
+	if (node === undefined)
+		refuse(
+			`althing needs Node.js ${MIN_NODE.join(".")} or newer, but this is ${process.versions.node}, and the package has no bundled Node.js for this system. Install a newer Node.js.`,
 		);
-		process.exit(1);
-	}
 	const { spawn } = await import("node:child_process");
-	const child = spawn(node, [new URL(script).pathname, ...process.argv.slice(2)], { stdio: "inherit" });
+	const child = spawn(node, [fileURLToPath(script), ...process.argv.slice(2)], { stdio: "inherit" });
 	endWithNpx(() => child.kill("SIGTERM"));
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
+	child.once("error", ({ code }) =>
+		refuse(
+			`althing cannot start its bundled Node.js, ${node} (${code}). It needs Linux with glibc, and a file system that allows programs to run. Fix that, or install Node.js ${MIN_NODE.join(".")} or newer.`,
+		),
+	);
 	const [code, signal] = await new Promise((resolve) => child.once("exit", (...end) => resolve(end)));
 	if (signal !== null) {
 		process.removeAllListeners(signal);

@@ -8,15 +8,17 @@ ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim
 FROM ${BASE_IMAGE} AS build
 WORKDIR /build
 COPY . .
+# A tarball from `npm pack` in the build context, to install instead of building the sources.
+ARG TARBALL=""
 # Avoid `npm ci`: the lockfile may lack optional binaries for other platforms. Install scripts are disabled.
-# The image omits the bundled Node.js and the ONNX Runtime binaries for other platforms.
-RUN npm pkg delete optionalDependencies \
-	&& npm install --ignore-scripts --no-audit --no-fund \
-	&& find node_modules/onnxruntime-node/bin -type f ! -path "*/linux/$(node -p process.arch)/*" -delete \
-	&& npm pack --loglevel warn \
-	&& npm install --prefix /app --ignore-scripts --no-audit --no-fund ./althing-*.tgz \
-	&& find /app -name "*.map" -delete \
-	&& rm -rf node_modules dist althing-*.tgz
+# The image omits the bundled Node.js, because its base has one.
+RUN if [ -z "$TARBALL" ]; then \
+		npm install --ignore-scripts --no-audit --no-fund \
+		&& mkdir packed && npm pack --loglevel warn --pack-destination packed \
+		&& TARBALL="$(echo packed/*.tgz)"; \
+	fi \
+	&& npm install --prefix /app --ignore-scripts --no-audit --no-fund "./$TARBALL" \
+	&& rm -rf /app/node_modules/node-linux-* /app/node_modules/.bin/node node_modules dist packed
 
 FROM ${BASE_IMAGE}
 LABEL org.opencontainers.image.title="Althing" org.opencontainers.image.licenses="Apache-2.0"

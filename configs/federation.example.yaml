@@ -1,9 +1,9 @@
-# Example rules for a new federation. See docs/how-to/membership-and-keys.md.
+# Every rule of a federation. See docs/reference/federation-rules.md.
 #
 #   althing federation create demo --rules federation.example.yaml
 #
-# The rules become part of the founding charter. Only the threshold key's rules can be changed later. All keys
-# are optional.
+# The rules become part of the charter. All keys are optional. A quorum can change them later with
+# `althing federation amend --rules FILE`. See docs/how-to/change-the-rules.md.
 
 # Fraction of members that may be Byzantine (malicious or faulty) at the same time: f = floor(fraction * n).
 # At 0.2, f is 0 with fewer than five members. At 0.25, four members tolerate one fault.
@@ -14,13 +14,23 @@ minimumCohort: 3
 # Fraction of a round's participants that must remain for its sum to be revealed.
 minimumSurvivorFraction: 0.8
 privacyFloor:
+  # Set to true to allow jobs without differential privacy: exact statistics, studies, MPC, PSI and training
+  # without noise. Exact results can reveal single records.
+  allowExactResults: false
   # Maximum epsilon and delta that one job may spend on a dataset.
   maximumEpsilon: 8
   maximumDelta: 1.0e-5
-  requireDifferentialPrivacy: true
-  # How to treat jobs that reveal exact results, such as a PSI intersection: allow (the default),
+  # Values of privacy.mechanism that jobs may use. allowExactResults adds `none`.
+  techniques: [distributed_gaussian, site_gaussian]
+  # allowExactResults sets this rule to its opposite.
+  # requireDifferentialPrivacy: true
+  # How to treat jobs that reveal anything exactly, such as a PSI intersection: allow (the default),
   # require_approval (manual approval at every participant) or refuse.
   # exactDisclosures: require_approval
+  # What differential privacy must protect: record (the default, which allows every unit) or person.
+  # privacyUnit: person
+  # Number of organizations at which a job must assume that one person has records. Default: 1.
+  # minimumSitesPerPerson: 2
 dataRequirements:
   # Minimum number of records per participant.
   minimumRecords: 100
@@ -30,3 +40,5 @@ thresholdKey:
   refreshDays: 30
   # Number of members needed to use the key. Default: the quorum size minus f.
   # threshold: 3
+  # Increase it to replace the key. Files encrypted to the old key can then never be decrypted.
+  # generation: 1

@@ -21,9 +21,15 @@ network:
     maximumConnections: 300
   relay:
     serve: false
-    use: []
+    use: [] # e.g. [/dns4/relay.example.org/tcp/443/wss/p2p/PEER_ID]; when empty, those of the ticket
   webSocket:
-    listen: [] # e.g. [/ip4/0.0.0.0/tcp/4002/ws]
+    listen: [] # e.g. [/ip4/0.0.0.0/tcp/4002/ws], or [/ip4/0.0.0.0/tcp/443/wss] with tls
+    # tls:
+    #   certificate: /etc/althing/tls/fullchain.pem
+    #   key: /etc/althing/tls/privkey.pem
+# The environment variables HTTPS_PROXY and NO_PROXY set a proxy. See docs/how-to/firewalls.md.
+# outbound:
+#   certificateAuthorities: [/etc/althing/hospital-ca.pem]
 
 rpc:
   http: # off by default: the node listens only on the Unix socket in the data directory
@@ -40,7 +46,7 @@ log:
 policy:
   maximumEpsilon: 10
   maximumDelta: 1.0e-6
-  techniques: [federated_learning, query, differential_privacy, vertical_learning, secure_mpc]
+  techniques: [federated_learning, query, differential_privacy, vertical_learning, secure_mpc] # `althing init` adds study
   dataSets: all # or a list of names
   maximumParameters: 30000000
   maximumMemoryMiB: 4096 # per job, estimated from its model and data

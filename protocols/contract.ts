@@ -51,6 +51,8 @@ export interface Fault {
 	/** True if two signed messages of the peer contradict each other, which any third party can verify. */
 	readonly proof: boolean;
 	readonly evidence?: readonly Uint8Array[] | undefined;
+	/** Set if the only fault is an `UnreadMessage` (wire.ts). */
+	readonly isUnread?: true | undefined;
 }
 
 /** The actions that one step requests from the driver. */

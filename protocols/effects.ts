@@ -1,6 +1,7 @@
 /** Collects the effects of one step of a state machine, in the order in which they were requested. */
 import { AlthingError } from "../crypto/error.ts";
 import type { Effects, Fault, Outgoing, PeerId, Timer, Work } from "./contract.ts";
+import { UnreadMessage } from "./wire.ts";
 
 export class EffectCollector<Message, Task, Output, Promise_> {
 	readonly #send: Outgoing<Message>[] = [];
@@ -43,7 +44,8 @@ export class EffectCollector<Message, Task, Output, Promise_> {
 			return decode();
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			this.fault({ peer: from, code: error.code, message: error.message, proof: false });
+			const unread = error instanceof UnreadMessage && { isUnread: true as const };
+			this.fault({ peer: from, code: error.code, message: error.message, proof: false, ...unread });
 			return undefined;
 		}
 	}

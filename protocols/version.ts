@@ -1,9 +1,60 @@
 /**
- * The version of the peer-to-peer protocols. It covers all messages, signed and hashed content, and how sums
- * are computed.
+ * What this build speaks: a range of protocol versions, and named capabilities (decision record "Negotiate versions and
+ * capabilities").
  *
- * Increment it, at most once between releases, for any change that the last release would misread or refuse.
- * Nodes with different versions do not link. Their logs, `althing doctor`, `althing peers` and `althing job
- * show` report which side must upgrade and to which package version, so raise the package version too.
+ * An addition to the wire gets a capability, and is sent only to peers that announce it. A change that cannot be optional
+ * raises {@link PROTOCOL_VERSION}, and the earlier version stays in the range for one release. A version with a known
+ * attack leaves the range at once. test/released/wire.test.ts fails if a schema changes without either.
  */
+import { JOB_CAPABILITIES, type JobCapability } from "../src/jobs/capabilities.ts";
+
+/** The newest version that this build speaks. It covers all messages, signed and hashed content, and how sums are computed. */
 export const PROTOCOL_VERSION = 4;
+/** Versions 3 and 4 each closed an attack, so nothing earlier is spoken. */
+const OLDEST_PROTOCOL_VERSION = 4;
+
+const NODE_CAPABILITIES = [
+	// The node tells its operator about a job that it cannot read, so it is sent such proposals.
+	"upgrade-notices",
+] as const;
+
+export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];
+
+/** What a node speaks, as its hello states it. */
+export interface Spoken {
+	/** The oldest version. Builds from before ranges read only this field, and demand their own version in it. */
+	readonly protocolVersion: number;
+	/** Absent if the node speaks one version only. */
+	readonly newestProtocolVersion?: number | undefined;
+	/** Absent if the node has none. It may hold names that this build does not know. */
+	readonly capabilities?: readonly string[] | undefined;
+}
+
+export const SPOKEN: Spoken = {
+	protocolVersion: OLDEST_PROTOCOL_VERSION,
+	newestProtocolVersion: PROTOCOL_VERSION,
+	capabilities: [...NODE_CAPABILITIES, ...Object.keys(JOB_CAPABILITIES)],
+};
+
+export function newestOf({ protocolVersion, newestProtocolVersion = protocolVersion }: Spoken): number {
+	return Math.max(protocolVersion, newestProtocolVersion);
+}
+
+/** Returns the newest version that both speak, or undefined if they have none in common. Both sides get the same answer. */
+export function commonVersion(one: Spoken, other: Spoken): number | undefined {
+	const version = Math.min(newestOf(one), newestOf(other));
+	return version >= Math.max(one.protocolVersion, other.protocolVersion) ? version : undefined;
+}
+
+/** Returns the wanted capabilities that a node does not announce. */
+export function lackedBy<Name extends string>(
+	{ capabilities = [] }: Pick<Spoken, "capabilities">,
+	wanted: readonly Name[] = [],
+): Name[] {
+	return wanted.filter((name) => !capabilities.includes(name));
+}
+
+/** Whether a node may send something that the other cannot read. */
+export function isAheadOf(one: Spoken, other: Spoken): boolean {
+	return newestOf(one) > newestOf(other) || lackedBy(other, one.capabilities).length > 0;
+}

@@ -26,9 +26,16 @@ export const signatureBytes = bytes(64);
 export const peerId: z.ZodType<PeerId> = z.string().max(64).refine(isPeerId, "must be an Ed25519 peer id");
 
 /**
+ * A message that is encoded correctly but fits no schema of this build. A newer build may have sent it in good faith,
+ * which cannot be said of a wrong signature or a broken encoding.
+ */
+export class UnreadMessage extends AlthingError {}
+
+/**
  * Decodes a peer's message, checking its size, canonical encoding, shape and ranges.
  * @param protocol the protocol's name in errors, such as `training`
- * @throws AlthingError `<protocol>.malformed` with the problem and its location
+ * @throws AlthingError `<protocol>.malformed` with the problem and its location: an {@link UnreadMessage} if only the
+ *   schema refuses it
  */
 export function decodeMessageOf<T>(
 	protocol: string,
@@ -37,19 +44,20 @@ export function decodeMessageOf<T>(
 	maximumBytes: number,
 	byteStrings?: ByteStrings,
 ): T {
-	const refuse = (why: string, cause?: unknown): never => {
-		throw new AlthingError(`${protocol}.malformed`, `The ${protocol} message ${why}.`, {}, { cause });
-	};
+	const code = `${protocol}.malformed`;
 	let value: unknown;
 	try {
 		value = decodeCanonical(encoded, maximumBytes, byteStrings);
-	} catch (error) {
-		return refuse(`cannot be decoded: ${error instanceof Error ? error.message : error}`, error);
+	} catch (cause) {
+		const why = cause instanceof Error ? cause.message : cause;
+		throw new AlthingError(code, `The ${protocol} message cannot be decoded: ${why}.`, {}, { cause });
 	}
 	const parsed = schema.safeParse(value);
 	if (parsed.success) return parsed.data;
 	const issue = parsed.error.issues[0];
-	return refuse(
-		`is malformed at ${issue?.path.join(".") || "the top level"}: ${issue?.message ?? "unknown"}`,
+	const where = issue?.path.join(".") || "the top level";
+	throw new UnreadMessage(
+		code,
+		`The ${protocol} message is malformed at ${where}: ${issue?.message ?? "unknown"}.`,
 	);
 }

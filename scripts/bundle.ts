@@ -1,7 +1,8 @@
 /** Bundles the sources and their libraries into JavaScript files in one folder, with an entry for each worker script. */
-import { copyFileSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "rolldown";
+import { bundledSources, type Contents, copyFiles } from "./package/contents.ts";
 import { bundleWeb } from "./web.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -16,6 +17,7 @@ const SCRIPTS = [
 	"node/budget/tightAccountingWorker.ts",
 	"node/compliance/reporting/reportWorker.ts",
 	"node/data/streaming/streamWorker.ts",
+	"node/jobs/reporting/pdfWorker.ts",
 	"node/jobs/runs/mpc/partyWorker.ts",
 	"node/jobs/tasks/trainingWorker.ts",
 	"node/trainers/jobWorker.ts",
@@ -32,23 +34,38 @@ const ENTRIES = {
 /** Modules that only define their exports and can be dropped if none is used: ours, and some libraries. */
 const WITHOUT_SIDE_EFFECTS = [/\.ts$/, /node_modules.(yaml|libsodium[\w-]*|protobufjs.light\.js)\b/];
 
+/** Files that the bundle reads from its own folder at run time. */
+const ASSETS = [
+	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm.wasm",
+	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm",
+	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf",
+	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf",
+	"node-seal/dist/seal_throws.wasm",
+];
+
 /**
  * Writes the bundle and the dashboard's files.
  * @param directory the output folder
  * @param onnxRuntime the specifier from which the bundle imports ONNX Runtime
  */
-export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"): Promise<void> {
+export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"): Promise<Contents> {
 	const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
 		readonly dependencies: Readonly<Record<string, string>>;
 	};
-	await build({
+	const built = await build({
 		cwd: root,
 		platform: "node",
 		input: ENTRIES,
 		// One entry may load on demand a module that another imports statically.
 		checks: { ineffectiveDynamicImport: false },
+		// TensorFlow.js finds its WebAssembly modules through this CommonJS variable.
+		transform: { define: { __dirname: "import.meta.dirname" } },
 		treeshake: {
-			moduleSideEffects: WITHOUT_SIDE_EFFECTS.map((test) => ({ test, sideEffects: false })),
+			moduleSideEffects: [
+				// Importing it registers the backend, although its manifest declares no such effect for Node.js.
+				{ test: /tf-backend-wasm\.node\.js$/, sideEffects: true },
+				...WITHOUT_SIDE_EFFECTS.map((test) => ({ test, sideEffects: false })),
+			],
 		},
 		external: [
 			...Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`)),
@@ -56,6 +73,8 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			"@tensorflow/tfjs-node",
 			"pg-native",
 			"onnxruntime-node",
+			// TensorFlow.js loads it only where there is no global fetch.
+			"node-fetch",
 		],
 		output: {
 			dir: directory,
@@ -66,8 +85,10 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			comments: { legal: true, annotation: false, jsdoc: false },
 		},
 	});
-	await bundleWeb(join(directory, "dashboard"));
-	// node-seal looks for its WebAssembly module next to its own script.
-	const compiled = "seal_throws.wasm";
-	copyFileSync(join(root, "node_modules/node-seal/dist", compiled), join(directory, compiled));
+	const dashboard = await bundleWeb(join(directory, "dashboard"));
+	const copies = ASSETS.map((path) => ({
+		from: join(root, "node_modules", path),
+		to: join(directory, basename(path)),
+	}));
+	return { sources: [...bundledSources(built), ...dashboard], copies: copyFiles(copies) };
 }

@@ -1,7 +1,9 @@
 /** The rows of the generated tables in docs/reference/disclosures.md: the disclosure statements of the shipped jobs. */
+
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StatedItem } from "../src/audit/statedDisclosure.ts";
+import { fullText } from "../src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "../src/catalog/disclosureText.ts";
 import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/catalog/specification.ts";
 import { catalog } from "../src/data/catalog.ts";
@@ -58,10 +60,10 @@ export function jobRows(): string[][] {
 export function itemRows(): string[][] {
 	const rows = new Map<string, string[]>();
 	for (const { technique, items } of examples()) {
-		for (const { id, what, to, assumes, protection } of items) {
+		for (const { id, to, assumes, protection, ...item } of items) {
 			const key = `${technique} ${id}`;
 			if (protection !== "public_size" && !rows.has(key))
-				rows.set(key, [`\`${technique}\``, `\`${id}\``, what, to, assumes.join("; ")]);
+				rows.set(key, [`\`${technique}\``, `\`${id}\``, fullText(item), to, assumes.join("; ")]);
 		}
 	}
 	return [...rows].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, row]) => row);

@@ -1,55 +1,62 @@
 /**
- * Packs the package, installs it outside the checkout, and trains a model on three of its nodes.
+ * Packs the package, installs it outside the checkout, checks its size, SBOM and notices, and trains a model
+ * on three of its nodes.
  *
- * If the container image can be built (as root, with the programs below), this tests the installation in the image,
- * the container and the chart's pod. Otherwise, or with `--no-image`, it installs into an empty folder. With
- * ALTHING_TEST_ALL=1, a missing program is a failure.
+ * If the container image can be built (as root, with the programs below), this also tests the container and the
+ * chart's pod, unless `--no-image` is given. With ALTHING_TEST_ALL=1, a missing program is a failure. The image
+ * installs the same tarball. With `--from-source`, it builds its own, which takes much longer.
  *
- * Usage: `node scripts/try-package.ts [--no-image]`.
+ * Usage: `npm run try:package -- [--no-image | --from-source]`.
  */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildImage, makeBaseImage } from "./containers/image.ts";
 import { Podman } from "./containers/podman.ts";
-import { isInstalled, run } from "./containers/programs.ts";
-import { runConfined, tryContainer, tryPod } from "./containers/trials.ts";
+import { isInstalled } from "./containers/programs.ts";
+import { tryContainer, tryPod } from "./containers/trials.ts";
+import { checkSdks, install, pack, train } from "./package/installation.ts";
+import { reviewInstallation } from "./package/review.ts";
 
 const PROGRAMS = ["podman", "runc", "debootstrap", "helm"];
-const TESTNET = ["testnet", "--nodes", "3", "--rounds", "3"];
+/** A name that breaks code which takes a path from a URL or gives one to a shell. */
+const AWKWARD_FOLDER = "Hôpital Saint-Éloi";
 
-async function step(name: string, act: () => Promise<unknown>): Promise<void> {
+async function step<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
 	const startedMs = performance.now();
-	await act();
+	const result = await act();
 	console.log(`${name}: passed after ${Math.round((performance.now() - startedMs) / 1000)} s`);
+	return result;
 }
 
-async function tryInFolder(folder: string): Promise<void> {
-	const packed = await run(
-		"npm",
-		["pack", "--json", "--pack-destination", folder],
-		join(import.meta.dirname, ".."),
-	);
-	const [{ filename }] = JSON.parse(packed.slice(packed.indexOf("[\n"))) as [{ filename: string }];
-	await writeFile(join(folder, "package.json"), '{ "private": true }');
-	await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", `./${filename}`], folder);
-	await step("three nodes", () => run("npx", ["althing", ...TESTNET], folder));
+/** Waits for all trials, even after a failure, so that none is running when its files are removed. */
+async function allOf(trials: readonly Promise<unknown>[]): Promise<void> {
+	const ends = await Promise.allSettled(trials);
+	const failures = new Set(ends.flatMap((end) => (end.status === "rejected" ? [end.reason] : [])));
+	if (failures.size === 1) throw [...failures][0];
+	if (failures.size > 1) throw new AggregateError(failures, "The package failed its smoke tests.");
 }
 
-async function tryInImage(folder: string): Promise<void> {
+async function tryInFolder(folder: string, packed: Promise<string>): Promise<void> {
+	const tarball = await packed;
+	await step("install", () => install(tarball, folder));
+	const { sizeBytes, components } = reviewInstallation(join(folder, "node_modules"));
+	console.log(`review: passed with ${Math.round(sizeBytes / 1e6)} MB and ${components} components`);
+	await checkSdks(folder);
+	await step("three nodes", () => train(folder));
+}
+
+async function tryInImage(folder: string, packed: Promise<string> | undefined): Promise<void> {
 	const podman = new Podman(folder);
 	try {
 		await step("base image", () => makeBaseImage(podman, join(folder, "base")));
-		await step("image", () => buildImage(podman));
-		// Wait for all checks before removing their containers.
-		const trials = await Promise.allSettled([
-			step("three nodes", () => runConfined(podman, TESTNET)),
+		const tarball = await packed;
+		await step("image", () => buildImage(podman, tarball));
+		await allOf([
 			step("container", () => tryContainer(podman, folder)),
 			step("pod", () => tryPod(podman, join(folder, "pod"))),
 		]);
-		const failures = trials.flatMap((trial) => (trial.status === "rejected" ? [trial.reason] : []));
-		if (failures.length > 0) throw new AggregateError(failures, "The image failed its smoke tests.");
 	} finally {
 		await podman.close();
 	}
@@ -65,11 +72,18 @@ function canBuildImage(): boolean {
 	return false;
 }
 
-const { values } = parseArgs({ options: { image: { type: "boolean", default: true } }, allowNegative: true });
-const trial = values.image && canBuildImage() ? tryInImage : tryInFolder;
+const { values } = parseArgs({
+	options: { image: { type: "boolean", default: true }, "from-source": { type: "boolean", default: false } },
+	allowNegative: true,
+});
+const withImage = values.image && canBuildImage();
 const folder = await mkdtemp(join(tmpdir(), "althing-trial-"));
 try {
-	await trial(folder);
+	const packed = step("pack", () => pack(join(folder, "packed")));
+	await allOf([
+		tryInFolder(join(folder, AWKWARD_FOLDER), packed),
+		...(withImage ? [tryInImage(folder, values["from-source"] ? undefined : packed)] : []),
+	]);
 } finally {
 	await rm(folder, { recursive: true, force: true });
 }

@@ -2,14 +2,16 @@
 import { copyFileSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "rolldown";
+import { bundledSources } from "./package/contents.ts";
 
 const root = join(import.meta.dirname, "..");
 
 /** The style sheets in cascade order. A page's own rules come last. */
 const STYLES = ["node_modules/uplot/dist/uPlot.min.css", "web/styles/*.css", "web/pages/**/*.css"];
 
-export async function bundleWeb(directory: string): Promise<void> {
-	await build({
+/** @returns the paths of the scripts and style sheets that it included */
+export async function bundleWeb(directory: string): Promise<string[]> {
+	const built = await build({
 		cwd: root,
 		platform: "browser",
 		input: { app: "web/main.tsx" },
@@ -19,6 +21,7 @@ export async function bundleWeb(directory: string): Promise<void> {
 	const css = sheets.map((path) => readFileSync(join(root, path), "utf8")).join("\n");
 	writeFileSync(join(directory, "app.css"), css.replaceAll(/\/\*.*?\*\/|\n\t*/gs, " "));
 	for (const name of ["index.html", "icon.svg"]) copyFileSync(join(root, "web", name), join(directory, name));
+	return [...bundledSources(built), ...sheets.map((path) => join(root, path))];
 }
 
 if (import.meta.main) await bundleWeb(process.argv[2] ?? join(root, "dist/dashboard"));

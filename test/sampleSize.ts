@@ -1,5 +1,10 @@
-/** Lets a test try fewer cases in `npm run test:quick` than in `npm test`. */
+/** Lets a test try fewer cases in `npm run test:quick` than in `npm test`, and more in `npm run test:release`. */
 
+/**
+ * Whether this is `npm run test:release`. A test that belongs only there takes `{ tags: "release" }`, unless it has
+ * `runIf` or `skipIf`, which override the tag.
+ */
+export const IS_RELEASE_RUN = process.env.ALTHING_TEST_RELEASE === "1";
 const IS_QUICK = process.env.ALTHING_TEST_QUICK === "1";
 
 /**

@@ -3,6 +3,7 @@
  * nodes are killed and restarted, or runs another kind of job. Each organization is a separate process with
  * the real daemon and admin RPC.
  */
+
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
@@ -33,6 +34,7 @@ import {
 	type Stage,
 	scriptedScenario,
 } from "./scenario.ts";
+import { shellWord } from "./shellWord.ts";
 import { mayBeDown } from "./sizing.ts";
 import { concluded, saySummary } from "./summary.ts";
 import { OwnTrainer } from "./trainer/ownTrainer.ts";
@@ -404,7 +406,7 @@ class Testnet {
 		for (const { name, organization } of this.#daemons) {
 			this.#reporter.say(
 				"node.kept",
-				`  ${name.padEnd(30)} npx node ${executable} --data-dir ${organization.dataDirectory} status`,
+				`  ${name.padEnd(30)} npx node ${shellWord(executable)} --data-dir ${shellWord(organization.dataDirectory)} status`,
 				{ organization: name, dataDirectory: organization.dataDirectory },
 			);
 		}

@@ -57,10 +57,10 @@ function leftOutBy(robustness: RobustnessChoice | undefined): number {
 	return robustness?.mode === "reputation" ? robustness.attackers : 0;
 }
 
-/** The part of a charter that thresholds are computed from: its rules and its number of members. */
+/** The part of a charter that jobs are planned from: its rules, and placeholders for its members. */
 function charterFor(members: number, job: FoundedFor): Charter {
 	const rules = rulesSchema.parse(rulesFor(members, job));
-	return { rules, members: new Array(members).fill({}) } as Charter;
+	return { rules, members: Array.from({ length: members }, (_, i) => ({ peer: `member ${i}` })) } as Charter;
 }
 
 /**

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import buildPackage, { builtProgram } from "../../scripts/builtPackage.ts";
 import { Daemon } from "../../testnet/daemon.ts";
-import { recordFiles, sliceDataset } from "../../testnet/dataSlices.ts";
+import { type RecordFile, recordFiles, sliceDataset } from "../../testnet/dataSlices.ts";
 import { foundOrganizations, type Organization } from "../../testnet/organizations.ts";
 
 /** @param onUnexpectedEnd called when a process exits without being asked to */
@@ -31,9 +31,19 @@ export async function withDaemons<Result>(
 	use: (daemons: readonly Daemon[], stopping: AbortSignal) => Promise<Result>,
 	program?: string,
 ): Promise<Result> {
+	return withDaemonsOf(name, recordFiles(await sliceDataset(data, nodes)), use, program);
+}
+
+/** Like {@link withDaemons}, with one organization for each file of records. */
+export async function withDaemonsOf<Result>(
+	name: string,
+	records: readonly RecordFile[],
+	use: (daemons: readonly Daemon[], stopping: AbortSignal) => Promise<Result>,
+	program?: string,
+): Promise<Result> {
 	const root = await mkdtemp(join(tmpdir(), `althing-${name}-`));
 	const stopping = new AbortController();
-	const organizations = await foundOrganizations(root, recordFiles(await sliceDataset(data, nodes)));
+	const organizations = await foundOrganizations(root, records);
 	const daemons = await builtDaemons(organizations, (error) => stopping.abort(error), program);
 	const killNow = () => {
 		for (const daemon of daemons) daemon.killNow();

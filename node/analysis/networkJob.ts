@@ -1,5 +1,6 @@
 /** Validates a job for hyperparameter tuning or a canary audit. Both require a gradient-trained model. */
 import { AlthingError } from "../../crypto/error.ts";
+import { isAutomatic } from "../../src/techniques/training/job/automaticChoice.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
@@ -17,7 +18,16 @@ export function checkNetworkJob(
 	use: keyof typeof REFUSALS,
 ): JobSpec {
 	const named = { technique: String(spec.technique), model: spec.model };
-	if (!isTreeJob(named)) return checkJobSpec(spec);
+	if (!isTreeJob(named)) return use === "audit" ? auditable(checkJobSpec(spec)) : checkJobSpec(spec);
 	const { kind } = named.model;
 	throw new AlthingError("job.invalid", `The job's model is ${kind}. ${REFUSALS[use]}.`, { kind });
+}
+
+/** The audit's attackers look for canaries in plain gradients, and would miss what measuring rounds reveal. */
+function auditable(spec: JobSpec): JobSpec {
+	if (!isAutomatic(spec)) return spec;
+	throw new AlthingError(
+		"job.invalid",
+		"The canary audit does not support training.optimizer automatic. Set it to sgd, which has the same noise and charges.",
+	);
 }

@@ -29,8 +29,7 @@ import { isIdentifierName } from "../data/describing/identifiers.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
 import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
 import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
-import { locationOf, type RegisteredDataset } from "../data/registered.ts";
-import { requireUnchanged } from "../data/sources/location.ts";
+import type { RegisteredDataset } from "../data/registered.ts";
 import { streamNeeds } from "../data/streaming/needs.ts";
 import { judgeJob } from "../jobs/admission/acceptance.ts";
 import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
@@ -155,13 +154,13 @@ export class TrainAccounts implements TrainService {
 		if (refusal !== undefined) throw refused(refusal);
 	}
 
-	async charge({ dataset, measurement }: Params<"charge">, caller: string): Promise<void> {
+	async charge({ dataset, measurement }: Params<"charge">, analyst: string, actor = analyst): Promise<void> {
 		const { budgets, store } = this.#options;
 		const opened = await this.#unchanged(dataset);
 		const id = `schema-${toHex(randomBytes(8))}`;
 		const costs = costsOfMeasurement(measurement);
 		const protects = protectedIn(opened);
-		await budgets.chargeForGood(dataset, id, caller, costs, protects);
+		await budgets.chargeForGood(dataset, id, analyst, costs, protects);
 		// As for queries, a noise level is reported as epsilon at this delta.
 		const delta = 1e-6;
 		const epsilon = gaussianEpsilon(measurement.noiseMultiplier, delta);
@@ -179,7 +178,7 @@ export class TrainAccounts implements TrainService {
 				executedAt: new Date().toISOString(),
 			});
 		}
-		const subject = { actor: caller, job: id, dataset };
+		const subject = { actor, job: id, dataset };
 		const { ignore = [], person } = opened.description;
 		const everyColumn = headerSchema(dataset, [...opened.columns, ...ignore], { person });
 		await store.audit.append(dataUsed(opened, "query", subject, everyColumn));
@@ -193,8 +192,7 @@ export class TrainAccounts implements TrainService {
 		const { datasets } = this.#options;
 		if (datasets.get(name) !== undefined) this.#reserved.delete(name);
 		const dataset = this.#reserved.get(name) ?? datasets.require(name);
-		const location = locationOf(dataset);
-		if (location !== undefined) await requireUnchanged(location);
+		await datasets.requireUnchanged(name, dataset);
 		return dataset;
 	}
 

@@ -15,6 +15,7 @@ import type { OpeningService } from "./federation/decryption.ts";
 import type { FederationService } from "./federation/membership.ts";
 import type { KeyService } from "./federation/thresholdKey.ts";
 import type { EvaluationService } from "./jobs/evaluation.ts";
+import type { JobReportService } from "./jobs/jobReports.ts";
 import type { ForecastService, JobService } from "./jobs/jobService.ts";
 import type { ModelService } from "./jobs/models.ts";
 import type { TrainService } from "./jobs/train.ts";
@@ -48,6 +49,7 @@ export interface Services {
 	/** Loaded when first needed. */
 	readonly controls: () => Promise<ControlService>;
 	readonly alerts: () => Promise<AlertService>;
+	readonly jobReports: () => Promise<JobReportService>;
 	readonly registers: RegisterService;
 	readonly reports: ReportService;
 	readonly trainers: TrainerService;

@@ -30,6 +30,7 @@ import { SEALED } from "./backup.ts";
 const KEPT_COLLECTIONS: ReadonlySet<string> = new Set([
 	"budgets",
 	"datasets",
+	"confirmed-files",
 	"jobs",
 	"mechanism-executions",
 	"model-jobs",

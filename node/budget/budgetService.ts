@@ -249,7 +249,7 @@ function* entriesIn(records: readonly Uint8Array[]): Generator<LedgerEntry> {
 	for (const record of records) yield parseEntry(decodeCanonical(record));
 }
 
-/** Returns the author to record for a change: the token's name and ID. */
+/** Returns the author to record for a change: a person, or else the token's name and ID. */
 function personOf({ caller }: CallContext): string {
-	return `${caller.tokenName} (${caller.tokenId})`;
+	return caller.person ?? `${caller.tokenName} (${caller.tokenId})`;
 }

@@ -1,16 +1,17 @@
 /** The `dashboard` section of node.yaml. */
 import { z } from "zod";
+import { oidcSettings } from "./oidc.ts";
 
 export const dashboardSettings = z
 	.strictObject({
-		enabled: z.boolean().default(true).describe("Whether token holders may open the dashboard."),
+		enabled: z.boolean().default(true).describe("Whether the node serves the dashboard."),
 		port: z
 			.int()
 			.min(0)
 			.max(65_535)
 			.default(0)
 			.describe(
-				"The port on 127.0.0.1, opened by the first `althing dashboard`. 0 picks a free port. It accepts dashboard sessions only, not access tokens.",
+				"The port on 127.0.0.1, opened by the first `althing dashboard`, or at startup if both this and `oidc` are set. 0 picks a free port. It accepts dashboard sessions only, not access tokens.",
 			),
 		idleMinutes: z
 			.int()
@@ -25,7 +26,10 @@ export const dashboardSettings = z
 			.min(1)
 			.max(168)
 			.default(8)
-			.describe("The maximum length of a session, in hours. A token has at most 16 sessions at a time."),
+			.describe(
+				"The maximum length of a session, in hours. A token or person has at most 16 sessions at a time.",
+			),
+		oidc: oidcSettings.optional(),
 	})
 	.describe("The web dashboard.");
 

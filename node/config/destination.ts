@@ -19,7 +19,7 @@ export const destinationKeys = {
 	allowPrivate: z.boolean().default(false).describe("Allow loopback and private addresses."),
 	certificateAuthority: filePath
 		.optional()
-		.describe("PEM file with the server's certificate authority. It replaces the public authorities."),
+		.describe("PEM file with the server's certificate authority. It replaces all other authorities."),
 };
 
 export const loginKeys = {

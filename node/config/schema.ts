@@ -8,9 +8,12 @@ import { EXACT_DISCLOSURE_RULES, unitRuleKeys } from "../../protocols/federation
 import { techniqueNames } from "../../src/catalog/techniques.ts";
 import { characteristicsSchema } from "../../src/jobs/keys/selectionChoice.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
+import { isRelayAddress, RELAY_ADDRESS_RULE } from "../network/libp2p/relays/relayAddress.ts";
 import { alertsConfig } from "./alerts.ts";
 import { dashboardSettings } from "./dashboard.ts";
 import { mlflowConfig } from "./mlflow.ts";
+import { outboundConfig, webSocketTls } from "./outbound.ts";
+import { UNWRITTEN_TECHNIQUES } from "./techniques.ts";
 
 const multiaddr = z
 	.string()
@@ -77,20 +80,23 @@ const relay = z
 			.default(false)
 			.describe("Relay encrypted connections for members that cannot be dialed directly."),
 		use: z
-			.array(multiaddr)
+			.array(multiaddr.refine(isRelayAddress, RELAY_ADDRESS_RULE))
 			.default([])
 			.describe(
-				"Addresses of relays, including /p2p/, through which this node can be reached from outside a NAT.",
+				"Addresses of relays, including /p2p/, through which this node can be reached. When empty, the node uses the relays in the ticket that it joined with.",
 			),
 	})
-	.describe("Circuit relay, for nodes behind NAT.");
+	.describe("Circuit relay, for nodes that accept no inbound connections.");
 
 const webSocket = z
 	.strictObject({
 		listen: z
 			.array(multiaddr)
 			.default([])
-			.describe("Addresses to accept WebSocket connections on, such as /ip4/0.0.0.0/tcp/4002/ws."),
+			.describe(
+				"Addresses to accept WebSocket connections on, such as /ip4/0.0.0.0/tcp/4002/ws, or /ip4/0.0.0.0/tcp/443/wss with `tls`.",
+			),
+		tls: webSocketTls.optional(),
 	})
 	.describe(
 		"WebSocket transport, for firewalls that block plain TCP. Connections are encrypted with Noise, as over TCP.",
@@ -100,9 +106,10 @@ const network = z
 	.strictObject({
 		listen: z
 			.array(multiaddr)
-			.min(1)
 			.default(["/ip4/0.0.0.0/tcp/4001"])
-			.describe("Addresses to accept connections on. Port 0 picks a free port."),
+			.describe(
+				"Addresses to accept connections on. Port 0 picks a free port. With an empty list, the node only dials out.",
+			),
 		announce: z
 			.array(multiaddr)
 			.default([])
@@ -166,8 +173,11 @@ const policy = z
 		maximumDelta: delta.default(1e-6).describe("The maximum delta of a job that this organization accepts."),
 		techniques: z
 			.array(z.enum(techniqueNames))
-			.default(["federated_learning", "query", "differential_privacy", "vertical_learning", "secure_mpc"])
-			.describe("The techniques that this organization participates in."),
+			// A function, so that the array is not copied and `althing doctor` can recognize it.
+			.default(() => UNWRITTEN_TECHNIQUES as never)
+			.describe(
+				"The techniques that this organization participates in. `althing init` writes this list out. The default never gains a technique.",
+			),
 		dataSets: z
 			.union([z.literal("all"), z.array(z.string().min(1))])
 			.default("all")
@@ -189,7 +199,7 @@ const policy = z
 			.min(0)
 			.default(100)
 			.describe(
-				"The maximum number of jobs with exact results (PSI, or computations without differential privacy) that can use one dataset within 365 days. Two exact results that differ in one record reveal that record. Training without noise is not counted here, although `althing budget show` lists it.",
+				"The maximum number of jobs with exact results (PSI, or studies and computations without differential privacy) that can use one dataset within 365 days. Two exact results that differ in one record reveal that record. Training without noise is not counted here, although `althing budget show` lists it. A study counts once, whatever the number of its analyses.",
 			),
 		keysQueriedPerYear: z
 			.int()
@@ -304,7 +314,7 @@ const jobs = z
 			.max(10_000)
 			.default(100)
 			.describe(
-				"The maximum number of jobs that run concurrently. Additional jobs are queued and start in order of arrival. A job that has certified no round for two minutes lends its slot to a queued job, so members with different limits cannot deadlock.",
+				"The maximum number of jobs that run concurrently. Additional jobs are queued and start in order of arrival. So that members with different queues cannot deadlock, a job lends its slot and keeps running if it has certified no round for two minutes, or if after five seconds it has no first round and an older job is queued.",
 			),
 		taskSeconds: z
 			.int()
@@ -339,6 +349,7 @@ const health = z
 export const nodeConfigSchema = z.strictObject({
 	organization,
 	network: network.prefault({}),
+	outbound: outboundConfig.optional(),
 	rpc: rpc.prefault({}),
 	dashboard: dashboardSettings.prefault({}),
 	log: log.prefault({}),

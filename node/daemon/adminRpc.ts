@@ -37,6 +37,7 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 			socketPath: socketPathOf(directory, config),
 			http: config.rpc.http,
 			dashboard: config.dashboard,
+			outbound: { directory, connector: node.connector },
 			audit,
 			version: VERSION,
 			log,
@@ -49,7 +50,12 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 		startIntegrations(
 			config,
 			{ as: (role, signal) => localRpc(rpc, role, signal), events },
-			{ directory, store: parts.store, log: log.child({ component: "integrations" }) },
+			{
+				directory,
+				connector: node.connector,
+				store: parts.store,
+				log: log.child({ component: "integrations" }),
+			},
 		),
 	);
 	await start("rpc", async () => {
@@ -66,7 +72,8 @@ function startNodeControls(node: NodeContext, parts: RunningParts, tokens: Token
 		tokens,
 		datasets: data.datasets,
 		budgets: new LocalBudgetService({ budgets: data.budgets, store, key: node.self }),
-		network: () => membership.federation.network,
+		// Members count a candidate's request for their time as a fault.
+		network: () => membership.federation.chain && membership.federation.network,
 		runningJobs: () => jobs.running,
 		publish: (event) => node.events.publish(event),
 		log: node.log.child({ component: "controls" }),

@@ -8,6 +8,8 @@ import type { AllJobs } from "../jobs/allJobs.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import type { Logger } from "../logging/logger.ts";
 import { declareLoad, declareMetrics, type NodeMetrics, NodeRegistry } from "../logging/metrics.ts";
+import type { Connector } from "../outbound/connector.ts";
+import type { ServerCertificate } from "../outbound/serverCertificate.ts";
 import { EventHub } from "../rpc/events.ts";
 import type { KeyUses } from "../threshold/requests/keyUses.ts";
 import type { Trainers } from "../trainers/trainers.ts";
@@ -19,6 +21,9 @@ interface NodeSettings {
 	readonly directory: string;
 	readonly config: NodeConfig;
 	readonly log: Logger;
+	readonly connector: Connector;
+	/** For secure WebSockets, if the node listens on any. */
+	readonly certificate: ServerCertificate | undefined;
 	readonly secrets: { readonly identitySeed: Uint8Array; readonly storeKey: Uint8Array };
 }
 

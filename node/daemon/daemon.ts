@@ -15,6 +15,8 @@ import { acquireInstanceLock, type InstanceLock } from "../lifecycle/instanceLoc
 import { createLifecycle, type StartPart } from "../lifecycle/lifecycle.ts";
 import { requireSelfTests } from "../lifecycle/selfTests.ts";
 import { createLogger } from "../logging/logger.ts";
+import { Connector } from "../outbound/connector.ts";
+import { openServerCertificate } from "../outbound/serverCertificate.ts";
 import { VERSION } from "../version.ts";
 import { socketPathOf, startAdminRpc } from "./adminRpc.ts";
 import { createContext, type NodeContext } from "./context.ts";
@@ -52,7 +54,9 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	const config = options.forCommand ? loopbackOnly(configured) : configured;
 	// The socket opens last, so check its path before doing any work.
 	checkSocketPath(socketPathOf(directory, config));
+	const connector = await Connector.open(directory, config.outbound);
 	const log = createLogger({ level: config.log.level });
+	const certificate = await openServerCertificate(directory, config.network, log);
 	const explain = (error: unknown) => explainDiskFailure(error, directory);
 	const lifecycle = createLifecycle({ log, explain });
 	let lock: InstanceLock | undefined;
@@ -60,7 +64,7 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 		lock = await acquireInstanceLock(directory);
 		lifecycle.handleSignals();
 		const secrets = await openKeystore({ directory, passphrase: options.passphrase });
-		const node = createContext({ directory, config, log, secrets }, lifecycle);
+		const node = createContext({ directory, config, log, connector, certificate, secrets }, lifecycle);
 		const status = await lifecycle.start(async (start) => {
 			await start("lock", () => ({ stop: async () => lock?.release() }));
 			return startParts(node, start);
@@ -102,9 +106,10 @@ function loopbackOnly(config: NodeConfig): NodeConfig {
 		network: {
 			...network,
 			listen: ["/ip4/127.0.0.1/tcp/0"],
-			webSocket: { ...network.webSocket, listen: [] },
+			webSocket: { listen: [] },
 			announce: [],
 			bootstrap: [],
+			relay: { serve: false, use: [] },
 		},
 	};
 }

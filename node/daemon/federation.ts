@@ -45,6 +45,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		store: local.store,
 		records: local.data.records,
 		autoApproveMembers: config.policy.autoApproveMembers,
+		autoApproveJobs: config.policy.autoApproveJobs,
 		network: networkOptions(node),
 		declaredRecords: () => local.data.datasets.totalRecords(),
 		log: node.log.child({ component: "federation" }),
@@ -56,6 +57,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 			offers.charterChanged();
 			keys.charterChanged();
 			keyUses.charterChanged(version);
+			jobs.current?.charterChanged();
 		},
 		signatureOf: async (version) => keyUses.signatureOf({ kind: "charter", version }),
 		onMember: async (network, joined) => {
@@ -194,7 +196,7 @@ function createThresholdKey(
 	return { keys, keyUses };
 }
 
-function networkOptions({ config: { network }, directory, registry }: NodeContext) {
+function networkOptions({ config: { network }, directory, registry, connector, certificate }: NodeContext) {
 	return {
 		listen: [...network.listen, ...network.webSocket.listen],
 		...(network.announce.length > 0 ? { announce: network.announce } : {}),
@@ -208,6 +210,8 @@ function networkOptions({ config: { network }, directory, registry }: NodeContex
 			maxConnections: network.limits.maximumConnections,
 		},
 		relay: network.relay,
+		connector,
+		certificate,
 		dataDirectory: directory,
 		metrics: registry,
 	};

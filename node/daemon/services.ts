@@ -1,4 +1,5 @@
 /** Assembles the services of the admin RPC from the daemon's running parts. */
+
 import { Evaluations } from "../analysis/evaluation/evaluations.ts";
 import { Forecasts } from "../analysis/evaluation/forecasts.ts";
 import { Queries } from "../analysis/queries/queries.ts";
@@ -9,11 +10,13 @@ import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
 import type { Federation } from "../federation/federation.ts";
 import { NamedBudgets } from "../federation/namedBudgets.ts";
+import { rosterOf } from "../federation/roster.ts";
 import { Inbox } from "../inbox/inbox.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { examineNode } from "../monitoring/doctor.ts";
 import { Resources } from "../monitoring/resources.ts";
 import { declareState } from "../monitoring/scrape.ts";
+import { certificateChecks, proxyChecks } from "../outbound/checks.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
@@ -31,6 +34,7 @@ export function servicesOf(
 	{ tokens, ...onDemand }: { tokens: TokenStore } & Pick<Services, "alerts" | "controls" | "mlflow">,
 ): Services {
 	const { directory, config, self } = node;
+	let jobReports: ReturnType<Services["jobReports"]> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
 	const { datasets, budgets, models, privacy, tuning, forecastThread } = parts.data;
 	const { federation, keys, keyUses: openings } = parts.membership;
@@ -81,11 +85,18 @@ export function servicesOf(
 			{ budgets, store, key: self, jobs },
 			{
 				organizations: () => federation.organizations(),
+				roster: () => (federation.chain === undefined ? [] : rosterOf(federation.chain.head)),
 				tokens: () => tokens.list().map(({ name }) => name),
 			},
 		),
 		privacy,
 		...onDemand,
+		jobReports: () => {
+			jobReports ??= import("../jobs/reporting/jobReports.ts").then(
+				({ JobReports }) => new JobReports((job) => models.figures(job)),
+			);
+			return jobReports;
+		},
 		registers,
 		reports: new Reports(store),
 		trainers,
@@ -94,7 +105,7 @@ export function servicesOf(
 	};
 }
 
-async function examined({ directory, config }: NodeContext, parts: RunningParts) {
+async function examined({ directory, config, connector, certificate }: NodeContext, parts: RunningParts) {
 	const { store, auditProofs } = parts;
 	const { budgets, datasets } = parts.data;
 	const { federation, keys } = parts.membership;
@@ -114,6 +125,7 @@ async function examined({ directory, config }: NodeContext, parts: RunningParts)
 		datasets: (await datasets.list()).map(({ name, path }) => ({ name, path })),
 		witnessing: await auditProofs.doctorChecks(),
 		key: keys.status,
+		connections: [...proxyChecks(connector), ...(await certificateChecks(certificate))],
 	});
 }
 
@@ -134,7 +146,13 @@ function peersOf({ chain, network }: Federation): PeerView[] {
 			bytesIn: state.bytesIn,
 			bytesOut: state.bytesOut,
 			...(state.software === undefined ? {} : { software: state.software }),
+			...(state.build === undefined ? {} : { build: state.build }),
+			...(state.protocolVersion === undefined ? {} : { protocolVersion: state.protocolVersion }),
+			...(state.capabilities && { capabilities: [...state.capabilities] }),
+			...(state.lacks && { lacks: [...state.lacks] }),
+			...(state.lackedHere && { lackedHere: [...state.lackedHere] }),
 			...(state.upgrade === undefined ? {} : { upgrade: state.upgrade }),
+			...(state.failure && { failure: state.failure }),
 		};
 	});
 }

@@ -7,7 +7,7 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
 import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
-import type { CallContext } from "../api/call.ts";
+import { actorOf, type CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.ts";
 import type { Collection, Store } from "../store/index.ts";
@@ -27,6 +27,7 @@ import {
 	type StreamingConfig,
 	type UnreadDataset,
 } from "./firstReading.ts";
+import { updateStatement } from "./processingStatement.ts";
 import { publicSizes, requireCapacity } from "./publicSize.ts";
 import {
 	locationOf,
@@ -37,9 +38,9 @@ import {
 } from "./registered.ts";
 import { SharedWhileHeld } from "./sharedWhileHeld.ts";
 import { locate } from "./sources/locate.ts";
-import { requireUnchanged } from "./sources/location.ts";
+import { RegisteredFiles } from "./sources/registeredFiles.ts";
 import { DataStreams } from "./streaming/streams.ts";
-import type { RegisteredStream } from "./streaming/streamTasks.ts";
+import type { RegisteredStream, StreamedSet } from "./streaming/streamTasks.ts";
 
 export type { RegisteredDataset } from "./registered.ts";
 
@@ -64,7 +65,8 @@ export class Datasets implements DataService {
 	readonly #jobsOf: (dataset: string) => string[];
 	readonly #streaming: StreamingConfig;
 	readonly #trainers: () => Trainers;
-	readonly streams = new DataStreams();
+	readonly streams = new DataStreams((location) => this.#confirmed(location));
+	readonly #files: RegisteredFiles;
 	/** Datasets whose first pass is running or has failed. */
 	readonly #reading = new Map<string, Reading>();
 	/** Results of the first pass. They are exact, so only the operator may see them. */
@@ -87,6 +89,7 @@ export class Datasets implements DataService {
 		this.#jobsOf = jobsOf;
 		this.#streaming = streaming;
 		this.#trainers = trainers;
+		this.#files = new RegisteredFiles(store, (file) => this.streams.digest(file));
 		const sourceOf = (dataset: RegisteredDataset) => this.#set(dataset);
 		this.#index = new RecordIndex({ store, streams: this.streams, registered: this.#registered, sourceOf });
 	}
@@ -103,10 +106,22 @@ export class Datasets implements DataService {
 		for await (const [key, dataset] of datasets.#collection.entries()) {
 			(key === dataset.name ? datasets.#known : datasets.#removed).set(dataset.name, dataset);
 		}
+		await datasets.#files.load();
+		// After a failure, the next use of the dataset retries.
+		datasets.#adoptFiles().catch(() => {});
 		// Sketch older datasets before the operator can edit their files. After a failure, the next registration
 		// retries and reports it.
 		datasets.#index.inTurn(() => datasets.#index.complete()).catch(() => {});
 		return datasets;
+	}
+
+	/** Takes the digests that earlier releases did not, before the operator can copy the files. */
+	async #adoptFiles(): Promise<void> {
+		for (const dataset of [...this.#known.values()]) {
+			const location = locationOf(dataset);
+			if (location !== undefined && "path" in location && !this.streams.isStopped)
+				await this.#files.adopt(dataset, location);
+		}
 	}
 
 	get(name: string): RegisteredDataset | undefined {
@@ -235,13 +250,16 @@ export class Datasets implements DataService {
 
 	#register(
 		read: ReadDataset,
-		override: BudgetOverride,
+		params: NewDataset,
 		context: CallContext | undefined,
 	): Promise<RegisteredDataset> {
 		requireCapacity(read.dataset);
-		return this.#withBudget(read, override, context, async (added) => {
-			const entry = dataAdded(added, { actor: context?.caller.tokenName });
+		return this.#withBudget(read, params, context, async (added) => {
+			const entry = dataAdded(added, { actor: actorOf(context?.caller) });
 			await Promise.all([this.#audit.append(entry), this.#collection.put(added.name, added)]);
+			// Before any job can find the dataset, so that its first use already has a purpose.
+			if (params.statement)
+				await updateStatement(this.#audit, added.name, params.statement, actorOf(context?.caller));
 			this.#known.set(added.name, added);
 		});
 	}
@@ -259,7 +277,7 @@ export class Datasets implements DataService {
 				lookup: this.#latest,
 				openAccount: this.#openAccount,
 				audit: this.#audit,
-				actor: context?.caller.tokenName,
+				actor: actorOf(context?.caller),
 			});
 			await keep(dataset);
 			return dataset;
@@ -338,10 +356,21 @@ export class Datasets implements DataService {
 		return this.streams.records(this.#set(this.require(name), description), withKeys);
 	}
 
-	/** @throws AlthingError `data.not_found`, `data.changed` */
-	async requireUnchanged(name: string): Promise<void> {
-		const location = locationOf(this.require(name));
-		if (location !== undefined) await requireUnchanged(location);
+	/**
+	 * @param dataset given for one that {@link reserve} returned
+	 * @throws AlthingError `data.not_found`, `data.changed`
+	 */
+	async requireUnchanged(name: string, dataset = this.require(name)): Promise<void> {
+		const location = locationOf(dataset);
+		if (location !== undefined && "path" in location) await this.#files.confirm(dataset, location);
+	}
+
+	/** Checks the file of a registered location. Any other location is returned as it is. */
+	async #confirmed(location: StreamedSet["location"]): Promise<StreamedSet["location"]> {
+		const dataset = this.#registered().find((one) => locationOf(one) === location);
+		return dataset !== undefined && "sizeBytes" in location
+			? this.#files.confirm(dataset, location)
+			: location;
 	}
 
 	/**
@@ -384,7 +413,7 @@ export class Datasets implements DataService {
 		const dataset = this.require(params.name);
 		await this.#collection.put(keyName(params.name), dataset);
 		this.#removed.set(params.name, dataset);
-		const actor = context?.caller.tokenName;
+		const actor = actorOf(context?.caller);
 		await Promise.all([
 			this.#audit.append({ type: "data.removed", actor, dataset: params.name, facts: {} }),
 			this.#collection.delete(params.name),

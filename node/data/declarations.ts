@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import type { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
+import type { Statement } from "../../src/audit/declarations/statement.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
@@ -33,6 +34,8 @@ export interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly safeHarbor?: boolean | undefined;
 	/** Register the dataset even if its values look inconsistent with the schema. */
 	readonly accept?: boolean | undefined;
+	/** Fields of the dataset's record of processing. */
+	readonly statement?: Statement | undefined;
 }
 
 /** The mapping is stored with the location that the first pass finds. */

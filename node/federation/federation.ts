@@ -16,27 +16,32 @@ import {
 	corruptionOf,
 	type Declaration,
 	declarationSchema,
-	decodeFederationMessage,
 	electorateOf,
 	encodeFederationMessage,
 	type FederationMessage,
 	type FederationOutput,
 	Membership,
 	memberOf,
-	type PendingRequest,
 	parseTicket,
 	protectionOf,
-	requestIdOf,
-	rulesSchema,
+	requireUsable,
+	type Ticket,
 } from "../../protocols/federation/index.ts";
-import type { CallContext } from "../api/call.ts";
+import { withLink } from "../../src/audit/memberNames.ts";
+import { actorOf, type CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type {
+	AmendmentDraft,
+	AmendmentPreview,
 	CharterFile,
 	FederationService,
 	FederationSignature,
 	FederationView,
+	JoinOutcome,
+	JoinParams,
 	PendingRequest as PendingView,
+	ProposedAmendment,
+	RulesFile,
 } from "../api/federation/membership.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
@@ -47,9 +52,16 @@ import {
 	requireListenable,
 } from "../network/libp2p/index.ts";
 import type { Store } from "../store/index.ts";
-import { charterChanged } from "./auditEntries.ts";
-import { changedRules } from "./changedRules.ts";
+import { amendmentProposed, charterChanged, reviewFacts } from "./auditEntries.ts";
+import { Candidacy } from "./candidacy.ts";
+import { contactAddresses, relaysOf, requireContact } from "./contactAddresses.ts";
 import { MembershipView } from "./membershipView.ts";
+import { MessageReader } from "./messageReader.ts";
+import { findRequest, pendingView } from "./pendingView.ts";
+import { peerNamed } from "./roster.ts";
+import { draftedRules, requireChange, requireCurrent, requireWorkable } from "./rules/draft.ts";
+import { reviewAmendment } from "./rules/review.ts";
+import { foundingRules, rulesFileOf } from "./rules/rulesFile.ts";
 
 /** Journal kinds. */
 const WRITE_AHEAD_KIND = "federation";
@@ -70,6 +82,8 @@ export interface FederationOptions {
 	readonly store: Store;
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
 	readonly autoApproveMembers: boolean;
+	/** Only for the warnings on an amendment. No setting approves an amendment automatically. */
+	readonly autoApproveJobs: boolean;
 	readonly network: Pick<
 		NetworkOptions,
 		"listen" | "announce" | "bootstrap" | "limits" | "relay" | "metrics" | "dataDirectory"
@@ -95,14 +109,16 @@ type Answered = Parameters<FederationService["reject"]>[0];
 
 export class Federation implements FederationService {
 	readonly #options: FederationOptions;
+	readonly #reader: MessageReader;
 	readonly #view = new MembershipView();
 	#chain: CharterChain | undefined;
 	#machine: Membership | undefined;
 	#driver: Driver | undefined;
 	#network: Libp2pNetwork | undefined;
 	#isMember = false;
-	/** Whether a member has refused this candidate's request. The candidate may then try another ticket. */
-	#refused = false;
+	#candidacy: Candidacy | undefined;
+	/** Whether a call is starting a candidacy, during which no other may start one or found a federation. */
+	#isStartingJoin = false;
 	/** Messages for candidates, delivered on their next request. */
 	readonly #mailboxes = new Map<PeerId, FederationMessage[]>();
 	/** Messages in flight. */
@@ -110,6 +126,7 @@ export class Federation implements FederationService {
 
 	private constructor(options: FederationOptions) {
 		this.#options = options;
+		this.#reader = new MessageReader(options.log);
 	}
 
 	/** Resumes the federation recorded in the journal, if any. */
@@ -118,20 +135,22 @@ export class Federation implements FederationService {
 		const { records } = options;
 		const links = records.get(LINKS) ?? [];
 		const tickets = (records.get(TICKETS) ?? []).map(
-			(body) => decodeCanonical(body) as { issued: boolean; text: string },
+			(body) => decodeCanonical(body) as { issued: boolean; text: string; delivered?: boolean },
 		);
 		for (const { issued, text } of tickets) if (issued) federation.#view.addInvitation(parseTicket(text));
+		const used = tickets.findLast(({ issued }) => !issued);
 		if (links.length > 0) {
 			federation.#setChain(storedChain(links));
 			const { federationId, head } = federation.#requireChain();
+			const ticket = used && parseTicket(used.text);
 			// A former member keeps the chain as a record and stays off the network.
 			if (memberOf(head, options.self.peer) !== undefined)
-				await federation.#join(federationId, head.federation, []);
+				await federation.#takePart(await federation.#connect(federationId, head.federation, ticket));
 		} else {
-			const used = tickets.findLast(({ issued }) => !issued);
 			if (used !== undefined) await federation.#candidate(used.text);
 			// Report an unusable listen address at startup rather than when a federation is created.
 			else await requireListenable(options.network.listen);
+			if (used?.delivered === true) federation.#candidacy?.delivered();
 		}
 		return federation;
 	}
@@ -142,6 +161,16 @@ export class Federation implements FederationService {
 
 	get network(): Libp2pNetwork | undefined {
 		return this.#network;
+	}
+
+	/** This node's request to join, until it is granted. */
+	get candidacy(): Candidacy | undefined {
+		return this.#candidacy;
+	}
+
+	/** See {@link MessageReader.upgradeNotice}. */
+	get upgradeNotice(): string | undefined {
+		return this.#reader.upgradeNotice;
 	}
 
 	get isMember(): boolean {
@@ -172,17 +201,9 @@ export class Federation implements FederationService {
 
 	async create(params: { name: string; rules: JsonObject }): Promise<FederationView> {
 		this.#requireNone();
-		const rules = rulesSchema.safeParse(params.rules);
-		if (!rules.success) {
-			const issue = rules.error.issues[0];
-			throw new AlthingError(
-				"federation.bad_rules",
-				`the charter's rules are not valid at ${issue?.path.join(".") || "the top level"}: ${issue?.message}`,
-			);
-		}
 		const chain = CharterChain.found(this.#options.self, {
 			federation: params.name,
-			rules: rules.data,
+			rules: foundingRules(params.rules),
 			declaration: this.#declaration({}),
 			createdAt: new Date().toISOString(),
 		});
@@ -190,7 +211,7 @@ export class Federation implements FederationService {
 		this.#view.chain = chain;
 		let network: Libp2pNetwork;
 		try {
-			network = await this.#connect(chain.federationId, params.name, []);
+			network = await this.#connect(chain.federationId, params.name);
 		} catch (error) {
 			this.#view.chain = undefined;
 			throw error;
@@ -206,11 +227,15 @@ export class Federation implements FederationService {
 		expiresInHours: number;
 	}): Promise<{ ticket: string; expiresAt: string }> {
 		const machine = this.#requireMember();
-		const addresses = this.#network?.addresses() ?? [];
+		const addresses = contactAddresses(
+			this.#options.self.peer,
+			this.#network?.addresses() ?? [],
+			this.#network?.relays.addresses() ?? [],
+		);
 		const invitation = {
 			organization: params.organization,
 			expiresInMs: params.expiresInHours * 3_600_000,
-			addresses: addresses.slice(0, 8),
+			addresses: requireContact(addresses),
 		};
 		const { ticket, text } = machine.invite(invitation, this.#options.nowMs());
 		await this.#options.store.journal.append(TICKETS, encodeCanonical({ issued: true, text }));
@@ -218,12 +243,31 @@ export class Federation implements FederationService {
 		return { ticket: text, expiresAt: ticket.expiresAt };
 	}
 
-	async join(params: { ticket: string; declaration: JsonObject }): Promise<{ requestId: string }> {
-		if (!this.#refused) this.#requireNone();
+	async join(params: JoinParams): Promise<JoinOutcome> {
+		const { ticket, declaration, waitSeconds = 0 } = params;
+		const earlier = this.#candidacy;
+		const isRepeated = earlier?.ticket === ticket && Object.keys(declaration).length === 0;
+		const isKept = isRepeated && !earlier.isReplaceable;
+		const requestId = isKept ? (this.#machine?.joining ?? "") : await this.#requestJoin(params);
+		if (waitSeconds === 0) return { requestId };
+		await this.#candidacy?.requireDelivery(waitSeconds * 1000);
+		return { requestId, standing: this.#chain === undefined ? "candidate" : "member" };
+	}
+
+	async #requestJoin(params: JoinParams): Promise<string> {
+		if (this.#isStartingJoin || this.#candidacy?.isReplaceable !== true) this.#requireNone();
 		const ticket = parseTicket(params.ticket);
-		const declaration = this.#declaration(params.declaration);
-		if (this.#refused) await this.#abandonCandidacy();
-		await this.#candidate(params.ticket);
+		const declaration = this.#declaration(params.declaration, ticket);
+		// Checked first, so that the wrong ticket does not end an earlier request.
+		requireUsable(ticket, declaration.organization, Date.now());
+		this.#isStartingJoin = true;
+		try {
+			if (this.#candidacy !== undefined) await this.#abandonCandidacy();
+			// Without the stored records, so that a replaced request is not sent again.
+			await this.#candidate(params.ticket, []);
+		} finally {
+			this.#isStartingJoin = false;
+		}
 		const machine = this.#machine as Membership;
 		let refused: unknown;
 		this.#driver?.step((nowMs) => {
@@ -238,11 +282,15 @@ export class Federation implements FederationService {
 			await this.#abandonCandidacy();
 			throw refused;
 		}
-		await this.#options.store.journal.append(
-			TICKETS,
-			encodeCanonical({ issued: false, text: params.ticket }),
-		);
-		return { requestId: machine.joining ?? "" };
+		const requestId = machine.joining ?? "";
+		await this.#recordTicket(params.ticket, false);
+		return requestId;
+	}
+
+	/** Records the ticket with which this node asks to join, and whether a member holds the request. */
+	async #recordTicket(text: string, delivered: boolean): Promise<void> {
+		const record = { issued: false, text, ...(delivered && { delivered }) };
+		await this.#options.store.journal.append(TICKETS, encodeCanonical(record));
 	}
 
 	async pending(): Promise<PendingView[]> {
@@ -261,11 +309,10 @@ export class Federation implements FederationService {
 	async show(): Promise<FederationView> {
 		const chain = this.#chain;
 		if (chain === undefined) {
+			if (this.#candidacy !== undefined) throw this.#candidacy.error("federation.none");
 			throw new AlthingError(
 				"federation.none",
-				this.#network === undefined
-					? "this node belongs to no federation. Create one with `althing federation create`, or ask to join one with `althing federation join`"
-					: "this node has asked to join a federation and is waiting for its members' approval",
+				"this node belongs to no federation. Create one with `althing federation create`, or ask to join one with `althing federation join`",
 			);
 		}
 		const { head } = chain;
@@ -320,21 +367,46 @@ export class Federation implements FederationService {
 	}
 
 	async expel(params: { peer: string; reason: string }): Promise<{ requestId: string }> {
+		const roster = (await this.show()).members.map(withLink);
 		const machine = this.#requireMember();
-		const named = this.#requireChain().head.members.filter(
-			({ organization }) => organization === params.peer,
-		);
-		const peer = named.length === 1 ? (named[0]?.peer ?? params.peer) : params.peer;
+		const peer = peerNamed(roster, params.peer) ?? params.peer;
 		return this.#change((nowMs) => machine.expel(peer, params.reason, nowMs));
 	}
 
+	async rules(): Promise<RulesFile> {
+		const { head } = this.#requireChain();
+		return { charterVersion: head.version, file: rulesFileOf(head) };
+	}
+
+	async preview(draft: AmendmentDraft): Promise<AmendmentPreview> {
+		return this.#previewOf(draftedRules(this.#requireChain(), draft));
+	}
+
+	async amend(draft: AmendmentDraft, context?: CallContext): Promise<ProposedAmendment> {
+		const rules = draftedRules(this.#requireChain(), draft);
+		requireChange(this.#previewOf(rules));
+		return this.proposeRules(rules, context);
+	}
+
 	/**
-	 * Asks the other members to change the charter's rules.
-	 * @throws AlthingError `federation.not_member`
+	 * Asks the other members to replace the charter's rules, and approves the request.
+	 * @throws AlthingError `federation.not_member`, `federation.rules_changed`, `federation.unworkable_rules`
 	 */
-	async amend(rules: Charter["rules"]): Promise<{ requestId: string }> {
+	async proposeRules(rules: Charter["rules"], context?: CallContext): Promise<ProposedAmendment> {
 		const machine = this.#requireMember();
-		return this.#change((nowMs) => machine.changeRules(rules, nowMs));
+		const preview = this.#previewOf(rules);
+		// The machine adopts a version before this node has stored it.
+		requireCurrent(machine.chain as CharterChain, preview.charterVersion);
+		requireWorkable(preview);
+		let entered: Promise<unknown> | undefined;
+		const { requestId } = this.#change(
+			(nowMs) => machine.changeRules(rules, nowMs),
+			(id) => {
+				entered = this.#options.store.audit.append(amendmentProposed(id, preview, actorOf(context?.caller)));
+			},
+		);
+		await entered;
+		return { requestId, ...preview };
 	}
 
 	// --- internals --------------------------------------------------------------------------
@@ -345,33 +417,20 @@ export class Federation implements FederationService {
 		context?: CallContext,
 	): Promise<PendingView> {
 		const machine = this.#requireMember();
-		const [found, another] = this.#pendingViews().filter((known) => known.requestId.startsWith(requestId));
-		// A short prefix must never approve an organization other than the intended one.
-		if (found === undefined || another !== undefined) {
-			const decided = this.#chain?.links.find(({ charter }) =>
-				charter.changes.some((request) => requestIdOf(request).startsWith(requestId)),
-			);
-			const why =
-				found !== undefined
-					? `several requests begin with ${requestId}; give more of the id`
-					: decided !== undefined
-						? `request ${requestId} already took effect in charter version ${decided.charter.version}`
-						: `no request ${requestId} is pending on this node`;
+		const found = findRequest(this.#pendingViews(), this.#requireChain(), machine.storedRequests, requestId);
+		if (approve) requireWorkable(found.review);
+		else if (found.approvals.includes(this.#options.self.peer))
 			throw new AlthingError(
-				"federation.request_not_found",
-				decided !== undefined && found === undefined
-					? why
-					: `${why}; \`althing federation pending\` lists them`,
-				{ requestId },
+				"federation.already_approved",
+				"This organization has already approved the request, and an approval cannot be withdrawn. Ask the other members to reject it.",
 			);
-		}
-		const { requestId: id, kind, subject } = found;
+		const { requestId: id, kind, subject, review } = found;
 		// Log the answer before the verdict is persisted and sent. The verdict itself has no field for the
 		// reason.
 		const entered = this.#options.store.audit.append({
 			type: "charter.answered",
-			actor: context?.caller.tokenName,
-			facts: { request: id, kind, subject, approves: approve, reason },
+			actor: actorOf(context?.caller),
+			facts: { request: id, kind, subject, approves: approve, reason, ...(review && reviewFacts(review)) },
 		});
 		this.#driver?.step((nowMs) => (approve ? machine.approve(id, nowMs) : machine.reject(id, nowMs)));
 		const waiting = this.#pendingViews().find((known) => known.requestId === id);
@@ -384,28 +443,46 @@ export class Federation implements FederationService {
 			: { ...found, rejections: joined(found.rejections) };
 	}
 
-	/** Runs a command that requests a change, and returns the id of the new request. */
-	#change(command: (nowMs: number) => ReturnType<Membership["leave"]>): { requestId: string } {
-		const before = new Set(this.#pendingViews().map(({ requestId }) => requestId));
+	/**
+	 * Runs a command that requests a change, and returns the id of the new request.
+	 * @param onMade called before the request is persisted and sent
+	 */
+	#change(
+		command: (nowMs: number) => ReturnType<Membership["leave"]>,
+		onMade?: (requestId: string) => void,
+	): { requestId: string } {
+		const pendingIds = () => this.#machine?.pending().map(({ requestId }) => requestId) ?? [];
+		const before = new Set(pendingIds());
+		let requestId = "";
 		let refused: unknown;
 		this.#driver?.step((nowMs) => {
 			try {
-				return command(nowMs);
+				const step = command(nowMs);
+				requestId = pendingIds().find((id) => !before.has(id)) ?? "";
+				onMade?.(requestId);
+				return step;
 			} catch (error) {
 				refused = error;
 				return {};
 			}
 		});
 		if (refused !== undefined) throw refused;
-		const made = this.#pendingViews().find(({ requestId }) => !before.has(requestId));
-		return { requestId: made?.requestId ?? "" };
+		return { requestId };
 	}
 
-	async #candidate(ticketText: string): Promise<void> {
+	#previewOf(rules: Charter["rules"]): AmendmentPreview {
+		const { head, electorate } = this.#requireChain();
+		const review = reviewAmendment(head, rules, this.#options.autoApproveJobs);
+		return { ...review, charterVersion: head.version, approvalsNeeded: quorum(electorate) };
+	}
+
+	async #candidate(ticketText: string, promises?: readonly Uint8Array[]): Promise<void> {
 		const ticket = parseTicket(ticketText);
 		this.#view.ticket = ticket;
 		try {
-			await this.#join(ticket.federationId, ticket.federation, ticket.addresses);
+			const network = await this.#connect(ticket.federationId, ticket.federation, ticket);
+			this.#candidacy = new Candidacy(ticketText, () => network.peers());
+			await this.#takePart(network, promises);
 		} catch (error) {
 			this.#view.ticket = undefined;
 			throw error;
@@ -414,22 +491,22 @@ export class Federation implements FederationService {
 
 	async #abandonCandidacy(): Promise<void> {
 		await this.stop();
-		this.#refused = false;
+		this.#candidacy = undefined;
 		this.#driver = undefined;
 		this.#machine = undefined;
 		this.#network = undefined;
 		this.#view.ticket = undefined;
 	}
 
-	async #join(federationId: string, name: string, addresses: readonly string[]): Promise<void> {
-		await this.#takePart(await this.#connect(federationId, name, addresses));
-	}
-
-	async #connect(federationId: string, name: string, addresses: readonly string[]): Promise<Libp2pNetwork> {
+	/** @param used the last ticket that this node used */
+	async #connect(federationId: string, name: string, used?: Ticket): Promise<Libp2pNetwork> {
 		const options = this.#options;
+		const ticket = used?.federationId === federationId ? used : undefined;
+		const addresses = this.#chain === undefined ? (ticket?.addresses ?? []) : [];
 		return await createLibp2pNetwork({
 			...options.network,
 			bootstrap: [...options.network.bootstrap, ...addresses],
+			relay: { ...options.network.relay, use: relaysOf(options.network.relay?.use, ticket) },
 			identitySeed: options.identitySeed,
 			federationId,
 			federationName: name,
@@ -441,14 +518,17 @@ export class Federation implements FederationService {
 	}
 
 	/** Runs the membership machine on the federation's network. */
-	async #takePart(network: Libp2pNetwork): Promise<void> {
+	async #takePart(
+		network: Libp2pNetwork,
+		promises = this.#options.records.get(WRITE_AHEAD_KIND) ?? [],
+	): Promise<void> {
 		const options = this.#options;
 		this.#network = network;
 		const machine = new Membership({
 			self: options.self,
 			chain: this.#chain,
 			policy: { autoApprove: ({ change }) => options.autoApproveMembers && change.kind === "join" },
-			promises: options.records.get(WRITE_AHEAD_KIND) ?? [],
+			promises,
 			random: randomBytes,
 			unixMs: Date.now,
 		});
@@ -523,11 +603,7 @@ export class Federation implements FederationService {
 	async #send(to: PeerId, message: FederationMessage): Promise<void> {
 		const network = this.#network as Libp2pNetwork;
 		const body = encodeFederationMessage(message);
-		if (this.#chain === undefined) {
-			const answer = await network.request(to, JOIN, { body });
-			for (const reply of decodeCanonical(answer.body) as unknown as Uint8Array[]) this.#receive(to, reply);
-			return;
-		}
+		if (this.#chain === undefined) return await this.#askAsCandidate(network, to, body);
 		if (this.#view.classify(to) === "member") {
 			await network.send(to, CHANNEL, { body });
 			return;
@@ -536,18 +612,20 @@ export class Federation implements FederationService {
 		if (this.#mailboxes.size < 256 && waiting.length < 64) this.#mailboxes.set(to, [...waiting, message]);
 	}
 
+	async #askAsCandidate(network: Libp2pNetwork, to: PeerId, body: Uint8Array): Promise<void> {
+		const candidacy = this.#candidacy;
+		const answer = await network.request(to, JOIN, { body });
+		for (const reply of decodeCanonical(answer.body) as unknown as Uint8Array[]) this.#receive(to, reply);
+		// Let a refusal in the answer take effect before the request counts as delivered.
+		await this.#driver?.idle();
+		if (!candidacy?.delivered() || candidacy !== this.#candidacy || candidacy.isRefused) return;
+		await this.#recordTicket(candidacy.ticket, true);
+	}
+
 	#receive(from: PeerId, body: Uint8Array): void {
-		const { log } = this.#options;
-		let message: FederationMessage;
-		try {
-			message = decodeFederationMessage(body);
-		} catch (error) {
-			log.warn({ peer: from, err: error }, "dropped a malformed federation message");
-			this.#network?.reportFault(from, "federation.malformed");
-			return;
-		}
+		const message = this.#reader.read(from, body, this);
 		const machine = this.#machine;
-		if (machine !== undefined) this.#driver?.step((nowMs) => machine.receive(from, message, nowMs));
+		if (message && machine) this.#driver?.step((nowMs) => machine.receive(from, message, nowMs));
 	}
 
 	async #onOutput(output: FederationOutput): Promise<void> {
@@ -572,12 +650,13 @@ export class Federation implements FederationService {
 				publish({ type: "federation.joined", data: { version: output.version } });
 				return;
 			case "refused":
-				this.#refused = true;
+				this.#candidacy?.refused(output.reason);
 				publish({
 					type: "federation.refused",
 					data: { by: output.by, code: output.code, reason: output.reason },
 				});
 				log.warn({ peer: output.by, code: output.code }, output.reason);
+				if (this.#candidacy !== undefined) await this.#recordTicket(this.#candidacy.ticket, false);
 				return;
 			case "left":
 				this.#isMember = false;
@@ -625,21 +704,27 @@ export class Federation implements FederationService {
 
 	#setChain(chain: CharterChain): void {
 		this.#chain = chain;
+		this.#candidacy?.delivered();
+		this.#candidacy = undefined;
 		this.#view.chain = chain;
 		this.#options.onCharter(chain.head.version);
 	}
 
 	#pendingViews(): PendingView[] {
-		const rules = this.#chain?.head.rules ?? {};
-		return this.#machine?.pending().map((pending) => pendingView(pending, rules)) ?? [];
+		// An approval is given under the machine's version, which can be ahead of the stored one.
+		const head = this.#machine?.chain?.head;
+		if (head === undefined || this.#machine === undefined) return [];
+		return this.#machine
+			.pending()
+			.map((pending) => pendingView(pending, head, this.#options.autoApproveJobs));
 	}
 
-	#declaration(given: JsonObject): Declaration {
-		const { organization, software, declaredRecords, network } = this.#options;
+	#declaration(given: JsonObject, ticket?: Ticket): Declaration {
+		const { self, organization, software, declaredRecords, network } = this.#options;
 		const parsed = declarationSchema.safeParse({
 			organization,
 			declared: { records: declaredRecords(), software },
-			addresses: this.#network?.addresses().slice(0, 8) ?? network.announce ?? [],
+			addresses: contactAddresses(self.peer, network.announce ?? [], relaysOf(network.relay?.use, ticket)),
 			...given,
 		});
 		if (parsed.success) return parsed.data;
@@ -651,7 +736,7 @@ export class Federation implements FederationService {
 	}
 
 	#requireNone(): void {
-		if (this.#chain === undefined && this.#network === undefined) return;
+		if (this.#chain === undefined && this.#network === undefined && !this.#isStartingJoin) return;
 		throw new AlthingError(
 			"federation.already_member",
 			"this data directory already belongs to a federation or has asked to join one. Use a separate data directory for each federation",
@@ -678,25 +763,4 @@ function storedChain(records: readonly Uint8Array[]): CharterChain {
 	const links = records.map((record) => decodeCanonical(record) as unknown as Partial<ChainLink>);
 	const versions = new Map(links.map((link) => [link.charter?.version, link]));
 	return CharterChain.verify([...versions.values()]);
-}
-
-function pendingView(pending: PendingRequest, rules: object): PendingView {
-	const { request, requestId, approvals, rejections, approvalsNeeded } = pending;
-	const { change, author } = request;
-	const joins = change.kind === "join";
-	return {
-		requestId,
-		kind: change.kind === "rules" ? "amend" : change.kind,
-		subject: change.kind === "expel" ? change.peer : author,
-		...(joins ? { organization: change.declaration.organization } : {}),
-		sponsor: joins ? change.ticket.inviter : author,
-		...(change.kind === "expel" ? { reason: change.reason } : {}),
-		requestedAt: request.requestedAt,
-		...(joins ? { expiresAt: change.ticket.expiresAt } : {}),
-		approvals: [...approvals],
-		rejections: [...rejections],
-		approvalsNeeded,
-		...(change.kind === "rules" ? { changes: changedRules(rules, change.rules) } : {}),
-		...(joins ? { declaration: JSON.parse(JSON.stringify(change.declaration)) as JsonObject } : {}),
-	};
 }

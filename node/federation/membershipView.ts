@@ -35,6 +35,12 @@ export class MembershipView implements Membership {
 		return this.#ticket !== undefined && peersOf(this.#ticket).includes(peer) ? "member" : "stranger";
 	}
 
+	isFormerMember(peer: PeerId): boolean {
+		const chain = this.#chain;
+		if (chain === undefined || memberOf(chain.head, peer) !== undefined) return false;
+		return chain.links.some(({ charter }) => memberOf(charter, peer) !== undefined);
+	}
+
 	members(): ReturnType<Membership["members"]> {
 		if (this.#chain !== undefined) return this.#chain.head.members;
 		const ticket = this.#ticket;

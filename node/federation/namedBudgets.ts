@@ -1,5 +1,7 @@
 /** Adds the names of organizations, access tokens and jobs to privacy budget views. */
+
 import { AlthingError } from "../../crypto/error.ts";
+import { ambiguity, membersNamed, type NamedMember } from "../../src/audit/memberNames.ts";
 import type { CallContext } from "../api/call.ts";
 import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
 import { LocalBudgetService, type LocalBudgetServiceOptions } from "../budget/budgetService.ts";
@@ -7,6 +9,8 @@ import { LocalBudgetService, type LocalBudgetServiceOptions } from "../budget/bu
 export interface KnownNames {
 	/** Returns organizations by peer id, including former members. */
 	readonly organizations: () => ReadonlyMap<string, string>;
+	/** Returns the present members. */
+	readonly roster?: () => readonly NamedMember[];
 	/** Names of this node's access tokens. */
 	readonly tokens: () => readonly string[];
 }
@@ -88,21 +92,22 @@ export class NamedBudgets extends LocalBudgetService {
 	}
 
 	#analystNamed(name: string): string {
-		const organizations = [...this.#names.organizations()];
-		if (organizations.some(([peer]) => peer === name)) return name;
-		const found = organizations.filter(([, organization]) => organization === name).map(([peer]) => peer);
-		const isToken = this.#names.tokens().includes(name);
-		const [peer] = found;
-		if (peer !== undefined && found.length === 1 && !isToken) return peer;
-		if (isToken && peer === undefined) return name;
-		const why =
-			peer === undefined
-				? `"${name}" is neither a member of the federation nor an access token of this node`
-				: `"${name}" is the name of several members or tokens; use the peer id`;
-		throw new AlthingError(
-			"budget.analyst_not_found",
-			`${why}. \`althing peers\` and \`althing token ls\` list them.`,
-			{ analyst: name },
-		);
+		const { organizations, roster, tokens } = this.#names;
+		const present = new Map(roster?.().map(({ peer, about }) => [peer, about]));
+		const members = [...organizations()].map(([peer, organization]) => ({
+			peer,
+			organization,
+			about: present.get(peer) ?? (roster && "former member"),
+		}));
+		const found = membersNamed(members, name);
+		const [member] = found;
+		const isToken = tokens().includes(name);
+		if (member === undefined && isToken) return name;
+		if (member !== undefined && found.length === 1 && (!isToken || member.peer === name)) return member.peer;
+		const message =
+			member === undefined
+				? `"${name}" is neither a member of the federation nor an access token of this node. \`althing peers\` and \`althing token ls\` list them.`
+				: `${ambiguity(name, found)}${isToken ? " An access token has this name too." : ""}`;
+		throw new AlthingError("budget.analyst_not_found", message, { analyst: name });
 	}
 }

@@ -35,7 +35,10 @@ export interface WaitingJob {
 type OwnColumns = Pick<OwnRecords, "description" | "columns">;
 
 export interface JobCircumstances {
-	readonly detail: Pick<JobDetail, "participants" | "here" | "notices" | "reason" | "spec" | "parameters">;
+	readonly detail: Pick<
+		JobDetail,
+		"participants" | "here" | "notices" | "reason" | "spec" | "parameters" | "submittedBy" | "decidedBy"
+	>;
 	readonly self: PeerId;
 	readonly nameOf: (peer: PeerId) => string;
 	/** Absent if the job's dataset is not registered. */
@@ -65,7 +68,10 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 		...jobItem(job, nameOf),
 		...detail.here,
 		disclosure,
-		facts: jobFacts(job, disclosure, around),
+		facts: [
+			...jobFacts(job, disclosure, around),
+			...factsOf({ "Submitted by": detail.submittedBy, "Approved here by": detail.decidedBy }),
+		],
 		stated: factsOf({
 			Purpose: statement.purpose,
 			"Legal basis": statement.legalBasis && words(statement.legalBasis),
@@ -91,7 +97,7 @@ function jobFacts(
 	around: JobCircumstances,
 ): InboxDetail["facts"] {
 	const { detail, own, self, nameOf } = around;
-	const { promise, rounds, recorded, bringsRecords, comparesKeys, alignment } = traitsOf(spec);
+	const { promise, rounds, finishesEarly, recorded, bringsRecords, comparesKeys, alignment } = traitsOf(spec);
 	const { data, results: { to, ...result } = {} } = spec as Parties;
 	const isLent = bringsRecords?.(self) ?? true;
 	const submitted = proposal.submitter === self;
@@ -103,7 +109,7 @@ function jobFacts(
 		Dataset: isLent ? spec.data.set : "none: this organization only computes",
 		Columns: isLent && own !== undefined ? columnsText(spec, own, schema) : undefined,
 		...Object.fromEntries(derivationFacts(schema).map(({ label, value }) => [capitalized(label), value])),
-		Technique: `${words(spec.technique)}, ${rounds} ${rounds === 1 ? "round" : "rounds"}`,
+		Technique: `${words(spec.technique)}, ${finishesEarly ? "at most " : ""}${rounds} ${rounds === 1 ? "round" : "rounds"}`,
 		Computes: settingsText({ ...recorded.model, privacy: undefined, parameters: detail.parameters }),
 		Privacy:
 			promise === undefined

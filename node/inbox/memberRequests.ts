@@ -1,5 +1,7 @@
 /** Inbox requests other than jobs: charter changes and threshold decryption of files. */
+
 import type { Declaration } from "../../protocols/federation/index.ts";
+import { distinctName } from "../../src/audit/memberNames.ts";
 import type { OpeningRequest } from "../api/federation/decryption.ts";
 import type { FederationView, PendingRequest } from "../api/federation/membership.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
@@ -20,18 +22,22 @@ export function charterRequests({
 }
 
 function charterRequest(request: PendingRequest, members: Members): InboxDetail {
-	const { kind, subject, sponsor = subject, approvals, rejections, approvalsNeeded } = request;
-	const nameOf = (id: string) => members.find(({ peer }) => peer === id)?.organization ?? id;
+	const { kind, subject, sponsor = subject, approvals, rejections, approvalsNeeded, review } = request;
+	const nameOf = (id: string) => distinctName(members, id);
 	const { organization = nameOf(subject) } = request;
 	const declared = (request.declaration as Declaration | undefined)?.declared;
 	const joins = kind === "join";
+	const weakens = review?.differences.some(({ risk }) => risk !== undefined) === true;
 	return {
 		id: request.requestId,
 		kind: "charter",
-		title: kind === "amend" ? "Amend the charter" : `${joins ? "Admit" : "Expel"} ${organization}`,
+		title:
+			kind === "amend"
+				? "Amend the charter"
+				: `${joins ? "Admit" : "Expel"} ${joins ? organization : nameOf(subject)}`,
 		askedBy: joins ? organization : nameOf(sponsor),
 		askedAt: request.requestedAt,
-		summary: `${approvals.length} of ${approvalsNeeded} approvals`,
+		summary: `${approvals.length} of ${approvalsNeeded} approvals${weakens ? "; weakens privacy or security" : ""}`,
 		facts: factsOf({
 			"Invited by": joins ? nameOf(sponsor) : undefined,
 			"Peer ID": kind === "amend" ? undefined : subject,
@@ -39,16 +45,17 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 			"Declared software": declared?.software,
 			"Invitation expires": request.expiresAt,
 			Reason: request.reason,
-			Changes: request.changes?.join("; "),
 			"Approvals needed": `${approvalsNeeded} of ${members.length} members`,
 		}),
 		stated: [],
 		warnings: joins
 			? ["Anyone who holds the invitation can ask to join. Confirm the peer ID with the organization."]
-			: [],
-		decisions: members.map(({ peer, organization, self }) => ({
+			: (review?.warnings ?? []),
+		...(review && { differences: review.differences }),
+		...(review?.refusal && { refusal: review.refusal }),
+		decisions: members.map(({ peer, self }) => ({
 			peer,
-			organization,
+			organization: nameOf(peer),
 			self,
 			decision: approvals.includes(peer) ? "accepted" : rejections.includes(peer) ? "rejected" : "pending",
 		})),

@@ -7,10 +7,12 @@ import type { NewEvent } from "../api/call.ts";
 import type { Role } from "../api/common.ts";
 import type { LocalRpc } from "../api/localRpc.ts";
 import type { Logger } from "../logging/logger.ts";
+import type { Connector } from "../outbound/connector.ts";
 import type { Store } from "../store/index.ts";
 
 export interface IntegrationParts {
 	readonly directory: string;
+	readonly connector: Connector;
 	readonly rpcAs: (role: Role) => LocalRpc;
 	readonly publish: (event: NewEvent) => void;
 	readonly store: Pick<Store, "audit" | "collection">;

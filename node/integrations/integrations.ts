@@ -26,7 +26,7 @@ export interface IntegrationRpc {
 export function startIntegrations(
 	config: NodeConfig,
 	rpc: IntegrationRpc,
-	node: Pick<IntegrationParts, "directory" | "store" | "log">,
+	node: Pick<IntegrationParts, "directory" | "connector" | "store" | "log">,
 ): Integrations {
 	const stopping = new AbortController();
 	const { signal } = stopping;

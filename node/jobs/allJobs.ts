@@ -8,6 +8,7 @@ import type { JsonObject } from "../api/common.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
+import { textWithPeerIds } from "../federation/namesInJobFiles.ts";
 import type { Jobs } from "./jobs.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
@@ -25,8 +26,9 @@ export class AllJobs implements JobService {
 		return this.#taking(params).submit(params, context);
 	}
 
-	check({ file }: { file: string }): Promise<JobCheck> {
-		return checkJobFile(file, (spec) => this.#taking({ spec }).judge(spec));
+	async check({ file }: { file: string }): Promise<JobCheck> {
+		const text = await textWithPeerIds(file, async () => this.#federated()?.roster ?? []);
+		return checkJobFile(text, (spec) => this.#taking({ spec }).judge(spec));
 	}
 
 	async keys(...[params, context]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {

@@ -17,6 +17,7 @@ import { judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
+import { foreseen } from "./admission/foresight.ts";
 import type { Acceptance, JobPolicy } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
@@ -30,6 +31,8 @@ import type { LocalWork } from "./tasks/localWork.ts";
 interface JobDecisionsOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly policy: JobPolicy;
+	/** The charter in force, which may be later than a job's. */
+	readonly charter: () => JobRuntime["charter"];
 	readonly limits: { readonly messageBytes: number };
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
@@ -90,21 +93,27 @@ export class JobDecisions {
 	}
 
 	/**
-	 * Returns, for the approver, the job's local budget cost and any reason that it cannot be approved.
-	 * Undefined once it is decided.
+	 * Returns, for the approver, the job's local budget cost, its technique's warnings and any reason that it cannot be
+	 * approved. Undefined once it is decided.
 	 */
-	async outlook(job: JobRuntime): Promise<JobDetail["here"]> {
+	async outlook(job: JobRuntime): Promise<Pick<JobDetail, "here" | "notices"> | undefined> {
 		const { jobId, spec, charter, proposal, agreement } = job;
 		if (agreement.ownResponse !== undefined || !agreement.isOpen) return undefined;
 		const verdict = await this.judge(job);
 		const refusal = verdict.decision === "refuse" ? { refusal: verdict.reason } : {};
 		try {
-			const plan = await this.#parts.work.plan(spec, this.expected(spec, charter), proposal.submitter);
+			const who = this.expected(spec, charter);
+			const plan = await this.#parts.work.plan(spec, who, proposal.submitter);
 			const budget = this.costOf(spec, plan);
-			return { ...refusal, ...(budget && { budget }) };
+			const notices = foreseen(spec, plan, {
+				own: this.#options.datasets.forAdmission(spec.data.set),
+				participants: who.participants - agreement.responses.filter(({ accept }) => !accept).length,
+				declared: agreement.responses.flatMap(({ accept, publicSize }) => (accept ? (publicSize ?? []) : [])),
+			});
+			return { here: { ...refusal, ...(budget && { budget }) }, notices };
 		} catch (error) {
 			this.#options.log.debug({ job: jobId, err: error }, "could not estimate the job's budget cost");
-			return refusal;
+			return { here: refusal };
 		}
 	}
 
@@ -119,6 +128,13 @@ export class JobDecisions {
 			dataset: spec.data.set,
 			costs: costsOf(plan, traitsOf(spec).promise),
 		});
+	}
+
+	/** Returns the ledger's epsilon for a job alone, if it is finite. The job must have a {@link costOf}. */
+	ledgerEpsilonOf(spec: Judged["spec"], plan: JobPlan): number | undefined {
+		const { ledger } = this.#options.budgets;
+		const epsilon = ledger.epsilonAlone(spec.data.set, costsOf(plan, traitsOf(spec).promise));
+		return Number.isFinite(epsilon) ? epsilon : undefined;
 	}
 
 	/**
@@ -255,6 +271,7 @@ export class JobDecisions {
 		const verdict = await judgeJob({
 			spec,
 			charter,
+			currentCharter: this.#options.charter(),
 			policy,
 			messageBytes: limits.messageBytes,
 			ledger: budgets.ledger,

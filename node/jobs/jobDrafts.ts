@@ -2,14 +2,19 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
+import { withChosenPrivacy } from "../../src/catalog/openPrivacy.ts";
 import {
 	checkAnyJob,
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "../../src/catalog/specification.ts";
 import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
+import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import type { JsonObject } from "../api/common.ts";
+import { peerNamed, rosterOf } from "../federation/roster.ts";
+import { foreseen } from "./admission/foresight.ts";
 import { requireMessageRoom } from "./admission/resourceLimits.ts";
+import { requireEnoughUpgraded } from "./admission/upgrades.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Protocols } from "./protocols.ts";
@@ -31,21 +36,25 @@ export class JobDrafts {
 		this.#parts = parts;
 	}
 
-	async draft(job: JsonObject, charter: Charter): Promise<Draft> {
+	async draft(given: JsonObject, charter: Charter): Promise<Draft> {
 		const { self, datasets, evaluatedModels } = this.#options;
+		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
 		const notices: string[] = [];
-		const spec = checkAnyJob(
+		const checked = checkAnyJob(
 			await this.#parts.protocols.named(await datasets.attachedJobs.named(job)),
 			(notice) => notices.push(notice),
 			(name) => datasets.get(name)?.description,
 		);
-		const own = datasets.get(spec.data.set);
+		const own = datasets.get(checked.data.set);
+		const spec = withChosenPrivacy(checked, job, own?.description, charter.rules.privacyFloor);
 		const proposed = await evaluatedModels.withDerivation(asProposed(spec));
 		const resolved = resolveSpecification(proposed, own?.description);
 		const who = this.#parts.decisions.expected(resolved, charter);
+		notices.push(...requireEnoughUpgraded(resolved, charter, this.#options.network));
 		const plan = await this.#parts.work.plan(resolved, who, self.peer);
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
-		notices.push(...(await this.#checkStart(resolved)));
+		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
+		notices.push(...(await this.#checkStart(resolved)), ...foreseen(resolved, plan, sizes));
 		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}
 

@@ -14,11 +14,13 @@ import type { Budgets } from "../budget/budgets.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { NodeMetrics } from "../logging/metrics.ts";
 import type { Network } from "../network/port.ts";
+import { withCohortRule } from "./admission/charterFloor.ts";
 import { DivergedJobs, endsJobHere } from "./runs/failures.ts";
-import { agreementEvent, type JobEventData, restartEvent } from "./runs/jobEvents.ts";
+import { agreementEvent, type JobEventData, organizationOf, restartEvent } from "./runs/jobEvents.ts";
 import type { FinishedRound, RoundModel } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
-import { type ExactRuleOptions, refusalByExactRule } from "./runtime/exactRule.ts";
+import { type CurrentRulesOptions, refusalByCurrentRules } from "./runtime/currentRules.ts";
+import type { Departures } from "./runtime/departures.ts";
 import type { JobEvent, JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
@@ -29,7 +31,7 @@ import type { RoundHistory } from "./state/roundHistory.ts";
 import { roundViewOf } from "./status/jobViews.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
-export interface JobProgressOptions extends ExactRuleOptions {
+export interface JobProgressOptions extends CurrentRulesOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly network: Pick<Network, "announce">;
 	readonly budgets: Budgets;
@@ -52,10 +54,16 @@ export interface JobParts {
 	readonly entries: JobEntries;
 	readonly work: LocalWork;
 	readonly runs: Runs;
+	readonly departures: Departures;
 	/** Called when a job is proposed and needs a decision. */
 	readonly onProposed: (job: JobRuntime) => Promise<void>;
 	/** Called when a job has ended and released its slot. */
 	readonly onEnded: (job: JobRuntime) => void;
+}
+
+interface Cause {
+	readonly code?: string;
+	readonly caller?: Caller | undefined;
 }
 
 /** Gossip topic on which coordinators announce certified rounds. */
@@ -72,13 +80,15 @@ const JOINABLE = "the job has started without this organization; approve it to j
 export class JobProgress {
 	readonly #options: JobProgressOptions;
 	readonly #parts: JobParts;
-	/** Jobs that are waiting only for participants to reconnect. */
-	readonly #outOfReach = new Set<string>();
+	/** Jobs that are waiting only for participants to reconnect, with the reason that was given. */
+	readonly #outOfReach = new Map<string, string>();
 	/** The time of each job's last announcement. */
 	readonly #announcedMs = new Map<string, number>();
 	/** Jobs reported as exceeding their epsilon since the node started. */
 	readonly #exceeding = new Set<string>();
 	readonly #diverged = new DivergedJobs();
+	/** The changes of state that are still being written. */
+	readonly #changes = new Set<Promise<void>>();
 
 	constructor(options: JobProgressOptions, parts: JobParts) {
 		this.#options = options;
@@ -109,7 +119,7 @@ export class JobProgress {
 				return;
 			case "takenUp": {
 				const isCompleted = states.of(job.jobId) === "completed";
-				const refusal = isCompleted ? undefined : await refusalByExactRule(job, this.#options);
+				const refusal = isCompleted ? undefined : await refusalByCurrentRules(job, this.#options);
 				if (refusal === undefined) await this.#parts.entries.takenUp(job);
 				else job.endFor(refusal);
 				return;
@@ -132,6 +142,8 @@ export class JobProgress {
 				return;
 			case "continues":
 				if (states.of(job.jobId) === "waiting") await this.setState(job, "running");
+				// A round can be certified without a participant that the next one needs.
+				if (traitsOf(job.spec).fixedSet) await this.noteReach(job);
 				return;
 			case "withdrawn":
 				this.#diverged.withdrawn(job.jobId, event.code, event.reason, this.#options.nowMs());
@@ -148,6 +160,7 @@ export class JobProgress {
 				await this.#options.onRound(job, event.model);
 				return;
 			case "done":
+				if (event.failure !== undefined) return this.onEvent(job, { kind: "failed", error: event.failure });
 				await this.setState(job, "completed");
 				// Not awaited, because the others may still need this participant to answer.
 				this.#finish(job).catch(this.#options.onFatal);
@@ -159,13 +172,21 @@ export class JobProgress {
 	 * Changes a job's state. Durable when it resolves.
 	 * @param cause why the job ended, for the audit log
 	 */
-	async setState(
-		job: JobRuntime,
-		state: JobState,
-		reason?: string,
-		cause: { readonly code?: string; readonly caller?: Caller | undefined } = {},
-	): Promise<void> {
-		const { states, slots, keeping, entries, onEnded } = this.#parts;
+	setState(job: JobRuntime, state: JobState, reason?: string, cause: Cause = {}): Promise<void> {
+		const change = this.#change(job, state, reason, cause).finally(() => this.#changes.delete(change));
+		this.#changes.add(change);
+		return change;
+	}
+
+	/** Resolves when the changes of state that have begun are written, so that the store can close. */
+	async settled(): Promise<void> {
+		await Promise.allSettled(this.#changes);
+	}
+
+	async #change(job: JobRuntime, state: JobState, given: string | undefined, cause: Cause): Promise<void> {
+		const { states, slots, keeping, entries, departures, onEnded } = this.#parts;
+		// Any other reason would promise that the job resumes.
+		const reason = (state === "waiting" ? departures.notice(job) : undefined) ?? given;
 		// A completed job is reopened only to serve its model, so later failures do not change its state.
 		if (states.of(job.jobId) === "completed" && state !== "completed") return;
 		const ends = isEnd(state) && states.of(job.jobId) !== state;
@@ -177,6 +198,7 @@ export class JobProgress {
 		if (states.hasEnded(job.jobId)) {
 			this.#forget(job.jobId);
 			this.#diverged.progressed(job.jobId);
+			departures.forget(job.jobId);
 			slots.leave(job.jobId);
 			onEnded(job);
 		}
@@ -190,6 +212,14 @@ export class JobProgress {
 		return agreement.ownResponse === undefined && this.#parts.states.reasonOf(jobId) === MISSED;
 	}
 
+	/** Ends a started job that the rules in force refuse. A job that has not started is checked when it does. */
+	async applyAmendment(job: JobRuntime): Promise<void> {
+		const isUnderWay = () => job.participates && !this.#parts.states.hasEnded(job.jobId);
+		if (!isUnderWay()) return;
+		const refusal = await refusalByCurrentRules(job, this.#options);
+		if (refusal !== undefined && isUnderWay()) job.endFor(refusal);
+	}
+
 	/** Ends a job whose local training diverged, if the others cannot complete a round without this node. */
 	endHopeless(job: JobRuntime): void {
 		const reason = this.#diverged.hopeless(job.jobId, job.spec.aggregation, this.#options.nowMs());
@@ -198,13 +228,29 @@ export class JobProgress {
 		job.endFor(reason);
 	}
 
+	/** Lets a job continue without former members, or fails it if it cannot. */
+	async applyDepartures(job: JobRuntime): Promise<void> {
+		const { states, departures } = this.#parts;
+		const { jobId } = job;
+		if (states.hasEnded(jobId)) return;
+		const { departed } = job;
+		if (departed.length > 0) job.run?.leaveOut?.(departed);
+		const failure = departures.failure(job, this.#options.nowMs());
+		if (failure !== undefined) return job.endFor(failure);
+		const notice = departures.notice(job);
+		if (notice !== undefined && states.of(jobId) === "waiting" && states.reasonOf(jobId) !== notice)
+			await this.setState(job, "waiting", notice);
+	}
+
 	/** Marks a job as waiting while too few participants are connected, and as running when they are back. */
 	async noteReach(job: JobRuntime): Promise<void> {
 		const id = job.jobId;
 		const state = this.#parts.states.of(id);
 		const reason = job.outOfReach();
-		if (reason !== undefined && state === "running") {
-			this.#outOfReach.add(id);
+		const given = this.#outOfReach.get(id);
+		const isOutdated = state === "waiting" && given !== reason && given === this.#parts.states.reasonOf(id);
+		if (reason !== undefined && (state === "running" || isOutdated)) {
+			this.#outOfReach.set(id, reason);
 			await this.setState(job, "waiting", reason);
 		} else if (reason === undefined && this.#outOfReach.delete(id) && state === "waiting") {
 			await this.setState(job, "running");
@@ -231,11 +277,18 @@ export class JobProgress {
 				if (this.#parts.states.of(job.jobId) === "proposed") await this.setState(job, "proposed", MISSED);
 				return;
 			case "refused":
-				await this.setState(job, "rejected", output.reason);
+				await this.setState(
+					job,
+					"rejected",
+					withCohortRule(output.reason, job.charter, job.agreement.acceptancesNeeded),
+				);
 				return;
-			case "aborted":
-				await this.setState(job, "aborted", output.reason);
+			case "aborted": {
+				// Any participant can end a job with a fixed set.
+				const by = traitsOf(job.spec).fixedSet ? `${organizationOf(job.charter, output.by)} ended it: ` : "";
+				await this.setState(job, "aborted", `${by}${output.reason}`);
 				return;
+			}
 		}
 	}
 
@@ -243,11 +296,13 @@ export class JobProgress {
 		const { states, slots, entries } = this.#parts;
 		if (job.participates && !states.hasEnded(job.jobId)) await entries.started(job);
 		const state = states.of(job.jobId);
+		// This organization withdrew between its approval and the start, and the others would wait for it.
+		if (state === "aborted" && traitsOf(job.spec).fixedSet) job.abort("it withdrew before the start");
 		// A later generation: more members have joined.
 		if (generation > 0 && state !== "proposed") return;
 		if (job.participates) {
 			if (!job.paused && state !== "completed")
-				await this.setState(job, slots.enter(job.jobId, this.#options.nowMs()) ? "running" : "queued");
+				await this.setState(job, slots.enter(job, this.#options.nowMs()) ? "running" : "queued");
 			return;
 		}
 		const missed = job.agreement.isOpen ? JOINABLE : MISSED;
@@ -259,7 +314,8 @@ export class JobProgress {
 		const { self, budgets, nowMs, onRound } = this.#options;
 		const { slots, keeping, entries, history } = this.#parts;
 		const { round, outcome, usage, stateHash } = finished;
-		const { promise, rounds } = traitsOf(job.spec);
+		const { promise, rounds: mostRounds } = traitsOf(job.spec);
+		const rounds = finished.endsJob ? round + 1 : mostRounds;
 		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
 		slots.progressed(job.jobId, nowMs());

@@ -1,12 +1,16 @@
 /** Builds the RPC's views of a job: its summary, details, live status and rounds. */
+
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
+import { outdatedMembers } from "./admission/upgrades.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
+import { leftOutNotices } from "./runs/training/fixedSet.ts";
 import type { AttendedClock } from "./runtime/attendedClock.ts";
+import type { Departures } from "./runtime/departures.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
 import type { JobStates } from "./state/jobStates.ts";
@@ -14,6 +18,7 @@ import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RoundHistory } from "./state/roundHistory.ts";
 import type { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { jobNow } from "./status/jobNow.ts";
+import { JobPeople } from "./status/jobPeople.ts";
 import { detailOf, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
 
 interface Parts {
@@ -22,6 +27,7 @@ interface Parts {
 	readonly answers: MemberAnswers;
 	readonly decisions: JobDecisions;
 	readonly waits: CoordinatorWaits;
+	readonly departures: Departures;
 	readonly slots: JobSlots;
 	readonly clock: AttendedClock;
 }
@@ -29,10 +35,12 @@ interface Parts {
 export class JobReports {
 	readonly #options: JobsOptions;
 	readonly #parts: Parts;
+	readonly #people: JobPeople;
 
 	constructor(options: JobsOptions, parts: Parts) {
 		this.#options = options;
 		this.#parts = parts;
+		this.#people = new JobPeople(options.store.audit);
 	}
 
 	async show(job: JobRuntime): Promise<JobDetail> {
@@ -43,18 +51,23 @@ export class JobReports {
 			answers: await this.#parts.answers.of(job),
 			peers: this.#options.network.peers(),
 		};
-		const here = await this.#parts.decisions.outlook(job);
+		const { here, notices: foreseen = [] } = (await this.#parts.decisions.outlook(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
 		const notices = [
 			...noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set)),
+			...foreseen,
+			...(this.#parts.states.hasEnded(job.jobId) ? [] : this.#upgradeNotices(job)),
+			...(traitsOf(job.spec).fixedSet ? leftOutNotices(job.charter, job.participants) : []),
 			...(excess === undefined ? [] : [excess]),
 		];
+		const people = await this.#people.of(job);
 		const summary = await this.summary(job);
 		// A job that has ended meanwhile would be shown without its last round.
 		if (summary.state !== state) return this.show(job);
 		return {
 			...summary,
 			...detailOf(job, known),
+			...people,
 			...(here === undefined ? {} : { here }),
 			...(notices.length === 0 ? {} : { notices }),
 		};
@@ -94,9 +107,19 @@ export class JobReports {
 			answers,
 			wait,
 			queue: this.#parts.slots.queue,
+			shortfall: this.#parts.departures.notice(job),
 			nowMs: this.#parts.clock.nowMs(),
 		};
-		return { ...summary, now: jobNow(job, known) };
+		const now = jobNow(job, known);
+		return {
+			...summary,
+			now: now && { ...now, message: [now.message, ...this.#upgradeNotices(job)].join(" ") },
+		};
+	}
+
+	/** Names the members whose builds keep them out of the job. */
+	#upgradeNotices({ spec, charter }: JobRuntime): string[] {
+		return outdatedMembers(spec, charter, this.#options.network).map(({ message }) => message);
 	}
 
 	async rounds({ jobId, spec }: JobRuntime, first: number): ReturnType<JobService["rounds"]> {

@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
@@ -14,12 +14,16 @@ import {
 	verifyProposal,
 } from "../../protocols/agreement/index.ts";
 import { charterHash, memberOf } from "../../protocols/federation/index.ts";
+import type { NamedMember } from "../../src/audit/memberNames.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import type { CallContext, Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobSummary } from "../api/jobs/jobs.ts";
+import { peerNamed, rosterOf } from "../federation/roster.ts";
+import { isExcused } from "../network/excuses.ts";
 import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
@@ -34,8 +38,10 @@ import type { JobsOptions } from "./jobsOptions.ts";
 import { JournalRecovery } from "./journalRecovery.ts";
 import { type ProposedTraining, Protocols } from "./protocols.ts";
 import { RoundsInFlight } from "./roundsInFlight.ts";
+import { organizationOf } from "./runs/jobEvents.ts";
 import { Runs } from "./runs/runs.ts";
 import { AttendedClock } from "./runtime/attendedClock.ts";
+import { Departures } from "./runtime/departures.ts";
 import { exactResultsBefore } from "./runtime/exactResults.ts";
 import { hasExactResult, jobDisclosure } from "./runtime/jobDisclosure.ts";
 import { JobRuntime } from "./runtime/jobRuntime.ts";
@@ -46,14 +52,14 @@ import { JobStates } from "./state/jobStates.ts";
 import { MemberAnswers } from "./state/memberAnswers.ts";
 import { RecordKeeping } from "./state/recordKeeping.ts";
 import { RoundHistory } from "./state/roundHistory.ts";
+import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { judgeDraft } from "./status/jobCheck.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 import { LocalWork } from "./tasks/localWork.ts";
 
-/** A job that certifies no round for this long lends its slot to the next queued job. */
-const SLOT_PATIENCE_MS = 120_000;
+const SLOT_PATIENCE = { firstRoundMs: 5_000, anyRoundMs: 120_000 };
 const SLOT_CHECK_MS = 5_000;
 const roundAnnouncementSchema = z.strictObject({ jobId: z.string().max(64), round: z.int().min(0) });
 
@@ -69,6 +75,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #protocols: Protocols;
 	readonly #runs: Runs;
 	readonly #slots: JobSlots;
+	readonly #departures: Departures;
 	readonly #keeping: RecordKeeping;
 	readonly #entries: JobEntries;
 	readonly #progress: JobProgress;
@@ -80,6 +87,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #recovery: JournalRecovery;
 	readonly #reports: JobReports;
 	readonly #drafts: JobDrafts;
+	readonly #unread: UnreadJobs;
 	readonly #clock = new AttendedClock();
 	#stopping = false;
 	#inFlight: RoundsInFlight | undefined;
@@ -88,19 +96,22 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#options = options;
 		this.#states = states;
 		this.#history = history;
+		this.#unread = new UnreadJobs(options.log);
 		this.#answers = new MemberAnswers(options.store);
 		const { running, taskSeconds } = options.limits;
 		this.#work = new LocalWork({ ...options, taskTimeoutMs: taskSeconds * 1000 });
 		this.#keyChecks = new KeyChecks(options.datasets, options.self.peer);
 		this.#protocols = new Protocols(options, this.#work);
 		this.#runs = new Runs(this.#work, options.of);
-		this.#slots = new JobSlots(running, SLOT_PATIENCE_MS);
+		this.#slots = new JobSlots(running, SLOT_PATIENCE);
 		this.#starting = new StartingParameters({ ...options, models: options.startingModels });
 		this.#startBeacons = new StartBeacons(options.store, options.beacons);
 		this.#waits = new CoordinatorWaits(options);
 		this.#keeping = new RecordKeeping(options.store, options.budgets);
 		this.#entries = new JobEntries(options);
+		this.#departures = new Departures(this.#runs);
 		this.#progress = new JobProgress(options, {
+			departures: this.#departures,
 			states,
 			history,
 			answers: this.#answers,
@@ -135,6 +146,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			waits: this.#waits,
 			slots: this.#slots,
 			clock: this.#clock,
+			departures: this.#departures,
 		});
 		this.#drafts = new JobDrafts(options, {
 			protocols: this.#protocols,
@@ -157,7 +169,10 @@ export class Jobs implements Omit<JobService, "check"> {
 				continue;
 			const proposal = proposalAmong(written);
 			// The journal may also hold single-organization jobs, and jobs of another federation.
-			if (proposal?.federationId === options.federationId) jobs.#take(proposal, written);
+			if (proposal?.federationId !== options.federationId) continue;
+			const job = jobs.#take(proposal, written);
+			// The other members keep their slots for the jobs that were running, so those come first.
+			if (jobs.#states.isRunning(job.jobId)) jobs.#slots.enter(job, options.nowMs());
 		}
 		jobs.#listen();
 		return jobs;
@@ -188,7 +203,10 @@ export class Jobs implements Omit<JobService, "check"> {
 			}),
 		);
 		const slotCheck = setInterval(() => {
-			for (const job of this.#jobs.values()) this.#progress.endHopeless(job);
+			for (const job of this.#jobs.values()) {
+				this.#progress.endHopeless(job);
+				if (!this.#stopping) this.#progress.applyDepartures(job).catch(onFatal);
+			}
 			this.#admitNext();
 			if ([...this.#jobs.keys()].every((jobId) => this.#states.hasEnded(jobId))) this.#clock.stop();
 			else this.#clock.start();
@@ -210,7 +228,23 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#stopping = true;
 		for (const unsubscribe of this.#unsubscribe) unsubscribe();
 		this.#startBeacons.stop();
-		await Promise.all([this.#dropped, ...[...this.#jobs.values()].map((job) => job.stop())]);
+		await Promise.all([...this.#jobs.values()].map((job) => job.stop()));
+		await this.#progress.settled();
+		await this.#dropped;
+	}
+
+	/** Applies the rules and the membership of a new charter version to the jobs under way. */
+	charterChanged(): void {
+		if (this.#stopping) return;
+		for (const job of this.#jobs.values()) {
+			this.#progress.applyAmendment(job).catch(this.#options.onFatal);
+			this.#progress.applyDepartures(job).catch(this.#options.onFatal);
+		}
+	}
+
+	/** The members that a new job can name. */
+	get roster(): NamedMember[] {
+		return rosterOf(this.#options.charter());
 	}
 
 	get running(): number {
@@ -255,13 +289,14 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/**
 	 * Returns the job whose id starts with this prefix.
-	 * @throws AlthingError `job.not_found` unless exactly one matches
+	 * @throws AlthingError `job.not_found` unless exactly one matches, or `job.upgrade_needed`
 	 */
 	find(prefix: string): JobRuntime {
 		const exact = this.#jobs.get(prefix);
 		if (exact !== undefined) return exact;
 		const found = [...this.#jobs.values()].filter((job) => job.jobId.startsWith(prefix));
 		const [only] = found;
+		if (only === undefined) this.#unread.refuse(prefix);
 		if (only === undefined || found.length > 1) {
 			const why =
 				found.length > 1
@@ -320,13 +355,17 @@ export class Jobs implements Omit<JobService, "check"> {
 		});
 	}
 
-	plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {
-		return this.#protocols.compared(spec, given);
+	async plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {
+		return this.#protocols.compared(this.#withPeerIds(spec), given);
 	}
 
 	/** See {@link Protocols.training}. */
-	training(spec: JsonObject): Promise<ProposedTraining | undefined> {
-		return this.#protocols.training(spec);
+	async training(spec: JsonObject): Promise<ProposedTraining | undefined> {
+		return this.#protocols.training(this.#withPeerIds(spec));
+	}
+
+	#withPeerIds(spec: JsonObject): JsonObject {
+		return withPeerIds(spec, (text) => peerNamed(this.roster, text));
 	}
 
 	/** Returns the jobs that need approval, or consent to continue. */
@@ -360,6 +399,8 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
 		const job = this.find(params.job);
+		// An approval would use up quotas for nothing.
+		if (this.#states.of(job.jobId) === "failed") this.#departures.requireNone(job);
 		await this.#decisions.approve(job, context?.caller);
 		return this.#reports.summary(job);
 	}
@@ -373,7 +414,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#reports.summary(job);
 	}
 
-	/** Aborts a job. The submitter's abort ends it everywhere; any other organization only withdraws. */
+	/**
+	 * Aborts a job. It ends everywhere if this is the submitter, or a participant that the job cannot do without. Any
+	 * other organization only withdraws.
+	 */
 	async abort(
 		params: { job: string; reason?: string | undefined },
 		context?: CallContext,
@@ -382,7 +426,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const reason = params.reason ?? "aborted by its operator";
 		const caller = context?.caller;
 		this.#requireOpen(job);
-		if (job.proposal.submitter === this.#options.self.peer) job.abort(reason);
+		if (job.agreement.mayAbort(job.self)) job.abort(reason);
 		else {
 			await Promise.all([this.#decisions.respond(job, false, reason, { by: "person", caller }), job.pause()]);
 		}
@@ -414,7 +458,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (state === "running" || state === "proposed" || state === "queued") return this.#reports.summary(job);
 		await job.pause();
 		const started = job.agreement.started !== undefined;
-		if (started && this.#slots.enter(job.jobId, this.#nowMs)) await this.#takeUp(job);
+		if (started && this.#slots.enter(job, this.#nowMs)) await this.#takeUp(job);
 		else {
 			await this.#progress.setState(job, started ? "queued" : "proposed");
 			job.unpause();
@@ -489,6 +533,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				nowMs: options.nowMs,
 				attendedMs: () => this.#clock.nowMs(),
 				charter,
+				currentCharter: options.charter,
 				beacons: options.beacons,
 				startBeacon: (start) => this.#startBeacons.of(start),
 				characteristics: options.characteristics,
@@ -540,7 +585,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	#receiveUnknown(from: PeerId, body: Uint8Array): void {
-		const { log, federationId } = this.#options;
+		const { log, federationId, network } = this.#options;
 		try {
 			const message = decodeAgreementMessage(body);
 			if (message.kind !== "proposal") return;
@@ -568,9 +613,19 @@ export class Jobs implements Omit<JobService, "check"> {
 				);
 				return;
 			}
+			this.#takeProposed(from, proposal);
+		} catch (error) {
+			if (!isExcused(network, from, error)) log.warn({ peer: from, err: error }, "dropped a job message");
+		}
+	}
+
+	/** @throws AlthingError as {@link #take} does, unless a newer build sent a job that this one cannot read */
+	#takeProposed(from: PeerId, proposal: JobProposal): void {
+		try {
 			this.#take(proposal, []);
 		} catch (error) {
-			log.warn({ peer: from, err: error }, "dropped a job message");
+			if (!hasCode(error, "job.invalid") || !this.#options.network.versions?.excuses(from)) throw error;
+			this.#unread.note(jobIdOf(proposal), organizationOf(this.#options.charter(), proposal.submitter));
 		}
 	}
 

@@ -3,6 +3,7 @@
  * federation on this machine.
  */
 
+import { withChosenPrivacy } from "../../src/catalog/openPrivacy.ts";
 import {
 	AUTOMATIC,
 	anyReading,
@@ -14,6 +15,7 @@ import {
 	checkAnyJob,
 	type ResolvedSpecification,
 	resolveSpecification,
+	techniqueNamedBy,
 } from "../../src/catalog/specification.ts";
 import { ALL_TECHNIQUES, asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
@@ -81,7 +83,8 @@ export class Protocols {
 	 * @throws AlthingError `job.invalid`, `job.below_privacy_floor`
 	 */
 	async training(job: OpenJob): Promise<ProposedTraining | undefined> {
-		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === job.technique)) return undefined;
+		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === techniqueNamedBy(job)))
+			return undefined;
 		const { charter, datasets } = this.#options;
 		const notices: string[] = [];
 		const checked = checkAnyJob(
@@ -89,7 +92,9 @@ export class Protocols {
 			(notice) => notices.push(notice),
 			(name) => datasets.get(name)?.description,
 		);
-		const spec = resolveSpecification(asProposed(checked), datasets.get(checked.data.set)?.description);
+		const own = datasets.get(checked.data.set)?.description;
+		const chosen = withChosenPrivacy(checked, job, own, charter().rules.privacyFloor);
+		const spec = resolveSpecification(asProposed(chosen), own);
 		return { spec, who: requireCharter(spec, charter()), notices };
 	}
 

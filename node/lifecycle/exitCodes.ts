@@ -27,6 +27,8 @@ const BY_CODE: Readonly<Record<string, ExitCode>> = {
 	"rpc.port_taken": EXIT.busy,
 	"rpc.socket_in_use": EXIT.busy,
 	"network.cannot_listen": EXIT.configuration,
+	"network.bad_certificate": EXIT.configuration,
+	"egress.bad_file": EXIT.configuration,
 	"health.listen_failed": EXIT.configuration,
 	"rpc.cannot_listen": EXIT.configuration,
 	"rpc.socket_path_too_long": EXIT.configuration,

@@ -30,6 +30,8 @@ const OWN_HOST = /^(?:127(?:\.\d+){3}|localhost|\[::1\])(?::\d+)?$/;
 export function createHealthServer(options: {
 	host: string;
 	port: number;
+	/** Where the operator sets the port, for errors. */
+	setting?: string;
 	registry: Registry;
 	ready: () => Readiness | Promise<Readiness>;
 }): HealthServer {
@@ -46,7 +48,7 @@ export function createHealthServer(options: {
 		get port() {
 			return (server.address() as AddressInfo | null)?.port ?? 0;
 		},
-		start: () => listen(server, options.host, options.port),
+		start: () => listen(server, options.host, options.port, options.setting ?? "health.port in node.yaml"),
 		stop: () =>
 			new Promise((resolve) => {
 				server.close(() => resolve());
@@ -100,7 +102,7 @@ function reply(response: ServerResponse, status: number, contentType: string, bo
 	response.end(body);
 }
 
-function listen(server: Server, host: string, port: number): Promise<void> {
+function listen(server: Server, host: string, port: number, setting: string): Promise<void> {
 	return new Promise((resolve, reject) => {
 		const failed = (cause: NodeJS.ErrnoException) => {
 			const taken = cause.code === "EADDRINUSE";
@@ -108,7 +110,7 @@ function listen(server: Server, host: string, port: number): Promise<void> {
 				new AlthingError(
 					taken ? "health.port_taken" : "health.listen_failed",
 					taken
-						? `Port ${port} on ${host} for the health endpoints is taken. Set health.port in node.yaml to another port, or to 0 for a free one.`
+						? `Port ${port} on ${host} for the health endpoints is taken. Set ${setting} to another port, or to 0 for a free one.`
 						: `The health endpoints cannot listen on ${host}:${port}: ${cause.message}.`,
 					{ host, port },
 					{ cause },

@@ -5,6 +5,7 @@
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { Figure } from "../../src/charts/figure.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
@@ -187,6 +188,12 @@ export class Models implements ModelService {
 		const predictions = await model.predict(rows, personal);
 		const outside = outsideCohort(rows, spec.data.description);
 		return outside === undefined ? predictions : { ...predictions, outsideCohort: outside };
+	}
+
+	/** Returns the figures that explain a job's model. There are none without a model, or for a network. */
+	async figures(jobId: string): Promise<Figure[]> {
+		const model = (await this.#recorded.ofJob(jobId))?.model;
+		return model instanceof JobTrees ? await model.figures() : [];
 	}
 
 	/** Returns the ids of finished jobs with several participants and a shared model. */

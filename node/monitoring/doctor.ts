@@ -12,9 +12,11 @@ import type { BudgetTime } from "../budget/budgetClock.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";
-import { upgradeNotes } from "../network/upgrades.ts";
 import { keyChecks } from "../threshold/keyCheck.ts";
+import { candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
+import { policyChecks } from "./policyCheck.ts";
 import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
+import { versionChecks } from "./versionChecks.ts";
 
 type Check = DoctorReport["checks"][number];
 
@@ -41,6 +43,8 @@ export async function examineNode(node: {
 	readonly accounts?: readonly AccountStanding[];
 	/** The status of the federation's key, if this node is a member. */
 	readonly key?: KeyStatus | undefined;
+	/** The checks of the proxy and the certificates. */
+	readonly connections?: readonly Check[];
 	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
 	const checks = [
@@ -56,8 +60,10 @@ export async function examineNode(node: {
 		...(await backends(node.config)),
 		...(await files(node.datasets ?? [])),
 		...budgets(node.accounts ?? []),
+		...policyChecks(node.config.policy),
 		...federation(node.federation),
 		...keyChecks(node.key),
+		...(node.connections ?? []),
 		...(node.witnessing ?? []),
 	];
 	return { healthy: checks.every(({ state }) => state !== "failed"), checks };
@@ -192,36 +198,17 @@ async function backends(config: NodeConfig): Promise<Check[]> {
 	});
 }
 
-/** Reports nothing if all known peers use this node's protocol version. */
-function versions({ chain, network }: Federation): Check[] {
-	const organizations = new Map(chain?.head.members.map(({ peer, organization }) => [peer, organization]));
-	const peers = network?.peers() ?? [];
-	const named = peers.map(({ peer, upgrade }) => ({ name: organizations.get(peer) ?? peer, upgrade }));
-	const isBehind = peers.some(({ upgrade }) => upgrade?.who === "self");
-	return upgradeNotes(named).map((detail) => ({
-		name: "versions",
-		state: isBehind ? "failed" : "warning",
-		detail,
-		remedy: isBehind
-			? "upgrade this node: see docs/how-to/backup-and-upgrade.md"
-			: "ask them to upgrade; rounds continue without them while a quorum is connected",
-	}));
-}
-
 function federation(node: Federation): Check[] {
-	const { chain, network } = node;
+	const { chain, network, candidacy } = node;
+	if (candidacy !== undefined)
+		return [...versionChecks(node), ...candidacyChecks(candidacy, network?.status())];
 	if (chain === undefined || network === undefined) {
 		return [
-			...versions(node),
+			...versionChecks(node),
 			{
 				name: "federation",
 				state: "warning",
-				detail:
-					chain !== undefined
-						? `no longer a member of ${chain.head.federation}`
-						: network === undefined
-							? "none"
-							: "waiting for admission",
+				detail: chain === undefined ? "none" : `no longer a member of ${chain.head.federation}`,
 				remedy: "create one with `althing federation create`, or join with a ticket",
 			},
 		];
@@ -230,21 +217,7 @@ function federation(node: Federation): Check[] {
 	const electorate = electorateOf(chain.head);
 	const q = quorum(electorate);
 	const n = electorate.members.length;
-	const up = status.peers.filter(({ connected }) => connected).length + 1;
 	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down`;
-	const missing = status.missingMembers.length;
-	const reach: Check =
-		missing === 0
-			? { name: "peers", state: "ok", detail: `all ${n - 1} other members are connected` }
-			: {
-					name: "peers",
-					state: up >= q ? "warning" : "failed",
-					detail: `${missing} of ${n - 1} other members are not connected: ${status.missingMembers.map((peer) => node.organizations().get(peer) ?? peer).join(", ")}`,
-					remedy:
-						up >= q
-							? "they may be down; rounds continue without them"
-							: "no quorum: check the network and contact the other members",
-				};
 	return [
 		decisions(
 			`${chain.head.federation}, charter version ${chain.head.version}; ${bound}`,
@@ -252,8 +225,9 @@ function federation(node: Federation): Check[] {
 			chain.head,
 		),
 		{ name: "protection", state: "ok", detail: protectionOf(chain.head) },
-		reach,
-		...versions(node),
+		...memberChecks(electorate, status.peers, (peer) => node.organizations().get(peer) ?? peer),
+		...relayChecks(status),
+		...versionChecks(node),
 		{
 			name: "addresses",
 			state: status.addresses.length > 0 ? "ok" : "warning",

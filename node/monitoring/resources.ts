@@ -73,8 +73,9 @@ export class Resources {
 	}
 
 	async #memberClocks(): Promise<NodeResources["clock"]["members"]> {
-		const { network } = this.#parts.federation;
-		if (network === undefined) return [];
+		const { chain, network } = this.#parts.federation;
+		// Members count a candidate's request as a fault.
+		if (chain === undefined || network === undefined) return [];
 		const connected = this.#connectedMembers();
 		const everyMs = this.#lacksAnswers ? ASK_AGAIN_MS : ASK_EVERY_MS;
 		const [atMs, whom] = [performance.now(), connected.join()];

@@ -37,7 +37,59 @@ export interface UpgradeNeeded {
 	readonly to: string;
 }
 
-export interface PeerState {
+/** The steps of opening a link, in order. A direct TCP connection skips those from `proxy` to `relay`. */
+export const LINK_STEPS = [
+	"address",
+	"dns",
+	"tcp",
+	"proxy",
+	"tls",
+	"websocket",
+	"relay",
+	"handshake",
+	"version",
+] as const;
+
+/** Why the last attempt to link to a peer failed. */
+export interface LinkFailure {
+	readonly step: (typeof LINK_STEPS)[number];
+	/** The multiaddr that was dialed, or empty if none is known. */
+	readonly address: string;
+	/** What went wrong, as a clause without secrets, e.g. `the connection was refused`. */
+	readonly reason: string;
+	/** What to change or to ask the network team for, in whole sentences. */
+	readonly advice: string;
+}
+
+/** What a peer's last hello said about its build. Empty until it has sent one. The peer can claim anything. */
+export interface PeerRelease {
+	/** The name and version of the peer's software. */
+	readonly software?: string | undefined;
+	/** The digest of its code. Builds from before capabilities state none. */
+	readonly build?: string | undefined;
+	readonly capabilities?: readonly string[] | undefined;
+	/** The newest protocol version that both nodes speak. */
+	readonly protocolVersion?: number | undefined;
+	/** This node's capabilities that the peer lacks. */
+	readonly lacks?: readonly string[] | undefined;
+	/** The peer's capabilities that this node lacks. */
+	readonly lackedHere?: readonly string[] | undefined;
+	/** Set once {@link Versions.excuses} has excused one of its messages. */
+	readonly sentUnread?: true | undefined;
+	/** Set if a version mismatch prevents the link. */
+	readonly upgrade?: UpgradeNeeded | undefined;
+}
+
+export interface Versions {
+	of(peer: PeerId): PeerRelease;
+	/**
+	 * Whether to drop a peer's `UnreadMessage` without a fault, because its hello announced something that this build
+	 * lacks. Each call counts against the peer's allowance. Never ask about any other fault.
+	 */
+	excuses(peer: PeerId): boolean;
+}
+
+export interface PeerState extends PeerRelease {
 	readonly peer: PeerId;
 	readonly connected: boolean;
 	/** Round-trip time in ms of the last answered heartbeat. */
@@ -47,14 +99,14 @@ export interface PeerState {
 	readonly addresses: readonly string[];
 	readonly bytesIn: number;
 	readonly bytesOut: number;
-	/** The name and version of the peer's software, once the peer has reported them. */
-	readonly software?: string | undefined;
-	/** Set if a version mismatch prevents the link. */
-	readonly upgrade?: UpgradeNeeded | undefined;
+	/** Set while the peer has no link and the last attempt to open one failed. */
+	readonly failure?: LinkFailure | undefined;
 }
 
 export interface Network {
 	readonly self: PeerId;
+	/** Absent if all nodes run the same build, as in a simulation. */
+	readonly versions?: Versions | undefined;
 
 	/**
 	 * Sends a message on a channel, such as `job/3fa9…`. Resolves once the peer has the whole packet and has

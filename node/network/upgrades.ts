@@ -1,5 +1,26 @@
-/** Upgrade advice for incompatible protocol versions, shared by the log and all commands. */
-import type { UpgradeNeeded } from "./port.ts";
+/** Upgrade advice, shared by the log and all commands. */
+import type { PeerRelease, UpgradeNeeded } from "./port.ts";
+
+/** Names a build, such as `althing 0.3.0 (build 5f0c1e22a9d4)`. */
+export function buildText({ software = "an unknown build", build }: PeerRelease): string {
+	return build === undefined ? software : `${software} (build ${build})`;
+}
+
+/** Returns one sentence for each set of capabilities that this node or some peers lack, this node's first. */
+export function capabilityNotes(peers: readonly (PeerRelease & { readonly name: string })[]): string[] {
+	const grouped = (key: "lacks" | "lackedHere") =>
+		[...Map.groupBy(peers, (peer) => peer[key]?.join(", "))].flatMap(([lacked, group]) =>
+			lacked ? [{ lacked, names: group.map(({ name }) => name).join(", ") }] : [],
+		);
+	return [
+		...grouped("lackedHere").map(
+			({ lacked, names }) => `This node must upgrade to use these capabilities of ${names}: ${lacked}.`,
+		),
+		...grouped("lacks").map(
+			({ lacked, names }) => `${names} must upgrade to use these capabilities: ${lacked}.`,
+		),
+	];
+}
 
 /**
  * Returns one sentence per required upgrade, this node's first.

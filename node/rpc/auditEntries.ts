@@ -2,7 +2,7 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { NewEntry } from "../../src/audit/entry.ts";
-import type { Caller, TokenView } from "../api/call.ts";
+import { actorOf, type Caller, type TokenView } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { ModelFile } from "../api/jobs/models.ts";
 import type { Repeats } from "../audit/repeats.ts";
@@ -23,20 +23,22 @@ export class CallEntries {
 		this.#repeats = repeats;
 	}
 
-	async called({ tokenName: actor, tokenId, role, session }: Caller, method: string): Promise<void> {
+	async called(caller: Caller, method: string): Promise<void> {
+		const { tokenId, role, session } = caller;
 		const counted = (calls: number): NewEntry => ({
 			type: "rpc.called",
-			actor,
+			actor: actorOf(caller),
 			facts: { method, role, tokenId, session, calls },
 		});
 		await (POLLED.test(method) ? this.#repeats.note(counted) : this.#log.append(counted(1)));
 	}
 
 	/** @param method a name from the registry, never raw input from the caller */
-	refused({ tokenName: actor, tokenId, role, session }: Caller, method: string, code: string): Promise<void> {
+	refused(caller: Caller, method: string, code: string): Promise<void> {
+		const { tokenId, role, session } = caller;
 		return this.#repeats.note((calls) => ({
 			type: "rpc.refused",
-			actor,
+			actor: actorOf(caller),
 			facts: { method, role, tokenId, session, code, calls },
 		}));
 	}
@@ -46,12 +48,12 @@ export class CallEntries {
 	}
 
 	async exported(
-		{ tokenName: actor }: Caller,
+		caller: Caller,
 		format: string,
 		{ name: file, bytes, model, job }: ModelFile,
 	): Promise<void> {
 		const facts = { model, format, file, sha256: toHex(sha256(bytes)), sizeBytes: bytes.length };
-		await this.#log.append({ type: "model.exported", actor, job, facts });
+		await this.#log.append({ type: "model.exported", actor: actorOf(caller), job, facts });
 	}
 }
 

@@ -12,6 +12,7 @@
 import type { IncomingMessage } from "node:http";
 import { AlthingError } from "../../crypto/error.ts";
 import type { NodeEvent, ProblemDocument } from "../api/call.ts";
+import { USER_HEADER } from "../api/user.ts";
 import { sseEvents } from "./eventStreamReader.ts";
 import type { MethodName, ParamsOf, ResultOf } from "./methods/index.ts";
 
@@ -47,8 +48,14 @@ const STREAM_SILENCE_MS = 60_000;
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 const MAX_DOWNLOAD_BYTES = 2 * 1024 * 1024 * 1024;
 
-export function createRpcClient(options: { endpoint: Endpoint; token: string }): RpcClient {
-	const { endpoint, token } = options;
+/** @param options.user the name to record with the data directory's token. Other tokens have their own. */
+export function createRpcClient(options: {
+	endpoint: Endpoint;
+	token: string;
+	user?: string | undefined;
+}): RpcClient {
+	const { endpoint, token, user } = options;
+	const named = user === undefined ? {} : { [USER_HEADER]: encodeURIComponent(user) };
 	const base = "url" in endpoint ? endpoint.url.replace(/\/+$/, "") : "http://localhost";
 	const name = "url" in endpoint ? endpoint.url : endpoint.socketPath;
 
@@ -66,7 +73,7 @@ export function createRpcClient(options: { endpoint: Endpoint; token: string }):
 		return new Promise((resolve, reject) => {
 			const request = send(base + path, {
 				method,
-				headers: { authorization: `Bearer ${token}`, ...extra.headers },
+				headers: { authorization: `Bearer ${token}`, ...named, ...extra.headers },
 				// Use one connection per call, so that no idle socket keeps the process alive.
 				agent: false,
 				timeout: extra.timeoutMs,

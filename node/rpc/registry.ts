@@ -15,15 +15,22 @@
 import type { z } from "zod";
 import type { CallContext, Caller } from "../api/call.ts";
 import type { Role } from "../api/common.ts";
+import type { DoctorReport } from "../api/operations/node.ts";
+import type { ListedSession } from "../api/operations/sessions.ts";
 import type { Services } from "../api/services.ts";
 import type { TokenStore } from "./tokens.ts";
 
-/** Creates one-time sign-in links for the dashboard. */
-export interface DashboardLinks {
+/** The dashboard's sign-in links and sessions. */
+export interface DashboardService {
 	link(
 		caller: Caller,
 		request: { role?: Role | undefined; origin?: string | undefined },
 	): Promise<{ url: string; role: Role; expiresAt: string }>;
+	sessions(): ListedSession[];
+	/** Ends the sessions with this ID or identity. Throws `dashboard.session_not_found`. */
+	revoke(id: string): Promise<ListedSession[]>;
+	/** Checks the sign-in with OpenID Connect, if it is configured. */
+	checks(): Promise<DoctorReport["checks"]>;
 }
 
 /** A handler's context: the call, the daemon's services and the token store. */
@@ -31,7 +38,7 @@ interface MethodContext extends CallContext {
 	readonly services: Services;
 	readonly tokens: TokenStore;
 	/** Absent in calls from within the daemon. */
-	readonly dashboard?: DashboardLinks;
+	readonly dashboard?: DashboardService;
 }
 
 export interface Method<

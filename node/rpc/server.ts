@@ -18,19 +18,15 @@ import { checkSocketPath } from "../api/paths.ts";
 import type { Services } from "../api/services.ts";
 import { type DashboardSettings, dashboardSettings } from "../config/dashboard.ts";
 import { whyNotListening } from "../network/listenFailure.ts";
+import { Connector } from "../outbound/connector.ts";
 import { type Log, RpcApp } from "./app.ts";
 import type { CallEntries } from "./auditEntries.ts";
-import { DashboardOnDemand } from "./dashboard/onDemand.ts";
+import type { Outbound } from "./dashboard/oidc/provider.ts";
+import { DashboardOnDemand, LOOPBACK_HOST } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
 import type { ListenerBindings } from "./http/access.ts";
 import { defaultLimits, type RpcLimits } from "./limits.ts";
 import type { TokenStore } from "./tokens.ts";
-
-/**
- * Any port is accepted, because a tunnel may use a different one. DNS rebinding requires a different host
- * name.
- */
-const LOOPBACK_HOST = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 export interface HttpListener {
 	readonly host: string;
@@ -50,6 +46,8 @@ export interface RpcServerOptions {
 	readonly socketPath: string;
 	readonly http?: HttpListener | undefined;
 	readonly dashboard?: Partial<DashboardSettings> | undefined;
+	/** How to reach an OpenID provider. Defaults to direct connections, and secrets beside the socket. */
+	readonly outbound?: Outbound | undefined;
 	/** Records dashboard sessions. */
 	readonly audit?: Pick<AuditLog, "append"> | undefined;
 	/** The node's version, for the OpenAPI document. */
@@ -80,6 +78,8 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 	const dashboard = new DashboardOnDemand({
 		...options,
 		settings: dashboardSettings.parse(options.dashboard ?? {}),
+		limits,
+		outbound: options.outbound ?? { directory: dirname(socketPath), connector: new Connector() },
 		listen: startDashboard,
 	});
 	const app = new RpcApp({ ...options, dashboard, limits, stopping: stopping.signal });
@@ -170,6 +170,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 			try {
 				await startSocket();
 				if (http !== undefined) await startHttp(http);
+				await dashboard.start();
 			} catch (error) {
 				await stop();
 				throw error;

@@ -12,6 +12,7 @@ import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { OWNER_TOKEN_NAME } from "../../src/audit/actor.ts";
 import type { Caller, TokenView } from "../api/call.ts";
 import { tokenView } from "../api/call.ts";
 import type { Clock } from "../api/clock.ts";
@@ -20,8 +21,6 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
 import { tokenEntries } from "./auditEntries.ts";
 
-/** The name of the token in `admin.token`. */
-const ADMIN_TOKEN_NAME = "data-directory";
 const TOKEN_PREFIX = "althing_";
 /** Distinguishes a dashboard session's secret from an access token. */
 export const SESSION_PREFIX = "althing-session_";
@@ -162,7 +161,7 @@ export async function openTokenStore(options: {
 			const next = [...others, { ...old, revokedAt: record.createdAt }, record];
 			return { next, result: { token, view: viewOf(record) } };
 		});
-		if (made.view.name !== ADMIN_TOKEN_NAME) return made;
+		if (made.view.name !== OWNER_TOKEN_NAME) return made;
 		// After a crash here, the file holds a revoked token, and the next start replaces it.
 		const file = join(directory, ADMIN_TOKEN_FILE);
 		await writeFile600(file, `${made.token}\n`);
@@ -191,9 +190,9 @@ export async function openTokenStore(options: {
 		if (record !== undefined && record.role === "admin" && stateOf(record) === "live") return;
 		// The file was lost or its token was revoked. Revoke any token that it held before.
 		for (const old of records) {
-			if (old.name === ADMIN_TOKEN_NAME && stateOf(old) === "live") await revoke(old.id);
+			if (old.name === OWNER_TOKEN_NAME && stateOf(old) === "live") await revoke(old.id);
 		}
-		const { token } = await issue(ADMIN_TOKEN_NAME, "admin", null);
+		const { token } = await issue(OWNER_TOKEN_NAME, "admin", null);
 		await writeFile600(adminPath, `${token}\n`);
 	}
 	await ensureAdminToken();
@@ -207,7 +206,12 @@ export async function openTokenStore(options: {
 			return { tokenId: record.id, tokenName: record.name, role: record.role };
 		},
 		isLive: (tokenId) => records.some((record) => record.id === tokenId && stateOf(record) === "live"),
-		create: ({ name, role, expiresInDays }) => issue(name, role, expiresInDays),
+		async create({ name, role, expiresInDays }) {
+			// A token of this name may claim any person's name, so it stays reserved while it is revoked.
+			if (name !== OWNER_TOKEN_NAME) return issue(name, role, expiresInDays);
+			const message = `The name "${name}" belongs to ${ADMIN_TOKEN_FILE}. Choose another name.`;
+			throw new AlthingError("token.exists", message, { name });
+		},
 		list: () => records.map(viewOf),
 		revoke,
 		rotate,

@@ -56,6 +56,9 @@ export const MIGRATIONS: readonly Migration[] = [
 	// Adds persons, derived columns and mappings to datasets, and units of privacy to the ledger. Earlier releases
 	// would reject them, or read an account for persons from a snapshot as one for records.
 	{},
+	// Adds digests to datasets, and the version of the rules to votes on amendments. Earlier releases would report
+	// such a vote as damaged.
+	{},
 ];
 
 const WRITING = "migrating";

@@ -25,6 +25,7 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { keyChanged } from "../federation/auditEntries.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
+import { isExcused } from "../network/excuses.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
 import type { Journal } from "../store/journal.ts";
 import { ShareFile } from "./shareFile.ts";
@@ -98,6 +99,7 @@ export class Keyring {
 				try {
 					message = decodeKeyMessage(body);
 				} catch (error) {
+					if (isExcused(network, from, error)) return;
 					log.warn({ peer: from, err: error }, "a key message was dropped");
 					network.reportFault(from, "keys.malformed");
 					return;

@@ -2,16 +2,19 @@
  * The threshold key service, for the RPC and the rest of the node. It is active while this node is a member
  * of a federation.
  */
+
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { forEachPurpose, publicKey } from "../../crypto/threshold/keyset.ts";
-import { type Charter, corruptionOf } from "../../protocols/federation/index.ts";
+import type { Charter } from "../../protocols/federation/index.ts";
 import { type CurrentKey, type KeyView, refreshMs } from "../../protocols/threshold/index.ts";
-import type { CallContext } from "../api/call.ts";
+import { actorOf, type CallContext } from "../api/call.ts";
 import type { KeyService, KeyStatus } from "../api/federation/thresholdKey.ts";
 import { changedRules } from "../federation/changedRules.ts";
 import type { Federation } from "../federation/federation.ts";
+import { peerNamed, rosterOf } from "../federation/roster.ts";
+import { thresholdFlaw } from "../federation/rules/review.ts";
 import { Keyring, type KeyringOptions } from "./keyring.ts";
 import { pendingRenewal } from "./pendingRenewal.ts";
 
@@ -88,21 +91,19 @@ export class Keys implements KeyService {
 
 	async approve({ member }: { member: string }, { caller }: CallContext): Promise<KeyStatus> {
 		const keyring = this.#opened();
-		const [named, another] = this.#status(keyring).repairs.filter(({ peer, organization }) =>
-			[peer, organization].includes(member),
-		);
-		if (named === undefined || another !== undefined)
+		const head = this.#federation()?.chain?.head;
+		// Among all members, or one that awaits a repair could collect approvals under another's name.
+		const peer = head && peerNamed(rosterOf(head), member);
+		if (peer === undefined || !keyring.view().waitingRepairs.some((one) => one.peer === peer))
 			throw new AlthingError(
 				"keys.no_repair",
-				named === undefined
-					? "no repair of this member's share is awaiting approval; `althing keys show` lists pending repairs"
-					: "several members have this name; give the peer id that `althing keys show` lists",
+				"no repair of this member's share is awaiting approval; `althing keys show` lists pending repairs",
 			);
-		await keyring.approveRepair(named.peer, caller.tokenName);
+		await keyring.approveRepair(peer, actorOf(caller));
 		return this.#status(keyring);
 	}
 
-	async reshare(wanted: Parameters<KeyService["reshare"]>[0]): Promise<{ requestId: string }> {
+	async reshare(...[wanted, context]: Parameters<KeyService["reshare"]>): Promise<{ requestId: string }> {
 		const federation = this.#federation();
 		const head = federation?.chain?.head;
 		if (federation === undefined || head === undefined) throw noFederation();
@@ -126,7 +127,8 @@ export class Keys implements KeyService {
 		};
 		if (changedRules({ thresholdKey: before ?? {} }, { thresholdKey }).length === 0)
 			throw new AlthingError("keys.no_change", "the charter already has these settings");
-		return federation.amend({ ...head.rules, thresholdKey });
+		const { requestId } = await federation.proposeRules({ ...head.rules, thresholdKey }, context);
+		return { requestId };
 	}
 
 	#opened(): Keyring {
@@ -195,13 +197,6 @@ function noFederation(): AlthingError {
 }
 
 function requirePossible(charter: Charter, threshold: number): void {
-	const members = charter.members.length;
-	const f = corruptionOf(charter);
-	const least = Math.max(2, f + 1);
-	if (threshold >= least && threshold <= members - f) return;
-	throw new AlthingError(
-		"keys.bad_threshold",
-		`with ${members} members, of which ${f} may be corrupt, the threshold must be between ${least} and ${members - f}. A lower threshold would let the corrupt members use the key, and a higher one would let them block its use`,
-		{ members, corruption: f, least, most: members - f },
-	);
+	const flaw = thresholdFlaw(charter, threshold);
+	if (flaw !== undefined) throw new AlthingError("keys.bad_threshold", flaw.message, flaw.facts);
 }

@@ -97,7 +97,9 @@ export class TrainerServer {
 		if (action === "attach") {
 			const session = await this.#requests.attach(name, unpackMessage(await this.#body(request)));
 			response.setHeader("althing-session", session);
-			return await this.#sendNext(name, session, response);
+			// RFC 7240. A process that submits the job itself can do so only once this request is answered.
+			const waitMs = request.headers.prefer === "wait=0" ? 0 : WAIT_MS;
+			return await this.#sendNext(name, session, response, waitMs);
 		}
 		const session = `${request.headers["althing-session"] ?? ""}`;
 		if (action === "progress") {
@@ -122,11 +124,11 @@ export class TrainerServer {
 		await this.#sendNext(name, session, response);
 	}
 
-	async #sendNext(name: string, session: string, response: ServerResponse): Promise<void> {
+	async #sendNext(name: string, session: string, response: ServerResponse, waitMs = WAIT_MS): Promise<void> {
 		response.once("close", () => {
 			if (!response.writableEnded) this.#requests.left(name, session);
 		});
-		const question = await this.#requests.next(name, session, WAIT_MS);
+		const question = await this.#requests.next(name, session, waitMs);
 		if (question === undefined) {
 			response.writeHead(204).end();
 			return;

@@ -55,6 +55,14 @@ export interface JobAgreementOptions extends StartRules {
 	readonly characteristics?: Characteristics | undefined;
 	/** How long the leader waits for members that have not answered, once enough have accepted. */
 	readonly gatherMs: number;
+	/** Whether `gatherMs` begins only once no member is {@link JobAgreement.awaited}. Defaults to false. */
+	readonly awaitsConnected?: boolean | undefined;
+	/** Whether a member's build cannot read the job. Such a member never answers, so it is not awaited. */
+	readonly isOutdated?: ((peer: PeerId) => boolean) | undefined;
+	/** Whether a member has since left the federation. It is neither awaited nor proposed as a participant. */
+	readonly hasLeft?: ((peer: PeerId) => boolean) | undefined;
+	/** Whether the job cannot continue without any one participant, so that each may abort it. Defaults to false. */
+	readonly needsAll?: boolean | undefined;
 	/** How long a leader may take before the next in line proposes the start. */
 	readonly leaderTimeoutMs: number;
 	/** Whether members may join the job after it has started. Defaults to true. */
@@ -81,6 +89,8 @@ export class JobAgreement {
 	readonly #options: JobAgreementOptions;
 	readonly #others: readonly PeerId[];
 	readonly #alive = new Set<PeerId>();
+	/** The members that have been connected at any time since this node learned of the job, or restarted. */
+	readonly #seen = new Set<PeerId>();
 	readonly #responses = new Map<PeerId, JobResponse>();
 	/**
 	 * Each member's latest reveal. A late member reveals its nonce again for each start that it wants to join.
@@ -214,15 +224,26 @@ export class JobAgreement {
 		return out.effects();
 	}
 
-	/** Aborts the job for all members. Does nothing unless this member is the submitter. */
+	/** Ends the job for all members. Does nothing unless this member {@link mayAbort}. */
 	abort(reason: string): Step {
 		const { self } = this.#options;
-		if (this.#abort !== undefined || this.proposal.submitter !== self.peer) return {};
+		if (this.#abort !== undefined || !this.mayAbort(self.peer)) return {};
 		const out = this.#collector();
 		const abort = signAbort(this.proposal, self, { jobId: this.jobId, reason });
 		this.#acceptAbort(out, abort);
-		out.sendAll(this.#others, { kind: "abort", abort });
+		out.sendAll(this.#others, this.#abortMessage(abort));
 		return out.effects();
+	}
+
+	/** The submitter always may. With `needsAll`, so may a participant, which could stall the job anyway. */
+	mayAbort(peer: PeerId): boolean {
+		const isNeeded = this.#options.needsAll === true && this.#participants.has(peer);
+		return isNeeded || peer === this.proposal.submitter;
+	}
+
+	#abortMessage(abort: JobAbort): AgreementMessage {
+		const started = abort.by === this.proposal.submitter ? undefined : this.started;
+		return { kind: "abort", abort, ...(started && { started }) };
 	}
 
 	/** Marks the job as finished here, and notifies members that have not answered. */
@@ -247,6 +268,7 @@ export class JobAgreement {
 		if (!this.#others.includes(peer)) return {};
 		if (connected) {
 			this.#alive.add(peer);
+			this.#seen.add(peer);
 			this.#introduce(out, peer);
 			if (!this.#responses.has(peer)) this.#resendMs = RESEND_MS;
 			this.#keepTime(out);
@@ -266,8 +288,9 @@ export class JobAgreement {
 			return out.effects();
 		}
 		this.#alive.add(from);
-		if (message.kind === "abort") this.#receiveAbort(out, from, message.abort);
-		else if (this.#abort !== undefined) out.send(from, { kind: "abort", abort: this.#abort });
+		this.#seen.add(from);
+		if (message.kind === "abort") this.#receiveAbort(out, from, message);
+		else if (this.#abort !== undefined) out.send(from, this.#abortMessage(this.#abort));
 		else {
 			this.#take(out, from, message);
 			this.#advance(out, nowMs);
@@ -356,6 +379,21 @@ export class JobAgreement {
 		return this.#others.filter((peer) => this.#alive.has(peer) && !this.#responses.has(peer));
 	}
 
+	/**
+	 * With `awaitsConnected`, the members that the start waits for, even through a restart: those that have been
+	 * connected and not answered, and those that accepted and have not revealed their nonce.
+	 */
+	get awaited(): readonly PeerId[] {
+		const { awaitsConnected, electorate, self, isOutdated, hasLeft } = this.#options;
+		if (awaitsConnected !== true) return [];
+		return electorate.members.filter((peer) => {
+			if (hasLeft?.(peer)) return false;
+			const response = this.#responses.get(peer);
+			if (response === undefined) return peer === self.peer || (this.#seen.has(peer) && !isOutdated?.(peer));
+			return response.accept && !this.#reveals.has(peer);
+		});
+	}
+
 	/** Whether this member has accepted but is not yet a participant. */
 	get #isCandidate(): boolean {
 		return this.ownResponse?.accept === true && !this.#participants.has(this.#options.self.peer);
@@ -382,7 +420,7 @@ export class JobAgreement {
 	}
 
 	#introduce(out: Collector, peer: PeerId): void {
-		if (this.#abort !== undefined) out.send(peer, { kind: "abort", abort: this.#abort });
+		if (this.#abort !== undefined) out.send(peer, this.#abortMessage(this.#abort));
 		else if (!this.#over) {
 			this.#tell(out, peer, true);
 			if (this.#decision.isUnderWay) this.#decision.introduce(peer, out);
@@ -443,7 +481,8 @@ export class JobAgreement {
 		const isCommitted = this.#generation > 0 || accepted.length >= acceptancesNeeded(this.#options);
 		if (isCommitted) this.#reveal(out);
 		const ready = this.#ready(accepted);
-		if (this.#generation === 0 ? isCommitted : ready.length > 0) this.#enoughSinceMs ??= nowMs;
+		if (this.awaited.length > 0) this.#enoughSinceMs = undefined;
+		else if (this.#generation === 0 ? isCommitted : ready.length > 0) this.#enoughSinceMs ??= nowMs;
 		if (this.#enoughSinceMs !== undefined && this.#decision.wantsProposal) {
 			const start = this.#nextStart(accepted, ready, nowMs - this.#enoughSinceMs);
 			if (start !== undefined) this.#decision.propose(start, out);
@@ -498,6 +537,7 @@ export class JobAgreement {
 	 */
 	#ready(accepted: readonly JobResponse[]): JobStart["participants"] {
 		return accepted.flatMap((response) => {
+			if (this.#options.hasLeft?.(response.peer)) return [];
 			const reveal = this.#reveals.get(response.peer);
 			const isReady = reveal !== undefined && (reveal.generation ?? 0) === this.#generation;
 			return isReady && !this.#participants.has(response.peer) ? [{ response, reveal }] : [];
@@ -547,15 +587,19 @@ export class JobAgreement {
 		out.output({ kind: "started", ...started });
 	}
 
-	#receiveAbort(out: Collector, from: PeerId, abort: JobAbort): void {
-		const sound =
-			abort.jobId === this.jobId && abort.by === this.proposal.submitter && verifyAbort(this.proposal, abort);
+	#receiveAbort(
+		out: Collector,
+		from: PeerId,
+		{ abort, started }: Extract<AgreementMessage, { kind: "abort" }>,
+	): void {
+		if (this.#abort !== undefined) return;
+		if (started !== undefined) this.#receiveStart(out, from, started);
+		const sound = abort.jobId === this.jobId && this.mayAbort(abort.by) && verifyAbort(this.proposal, abort);
 		if (sound) this.#acceptAbort(out, abort);
 		else this.#forged(out, from, "abort");
 	}
 
 	#acceptAbort(out: Collector, abort: JobAbort): void {
-		if (this.#abort !== undefined) return;
 		this.#abort = abort;
 		out.persist(encodeWriteAhead({ kind: "abort", abort }));
 		out.output({ kind: "aborted", by: abort.by, reason: abort.reason });

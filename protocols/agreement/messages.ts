@@ -111,6 +111,12 @@ export type JobAbort = z.infer<typeof abortSchema>;
  */
 const receivedProposalSchema = proposalSchema.extend({ createdAt: z.iso.datetime().max(40) });
 
+const certifiedStartSchema = z.strictObject({
+	generation,
+	start: startSchema,
+	certificate: startCertificateSchema,
+});
+
 export const agreementMessageSchema = z.discriminatedUnion("kind", [
 	/**
 	 * Carries the first generation whose start the sender lacks. A member that knows this start replies with
@@ -126,15 +132,15 @@ export const agreementMessageSchema = z.discriminatedUnion("kind", [
 		/** The content of the leader's value. */
 		start: startSchema.optional(),
 	}),
-	z.strictObject({
-		kind: z.literal("start"),
-		generation,
-		start: startSchema,
-		certificate: startCertificateSchema,
-	}),
+	z.strictObject({ kind: z.literal("start"), ...certifiedStartSchema.shape }),
 	/** The sender's job is over and accepts no more participants. */
 	z.strictObject({ kind: z.literal("over") }),
-	z.strictObject({ kind: z.literal("abort"), abort: abortSchema }),
+	z.strictObject({
+		kind: z.literal("abort"),
+		abort: abortSchema,
+		/** Proves that an author other than the submitter is a participant, to a member that missed the start. */
+		started: certifiedStartSchema.optional(),
+	}),
 ]);
 export type AgreementMessage = z.infer<typeof agreementMessageSchema>;
 
@@ -241,7 +247,7 @@ export function verifyReveal(scope: Scope, reveal: NonceReveal): boolean {
 	return verifySignature(reveal.peer, revealBytes(scope, reveal), reveal.signature);
 }
 
-/** Signs the submitter's abort. */
+/** Signs an abort. */
 export function signAbort(
 	scope: Scope,
 	key: SigningKey,

@@ -36,7 +36,14 @@ export {
 } from "./charter/declaration.ts";
 export { protectionOf } from "./charter/protection.ts";
 export { rulesSchema } from "./charter/rules.ts";
-export { formatTicket, issueTicket, parseTicket, type Ticket, verifyTicket } from "./charter/ticket.ts";
+export {
+	formatTicket,
+	issueTicket,
+	parseTicket,
+	requireUsable,
+	type Ticket,
+	verifyTicket,
+} from "./charter/ticket.ts";
 export { Membership } from "./membership.ts";
 export { decodeFederationMessage, encodeFederationMessage, type FederationMessage } from "./messages.ts";
 export type { FederationOutput, PendingRequest } from "./outputs.ts";

@@ -20,7 +20,7 @@ import { type Change, type ChangeRequest, requestIdOf, signChangeRequest } from 
 import { charterHash, memberOf } from "./charter/charter.ts";
 import type { Declaration } from "./charter/declaration.ts";
 import type { Rules } from "./charter/rules.ts";
-import { formatTicket, issueTicket, type Ticket, verifyTicket } from "./charter/ticket.ts";
+import { formatTicket, issueTicket, requireUsable, type Ticket } from "./charter/ticket.ts";
 import { CharterDecision } from "./charterDecision.ts";
 import { CANDIDATE_RETRY_MS, DECISION_TICK_MS, GOSSIP_FANOUT, GOSSIP_MS } from "./constants.ts";
 import { blame, forkFaults, messageOf } from "./faults.ts";
@@ -80,6 +80,11 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	/** Id of this node's own request to join, while it waits. */
 	get joining(): string | undefined {
 		return this.#candidate === undefined ? undefined : requestIdOf(this.#candidate.request);
+	}
+
+	/** See {@link Approvals.stored}. */
+	get storedRequests(): ReadonlySet<string> {
+		return this.#approvals.stored;
 	}
 
 	/** Requests waiting for approval. */
@@ -189,18 +194,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 				`This node already belongs to "${this.#chain.head.federation}".`,
 			);
 		}
-		if (Date.parse(ticket.expiresAt) < this.#unixMs()) {
-			throw new AlthingError(
-				"federation.ticket_expired",
-				`This ticket expired at ${ticket.expiresAt}; ask for a new one.`,
-			);
-		}
-		if (!verifyTicket(ticket) || ticket.organization !== declaration.organization) {
-			throw new AlthingError(
-				"federation.bad_ticket",
-				`This ticket is for "${ticket.organization}", not for "${declaration.organization}".`,
-			);
-		}
+		requireUsable(ticket, declaration.organization, this.#unixMs());
 		return this.#step(nowMs, (out) => {
 			const requestedAt = new Date(this.#unixMs()).toISOString();
 			const change = { kind: "join", ticket, declaration } as const;
@@ -246,7 +240,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		return this.#request({ kind: "expel", peer, joinedVersion: subject.joinedVersion, reason }, nowMs);
 	}
 
-	/** Asks the others to change the rules. @throws `federation.not_member` */
+	/** Asks the others to replace the rules in force. The request lapses if they change first. @throws `federation.not_member` */
 	changeRules(rules: Rules, nowMs: number): Step {
 		this.#membership();
 		return this.#request({ kind: "rules", rules }, nowMs);
@@ -369,6 +363,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			chain,
 			journal: this.#journal,
 			verified: this.#approvals.pending,
+			wouldRevert: (changes) => this.#approvals.pending.amendments.wouldRevert(chain, changes),
 			unixMs: this.#unixMs,
 			isLinked: (peer) => this.#linked.has(peer),
 			isQuorumLinked: () => this.#isQuorumLinked(),

@@ -24,7 +24,12 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	 */
 	z.strictObject({ kind: z.literal("iteration"), version, iteration: z.int().min(0), sinceMs: z.int() }),
 	/** A received request, kept so that it survives a restart of all members. */
-	z.strictObject({ kind: z.literal("request"), request: changeRequestSchema }),
+	z.strictObject({
+		kind: z.literal("request"),
+		request: changeRequestSchema,
+		/** For an amendment, the version whose rules were in force when it arrived. */
+		rulesVersion: version.optional(),
+	}),
 	/** This organization's verdict, or another member's that arrived while no quorum was connected. */
 	z.strictObject({ kind: z.literal("verdict"), verdict: verdictSchema }),
 	/** This node's own request to join, repeated until it is a member. */

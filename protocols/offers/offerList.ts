@@ -1,9 +1,11 @@
 /** A member's published schemas, their encoding and their limits. Sender and receiver apply the same checks. */
+
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { type RegisteredSchema, registeredSchemaShape } from "../../src/data/schema.ts";
+import { UnreadMessage } from "../wire.ts";
 
 /** Schemas by dataset name. */
 export type OfferList = ReadonlyMap<string, RegisteredSchema>;
@@ -43,7 +45,7 @@ export function decodeOffers(encoded: Uint8Array): OfferList {
 	const value = orMalformed(() => decodeCanonical(encoded));
 	if (Array.isArray(value) && value.length > MAX_OFFERS) throw pastLimit(`${MAX_OFFERS} datasets`);
 	requireSmall(value);
-	const list = orMalformed(() => listSchema.parse(value));
+	const list = orMalformed(() => listSchema.parse(value), UnreadMessage);
 	if (
 		list.some(({ schema: { features } }) => "count" in features && features.count > MAX_POSITIONAL_FEATURES)
 	)
@@ -68,16 +70,16 @@ function requireSmall(root: unknown): void {
 	}
 }
 
-function orMalformed<T>(read: () => T): T {
+function orMalformed<T>(read: () => T, Refusal = AlthingError<string>): T {
 	try {
 		return read();
 	} catch {
-		throw malformed();
+		throw malformed(Refusal);
 	}
 }
 
-function malformed(): AlthingError {
-	return new AlthingError("offers.malformed", "The list of published schemas is not valid.");
+function malformed(Refusal = AlthingError<string>): AlthingError {
+	return new Refusal("offers.malformed", "The list of published schemas is not valid.");
 }
 
 function pastLimit(limit: string): AlthingError {

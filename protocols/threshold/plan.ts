@@ -8,7 +8,7 @@ import { quorum } from "../decision/index.ts";
 import { type Charter, corruptionOf, electorateOf } from "../federation/index.ts";
 import { hashBytes } from "../wire.ts";
 
-const DEFAULT_REFRESH_DAYS = 30;
+export const DEFAULT_REFRESH_DAYS = 30;
 const DAY_MS = 86_400_000;
 
 /** The parameters of an epoch to generate. Members cooperate only on identical plans. */

@@ -79,6 +79,9 @@ export class CertifiedRounds {
 	#certify(content: RoundResult, hasCohorts = this.#hasCohorts): CertifiedRound[] {
 		const { round, attempt } = content;
 		if (round <= this.#last) return [];
+		// See `CheckpointChain.impliedResult`.
+		const before = content.finished && this.#computed.get(toHex(content.previous));
+		const implied = before ? this.#certify(before, hasCohorts) : [];
 		this.#last = round;
 		const dead = this.#dead.get(round) ?? [];
 		// In a cohort tree, a node contributes to its cohort's sum.
@@ -92,7 +95,7 @@ export class CertifiedRounds {
 		for (const [hash, known] of this.#computed) if (known.round <= round) this.#computed.delete(hash);
 		for (const known of [this.#decisions, this.#cohorts, this.#dead])
 			for (const one of [...known.keys()]) if (one <= round) known.delete(one);
-		return [{ content, opened, unopened }];
+		return [...implied, { content, opened, unopened }];
 	}
 }
 

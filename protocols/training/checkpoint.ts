@@ -19,7 +19,7 @@ import { type RoundResult, resultHash } from "./result.ts";
 import { decodeWriteAhead, type TrainingWriteAhead } from "./writeAhead.ts";
 
 export interface Checkpoint {
-	/** The next round to run. Equals the job's `rounds` when none is left. */
+	/** The next round to run, unless the checkpoint is final (ending.ts). */
 	readonly round: number;
 	/** The generation of participants that runs it. */
 	readonly generation: number;

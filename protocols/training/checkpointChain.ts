@@ -3,10 +3,12 @@ import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { CertifiedResult } from "./certified.ts";
 import type { Checkpoint, Restored } from "./checkpoint.ts";
 import type { TrainingJobOptions } from "./contract.ts";
+import { type EndingRules, isFinal } from "./ending.ts";
 import { storedState } from "./jobState.ts";
 import type { Membership } from "./membership.ts";
+import { type RoundResult, resultHash } from "./result.ts";
 
-type Limits = Pick<TrainingJobOptions, "rounds" | "leastStoredBytes">;
+type Limits = EndingRules & Pick<TrainingJobOptions, "leastStoredBytes">;
 
 /** A round's result is certified by the decision on the next round, so the head runs ahead of the certified checkpoint. */
 export class CheckpointChain {
@@ -18,6 +20,8 @@ export class CheckpointChain {
 	#proof: CertifiedResult["proof"] | undefined;
 	#head: Checkpoint;
 	#replaced: Checkpoint[] = [];
+	/** The result that this node continued from before the head's round. */
+	#parent: RoundResult | undefined;
 
 	constructor(
 		limits: Limits,
@@ -50,6 +54,17 @@ export class CheckpointChain {
 		return this.#replaced;
 	}
 
+	/**
+	 * The uncertified result that a finished head names as its predecessor, and that the head's proof therefore certifies.
+	 * A node that was away for the last round gets no other proof of it.
+	 */
+	get impliedResult(): RoundResult | undefined {
+		const parent = this.#parent;
+		const { last } = this.#head;
+		if (!last?.finished || parent === undefined || parent.round < this.round) return undefined;
+		return equalBytes(resultHash(parent), last.previous) ? parent : undefined;
+	}
+
 	/** The first round that is not certified. */
 	get round(): number {
 		return Math.max(this.#certified.round, this.recorded);
@@ -57,7 +72,12 @@ export class CheckpointChain {
 
 	/** Whether all rounds are certified and this node has the final state. */
 	get done(): boolean {
-		return this.#certified.round >= this.#limits.rounds;
+		return isFinal(this.#limits, this.#certified);
+	}
+
+	/** Whether the round after the head has a sum. Otherwise its decision only certifies the head. */
+	get hasInputs(): boolean {
+		return !isFinal(this.#limits, this.#head);
 	}
 
 	/** Whether the head already continues from the opened sum of this round. */
@@ -73,7 +93,10 @@ export class CheckpointChain {
 
 	advance(next: Checkpoint): void {
 		if (this.#head.round === next.round) this.#replaced.push(this.#head);
-		else this.#replaced = [];
+		else {
+			this.#replaced = [];
+			this.#parent = this.#head.last;
+		}
 		this.#head = next;
 	}
 

@@ -69,6 +69,8 @@ export type TrainingTaskResult =
 			readonly metrics: Readonly<Record<string, number>>;
 			/** The indices of the survivors that a robust aggregation rule left out. */
 			readonly leftOut?: readonly number[];
+			/** Whether the job ends with this state. */
+			readonly finished?: boolean;
 	  }
 	| { readonly kind: "drawn"; readonly beacon: Uint8Array }
 	| { readonly kind: "aggregated"; readonly result: AggregationTaskResult };
@@ -188,7 +190,13 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly tree?: { readonly cohortSize: number; readonly toleratedDropout: number } | undefined;
 	/** Buffered rounds: the number of contributions per round, and their maximum staleness in rounds. */
 	readonly buffer?: { readonly capacity: number; readonly maximumStaleness: number } | undefined;
+	/** The maximum number of rounds. A result that is `finished` ends the job earlier. */
 	readonly rounds: number;
+	/**
+	 * Whether every sum must hold all participants, whatever `minimumSurvivors` says (README, "A fixed set"). It excludes
+	 * later generations, selection, buffered rounds and cohort trees.
+	 */
+	readonly fixedSet?: boolean | undefined;
 	/** The number of rounds after which the coordinator rotates. */
 	readonly roundsPerEpoch: number;
 	readonly phaseTimeoutMs: number;

@@ -4,6 +4,7 @@
  */
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { AssignedCohort } from "../aggregation/hierarchy/index.ts";
 import { type AggregationTaskResult, lacksKeyHolders } from "../aggregation/index.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
@@ -20,13 +21,14 @@ import type {
 	TrainingTask,
 	TrainingTaskResult,
 } from "./contract.ts";
+import { type Breakdown, breakdownAfter } from "./ending.ts";
 import type { JobState } from "./jobState.ts";
 import { Membership } from "./membership.ts";
 import type { TrainingMessage } from "./messages.ts";
 import { CatchUp } from "./recovery/catchUp.ts";
 import { Recovery } from "./recovery/recovery.ts";
 import type { RoundResult } from "./result.ts";
-import { quorumOf } from "./roundRules.ts";
+import { cohortsOf, quorumOf } from "./roundRules.ts";
 import { Consent } from "./rounds/consent.ts";
 import { RoundLifecycle } from "./rounds/lifecycle.ts";
 import { OpenRounds } from "./rounds/openRounds.ts";
@@ -77,7 +79,7 @@ export class TrainingJob
 		this.#recovery = new Recovery({ membership, chain, catchUp, rounds: this.#lifecycle });
 	}
 
-	/** The first round that is not certified. Equals `rounds` once the last one is. */
+	/** The first round that is not certified. Once the job is done, the number of rounds that it ran. */
 	get round(): number {
 		return this.#chain.round;
 	}
@@ -90,6 +92,11 @@ export class TrainingJob
 	/** Whether all rounds are certified and this node has the final state. */
 	get done(): boolean {
 		return this.#chain.done;
+	}
+
+	/** Why the job ended without a result, if it did. */
+	get breakdown(): Breakdown | undefined {
+		return breakdownAfter(this.#options, this.lastRound);
 	}
 
 	/** The global state (parameters and optimizer) after {@link lastRound}. */
@@ -108,6 +115,11 @@ export class TrainingJob
 		return last && { ...last, attempt: this.#rounds.openedIn(last) };
 	}
 
+	/** Undefined unless the job sums over a cohort tree. */
+	get cohorts(): readonly AssignedCohort[] | undefined {
+		return cohortsOf(this.#options);
+	}
+
 	/** Whether the job is waiting for this organization's consent ({@link agree}). */
 	get waits(): boolean {
 		return this.#consent.isAwaited;
@@ -120,12 +132,14 @@ export class TrainingJob
 		const round = this.roundInFlight;
 		const current = this.#rounds.get(round);
 		if (current === undefined) return { step: "catch_up", awaited };
-		const { sum, rules, openedMs: sinceMs, opened, voided, released } = current;
-		const hasInputs = round < this.#options.rounds;
+		const { sum, rules, openedMs: sinceMs, opened, voided, released, missing } = current;
+		const { hasInputs } = this.#chain;
 		const invited = hasInputs ? rules.invitedTo(sum.opened ?? sum.iteration) : undefined;
 		const wait = { ...sum.wait, round, sinceMs, invited };
 		if (this.waits) return { ...wait, step: "consent", awaited };
 		if (released !== undefined) return { ...wait, step: "result", awaited };
+		if (missing !== undefined && sum.iteration > 0 && wait.step === "keys" && wait.awaited.length === 0)
+			return { ...wait, step: "input", awaited: missing };
 		const { electorate } = rules;
 		const { connected } = this.#membership;
 		if (hasInputs && lacksKeyHolders({ ...this.#options, electorate }, connected))
@@ -250,7 +264,17 @@ export class TrainingJob
 		this.#recovery.returnToCertified(out, nowMs);
 		this.#lifecycle.checkDeadlines(out, nowMs);
 		this.#recovery.poll(out, nowMs);
+		if (this.#options.fixedSet) this.#noteMissing();
 		out.timer("tick", TICK_MS);
+	}
+
+	/** A session that is given up forgets whom it waited for, but the round still depends on them. */
+	#noteMissing(): void {
+		const round = this.#rounds.get(this.roundInFlight);
+		// Only the coordinator sees whose messages are outstanding.
+		if (round?.sum.leader !== this.#options.self.peer) return;
+		const { awaited } = round.sum.wait;
+		if (awaited.length > 0) round.missing = awaited;
 	}
 
 	/** @throws AlthingError `training.apply_failed`: this node cannot continue without the global state */

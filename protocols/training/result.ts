@@ -51,6 +51,8 @@ export const roundResultSchema = z.strictObject({
 	 * next sum must have the same contributors unless the organization consents (README, "After a lost sum").
 	 */
 	lost: z.array(peerId).max(1024).optional(),
+	/** The state after this round is the job's result, so no further round runs. */
+	finished: z.literal(true).optional(),
 });
 
 export type RoundResult = z.infer<typeof roundResultSchema>;

@@ -22,6 +22,7 @@ import { type Electorate, type QuorumRule, quorumOfAll, quorumOfMostCohorts } fr
 import { rankMembers } from "../election/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { TrainingJobOptions } from "./contract.ts";
+import { isFinal } from "./ending.ts";
 import { validationRulesFrom } from "./jobState.ts";
 import { canBeSecured, cohortOfSelected } from "./selectedCohort.ts";
 
@@ -38,7 +39,8 @@ export class RoundRules {
 	/** @param checkpoint the checkpoint that the round starts from */
 	constructor(options: TrainingJobOptions, checkpoint: Checkpoint, isAgreed: () => boolean = () => false) {
 		this.#isEvaluation = options.evaluationRing !== undefined && checkpoint.round === options.rounds - 1;
-		this.#options = this.#isEvaluation ? evaluationOptions(options) : options;
+		const own = this.#isEvaluation ? evaluationOptions(options) : options;
+		this.#options = own.fixedSet ? { ...own, minimumSurvivors: own.electorate.members.length } : own;
 		this.#checkpoint = checkpoint;
 		this.#isAgreed = isAgreed;
 		this.#leaders = leadersAfter(options, checkpoint);
@@ -93,9 +95,9 @@ export class RoundRules {
 	 * the lost sum could subtract it from a sum over any other set.
 	 */
 	get requiredSurvivors(): readonly PeerId[] | undefined {
-		const { lost, excluded, round } = this.#checkpoint;
-		// The decision after the last round involves no sum.
-		if (round >= this.#options.rounds) return undefined;
+		const { lost, excluded } = this.#checkpoint;
+		// The decision after the last round involves no sum, and no consent can shrink a fixed set.
+		if (isFinal(this.#options, this.#checkpoint) || this.#options.fixedSet) return undefined;
 		if (lost === undefined || this.#options.hasNoise !== false || this.#isAgreed()) return undefined;
 		return lost.filter((peer) => !excluded.includes(peer));
 	}
@@ -211,7 +213,7 @@ function evaluationOptions(options: TrainingJobOptions): TrainingJobOptions {
 const dealt = new WeakMap<Uint8Array, AssignedCohort[]>();
 
 /** @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters` */
-function cohortsOf({ tree, electorate, seed }: TrainingJobOptions): AssignedCohort[] | undefined {
+export function cohortsOf({ tree, electorate, seed }: TrainingJobOptions): AssignedCohort[] | undefined {
 	if (tree === undefined) return undefined;
 	const cohorts = dealt.get(seed) ?? assignCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) });
 	dealt.set(seed, cohorts);

@@ -31,6 +31,24 @@ const valuesSchema = z.strictObject({
 		// Probes connect to the pod's address on a fixed port.
 		health: z.strictObject({ host: z.enum(["0.0.0.0", "::"]), port: z.int().min(1024).max(65_535) }),
 	}),
+	// Optional, because `helm upgrade --reuse-values` does not add new defaults.
+	tls: z
+		.strictObject({
+			existingSecret: text,
+			host: text.regex(/^[A-Za-z0-9.-]*$/),
+			port: z.int().min(1).max(65_535),
+		})
+		.partial()
+		.optional(),
+	proxy: z
+		.strictObject({ existingSecret: text, key: text.min(1), noProxy: z.array(text) })
+		.partial()
+		.optional(),
+	certificateAuthorities: z
+		.strictObject({ existingConfigMap: text, key: text.min(1) })
+		.partial()
+		.optional(),
+	outboundOnly: z.boolean().optional(),
 	secrets: z.array(text.regex(/^[a-z0-9][a-z0-9.-]*$/)),
 	persistence: z.strictObject({
 		size: text.regex(/^[0-9.]+[MGT]i?$/),

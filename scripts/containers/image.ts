@@ -3,7 +3,7 @@
  * this machine's Node.js and npm.
  */
 import { cp, glob, realpath, symlink, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { Podman } from "./podman.ts";
 import { run } from "./programs.ts";
 
@@ -71,14 +71,17 @@ async function addNode(root: string): Promise<void> {
 	await writeFile(join(root, "root/.npmrc"), settings.join("\n"));
 }
 
-/** Builds the image with this machine's npm cache, which already holds nearly all packages. */
-export async function buildImage(podman: Podman): Promise<void> {
+/**
+ * Builds the image with this machine's npm cache, which already holds nearly all packages.
+ * @param tarball the package to install, alone in its folder. Without one, the image builds the sources.
+ */
+export async function buildImage(podman: Podman, tarball?: string): Promise<void> {
 	await podman.build(
 		`--file=${join(ROOT, "configs/Dockerfile")}`,
 		`--ignorefile=${join(ROOT, "configs/Dockerfile.dockerignore")}`,
 		`--build-arg=BASE_IMAGE=${BASE_IMAGE}`,
 		`--volume=${await run("npm", ["config", "get", "cache"])}:${NPM_CACHE}`,
 		`--tag=${IMAGE}`,
-		ROOT,
+		...(tarball === undefined ? [ROOT] : [`--build-arg=TARBALL=${basename(tarball)}`, dirname(tarball)]),
 	);
 }

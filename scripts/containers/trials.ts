@@ -5,6 +5,8 @@ import assert from "node:assert/strict";
 import { chown, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { NOTICES_FILE } from "../package/notices.ts";
+import { SBOM_FILE } from "../package/sbom.ts";
 import { render } from "./chart.ts";
 import { IMAGE } from "./image.ts";
 import { Pod } from "./pod.ts";
@@ -13,7 +15,8 @@ import type { Podman } from "./podman.ts";
 const CONFINED = ["--read-only", "--tmpfs=/tmp", "--cap-drop=ALL", "--security-opt=no-new-privileges"];
 const PASSPHRASE = "a passphrase for trials\n";
 const START_MS = 120_000;
-const DIGITS = "/app/node_modules/althing/data/digits-8x8.csv.gz";
+const PACKAGE = "/app/node_modules/althing";
+const DIGITS = `${PACKAGE}/data/digits-8x8.csv.gz`;
 const JOB = {
 	name: "digits",
 	technique: "differential_privacy",
@@ -22,14 +25,6 @@ const JOB = {
 	training: { algorithm: "fedsgd", rounds: 3, serverLearningRate: 2, expectedBatch: 600 },
 	privacy: { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, samplingRate: 0.4, clippingNorm: 1 },
 };
-
-/**
- * Runs one command in its own container.
- * @returns the command's output
- */
-export function runConfined(podman: Podman, args: readonly string[]): Promise<string> {
-	return podman.run("--rm", ...CONFINED, "--workdir=/tmp", IMAGE, ...args);
-}
 
 /** The `docker run` of docs/how-to/deploy.md. */
 export async function tryContainer(podman: Podman, folder: string): Promise<void> {
@@ -42,6 +37,7 @@ export async function tryContainer(podman: Podman, folder: string): Promise<void
 	await podman.run("--detach", `--name=${name}`, ...CONFINED, ...volumes, IMAGE, ...start);
 	await untilPasses(podman, name, () => podman.call("healthcheck", "run", name));
 	await assertConfined(podman, name);
+	await podman.call("exec", name, "ls", ...[SBOM_FILE, NOTICES_FILE].map((path) => `${PACKAGE}/${path}`));
 	await podman.call("stop", name);
 	assert.equal(await podman.call("wait", name), "0");
 }
@@ -89,7 +85,7 @@ export async function tryPod(podman: Podman, folder: string): Promise<void> {
 	await pod.create();
 	await started();
 	assert.deepEqual(await kept(), before);
-	await althing("doctor");
+	assert.match(await althing("doctor"), /^ok +engine tfjs/m, "the bundled TensorFlow.js starts");
 	assert.equal(await pod.terminate(), 0);
 
 	await rm(join(folder, "data/node/keystore"));

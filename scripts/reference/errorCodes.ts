@@ -49,6 +49,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	opening: "Requests for threshold decryption.",
 	policy: "Refusals by your organization's policy.",
 	privacy: "Differential privacy mechanisms, accounting and planning.",
+	study: "Studies: their formulas, disclosure guards and fits.",
 	psi: "Private set intersection.",
 	query: "Differentially private queries.",
 	robustness: "Byzantine-robust aggregation.",

@@ -2,11 +2,12 @@
 
 import type { z } from "zod";
 import { nodeConfigJsonSchema } from "../../node/config/schema.ts";
+import { rulesFileSchema } from "../../node/federation/rules/rulesFile.ts";
 import { methods } from "../../node/rpc/methods/index.ts";
-import { rulesSchema } from "../../protocols/federation/charter/rules.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { CONTROLS } from "../../src/compliance/catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "../../src/compliance/checks/allChecks.ts";
+import { textIn, WORDING } from "../../src/compliance/wordings.ts";
 import { columnMappingShape } from "../../src/data/mapping/keys.ts";
 import { registeredSchemaShape } from "../../src/data/schema.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
@@ -44,7 +45,12 @@ function methodTable(): string {
 function checkTable(): string {
 	const rows = (Object.keys(CHECKS) as CheckId[]).sort().map((check) => {
 		const controls = CONTROLS.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
-		return [code(check), code(CHECKS[check].evidence), CHECKS[check].text, controls.join(", ")];
+		return [
+			code(check),
+			code(CHECKS[check].evidence),
+			textIn(WORDING, CHECKS[check].text),
+			controls.join(", "),
+		];
 	});
 	return table(["Check", "Evidence", "Passes when", "Controls"], rows);
 }
@@ -59,10 +65,10 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 		items: () => table(["Technique", "Item", "Revealed", "To", "Assumptions"], itemRows()),
 	},
 	"docs/reference/error-codes.md": { codes: errorSections },
+	"docs/reference/federation-rules.md": { rules: keysOf(rulesFileSchema) },
 	"docs/reference/file-keys.md": {
 		schema: keysOf(registeredSchemaShape),
 		mapping: keysOf(columnMappingShape),
-		rules: keysOf(rulesSchema),
 		release: keysOf(queryReleaseSchema),
 		tuning: keysOf(tuningSchema),
 	},

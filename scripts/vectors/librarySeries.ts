@@ -8,8 +8,8 @@
  * disagreement. Budgets are never charged with it.
  */
 
-import { logNormalTail } from "../../src/privacy/accounting/numerics/normal.ts";
 import { logAdd } from "../../src/privacy/accounting/rdp/mechanisms.ts";
+import { logNormalTail } from "../../src/statistics/normal.ts";
 
 const MAX_TERM_COUNT = 1000;
 

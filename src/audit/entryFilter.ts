@@ -1,4 +1,6 @@
 /** Filters for reading the audit log. */
+
+import { parseActor } from "./actor.ts";
 import type { Entry, EntryType } from "./entry.ts";
 
 /** An entry must match every field that is set. */
@@ -11,6 +13,7 @@ export interface EntryFilter<Type extends EntryType = EntryType> {
 	/** A job id or a prefix of one. */
 	readonly job?: string | undefined;
 	readonly dataset?: string | undefined;
+	/** An actor as recorded, or its name or identity. */
 	readonly actor?: string | undefined;
 	/** Inclusive start of the range, in wall-clock time. */
 	readonly sinceMs?: number | undefined;
@@ -26,8 +29,14 @@ export function matches(entry: Entry, filter: EntryFilter): boolean {
 		(types === undefined || types.includes(entry.type)) &&
 		(job === undefined || entry.job?.startsWith(job) === true) &&
 		(dataset === undefined || entry.dataset === dataset) &&
-		(actor === undefined || entry.actor === actor) &&
+		(actor === undefined || isActor(entry.actor, actor)) &&
 		(sinceMs === undefined || Date.parse(entry.time) >= sinceMs) &&
 		(untilMs === undefined || Date.parse(entry.time) < untilMs)
 	);
+}
+
+function isActor(recorded: string | undefined, wanted: string): boolean {
+	if (recorded === undefined) return false;
+	const { name, identity } = parseActor(recorded);
+	return [recorded, name, identity].includes(wanted);
 }

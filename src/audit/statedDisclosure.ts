@@ -14,6 +14,13 @@ export const EXACT_TEXT = "exact, no differential privacy";
 export type StatedItem = StatedDisclosure["items"][number];
 export type StatedDisclosure = z.infer<typeof statedDisclosureSchema>;
 
+/** An item's text with its details, for a table cell. */
+export function fullText({ what, details }: Pick<StatedItem, "what" | "details">): string {
+	return details === undefined
+		? what
+		: `${what}: ${details.map((one, at) => `(${at + 1}) ${one}`).join("; ")}`;
+}
+
 /**
  * Returns the items that a statement reveals exactly. Audit entries of earlier releases have no statement,
  * and so no items.

@@ -4,6 +4,7 @@ import { z } from "zod";
 const statedItemSchema = z.object({
 	id: z.string().describe("stable name of the item"),
 	what: z.string(),
+	details: z.array(z.string()).optional().describe("the particulars that `what` summarizes"),
 	to: z.string().describe("who learns the item"),
 	protection: z.enum(["exact", "differential_privacy", "public_size"]),
 	protectionText: z.string(),

@@ -5,6 +5,7 @@ export { homomorphicEncryption } from "../techniques/homomorphic/technique.ts";
 export { secureMpc } from "../techniques/mpc/technique.ts";
 export { setIntersection } from "../techniques/psi/technique.ts";
 export { queries } from "../techniques/queries/technique.ts";
+export { studies } from "../techniques/study/technique.ts";
 export { centralTraining } from "../techniques/training/central/technique.ts";
 export { training } from "../techniques/training/technique.ts";
 export { centralTrees, trees } from "../techniques/trees/technique.ts";

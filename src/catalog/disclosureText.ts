@@ -90,7 +90,7 @@ function sizeText(spec: Specification): string {
 }
 
 function statedItem(
-	{ id, what, to, protection, assumes }: DisclosedItem,
+	{ id, what, details, to, protection, assumes }: DisclosedItem,
 	reader: Reader,
 	size: string,
 ): StatedItem {
@@ -98,6 +98,7 @@ function statedItem(
 	return {
 		id,
 		what: minimum === undefined ? what : `${what} (withheld below ${minimum} records)`,
+		...(details && { details: [...details] }),
 		to: audienceText(to, reader),
 		protection: protection.kind,
 		protectionText: protectionText(protection, size),

@@ -9,6 +9,7 @@ import type { Participation } from "../jobs/participation.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { readSpecification } from "../jobs/specification.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
+import { withOpenPrivacy } from "./openPrivacy.ts";
 import {
 	checkSignedJob,
 	jobHeadSchema,
@@ -98,7 +99,7 @@ const HASH = "0".repeat(64);
 const ANY_TRAINER = { code: HASH, base: HASH, start: HASH, layout: [["any", [1]]] };
 
 /**
- * Parses a job file that may leave its protocol and the details of its trainer to the submitting node.
+ * Parses a job file that may leave its protocol, privacy defaults and the details of its trainer to the submitting node.
  * Retired options stay as written, because their replacement depends on that node's schema of the dataset.
  * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
@@ -109,10 +110,14 @@ export function parseOpenJob(text: string, file: string): OpenJob {
 	if (trainer.success) {
 		const model = { ...trainer.data, ...ANY_TRAINER };
 		const schema = z.preprocess((value) => ({ ...(value as object), model }), technique.schema);
-		return { ...technique.validated(readSpecification(text, file, schema), file), model: trainer.data };
+		const spec = technique.validated(readSpecification(text, file, schema), file);
+		return { ...withOpenPrivacy(spec, written), model: trainer.data };
 	}
 	if (protocolOf(written) !== AUTOMATIC)
-		return { ...technique.validated(readSpecification(text, file, technique.schema), file) };
+		return withOpenPrivacy(
+			technique.validated(readSpecification(text, file, technique.schema), file),
+			written,
+		);
 	const read = underAny(protocolsOf(written), "job.invalid_file", (protocol) => {
 		const schema = z.preprocess((value) => ({ ...(value as object), protocol }), technique.schema);
 		return technique.validated(readSpecification(text, file, schema), file);

@@ -6,18 +6,25 @@ import { z } from "zod";
 import type { DatasetSchema } from "../data/schema.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { checkSpecification, readSpecification } from "../jobs/specification.ts";
+import { isMapping } from "../yaml/schemaForms.ts";
 import { ALL_TECHNIQUES, techniqueNames, techniqueOf } from "./techniques.ts";
 
 /** A job with its dataset schema filled in, as every organization signs it. */
 export type ResolvedSpecification = Specification;
 
-const techniqueSchema = z.looseObject({ technique: z.enum(techniqueNames) });
+/** Returns the technique that a job names. A job with a model may name none, and then trains in the federation. */
+export function techniqueNamedBy(job: Readonly<Record<string, unknown>>): unknown {
+	return job.technique === undefined && job.model !== undefined ? "federated_learning" : job.technique;
+}
 
-/**
- * The keys of a job file that select its schema. Their keywords are listed so that the reader recognizes them in any
- * capitals; the technique's own schema checks all other values.
- */
-export const jobHeadSchema = techniqueSchema.extend({
+function withTechnique(job: unknown): unknown {
+	return isMapping(job) ? { ...job, technique: techniqueNamedBy(job) } : job;
+}
+
+const namesTechnique = z.looseObject({ technique: z.enum(techniqueNames) });
+const techniqueSchema = z.preprocess(withTechnique, namesTechnique);
+
+const headKeys = namesTechnique.extend({
 	protocol: z.union([z.literal("automatic"), z.unknown()]).optional(),
 	model: z
 		.union([
@@ -28,6 +35,12 @@ export const jobHeadSchema = techniqueSchema.extend({
 		])
 		.optional(),
 });
+
+/**
+ * The keys of a job file that select its schema. Their keywords are listed so that the reader recognizes them in any
+ * capitals; the technique's own schema checks all other values.
+ */
+export const jobHeadSchema = z.preprocess(withTechnique, headKeys);
 
 /**
  * Parses a job file of any technique, written for this version or an earlier one.

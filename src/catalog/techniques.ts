@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
+import type { JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
@@ -45,14 +46,21 @@ export function traitsOf(spec: Specification): JobTraits {
 	return techniqueOf(spec).traits(spec);
 }
 
+/** The capabilities that a member needs to read and run a resolved job. */
+export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
+	return techniqueOf(spec).capabilities?.(spec) ?? [];
+}
+
 /** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */
 export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
-	const { promise, comparesKeys, alignment, choices } = technique.traits(spec);
+	const { promise, comparesKeys, alignment, choices, fixedSet } = technique.traits(spec);
 	const stated = technique.disclosure(spec);
 	const own = choices ? withTestedKeys(stated) : stated;
 	const statement =
-		choices || spec.data.description?.derivation ? withChosenCohort(own, promise !== undefined) : own;
+		choices || spec.data.description?.derivation
+			? withChosenCohort(own, promise !== undefined, fixedSet)
+			: own;
 	// A job that joins records by key expects a person at every participant, and a job of one organization has no others.
 	if (promise?.person === undefined || technique.alone || comparesKeys || alignment) return statement;
 	const assumption = `no person with rows at more than ${promise.person.sitesPerPerson} of the participants (privacy.sitesPerPerson)`;
@@ -81,7 +89,8 @@ export function derivationOf(spec: Specification, nameOf: (peer: string) => stri
 export function presentJob(spec: Specification, outcome: JobOutcome): Presentation {
 	// Techniques see the answer as clients do, as JSON.
 	const answer: object | undefined = outcome.answer && JSON.parse(JSON.stringify(outcome.answer));
-	const presented = techniqueOf(spec).present?.(spec, { ...outcome, answer }) ?? {
+	const disclosure = answer && disclosureOf(spec);
+	const presented = techniqueOf(spec).present?.(spec, { ...outcome, answer, disclosure }) ?? {
 		result: answer && listedAnswer(answer),
 	};
 	const derivation = derivationOf(spec, outcome.nameOf);

@@ -16,9 +16,14 @@ import type {
 import { exclusionOf, standingOf } from "./attestations.ts";
 import { CATALOGS } from "./catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "./checks/allChecks.ts";
-import { type Examined, type Phrasing, verdictOf } from "./checks/check.ts";
+import type { Examined } from "./checks/check.ts";
+import { EARLIER_CHECKS, exactJobsOf } from "./checks/exposure.ts";
+import { GUIDANCE, remedyOf } from "./checks/guidance.ts";
+import { verdictOf } from "./checks/verdict.ts";
 import { Evidence } from "./evidence/evidence.ts";
 import { subjectsOf } from "./evidence/subjects.ts";
+import { resultText } from "./result.ts";
+import { textIn, WORDING, type Wording } from "./wordings.ts";
 
 /**
  * @param entries in order, from index 0, because earlier declarations and configuration still apply within a
@@ -37,7 +42,7 @@ export function assess(entries: Iterable<Entry>, request: AssessmentRequest): As
 export function assessEvidence(
 	log: Evidence,
 	request: AssessmentRequest,
-	phrasing: Phrasing = "current",
+	wording: Wording = WORDING,
 ): Assessment {
 	const { laws, scope } = request;
 	const integrity: LogIntegrity =
@@ -51,8 +56,9 @@ export function assessEvidence(
 		logSize: log.logSize,
 		integrity,
 		...(organization === undefined ? {} : { organization }),
+		...(wording === WORDING && { exactJobs: exactJobsOf(subjects.activities) }),
 		laws: LAWS.filter((law) => laws.includes(law)).map((law) =>
-			assessLaw({ ...subjects, log, law, phrasing }, integrity, results),
+			assessLaw({ ...subjects, log, law, wording }, integrity, results),
 		),
 	};
 }
@@ -63,9 +69,10 @@ function assessLaw(
 	integrity: LogIntegrity,
 	results: Record<string, CheckResult>,
 ): LawResult {
-	const { log, law } = examined;
+	const { log, law, wording } = examined;
 	const { title, version, lawStatus, controls: catalog } = CATALOGS[law];
-	const resultOf = (id: CheckId) => {
+	const resultOf = (listed: CheckId) => {
+		const id = wording === WORDING ? listed : (EARLIER_CHECKS[listed] ?? listed);
 		const key = "byLaw" in CHECKS[id] ? `${law}/${id}` : id;
 		results[key] ??= runCheck(id, examined, integrity);
 		return results[key];
@@ -88,16 +95,28 @@ function assessLaw(
 	const counts = Object.fromEntries(
 		CONTROL_STATES.map((state) => [state, controls.filter((control) => control.state === state).length]),
 	) as LawResult["counts"];
-	return { law, title, catalogVersion: version, lawStatus, counts, controls };
+	const result = wording === WORDING && { result: resultText(controls) };
+	return { law, title, catalogVersion: version, lawStatus, counts, ...result, controls };
 }
 
 function runCheck(id: CheckId, examined: Examined, integrity: LogIntegrity): CheckResult {
-	const { evidence, text } = CHECKS[id];
+	const { wording, log } = examined;
+	const { evidence } = CHECKS[id];
+	const text = textIn(wording, CHECKS[id].text);
 	const check = { id, evidence, method: evidence.startsWith("meas.") ? "TEST" : "EXAMINE", text } as const;
-	if (integrity.verified) return { ...check, ...verdictOf(CHECKS[id], examined) };
-	const { logSize } = examined.log;
-	const finding = `The log that it rests on fails verification: ${integrity.problem}`;
-	return { ...check, outcome: "failed", finding, entries: logSize === 0 ? [] : [[0, logSize - 1]] };
+	const guided = (remedy: string | undefined) =>
+		wording === WORDING && { label: GUIDANCE[id].label, ...(remedy && { remedy }) };
+	if (integrity.verified) {
+		const { ground, ...verdict } = verdictOf(CHECKS[id], examined);
+		return { ...check, ...verdict, ...guided(remedyOf(id, ground)) };
+	}
+	return {
+		...check,
+		outcome: "failed",
+		finding: `The ${wording === WORDING ? "audit log" : "log that it rests on"} fails verification: ${integrity.problem}`,
+		entries: log.logSize === 0 ? [] : [[0, log.logSize - 1]],
+		...guided(remedyOf("log.verified", "failed")),
+	};
 }
 
 function stateOf({

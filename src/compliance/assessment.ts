@@ -53,8 +53,12 @@ export interface CheckResult {
 	/** A precise statement of what the check tests. */
 	readonly text: string;
 	readonly outcome: "passed" | "failed" | "no_evidence";
-	/** The finding, in one sentence. May contain user-chosen names. */
+	/** The finding, in whole sentences. May contain user-chosen names. */
 	readonly finding: string;
+	/** The check's name in words. Absent in earlier wordings. */
+	readonly label?: string | undefined;
+	/** What to do next, if the check did not pass and a person can act on it. Absent in earlier wordings. */
+	readonly remedy?: string | undefined;
 	/** The supporting entries, as a few ascending ranges. If there are many, the ranges also contain others. */
 	readonly entries: readonly EntryRange[];
 }
@@ -63,7 +67,7 @@ export interface CheckResult {
 export interface FiledAttestation {
 	/** Index of its entry. */
 	readonly entry: number;
-	/** Name of the access token that filed it. */
+	/** The actor who filed it (../audit/actor.ts). */
 	readonly by: string;
 	readonly role: string;
 	readonly at: string;
@@ -110,7 +114,18 @@ export interface LawResult {
 	/** The version of the law that the catalog follows, and the parts that were not checked. */
 	readonly lawStatus: string;
 	readonly counts: Readonly<Record<ControlState, number>>;
+	/** The result in a few sentences. Absent in earlier wordings. */
+	readonly result?: string | undefined;
 	readonly controls: readonly ControlResult[];
+}
+
+/** A job in scope that reveals exact results. */
+export interface ExactJob {
+	readonly job: string;
+	/** The actor who approved it beforehand, or null if no person did. */
+	readonly approvedBy: string | null;
+	/** The same in sentences, with the job's name. */
+	readonly text: string;
 }
 
 /** The details that the organization declares about itself. */
@@ -135,5 +150,7 @@ export interface Assessment {
 	readonly logSize: number;
 	readonly integrity: LogIntegrity;
 	readonly organization?: OrganizationProfile | undefined;
+	/** Absent in earlier wordings. */
+	readonly exactJobs?: readonly ExactJob[] | undefined;
 	readonly laws: readonly LawResult[];
 }

@@ -64,8 +64,9 @@ export function aggregated(id: string, what: string, privacy: StatedPrivacy): Di
 /**
  * Completes the statement of a job that selects rows or derives columns. Nothing is added if no item is exact.
  * @param isPrivate whether the job has a differential privacy guarantee
+ * @param needsAll whether the job cannot continue without any one participant
  */
-export function withChosenCohort(statement: Disclosure, isPrivate: boolean): Disclosure {
+export function withChosenCohort(statement: Disclosure, isPrivate: boolean, needsAll = false): Disclosure {
 	const [exact] = exactItems(statement);
 	if (exact === undefined) return statement;
 	const chosen: DisclosedItem = {
@@ -78,7 +79,7 @@ export function withChosenCohort(statement: Disclosure, isPrivate: boolean): Dis
 	const minimum: DisclosedItem = {
 		...chosen,
 		id: "cohort_minimum",
-		what: "whether your cohort is below the charter's minimum number of records, because you then drop out",
+		what: `whether your cohort is below the charter's minimum number of records, because ${needsAll ? "your node then ends the job" : "you then drop out"}`,
 		to: { kind: "members" },
 	};
 	return { ...statement, items: [...statement.items, chosen, ...(isPrivate ? [] : [minimum])] };

@@ -37,6 +37,8 @@ export interface DisclosedItem {
 	readonly id: string;
 	/** A noun phrase for the approver, such as "which of your records the other participants also hold". */
 	readonly what: string;
+	/** The particulars, if `what` would be too long with them. `what` still admits the worst that they do. */
+	readonly details?: readonly string[];
 	readonly to: Audience;
 	readonly protection: Protection;
 	/** Conditions without which more is revealed, such as "semi-honest parties". */

@@ -19,6 +19,8 @@ export interface LocalJob<Spec extends Specification = Specification, Plan = unk
 	readonly records?: LocalRecords | undefined;
 	/** Whether this organization submitted the job. */
 	readonly submitted: boolean;
+	/** This organization's peer id, as in `Participation.organizations`. */
+	readonly peer?: string;
 	/** This node's secret 32-byte key for the train/test split. */
 	readonly splitKey: Uint8Array;
 	readonly backend: BackendName;

@@ -20,6 +20,11 @@ export interface Participation {
 	 */
 	readonly largestSize?: number | undefined;
 	/**
+	 * Only for jobs with the trait `fixedSet`: the participants' peer ids, sorted. Before the start these are all members
+	 * of the federation.
+	 */
+	readonly organizations?: readonly string[] | undefined;
+	/**
 	 * Set for single-organization jobs that started under release 0.1 and keep its noise, which did not cover a
 	 * member's own share.
 	 */

@@ -149,6 +149,8 @@ export interface AppliedSum {
 	readonly metrics: Readonly<Record<string, number>>;
 	/** With plaintext aggregation, the indices of the survivors that the robust rule excluded. */
 	readonly leftOut?: readonly number[];
+	/** The job ends with this state, although its plan allows more rounds. Requires the trait `finishesEarly`. */
+	readonly finished?: boolean;
 }
 
 /**

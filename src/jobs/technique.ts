@@ -6,6 +6,7 @@
 
 import type { z } from "zod";
 import type { DatasetSchema } from "../data/schema.ts";
+import type { JobCapability } from "./capabilities.ts";
 import type { Disclosure } from "./disclosure.ts";
 import type { Effort } from "./effort.ts";
 import type { JobCache } from "./jobCache.ts";
@@ -13,6 +14,7 @@ import type { JobPlan } from "./jobPlan.ts";
 import type { OwnRecords, Unfit } from "./ownRecords.ts";
 import type { Participation } from "./participation.ts";
 import type { JobOutcome, Presentation } from "./results/presentation.ts";
+import type { Reporting } from "./results/reporting.ts";
 import type { Specification } from "./specification.ts";
 import type { JobTraits } from "./traits.ts";
 
@@ -71,6 +73,8 @@ export interface Technique<
 	hash(spec: Resolved): Uint8Array;
 	/** Returns the properties of a job that are cheap to compute and do not depend on its participants. */
 	traits(spec: Resolved): JobTraits;
+	/** Returns the capabilities that a member needs to run the job. Without it, every build of the protocol version can. */
+	capabilities?(spec: Resolved): readonly JobCapability[];
 	/** States what the job reveals about records. Callers use `disclosureOf` in src/catalog/techniques.ts. */
 	disclosure(spec: Resolved): Disclosure;
 	/**
@@ -78,6 +82,8 @@ export interface Technique<
 	 * Every role that may see the job sees this, so it must depend on its arguments only.
 	 */
 	present?(spec: Resolved, outcome: JobOutcome): Presentation;
+	/** Loads the figures and the CSV table of its reports. Without it, the CSV lists every field of the answer. */
+	reporting?(): Promise<Reporting<Resolved>>;
 	/**
 	 * Calibrates the noise and does any other planning that can take seconds. Call it on a worker thread.
 	 * @throws AlthingError if the job cannot run with these participants
@@ -88,6 +94,13 @@ export interface Technique<
 	 * @param plan the result of {@link plan} for the same job and participants
 	 */
 	jobPlan(spec: Resolved, who: Participation, plan: Plan): JobPlan;
+	/**
+	 * Predicts from public facts where the result will be of little use, before any budget is spent. Returns one warning
+	 * for each such case. It runs on the event loop, so it must be cheap.
+	 * @param plan the result of {@link plan} for all members
+	 * @param units the expected number of records at all participants together, or of persons if the schema names one
+	 */
+	foresee?(spec: Resolved, plan: Plan, units: number): readonly string[];
 	/** Present if several protocols can run the same job. */
 	readonly protocols?: Protocols<Resolved>;
 	/** Returns the reason why this organization's dataset does not fit the job, if there is one. */

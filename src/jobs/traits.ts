@@ -10,6 +10,13 @@ import type { Specification } from "./specification.ts";
 export interface JobTraits {
 	/** The number of rounds if none fails. */
 	readonly rounds: number;
+	/** Whether {@link rounds} is a maximum, because a round can finish the job (`AppliedSum.finished`). */
+	readonly finishesEarly?: boolean;
+	/**
+	 * Whether every revealed sum holds all certified participants, so that no difference of sums exposes one. The job
+	 * waits for a missing participant. It cannot be `joinable`, or have a selection, a buffer or cohorts.
+	 */
+	readonly fixedSet?: boolean;
 	/** The differential privacy guarantee, or undefined for a job without one. */
 	readonly promise: PrivacyGuarantee | undefined;
 	/** The name of the run in node/jobs/runs that executes the job. */

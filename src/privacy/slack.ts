@@ -2,6 +2,7 @@
  * Slack: the amounts charged directly to delta for approximate samplers, noise shares and tail events,
  * outside the accountant.
  */
+import { AlthingError } from "../../crypto/error.ts";
 
 /** The fraction of a plan's delta that is reserved for slack. */
 export const DELTA_RESERVE = 0.01;
@@ -26,4 +27,20 @@ const MAX_ACCOUNT_EPSILON = 24;
  */
 export function slackEpsilon(epsilon: number): number {
 	return Math.max(epsilon, MAX_ACCOUNT_EPSILON);
+}
+
+/**
+ * @param slack the sampler's slack over all of a job's releases
+ * @throws AlthingError `job.invalid` if it exceeds the reserve
+ */
+export function requireSlackFits(
+	privacy: { readonly epsilon: number; readonly delta: number },
+	slack: number,
+): void {
+	if (slack <= DELTA_RESERVE * privacy.delta) return;
+	throw new AlthingError(
+		"job.invalid",
+		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error alone is ${slack.toPrecision(2)}, and may use only a hundredth of delta. Lower privacy.epsilon or raise privacy.delta.`,
+		{ slack },
+	);
 }

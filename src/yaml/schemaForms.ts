@@ -78,3 +78,8 @@ export function listedValuesOf(form: Form): readonly unknown[] {
 	if (form.type === "enum") return Object.values(form.entries);
 	return form.type === "literal" ? form.values : [];
 }
+
+/** Whether a value that is not validated yet is a mapping. */
+export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+	return typeof value === "object" && value !== null && !Array.isArray(value);
+}

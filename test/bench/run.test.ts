@@ -46,7 +46,7 @@ async function report(...args: string[]) {
 	return parsed;
 }
 
-describe("bench", () => {
+describe("a benchmark", { tags: "release" }, () => {
 	test("heterogeneity compares common and personal models, mean and worst site", {
 		tags: "slow",
 	}, async () => {
@@ -180,7 +180,9 @@ describe("bench", () => {
 			expect(Number(row["accuracy %"])).toBeGreaterThan(50);
 		}
 	});
+});
 
+describe("bench", () => {
 	test("prints a table for people by default", { tags: "slow" }, async () => {
 		const { code, stdout } = await bench(
 			"secagg",

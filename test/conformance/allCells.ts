@@ -5,6 +5,7 @@ import { GLM_CELLS } from "./rows/glm.ts";
 import { PROGRAM_FIT_CELLS } from "./rows/programFits.ts";
 import { PROGRAM_CELLS } from "./rows/programs.ts";
 import { QUERY_CELLS } from "./rows/queries.ts";
+import { STUDY_CELLS } from "./rows/studies.ts";
 import { VERTICAL_CELLS } from "./rows/vertical.ts";
 
 export const ALL_CELLS: readonly Cell[] = [
@@ -12,6 +13,8 @@ export const ALL_CELLS: readonly Cell[] = [
 	...VERTICAL_CELLS,
 	// Queries.
 	...QUERY_CELLS,
+	// Studies.
+	...STUDY_CELLS,
 	// The R package.
 	...GLM_CELLS,
 	// Programs.

@@ -14,6 +14,7 @@ export type Protocol =
 	| "encrypted sums"
 	| "encrypted regression"
 	| "vertical learning"
+	| "study"
 	| "R";
 
 /** One number of a result beside its reference. `null` means unknown, and equals only `null`. */

@@ -33,6 +33,8 @@ const OFFERED: Readonly<Record<Protocol, readonly string[]>> = {
 	"encrypted regression": kindsOf(encryptedJobSchema.shape.model),
 	// A network has no unique fit that a reference could give.
 	"vertical learning": kindsOf(verticalJobSchema.shape.model).filter((kind) => kind !== "split_network"),
+	// The other kinds of analysis are compared with their references in test/src/techniques/study.
+	study: ["glm"],
 	R: ["glm_job"],
 };
 
@@ -42,7 +44,7 @@ it.each(Object.entries(OFFERED))("has a cell for everything that %s offers", (pr
 });
 
 it("knows every technique and every MPC protocol", () => {
-	const withStatistics = ["query", "secure_mpc", "homomorphic_encryption", "vertical_learning"];
+	const withStatistics = ["query", "secure_mpc", "homomorphic_encryption", "vertical_learning", "study"];
 	const others = ["federated_learning", "differential_privacy", "psi"];
 	expect(techniqueNames.toSorted()).toEqual([...withStatistics, ...others].toSorted());
 	expect(secureMpc.protocols?.names).toEqual(["secret_sharing", "garbled_circuits"]);

@@ -83,7 +83,7 @@ it("checks job files as often as asked, without a job, a charge or an entry for 
 	for (const [wrong, problem] of [
 		[alone({ epsilon: 8 }), { code: "budget.exceeded", key: "privacy.epsilon" }],
 		[alone({ rounds: 0 }), { key: "training.rounds", line: expect.any(Number) }],
-		[{ ...alone(), training: { rounds: 2 } }, { key: "training.expectedBatch" }],
+		[{ ...alone(), training: { rounds: 2, expectedBatch: -1 } }, { key: "training.expectedBatch" }],
 		[{ ...alone(), model: { kind: "logistic_regression" } }, { key: "model" }],
 		[{ ...alone(), data: { set: "unknown" } }, { key: "data.set" }],
 		[digitsJob(), { key: "technique" }],
@@ -112,6 +112,7 @@ function patients(count: number): string {
 }
 
 it("takes a file to a private model in one command, and says what it cost", {
+	tags: "release",
 	timeout: TEST_MS,
 }, async () => {
 	const folder = await mkdtemp(join(tmpdir(), "althing-train-"));

@@ -1,6 +1,7 @@
 /** The command line against live nodes, from founding to a model's predictions, and the health endpoints. */
 import { createHash, createPublicKey, verify } from "node:crypto";
 import { readdir, readFile, writeFile } from "node:fs/promises";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
@@ -8,6 +9,7 @@ import { importLayersModel } from "../../src/learning/formats/layersModelImport.
 import { importOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
 import { type Run, runCli } from "../node/cli/cli.ts";
+import { amendmentCases } from "./amendmentCases.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 90_000;
@@ -240,7 +242,7 @@ describe("the federation's key", () => {
 		expect(importOnnx(await readFile(join(directory, "model.onnx")))).toBeDefined();
 		const { uses } = await other.call("opening.log", {});
 		expect(uses.filter(({ kind }) => kind === "opening")).toMatchObject([
-			{ asker: asker.peer, organization: asker.organization, by: "data-directory" },
+			{ asker: asker.peer, organization: asker.organization, by: `${userInfo().username} (unverified)` },
 		]);
 		// Who refuses is named, and the file stays closed.
 		const again = join(sealer.directory, "again.sealed");
@@ -303,6 +305,8 @@ describe("health endpoints", () => {
 		expect((await node.health("/rpc/v1/node.status")).status).toBe(404);
 	});
 });
+
+describe("an amendment", { timeout: TEST_MS }, () => amendmentCases(() => fleet));
 
 function named(names: readonly string[], pattern: RegExp): string {
 	const name = names.find((known) => pattern.test(known));

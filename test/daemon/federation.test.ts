@@ -3,7 +3,13 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
-import { formatTicket, issueTicket, parseTicket } from "../../protocols/federation/charter/ticket.ts";
+import {
+	formatTicket,
+	issueTicket,
+	parseTicket,
+	type Ticket,
+} from "../../protocols/federation/charter/ticket.ts";
+import { freePort } from "../../testnet/freePort.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
@@ -44,6 +50,14 @@ async function pendingJoin(node: FleetNode, subject: FleetNode): Promise<string>
 
 async function approve(by: FleetNode, subject: FleetNode): Promise<void> {
 	await by.call("federation.approve", { requestId: await pendingJoin(by, subject) });
+}
+
+/** Issues a ticket like `model` under the inviter's key, with changes that `federation invite` would not make. */
+async function forged(inviter: FleetNode, model: string, changes: Partial<Ticket>): Promise<string> {
+	const { identitySeed } = await openKeystore({ directory: inviter.directory, passphrase: fleet.passphrase });
+	const { federation, federationId, organization, addresses, expiresAt } = parseTicket(model);
+	const content = { federation, federationId, organization, addresses, expiresAt, ...changes };
+	return formatTicket(issueTicket(signingKeyFromSeed(identitySeed), content, randomBytes));
 }
 
 describe("admission", () => {
@@ -94,20 +108,53 @@ describe("admission", () => {
 		await fleet.connected([a, b, c]);
 	});
 
+	it("says that a request reached nobody, at which address and why", { timeout: TEST_MS }, async () => {
+		const [a, other] = [present(founder), present(twin)];
+		await other.start();
+		const althing = (...args: string[]) => runCli(["--data-dir", other.directory, ...args]);
+		const address = `/ip4/127.0.0.1/tcp/${await freePort()}`;
+		const ticket = await forged(a, usedTicket, { addresses: [address] });
+		const said = `the TCP step failed at ${address}: the connection was refused`;
+		const [joined] = await Promise.all([
+			althing("federation", "join", ticket, "--wait", "1"),
+			other.untilLogged(({ msg }) => msg?.includes(said) === true),
+		]);
+		expect(joined).toMatchObject({ code: 1, stderr: expect.stringMatching(/no member has .* retries/) });
+		const [shown, doctor, peers] = await Promise.all([
+			althing("federation", "show"),
+			althing("doctor"),
+			althing("peers"),
+		]);
+		expect([shown.code, doctor.code]).toEqual([5, 1]);
+		for (const text of [shown.stderr, doctor.stdout, peers.stdout]) {
+			expect(text).toContain(said);
+			expect(text).not.toContain("approval");
+		}
+	});
+
 	it("refuses a used ticket, and lets its holder try again with a good one", {
 		timeout: TEST_MS,
 	}, async () => {
 		const [a, other] = [present(founder), present(twin)];
-		await other.start();
 		const good = (await a.call("federation.invite", { organization: other.organization })).ticket;
-		await other.call("federation.join", { ticket: usedTicket });
+		// This request replaces the one that reached nobody.
+		await expect(
+			other.call("federation.join", { ticket: usedTicket, waitSeconds: 50 }),
+		).rejects.toMatchObject({
+			code: "federation.refused",
+		});
 		const refused = await other.untilEvent("federation.refused");
 		expect(refused.data).toMatchObject({ by: a.peer, reason: expect.stringContaining("used") });
 		await expect(other.call("federation.create", { name: "another" })).rejects.toMatchObject({
 			code: "federation.already_member",
 		});
-		await other.call("federation.join", { ticket: good });
+		const asked = await other.call("federation.join", { ticket: good, waitSeconds: 50 });
 		const requestId = await pendingJoin(a, other);
+		expect(asked).toEqual({ requestId, standing: "candidate" });
+		expect(await other.call("federation.join", { ticket: good })).toEqual({ requestId });
+		await expect(other.call("federation.join", { ticket: usedTicket })).rejects.toMatchObject({
+			code: "federation.already_member",
+		});
 		const { facts } = await a.call("inbox.show", { request: requestId });
 		expect(facts).toContainEqual({ name: "Invited by", text: a.organization });
 		await a.call("federation.reject", { requestId, reason: "no contract" });
@@ -123,21 +170,7 @@ describe("admission", () => {
 		const [a, b, c, d] = [present(founder), present(second), present(third), present(fourth)];
 		await d.start();
 		const good = (await a.call("federation.invite", { organization: d.organization })).ticket;
-		const { identitySeed } = await openKeystore({ directory: a.directory, passphrase: fleet.passphrase });
-		const { federation, federationId, organization, addresses } = parseTicket(good);
-		const expired = formatTicket(
-			issueTicket(
-				signingKeyFromSeed(identitySeed),
-				{
-					federation,
-					federationId,
-					organization,
-					addresses: [...addresses],
-					expiresAt: new Date(Date.now() - 60_000).toISOString(),
-				},
-				randomBytes,
-			),
-		);
+		const expired = await forged(a, good, { expiresAt: new Date(Date.now() - 60_000).toISOString() });
 		await expect(d.call("federation.join", { ticket: expired })).rejects.toMatchObject({
 			code: "federation.ticket_expired",
 			message: expect.stringContaining("expired at"),

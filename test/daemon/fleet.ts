@@ -27,6 +27,7 @@ import type { NodeEvent } from "../../node/api/call.ts";
 import type { FederationView } from "../../node/api/federation/membership.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
+import { INITIAL_TECHNIQUES } from "../../node/config/techniques.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { createKeystore } from "../../node/keystore/keystore.ts";
 import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
@@ -61,6 +62,7 @@ export interface NodeSettings {
 	readonly jobs?: Json;
 	readonly network?: Json;
 	readonly health?: Json;
+	readonly dashboard?: Json | undefined;
 	/** A module that is loaded into the process and its threads before anything else: to make it misbehave. */
 	readonly preload?: string;
 	/** The `althing.mjs` to run, instead of this checkout's. */
@@ -114,6 +116,7 @@ export class FleetNode {
 			network: { listen: [`/ip4/127.0.0.1/tcp/${this.#port}`], ...settings.network },
 			health: { port: 0, ...settings.health },
 			policy: {
+				techniques: INITIAL_TECHNIQUES,
 				autoApproveJobs: true,
 				autoApproveMembers: true,
 				maximumDelta: 1e-5,
@@ -121,6 +124,7 @@ export class FleetNode {
 			},
 			...(settings.budgets === undefined ? {} : { budgets: settings.budgets }),
 			...(settings.jobs === undefined ? {} : { jobs: settings.jobs }),
+			dashboard: settings.dashboard,
 			log: { level: "info" },
 		};
 		await writeFile(join(this.directory, "node.yaml"), stringify(configuration), { mode: 0o600 });

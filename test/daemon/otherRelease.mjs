@@ -1,6 +1,6 @@
 /**
- * Loaded before a daemon: it then says that it is another release with another version of the protocols,
- * as the JSON file named in `?file=` has them (`{ release, protocolVersion }`); itself, while there is none.
+ * Preloaded into a daemon, so that its hello announces another release. The JSON file named in `?file=` holds the fields
+ * of `SPOKEN` (protocols/version.ts) to replace. Without that file, the daemon is unchanged.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
@@ -8,17 +8,12 @@ import { registerHooks } from "node:module";
 const file = new URL(import.meta.url).searchParams.get("file") ?? "";
 
 if (existsSync(file)) {
-	const { release, protocolVersion } = JSON.parse(readFileSync(file, "utf8"));
-	const sources = {
-		"/protocols/version.ts": `export const PROTOCOL_VERSION = ${protocolVersion};`,
-		"/node/version.ts": `export const VERSION = "${release}"; export const SOFTWARE = "althing ${release}";`,
-	};
+	const fields = readFileSync(file, "utf8");
 	registerHooks({
 		load(url, context, next) {
-			const name = Object.keys(sources).find((end) => url.endsWith(end));
-			return name === undefined
-				? next(url, context)
-				: { format: "module", source: sources[name], shortCircuit: true };
+			const loaded = next(url, context);
+			if (!url.includes("/dist/") || !/\b(const|var) SPOKEN =/.test(loaded.source)) return loaded;
+			return { ...loaded, source: `${loaded.source}\nObject.assign(SPOKEN, ${fields});` };
 		},
 	});
 }

@@ -1,4 +1,7 @@
-/** Jobs whose sites keep something for themselves, between whole nodes of which one is killed on the way. */
+/**
+ * Jobs whose sites keep something for themselves, between whole nodes of which one is killed on the way.
+ * @module-tag release
+ */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

@@ -159,6 +159,7 @@ describe("a person", () => {
 	});
 
 	it("stops another's job only here, also over a restart, and takes it up again", {
+		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
 		const node = fleet.node(1);
@@ -238,6 +239,7 @@ describe("a budget", () => {
 	});
 
 	it("that runs out at too many makes the job wait, until it is raised and resumed", {
+		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
 		const [first, second] = [fleet.node(1), fleet.node(2)];

@@ -231,7 +231,7 @@ describe("the controls after all this", () => {
 		expect(await compliance("exclude", "ccpa", "--reason", "none in California")).toMatchObject({ code: 0 });
 		const { code, stdout } = await compliance("status", "gdpr-04");
 		expect(code).toBe(1);
-		expect(stdout).toMatch(/its file has changed.*GDPR-04-a, valid.*ba7816bf.*GDPR-04-b, missing/s);
+		expect(stdout).toMatch(/has a file that changed.*GDPR-04-a, valid.*ba7816bf.*GDPR-04-b, missing/s);
 	});
 });
 

@@ -1,4 +1,4 @@
-/** What organizations do from R: fit a generalized linear model together, ask for aggregates, follow jobs. */
+/** What organizations do from R: fit a generalized linear model together, run studies, ask for aggregates, follow jobs. */
 import { execFile, spawnSync } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -25,9 +25,9 @@ const run = promisify(execFile);
 let library: string;
 let fleet: Fleet;
 
-/** Every third record of the shipped table, from a place on. */
-async function tumours(index: number): Promise<string> {
-	const table = gunzipSync(await readFile(join(ROOT, "data/breast-cancer.csv.gz")));
+/** Every third record of a shipped table, from a place on. */
+async function thirdOf(name: string, index: number): Promise<string> {
+	const table = gunzipSync(await readFile(join(ROOT, `data/${name}.csv.gz`)));
 	const [head, ...rows] = table.toString().trim().split("\n");
 	return `${[head, ...rows.filter((_, row) => row % 3 === index)].join("\n")}\n`;
 }
@@ -36,7 +36,11 @@ async function rscript(node: FleetNode, code: string): Promise<string> {
 	const env = { ...process.env, R_LIBS: library, R_ENABLE_JIT: "0", ALTHING_DATA_DIR: node.directory };
 	const script = join(node.directory, "script.R");
 	await writeFile(script, code);
-	return (await run("Rscript", [script], { env, cwd: node.directory })).stdout;
+	const { stdout } = await run("Rscript", [script], { env, cwd: node.directory }).catch((error) => {
+		// testthat reports its failures on the standard output.
+		throw new Error(`${error.message}${error.stdout}`);
+	});
+	return stdout;
 }
 
 /**
@@ -45,7 +49,7 @@ async function rscript(node: FleetNode, code: string): Promise<string> {
  */
 async function fitAt(node: FleetNode, job: string): Promise<Fit> {
 	const code = `source("${CODE}/model.R")
-		fit <- althing_train("tumours", model, read.csv("tumours.csv"), job = ${job})
+		fit <- althing_train("tumours", model, read.csv("breast-cancer.csv"), job = ${job})
 		errors <- if (!is.null(fit$vcov)) sqrt(diag(fit$vcov))
 		cat(jsonlite::toJSON(list(coefficients = coef(fit), errors = errors, records = fit$records, job = fit$job, converged = fit$converged), digits = NA))`;
 	return JSON.parse(await rscript(node, code)) as Fit;
@@ -65,7 +69,7 @@ async function fitTogether(job: string): Promise<Fit[]> {
 	const waiting = others.map((node) => fitAt(node, "NULL"));
 	for (const node of others)
 		await expect
-			.poll(async () => (await node.call("data.list", {})).datasets.length === 2 && isAttached(node), {
+			.poll(async () => (await node.call("data.list", {})).datasets.length === 3 && isAttached(node), {
 				timeout: 30_000,
 			})
 			.toBe(true);
@@ -96,10 +100,12 @@ describe.skipIf(!HAS_R)("from R", () => {
 			privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 		});
 		for (const [index, node] of fleet.nodes.entries()) {
-			const path = join(node.directory, "tumours.csv");
-			await writeFile(path, await tumours(index));
 			await node.call("trainer.add", { name: "tumours", folder: CODE });
-			await node.call("data.add", { name: "breast-cancer", path, description: "breast-cancer" });
+			for (const name of ["breast-cancer", "simulated-trial"]) {
+				const path = join(node.directory, `${name}.csv`);
+				await writeFile(path, await thirdOf(name, index));
+				await node.call("data.add", { name, path, description: name });
+			}
 		}
 		await installed;
 	}, TEST_MS);
@@ -138,7 +144,7 @@ describe.skipIf(!HAS_R)("from R", () => {
 		for (const { epsilon } of rows) expect(epsilon).toBeGreaterThan(7);
 	});
 
-	it("a node is called, followed and asked for aggregates", { timeout: TEST_MS }, async () => {
+	it("a node is called, followed and asked for aggregates and a study", { timeout: TEST_MS }, async () => {
 		const code = `testthat::test_dir("${ROOT}/sdk/r/tests/testthat", package = "althing", load_package = "installed", reporter = "summary")`;
 		expect(await rscript(fleet.node(0), code)).toMatch(/DONE/);
 	});

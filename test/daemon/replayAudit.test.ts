@@ -8,16 +8,18 @@ import { replayAudit } from "../replay/harness/command.ts";
 /** As many cases as fit in the time of the test suite. `npm run replay -- --sample` runs the others too. */
 const SAMPLED = new RegExp(
 	`^(${[
-		"configs/jobs/digits-(8x8|correlated-noise|gossip-private|norm-bound)",
-		"configs/jobs/(breast-cancer-vertical.*|garbled-median|mpc-(histogram|sum)|psi|query-example|spambase-boosted-trees)",
+		"configs/jobs/digits-gossip-private",
+		"configs/jobs/(breast-cancer-vertical.*|garbled-median|spambase-boosted-trees)",
 		"training/(single site|streamed|local steps, FedAvg)",
 		"trees/single site",
-		"(queries|psi)/.*",
-		"mpc/[a-z_]+",
+		"queries/(local.*|exponential mechanism|quantiles|capped)",
+		"psi/count",
+		"mpc/variance",
+		"study/counts",
 		"homomorphic/sum",
 		"evaluation",
 		"althing train/measured schema",
-		"person/((network|trees), single site|evaluation|query, contingencyTable|two sites, mpc|psi, count)",
+		"person/(network, single site|evaluation|query, contingencyTable|two sites, study|psi, count)",
 	].join("|")})$`,
 );
 

@@ -1,4 +1,7 @@
-/** Adds the sample technique to a copy of the sources, as CONTRIBUTING.md describes, and runs it on three nodes. */
+/**
+ * Adds the sample technique to a copy of the sources, as CONTRIBUTING.md describes, and runs it on three nodes.
+ * @module-tag release
+ */
 import { execFile } from "node:child_process";
 import { appendFile, cp, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,7 @@
-/** Rounds that ask a selection, of whole nodes one of which attacks: under an enforced bound, and in the clear. */
+/**
+ * Rounds that ask a selection, of whole nodes one of which attacks: under an enforced bound, and in the clear.
+ * @module-tag release
+ */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { attackingModule } from "../../testnet/attacks/nodeAttacks.ts";
 import { Fleet } from "./fleet.ts";

@@ -1,4 +1,7 @@
-/** Jobs that go on from a model somebody has, between whole nodes. */
+/**
+ * Jobs that go on from a model somebody has, between whole nodes.
+ * @module-tag release
+ */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

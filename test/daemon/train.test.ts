@@ -92,6 +92,7 @@ it("refuses before the first charge, and leaves no dataset", { timeout: TEST_MS 
 });
 
 it("writes a schema file for a small table, and the command that it prints trains", {
+	tags: "release",
 	timeout: TEST_MS,
 }, async () => {
 	const { code, facts } = await train(await patients("small", 150, 20));
@@ -187,7 +188,10 @@ it("charges a measurement's delta, keeps the charge over a kill, and has no data
 	expect(budgets[0]!.epsilonSpent).toBeGreaterThan(0.3);
 });
 
-it("reads a file by its stated formats, in training and in predictions", { timeout: TEST_MS }, async () => {
+it("reads a file by its stated formats, in training and in predictions", {
+	tags: "release",
+	timeout: TEST_MS,
+}, async () => {
 	const cli = (...args: string[]) => althing(["--json", "--data-dir", node.directory, ...args]);
 	const written = async (name: string, text: string) => {
 		await writeFile(join(node.directory, name), text);

@@ -1,4 +1,7 @@
-/** `althing train` with persons, cohorts and derived columns, against a running node. */
+/**
+ * `althing train` with persons, cohorts and derived columns, against a running node.
+ * @module-tag release
+ */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";

@@ -1,4 +1,7 @@
-/** The privacy modes of training between whole nodes, and tuning at one of them. */
+/**
+ * The privacy modes of training between whole nodes, and tuning at one of them.
+ * @module-tag release
+ */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

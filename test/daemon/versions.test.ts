@@ -1,79 +1,103 @@
-/** Members that run releases with different versions of the protocols. */
+/**
+ * A rolling upgrade from a release without capabilities. That release is this build with another hello, so the test needs
+ * no git history. Restarts are costly, so North and South are upgraded from the start. scripts/rolling-upgrade.ts
+ * upgrades all four from a real commit.
+ */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { upgradeNotes } from "../../node/network/upgrades.ts";
 import { SOFTWARE } from "../../node/version.ts";
-import { PROTOCOL_VERSION } from "../../protocols/version.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+import type { Spoken } from "../../protocols/version.ts";
+import { builtProgram } from "../../scripts/builtPackage.ts";
+import { Fleet, type FleetNode } from "./fleet.ts";
+import { ORGANIZATIONS, rollingUpgrade, STUDY } from "./rollingUpgrade.ts";
 
-const TEST_MS = 90_000;
 const MODULE = new URL("./otherRelease.mjs", import.meta.url);
 
 let fleet: Fleet;
-let other: FleetNode;
-/** What the last node runs, where it is not this release. */
-let release: string;
+
+const releaseOf = (organization: string) => join(fleet.base, `${organization}.json`);
+const announce = (organization: string, spoken: Partial<Spoken>) =>
+	writeFile(releaseOf(organization), JSON.stringify(spoken));
 
 beforeAll(async () => {
 	fleet = await Fleet.empty();
-	release = join(fleet.base, "release.json");
-	for (const organization of ["North", "South", "East"]) {
-		const preload = organization === "East" ? `${MODULE}?file=${encodeURIComponent(release)}` : undefined;
-		await fleet.add({ organization, ...(preload === undefined ? {} : { preload }) });
+	for (const organization of ORGANIZATIONS) {
+		const preload = `${MODULE}?file=${encodeURIComponent(releaseOf(organization))}`;
+		await fleet.add({ organization, preload, program: builtProgram("althing.mjs") });
 	}
-	other = fleet.node(2);
+	for (const organization of ["East", "West"]) await announce(organization, { capabilities: [] });
 	await Promise.all(fleet.nodes.map((node) => node.start()));
-	await fleet.found();
-	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
+
+async function versionChecks(node: FleetNode) {
+	return (await node.call("node.doctor", {})).checks.filter(({ name }) => name === "versions");
+}
 
 async function peerOf(node: FleetNode, { peer }: FleetNode) {
 	return (await node.call("peer.list", {})).peers.find((state) => state.peer === peer);
 }
 
-it("tell both operators who must upgrade, and to what", { timeout: TEST_MS }, async () => {
-	const [north] = fleet.nodes as [FleetNode];
-	const { id: job } = await north.call("job.submit", { spec: digitsJob({ rounds: 500 }) });
-	await other.untilJob(job, ({ round }) => round > 0);
-	await other.stop();
-	await writeFile(release, JSON.stringify({ release: "0.0.9", protocolVersion: PROTOCOL_VERSION - 1 }));
-	await other.start();
-
-	const theirs = { who: "peer", to: SOFTWARE } as const;
-	const own = { who: "self", to: SOFTWARE } as const;
-	const [asked] = upgradeNotes([{ name: "East", upgrade: theirs }]);
-	const [must] = upgradeNotes([{ name: "North", upgrade: own }]);
-	await north.untilLogged(({ msg }) => msg === asked);
-	await other.untilLogged(({ msg }) => msg === must);
-
-	expect(await peerOf(north, other)).toMatchObject({
-		connected: false,
-		software: "althing 0.0.9",
-		upgrade: theirs,
+it("a job survives an upgrade of one node at a time, and a study names who must upgrade", async () => {
+	const [north, south, west] = [fleet.node(0), fleet.node(1), fleet.node(3)];
+	const westMust = expect.stringContaining("West must upgrade to take part");
+	let study = "";
+	const steps: Record<number, () => Promise<void>> = {
+		async 2() {
+			const { problems } = await north.call("job.check", { file: JSON.stringify(STUDY) });
+			expect(problems).toMatchObject([{ code: "job.upgrade_needed", message: westMust }]);
+			await expect(north.call("job.submit", { spec: STUDY })).rejects.toThrow(
+				"needs 3 members, and only 2 can",
+			);
+			expect(await peerOf(north, west)).toMatchObject({
+				connected: true,
+				protocolVersion: 4,
+				build: expect.stringMatching(/^[0-9a-f]{12}$/),
+				lacks: expect.arrayContaining(["studies"]),
+			});
+		},
+		async 3() {
+			const submitted = await north.call("job.submit", { spec: STUDY });
+			study = submitted.id;
+			expect(submitted.notices).toContainEqual(westMust);
+			expect((await north.call("job.status", { job: study })).now?.message).toEqual(westMust);
+			expect((await north.call("job.show", { job: study })).notices).toContainEqual(westMust);
+			expect(await Promise.all([north, west].map(versionChecks))).toMatchObject([
+				[{ state: "warning", detail: expect.stringMatching(/^West must upgrade/) }],
+				[{ detail: expect.stringMatching(/^This node must upgrade/) }],
+			]);
+			await expect(west.call("job.show", { job: study })).rejects.toMatchObject({ code: "job.not_found" });
+		},
+	};
+	await rollingUpgrade(fleet, {
+		rounds: 9,
+		upgradedBefore: 2,
+		install: ({ organization }) => rm(releaseOf(organization)),
+		// Both jobs need South. While it stands still, the short job keeps its rounds and the study stays proposed.
+		upgraded: async (count) => await (steps[count] && south.frozenWhile(steps[count])),
+		async completed() {
+			expect(await versionChecks(north)).toEqual([]);
+			await north.untilJob(study, ({ state }) => state === "completed");
+		},
 	});
-	expect(await peerOf(other, north)).toMatchObject({ connected: false, software: SOFTWARE, upgrade: own });
-
-	const asks = (await north.call("node.doctor", {})).checks.find(({ name }) => name === "versions");
-	expect(asks).toMatchObject({ state: "warning", detail: asked });
-	const fails = await other.call("node.doctor", {});
-	expect(fails.healthy).toBe(false);
-	expect(fails.checks.find(({ name }) => name === "versions")?.detail).toContain(must?.split(":")[0]);
-
-	const { participants } = await north.call("job.show", { job });
-	expect(
-		participants.flatMap(({ organization, upgrade }) => (upgrade ? [[organization, upgrade]] : [])),
-	).toEqual([["East", theirs]]);
 });
 
-it("work together again after the upgrade", { timeout: TEST_MS }, async () => {
-	await other.stop();
-	await rm(release);
-	await other.start();
-	await fleet.connected();
-	expect(await peerOf(fleet.node(0), other)).not.toHaveProperty("upgrade");
-	const { checks } = await other.call("node.doctor", {});
-	expect(checks.map(({ name }) => name)).not.toContain("versions");
+it("a protocol version with known attacks is refused, and both operators learn who must upgrade", async () => {
+	const [north, west] = [fleet.node(0), fleet.node(3)];
+	await Promise.all(fleet.nodes.map((node) => node.stop()));
+	await announce("West", { protocolVersion: 2, newestProtocolVersion: 2 });
+	await Promise.all([north.start(), west.start()]);
+	await north.untilLogged(
+		({ msg }) => msg?.startsWith(`Must upgrade to ${SOFTWARE} or later: West.`) === true,
+	);
+	await west.untilLogged(({ msg }) => msg?.startsWith("This node must upgrade") === true);
+	expect(await peerOf(north, west)).toMatchObject({
+		connected: false,
+		upgrade: { who: "peer", to: SOFTWARE },
+	});
+	expect(await versionChecks(north)).toMatchObject([{ state: "warning" }]);
+	expect(await versionChecks(west)).toMatchObject([{ state: "failed" }]);
+	for (const node of [north, west]) expect((await node.stop()).stderr).not.toContain("peer violated");
 });

@@ -164,6 +164,7 @@ describe("vertical learning among nodes", () => {
 	});
 
 	it("trains between two of them under encryption, over a restart of one", {
+		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
 		const spec = {

@@ -29,6 +29,20 @@ it.each(slugs)("%s alone answers as it did, new fields aside", async (slug) => {
 		expect(await organizations.answer(slug, command), `althing ${command}`).toMatchObject(lasting(answer));
 });
 
+it("reports the completed job of each technique", { timeout: TEST_MS }, async () => {
+	const north = await organizations.client(NORTH);
+	const completed = (await north.call("job.list", {})).jobs.filter(({ state }) => state === "completed");
+	expect(completed.length).toBeGreaterThan(4);
+	for (const { id: job, name } of completed) {
+		const { base64 } = await north.call("job.report", { job, format: "html" });
+		const html = Buffer.from(base64, "base64").toString();
+		expect(html, name).toContain("The following was revealed");
+		expect(html, name).not.toMatch(/undefined|NaN|\[object/);
+		if (name.includes("vertical")) expect(html, name).toMatch(/aligned record, compared with a blank record/);
+		await north.call("job.report", { job, format: "csv" });
+	}
+});
+
 describe("all four together", { timeout: TEST_MS }, () => {
 	beforeAll(async () => {
 		const peers = await organizations.registerMovedDigits();

@@ -6,6 +6,7 @@
 import { spawnSync } from "node:child_process";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { IS_RELEASE_RUN } from "../sampleSize.ts";
 import {
 	type Observation,
 	openBench,
@@ -62,6 +63,24 @@ const NEIGHBOURS: Readonly<Record<string, readonly TrainerRecord[]>> = {
 	"raises in correct": withLate({ fault: "correct" }),
 	"calls exit": withLate({ fault: "exit" }),
 };
+
+/** Each neighbor costs an attachment. In `npm test`, one case of each library gets them all, and the rest get these. */
+const SAMPLED_NEIGHBOURS = [
+	"first removed",
+	"extreme, first",
+	"extreme, late",
+	"near overflow",
+	"not a number",
+];
+const ON_ALL_NEIGHBOURS = /^(dense|generic|scikit-learn.*|R logistic)$/;
+
+function neighboursOf(name: string) {
+	if (name.endsWith("persons")) return Object.entries(PERSON_NEIGHBOURS);
+	const isComplete = IS_RELEASE_RUN || ON_ALL_NEIGHBOURS.test(name);
+	return Object.entries(NEIGHBOURS).filter(
+		([neighbour]) => isComplete || SAMPLED_NEIGHBOURS.includes(neighbour),
+	);
+}
 
 /** The scikit-learn adapter validates all records and refuses these before it attaches, so before any job. */
 const INVALID_FOR_SKLEARN = [
@@ -122,7 +141,7 @@ async function audit(bench: TrainerBench, name: string) {
 	if (recorded === undefined) throw new Error(`${name} did not attach`);
 	const found = { unattached: [] as string[], otherCourse: [] as string[], tooFar: [] as string[] };
 	let maxDistance = 0;
-	for (const [neighbour, records] of Object.entries(hasPersons ? PERSON_NEIGHBOURS : NEIGHBOURS)) {
+	for (const [neighbour, records] of neighboursOf(name)) {
 		const replayed = await bench.observe(name, records);
 		if (replayed === undefined) {
 			found.unattached.push(neighbour);
@@ -171,9 +190,12 @@ describe.skipIf(!HAS_PYTHON && !ALL)(
 			"Hugging Face",
 			"generic",
 			"dense with persons",
-			"Hugging Face with persons",
 			"scikit-learn with persons",
 		])("stays within the sensitivity: %s", (name) => expectBounded(bench, name));
+
+		it("stays within the sensitivity: Hugging Face with persons", { tags: "release" }, () =>
+			expectBounded(bench, "Hugging Face with persons"),
+		);
 
 		it.each(["scikit-learn", "scikit-learn with groups"])("stays within the sensitivity: %s", (name) =>
 			expectBounded(bench, name, INVALID_FOR_SKLEARN),

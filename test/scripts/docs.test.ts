@@ -107,10 +107,12 @@ describe("commands in the documentation", () => {
 		return call === undefined ? [] : [{ name, args: words(call) }];
 	});
 
-	// The service unit's own call, and those of the instructions at its head.
-	const unit = read(join(root, "configs/althing.service")).replace(/^# +/gm, "").replaceAll("\\\n", " ");
-	for (const [, args = ""] of unit.matchAll(/\/althing\.mjs (.*)$/gm))
-		calls.push({ name: "configs/althing.service", args: words(args) });
+	// The service units' own calls, and those of the instructions at their heads.
+	for (const name of ["configs/althing.service", "configs/althing-relay.service"]) {
+		const unit = read(join(root, name)).replace(/^# +/gm, "").replaceAll("\\\n", " ");
+		for (const [, args = ""] of unit.matchAll(/\/althing\.mjs (.*)$/gm))
+			calls.push({ name, args: words(args) });
+	}
 
 	it("are there to be checked", () => expect(calls.length).toBeGreaterThan(50));
 

@@ -1,4 +1,5 @@
 /** The whole testnet as a person runs it: five real processes, kills and returns, one model at the end. */
+
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -11,6 +12,7 @@ import { builtProgram } from "../../scripts/builtPackage.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 import { type Outcome, saySummary } from "../../testnet/summary.ts";
 import { missingLines, stepsOf } from "../daemon/tutorials/tutorial.ts";
+import { IS_RELEASE_RUN } from "../sampleSize.ts";
 
 const EXECUTABLE = builtProgram("testnet.mjs");
 const TIMEOUT_MS = 150_000;
@@ -126,7 +128,7 @@ describe("the testnet", () => {
 		TIMEOUT_MS,
 	);
 
-	test.skipIf(PYTHON === undefined)(
+	test.runIf(IS_RELEASE_RUN && PYTHON !== undefined)(
 		"trains a model of the user's own, by a script beside each node",
 		async () => {
 			const command = ["--", PYTHON!, "train.py", "digits-8x8.csv"];

@@ -21,10 +21,10 @@ const STAYS = datasetSchemaShape.parse({
 	},
 });
 
-function formFor(typed: Typed, records: DatasetSchema = STAYS, rows = 1234) {
+function formFor(typed: Typed, records: DatasetSchema = STAYS) {
 	const columns = columnsOf(records.features).map(({ name }) => ({ name, kind: "feature" }));
 	return formOf(
-		{ dataset: { name: records.name, rows, columns, records }, datasets: [records.name], members: 3 },
+		{ dataset: { name: records.name, columns, records }, datasets: [records.name], members: 3 },
 		typed,
 	);
 }
@@ -72,8 +72,10 @@ it("leaves what is no number for the node to refuse, and finds the field again",
 	expect(labels).toEqual(["Hidden layers", "Model", "Epsilon", undefined, undefined]);
 });
 
-it("writes nothing that tells the exact number of records", () => {
-	expect(formFor({}, STAYS, 1001).file).toBe(formFor({}, STAYS, 2000).file);
+it("leaves the training settings to the defaults", () => {
+	const specOf = (kind: string) => parseAnyJob(formFor({ "model.kind": kind }).file, "form");
+	expect(specOf("linear_regression")).toMatchObject({ training: { optimizer: "automatic" } });
+	expect(specOf("boosted_trees")).toMatchObject({ data: { maximumRecordsPerSite: "declared" } });
 });
 
 it("suggests the bounds of the column that is chosen", () => {
@@ -103,16 +105,6 @@ it("makes the person the unit of every query on a dataset that names one", () =>
 		(file) => traitsOf(resolveSpecification(parseAnyJob(file, "form"), records)).promise,
 	);
 	expect(promises.map((promise) => promise?.person?.rowsPerPerson)).toEqual([4, 4, 4, 1, 1]);
-});
-
-it("suggests a batch from the number of persons, whatever the number of rows", () => {
-	const records = { ...STAYS, person: "patient" };
-	const [few, many] = [500, 90_000].map((rows) => {
-		const dataset = { name: "stays", rows, persons: 500, columns: [], records };
-		return formOf({ dataset, datasets: ["stays"], members: 3 }, {}).file;
-	});
-	expect(many).toBe(few);
-	expect(parse(few!)).toMatchObject({ training: { expectedBatch: 600 }, privacy: { unit: "person" } });
 });
 
 it("writes the cohort and the rows per person, and forgets the cohort with its dataset", () => {

@@ -5,10 +5,11 @@
  * The attackers collude and know every honest update of the round, which is more than a participant in secure
  * aggregation can see.
  */
+
+import { dot } from "../../src/statistics/matrices.ts";
 import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
 import {
 	addScaled,
-	dot,
 	mean,
 	medianOf,
 	norm,

@@ -1,7 +1,7 @@
 /** The frame around every page. */
 import { signal } from "@preact/signals";
 import { useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
-import { Code, Empty, Failure, Notice, Page } from "../components/index.ts";
+import { Empty, Failure, Notice, Page } from "../components/index.ts";
 import { pageGroups } from "../pages/index.ts";
 import { href, parseRoute, type Route } from "../route.ts";
 import { RpcError } from "../rpc/error.ts";
@@ -10,6 +10,7 @@ import { may, session, whySignedOut } from "../rpc/session.ts";
 import type { SessionView } from "../rpc/types.ts";
 import { Expiry } from "./Expiry.tsx";
 import { Sidebar } from "./Sidebar.tsx";
+import { SignedOut } from "./SignedOut.tsx";
 
 const route = signal(parseRoute(location.hash));
 addEventListener("hashchange", () => {
@@ -19,15 +20,7 @@ addEventListener("hashchange", () => {
 export function App() {
 	if (session.value !== undefined) return <SignedIn session={session.value} />;
 	if (whySignedOut.value === undefined) return <Empty>Signing in…</Empty>;
-	return (
-		<main class="card signed-out">
-			<Page title="Sign in">
-				<p role="alert">{whySignedOut.value}</p>
-				<p class="muted">Run this command to get a new sign-in link:</p>
-				<Code>althing dashboard</Code>
-			</Page>
-		</main>
-	);
+	return <SignedOut reason={whySignedOut.value} />;
 }
 
 function SignedIn({ session }: { readonly session: SessionView }) {

@@ -69,7 +69,7 @@ function Person({ session }: { readonly session: SessionView }) {
 		<div class="person">
 			<div class="heading">
 				<div>
-					<strong>{session.tokenName}</strong>
+					<strong title={session.actor}>{session.name}</strong>
 					<div class="muted">{formatWords(session.role)}</div>
 				</div>
 				{connection.value === "live" && <Status tone="good">Live</Status>}

@@ -1,12 +1,13 @@
 /**
- * Obtains a tab's session from a sign-in link, from before a reload, or from another tab. The secret is kept
- * in `sessionStorage`, which, unlike a cookie, is scoped to one port and ends with the tab.
+ * Obtains a tab's session from a sign-in link, the OpenID provider, before a reload, or another tab. The secret is
+ * kept in `sessionStorage`, which, unlike a cookie, is scoped to one port and ends with the tab.
  */
 import { effect } from "@preact/signals";
 import { send } from "../rpc/call.ts";
 import { RpcError } from "../rpc/error.ts";
 import { endSession, session } from "../rpc/session.ts";
 import type { SessionView } from "../rpc/types.ts";
+import { returnFromProvider } from "./provider.ts";
 
 const STORED = "althing.session";
 const LINK = /^#link=([\w-]*)/;
@@ -22,16 +23,14 @@ export async function signIn(): Promise<void> {
 	addEventListener("hashchange", () => LINK.test(location.hash) && location.reload());
 	const link = LINK.exec(location.hash)?.[1];
 	if (link !== undefined) history.replaceState(null, "", "#/");
-	const secret = link ?? sessionStorage.getItem(STORED) ?? (await askOtherTabs());
-	if (secret === undefined) return endSession("You are not signed in.");
+	const opened =
+		returnFromProvider() ?? (link === undefined ? resume() : present("/dashboard/session", link));
 	try {
-		const path = link === undefined ? "/dashboard/activity" : "/dashboard/session";
-		session.value = (await (await send(path, { method: "POST", secret })).json()) as SessionView;
+		session.value = await opened;
 	} catch (thrown) {
-		const { status, message } = RpcError.from(thrown);
-		if (status === 401 && link === undefined) sessionStorage.removeItem(STORED);
-		return endSession(message);
+		return endSession(RpcError.from(thrown).message);
 	}
+	if (session.value === undefined) return endSession("You are not signed in.");
 	effect(() => {
 		if (session.value === undefined) sessionStorage.removeItem(STORED);
 		else sessionStorage.setItem(STORED, session.value.secret);
@@ -41,6 +40,20 @@ export async function signIn(): Promise<void> {
 		if (data.kind === "wanted" && own !== undefined) tellTabs({ kind: "offered", secret: own });
 		if (data.kind === "ended" && data.secret === own) endSession(SIGNED_OUT);
 	};
+}
+
+async function present(path: string, secret: string): Promise<SessionView> {
+	return (await send(path, { method: "POST", secret })).json();
+}
+
+/** Continues the session of this tab or of another, if there is one. */
+async function resume(): Promise<SessionView | undefined> {
+	const secret = sessionStorage.getItem(STORED) ?? (await askOtherTabs());
+	if (secret === undefined) return undefined;
+	return present("/dashboard/activity", secret).catch((thrown) => {
+		if (RpcError.from(thrown).status === 401) sessionStorage.removeItem(STORED);
+		throw thrown;
+	});
 }
 
 function askOtherTabs(): Promise<string | undefined> {

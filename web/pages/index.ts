@@ -16,6 +16,7 @@ import { NodePage } from "./node/NodePage.tsx";
 import { Peers } from "./node/Peers.tsx";
 import { Overview } from "./overview/Overview.tsx";
 import { Requests } from "./requests/Requests.tsx";
+import { Rules } from "./rules/Rules.tsx";
 
 export interface PageEntry {
 	/** The first segment of the page's address. The view receives the rest. */
@@ -32,6 +33,7 @@ const privacy: PageEntry[] = [
 	{ path: "requests", title: "Requests", needs: "inbox.list", view: Requests },
 	{ path: "budgets", title: "Budgets", needs: "budget.tree", view: Budgets },
 	{ path: "compliance", title: "Compliance", needs: "compliance.status", view: Compliance },
+	{ path: "rules", title: "Rules", needs: "federation.rules", view: Rules },
 ];
 
 const learning: PageEntry[] = [

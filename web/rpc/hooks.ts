@@ -5,7 +5,9 @@
  * return <Loaded query={job}>{(job) => <h2>{job.name}</h2>}</Loaded>;
  * ```
  */
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { distinctName, shortPeer } from "../../src/audit/memberNames.ts";
 import { call } from "./call.ts";
 import { coalesce } from "./coalesce.ts";
 import { RpcError } from "./error.ts";
@@ -14,6 +16,7 @@ import { may } from "./session.ts";
 import type { MethodName, NodeEvent, ParamsOf, ResultOf } from "./types.ts";
 
 const RETRY_MS = 5_000;
+const TYPING_PAUSE_MS = 300;
 
 /** A query is loading while it has neither data nor an error. It has both if a refresh failed. */
 export interface Query<T> {
@@ -103,6 +106,16 @@ function outdates(event: NodeEvent | "stale", { on = [], job, once }: Liveness):
 	return (job === undefined || event.job === job) && on.some((start) => event.type.startsWith(start));
 }
 
+/** Returns the text as it was at the last pause in typing. */
+export function useSettled(text: string): string {
+	const [settled, setSettled] = useState(text);
+	useEffect(() => {
+		const timer = setTimeout(() => setSettled(text), TYPING_PAUSE_MS);
+		return () => clearTimeout(timer);
+	}, [text]);
+	return settled;
+}
+
 export interface Action<Args extends unknown[]> {
 	/**
 	 * Resolves with whether the action succeeded, and never rejects. Does nothing while an earlier run is in
@@ -144,7 +157,9 @@ export function useOrganizations(): (peer: string) => string {
 	const self = useQuery("node.status", {}).data;
 	const others = useQuery("peer.list", {}, { on: ["federation."] }).data;
 	return useMemo(() => {
-		const names = new Map([self, ...(others?.peers ?? [])].map((one) => [one?.peer, one?.organization]));
-		return (peer) => names.get(peer) ?? `…${peer.slice(-8)}`;
+		const named = [self, ...(others?.peers ?? [])].flatMap((one) =>
+			one?.organization === undefined ? [] : { peer: one.peer, organization: one.organization },
+		);
+		return (peer) => (named.some((one) => one.peer === peer) ? distinctName(named, peer) : shortPeer(peer));
 	}, [self, others]);
 }

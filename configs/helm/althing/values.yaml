@@ -27,8 +27,31 @@ config:
   health:
     host: 0.0.0.0 # "::" in an IPv6 cluster
     port: 7421
+  policy:
+    # Copy this list into your values to add a technique, such as study or psi. A chart upgrade never extends it.
+    techniques: [federated_learning, query, differential_privacy, vertical_learning, secure_mpc]
   jobs:
     drainSeconds: 120 # set it above your longest round
+
+# Secure WebSockets, which members behind a web proxy need. The Service forwards `port` to 8443 in the pod.
+tls:
+  existingSecret: "" # a kubernetes.io/tls Secret; renewals need no restart
+  host: "" # the name in the certificate, which the node announces
+  port: 443
+
+# The web proxy for outbound connections. See docs/how-to/firewalls.md.
+proxy:
+  existingSecret: "" # holds a URL such as http://USER:PASSWORD@proxy.example.org:3128
+  key: url
+  noProxy: [] # e.g. [.cluster.local, 10.0.0.0/8]
+
+# A PEM file with private certificate authorities, which is read at startup.
+certificateAuthorities:
+  existingConfigMap: ""
+  key: ca.crt
+
+# Accept no connections from members, and create no Service for them. List relays in config.network.relay.use.
+outboundOnly: false
 
 # Additional Secrets, each mounted at /etc/althing/secrets/NAME.
 secrets: []

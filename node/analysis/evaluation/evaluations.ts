@@ -11,7 +11,7 @@ import {
 } from "../../../src/data/derivation/effectiveSchema.ts";
 import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type {
 	EvaluationService,
@@ -61,7 +61,7 @@ export class Evaluations implements EvaluationService {
 		const models = [await measured.model.portable(request.personal ?? false)];
 		if (reference !== undefined) models.push(await reference.model.portable(false));
 		await audit.append(
-			dataUsed(datasets.require(dataset), "evaluation", { actor: caller.tokenName }, description),
+			dataUsed(datasets.require(dataset), "evaluation", { actor: actorOf(caller) }, description),
 		);
 		const figures = await datasets.streams.figures(datasets.source(dataset, description), { models, by });
 		const isByPerson = datasets.require(dataset).description.person !== undefined;

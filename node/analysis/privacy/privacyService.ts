@@ -16,7 +16,7 @@ import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { PrivacyService } from "../../api/data/privacy.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
@@ -194,7 +194,7 @@ export class Privacy implements PrivacyService {
 		const resolved = resolveJobSpec({ ...spec, data });
 		const { description } = resolved.data;
 		await this.#parts.auditLog.append(
-			dataUsed(dataset, "privacy_audit", { actor: context.caller.tokenName }, description),
+			dataUsed(dataset, "privacy_audit", { actor: actorOf(context.caller) }, description),
 		);
 		return this.#ask(
 			"audit",
@@ -258,8 +258,8 @@ export class Privacy implements PrivacyService {
 /** Raises the public expected batch size to cover the canaries in addition to the records. */
 function withRoom(spec: ResolvedJobSpec, records: number): ResolvedJobSpec {
 	const { privacy, training } = spec;
-	if (privacy.mechanism !== "distributed_gaussian" || training.expectedBatch === undefined) return spec;
-	const expectedBatch = Math.max(training.expectedBatch, records * (privacy.samplingRate ?? 1));
+	if (privacy.mechanism !== "distributed_gaussian" || privacy.unit === "client") return spec;
+	const expectedBatch = Math.max(training.expectedBatch ?? 1, records * (privacy.samplingRate ?? 1));
 	return { ...spec, training: { ...training, expectedBatch } };
 }
 

@@ -22,7 +22,7 @@ import { withRoomFor } from "../../../src/techniques/queries/local.ts";
 import { parseQueryRelease, type ReleasedAnswer } from "../../../src/techniques/queries/release.ts";
 import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
 import { checkValue } from "../../../src/yaml/issues.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext, tokenHolderOf } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { LocalAnswer, LocalRelease, QueriedSet, QueryService } from "../../api/data/queries.ts";
 import { localReleaseEntry } from "../../budget/auditEntries.ts";
@@ -112,8 +112,8 @@ export class Queries implements QueryService {
 		const startedMs = performance.now();
 		const { cost } = answerOf(await pool().run({ kind: "costOfQuestion", data, question }), "questionCost");
 		const id = `query-${toHex(randomBytes(8))}`;
-		const charged = await this.#charge(id, dataset, question, cost, caller.tokenName);
-		const subject = { actor: caller.tokenName, job: id, dataset };
+		const charged = await this.#charge(id, dataset, question, cost, tokenHolderOf(caller));
+		const subject = { actor: actorOf(caller), job: id, dataset };
 		await store.audit.append(dataUsed(registered, "query", subject, description));
 		const asked: Asked =
 			question.kind === "query"

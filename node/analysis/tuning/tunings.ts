@@ -19,7 +19,7 @@ import {
 	type TuningPlan,
 	tuningSchema,
 } from "../../../src/techniques/training/tuning.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext, tokenHolderOf } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { TuningService, TuningView } from "../../api/data/tuning.ts";
 import { localReleaseEntry } from "../../budget/auditEntries.ts";
@@ -94,12 +94,12 @@ export class Tunings implements TuningService {
 			rows: publicSizes(data).trainingRows,
 		})) as Extract<TuningResult, { kind: "plan" }>;
 		const id = `tuning-${toHex(randomBytes(8))}`;
-		await this.#options.budgets.chargeForGood(data.name, id, caller.tokenName, plan.charges);
+		await this.#options.budgets.chargeForGood(data.name, id, tokenHolderOf(caller), plan.charges);
 		const startedAt = new Date().toISOString();
 		const record: KeepOutcome = (outcome, hiddenUntil) =>
 			this.#record(id, data.name, plan, tuning, { outcome, hiddenUntil }, startedAt);
 		const { audit } = this.#options.store;
-		const subject = { actor: caller.tokenName, job: id, dataset: data.name };
+		const subject = { actor: actorOf(caller), job: id, dataset: data.name };
 		await Promise.all([
 			audit.append(dataUsed(data, "tuning", subject, resolved.data.description)),
 			// Logged at the start, because the end time would reveal the number of trials.

@@ -69,6 +69,8 @@ const checkView = z.object({
 	text,
 	outcome: z.enum(["passed", "failed", "no_evidence"]),
 	finding: text,
+	label: text.optional(),
+	remedy: text.optional(),
 	entries: listOf(entryRange),
 });
 
@@ -95,6 +97,7 @@ export const assessmentView = z.object({
 		z.object({ verified: z.literal(false), problem: text }),
 	]),
 	organization: z.object({ name: text, country: text, roles: listOf(text), contact: text }).optional(),
+	exactJobs: listOf(z.object({ job: text, approvedBy: text.nullable(), text })).optional(),
 	laws: listOf(
 		z.object({
 			law,
@@ -102,6 +105,7 @@ export const assessmentView = z.object({
 			catalogVersion: text,
 			lawStatus: text,
 			counts: z.record(state, index),
+			result: text.optional(),
 			controls: listOf(controlView),
 		}),
 	),

@@ -17,6 +17,46 @@ export const federationSignature = z.object({
 	publicKey: hex(32),
 });
 
+export const ruleChange = z.object({
+	/** The rule's dotted path in a rules file. */
+	key: z.string(),
+	before: z.string(),
+	after: z.string(),
+	/** What becomes possible. Present only if the change weakens privacy or security. */
+	risk: z.string().optional(),
+});
+
+/** How an amendment differs from the rules in force. */
+const amendmentReview = z.object({
+	differences: z.array(ruleChange),
+	warnings: z.array(z.string()),
+	/** Why the rules cannot work. Such an amendment cannot be proposed or approved. */
+	refusal: z.string().optional(),
+});
+
+export const amendmentDraft = z.strictObject({
+	rules: z
+		.union([jsonObject, z.string().max(65_536)])
+		.describe("A rules file, as a mapping or YAML text. An omitted rule keeps its value."),
+	basedOnVersion: z
+		.int()
+		.min(1)
+		.optional()
+		.describe("The call is refused if the rules have changed since this charter version."),
+});
+
+export const amendmentPreview = amendmentReview.extend({
+	/** The version that the differences refer to. */
+	charterVersion: count,
+	/** The quorum under the rules in force, including the proposer. */
+	approvalsNeeded: count,
+});
+
+export const proposedAmendment = amendmentPreview.extend({ requestId: z.string() });
+
+/** The rules in force, as YAML. */
+export const rulesFile = z.object({ charterVersion: count, file: z.string() });
+
 export const pendingRequest = z.object({
 	requestId: z.string(),
 	kind: z.enum(["join", "leave", "expel", "amend"]),
@@ -36,6 +76,7 @@ export const pendingRequest = z.object({
 	declaration: jsonObject.optional(),
 	/** For an amendment, the rules that would change. */
 	changes: z.array(z.string()).optional(),
+	review: amendmentReview.optional(),
 });
 
 export const federationView = z.object({
@@ -71,6 +112,26 @@ export const charterFile = z.object({
 	signature: federationSignature.optional(),
 });
 
+export const joinOutcome = z.object({
+	requestId: z.string(),
+	/** Present if the call waited for a member's answer. A candidate is waiting for approval. */
+	standing: z.enum(["candidate", "member"]).optional(),
+});
+
+export interface JoinParams {
+	readonly ticket: string;
+	readonly declaration: JsonObject;
+	/** How long to wait for a member to receive the request. By default the call does not wait. */
+	readonly waitSeconds?: number | undefined;
+}
+
+export type JoinOutcome = z.infer<typeof joinOutcome>;
+export type RuleChange = z.infer<typeof ruleChange>;
+export type AmendmentReview = z.infer<typeof amendmentReview>;
+export type AmendmentDraft = z.infer<typeof amendmentDraft>;
+export type AmendmentPreview = z.infer<typeof amendmentPreview>;
+export type ProposedAmendment = z.infer<typeof proposedAmendment>;
+export type RulesFile = z.infer<typeof rulesFile>;
 export type PendingRequest = z.infer<typeof pendingRequest>;
 export type FederationView = z.infer<typeof federationView>;
 export type CharterFile = z.infer<typeof charterFile>;
@@ -84,11 +145,12 @@ export interface FederationService {
 		params: { organization: string; expiresInHours: number },
 		context: CallContext,
 	): Promise<{ ticket: string; expiresAt: string }>;
-	/** Requests admission. Membership begins with the first charter version that lists this node. */
-	join(
-		params: { ticket: string; declaration: JsonObject },
-		context: CallContext,
-	): Promise<{ requestId: string }>;
+	/**
+	 * Requests admission. Membership begins with the first charter version that lists this node. A request replaces
+	 * one that was refused or that no member received.
+	 * @throws AlthingError `federation.unreachable` or `federation.refused`, only with `waitSeconds`
+	 */
+	join(params: JoinParams, context: CallContext): Promise<JoinOutcome>;
 	pending(context: CallContext): Promise<PendingRequest[]>;
 	approve(params: { requestId: string }, context: CallContext): Promise<PendingRequest>;
 	reject(
@@ -102,6 +164,11 @@ export interface FederationService {
 	 * `federation.version_not_found`.
 	 */
 	charter(params: { version?: number | undefined }, context: CallContext): Promise<CharterFile>;
+	rules(context: CallContext): Promise<RulesFile>;
+	/** Compares a draft with the rules in force. Throws `federation.bad_rules`, `federation.rules_changed`. */
+	preview(params: AmendmentDraft, context: CallContext): Promise<AmendmentPreview>;
+	/** Throws like `preview`, and `federation.no_change`, `federation.unworkable_rules`. */
+	amend(params: AmendmentDraft, context: CallContext): Promise<ProposedAmendment>;
 	leave(context: CallContext): Promise<{ requestId: string }>;
 	expel(params: { peer: string; reason: string }, context: CallContext): Promise<{ requestId: string }>;
 }

@@ -17,6 +17,7 @@ const statusByCode: Readonly<Record<string, number>> = {
 	"rpc.invalid_json": 400,
 	"rpc.invalid_params": 400,
 	"rpc.invalid_query": 400,
+	"rpc.invalid_user": 400,
 	"rpc.unauthenticated": 401,
 	"rpc.forbidden": 403,
 	"rpc.foreign_origin": 403,
@@ -32,6 +33,10 @@ const statusByCode: Readonly<Record<string, number>> = {
 	"rpc.stopping": 503,
 	"rpc.timeout": 504,
 	"dashboard.disabled": 403,
+	"dashboard.no_role": 403,
+	"dashboard.sign_in_failed": 401,
+	"dashboard.provider_unavailable": 503,
+	"dashboard.too_many_sessions": 503,
 	"federation.none": 404,
 	"job.refused_by_policy": 409,
 	// A bug in the node, not in the request.

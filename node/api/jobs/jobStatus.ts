@@ -37,7 +37,7 @@ export const jobStatus = jobSummary.extend({
 });
 
 export const jobCheck = z.object({
-	/** The job's retired options, and what replaces them. */
+	/** The job's retired options with what replaces them, and its technique's warnings about the result. */
 	notices: z.array(z.string()).optional(),
 	/** Empty if this organization would propose and accept the job. Other members apply their own policies. */
 	problems: z.array(
@@ -58,6 +58,8 @@ export const jobCheck = z.object({
 		.object({
 			participants: count,
 			rounds: count,
+			/** Whether `rounds` is a maximum. */
+			finishesEarly: z.literal(true).optional(),
 			parameters: count.optional(),
 			/** The size of a round's largest message. */
 			messageBytes: z.number(),
@@ -68,6 +70,10 @@ export const jobCheck = z.object({
 			derivation,
 			/** The local dataset's budget before the job and after all of its rounds. */
 			budget: jobDetail.shape.here.unwrap().shape.budget,
+			/** The epsilon that this budget would state if the job were its only charge. */
+			ledgerEpsilon: z.number().nonnegative().optional(),
+			/** The public size that this organization would declare, if the job asks for one. */
+			declaredSize: count.optional(),
 		})
 		.optional(),
 });

@@ -50,6 +50,10 @@ export const jobSummary = z.object({
 	/** The number of rounds agreed so far, and the number planned. */
 	round: count,
 	rounds: count,
+	finishesEarly: z
+		.literal(true)
+		.optional()
+		.describe("`rounds` is only an upper limit: the job ends once it has its result."),
 	/** Why the job failed, is waiting, or was rejected. */
 	reason: z.string().optional(),
 });
@@ -121,6 +125,8 @@ export const jobPlan = z.object({
 });
 
 export const jobDetail = jobSummary.extend({
+	submittedBy: z.string().optional().describe("Who submitted the job, if it was submitted on this node."),
+	decidedBy: z.string().optional().describe("Who approved or rejected the job here, unless the policy did."),
 	spec: jsonObject,
 	term: count.optional(),
 	coordinator: peerId.optional(),

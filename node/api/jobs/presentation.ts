@@ -16,6 +16,17 @@ const cell = z
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
 const labeledValue = z.object({ label: z.string(), value: cell });
 const table = z.object({ title: z.string().optional(), columns: list(z.string()), rows: list(list(cell)) });
+const warnings = list(z.object({ code: z.string(), message: z.string() }));
+const texts = list(z.string());
+const section = z.object({
+	title: z.string(),
+	warnings,
+	summary: texts,
+	tables: list(
+		z.object({ title: z.string(), columns: texts, rows: list(texts), indented: list(z.int()).optional() }),
+	),
+	notes: texts,
+});
 
 export const presentation = z
 	.object({
@@ -26,11 +37,13 @@ export const presentation = z
 		result: z
 			.object({
 				caption: z.string().optional(),
-				warnings: list(z.object({ code: z.string(), message: z.string() })).optional(),
+				warnings: warnings.optional(),
 				values: list(labeledValue).optional(),
 				tables: list(table).optional(),
 				summary: list(z.string()).optional(),
 				details: list(table).optional(),
+				sections: list(section).optional(),
+				methods: texts.optional(),
 			})
 			.optional(),
 	})

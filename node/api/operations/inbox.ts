@@ -6,6 +6,7 @@
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import { jsonObject, time } from "../common.ts";
+import { ruleChange } from "../federation/membership.ts";
 import { jobDetail, jobPlan } from "../jobs/jobs.ts";
 
 export const inboxItem = z.object({
@@ -32,6 +33,8 @@ export const inboxDetail = inboxItem.extend({
 	/** The dataset's processing statement, to compare with the job's purpose. */
 	stated: facts,
 	warnings: z.array(z.string()),
+	/** Present for amendments. */
+	differences: z.array(ruleChange).optional(),
 	/** Present for jobs. */
 	disclosure: jobDetail.shape.disclosure,
 	...jobDetail.shape.here.unwrap().shape,

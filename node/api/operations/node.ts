@@ -47,6 +47,16 @@ export const doctorReport = z.object({
 	),
 });
 
+/** Why the last attempt to connect to a peer failed. */
+const linkFailure = z.object({
+	step: z.enum(["address", "dns", "tcp", "proxy", "tls", "websocket", "relay", "handshake", "version"]),
+	/** The multiaddr that was dialed, or empty if none is known. */
+	address: z.string(),
+	reason: z.string(),
+	/** What to change or to ask the network team for. */
+	advice: z.string(),
+});
+
 export const peerView = z.object({
 	peer: peerId,
 	organization: z.string().optional(),
@@ -59,7 +69,17 @@ export const peerView = z.object({
 	bytesOut: count,
 	/** The peer's software name and version, once it has reported them. */
 	software: z.string().optional(),
+	/** The digest of the peer's code. Builds from before capabilities state none. */
+	build: z.string().optional(),
+	/** The newest protocol version that both nodes speak. */
+	protocolVersion: count.optional(),
+	capabilities: z.array(z.string()).optional(),
+	/** This node's capabilities that the peer lacks. */
+	lacks: z.array(z.string()).optional(),
+	/** The peer's capabilities that this node lacks. */
+	lackedHere: z.array(z.string()).optional(),
 	upgrade: upgradeNeeded.optional(),
+	failure: linkFailure.optional(),
 });
 
 export type NodeStatus = z.infer<typeof nodeStatus>;

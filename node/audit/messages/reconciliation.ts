@@ -60,6 +60,7 @@ export class Reconciliation {
 		this.#options = options;
 		this.network = {
 			self: network.self,
+			versions: network.versions,
 			send: (to, channel, packet, how) =>
 				this.#member(to).outgoing.send(channel, packet, () => network.send(to, channel, packet, how)),
 			onMessage: (prefix, handler) =>
@@ -127,8 +128,11 @@ export class Reconciliation {
 	#exchange(peer: PeerId, member: Member): Promise<void> | undefined {
 		const { receiver } = member;
 		if (member.exchange !== undefined || receiver.isSettled) return member.exchange;
+		const isNewer = () => this.#options.network.versions?.excuses(peer) === true;
 		member.exchange = this.#ask(peer, receiver.ask(this.#options.cosigned(peer)))
-			.then((answer) => this.#enter(answer === undefined ? receiver.unanswered() : receiver.answered(answer)))
+			.then((answer) =>
+				this.#enter(answer === undefined ? receiver.unanswered() : receiver.answered(answer, isNewer)),
+			)
 			.finally(() => {
 				member.exchange = undefined;
 			});

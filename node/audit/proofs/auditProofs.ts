@@ -4,14 +4,14 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
-import { isPeerId, type PeerId } from "../../../crypto/primitives/identity.ts";
 import { logKeyOf, noteOf, witnessKeyOf } from "../../../protocols/audit/witnessing/keys.ts";
 import type { CosignedHead, MemberKeys } from "../../../protocols/audit/witnessing/messages.ts";
 import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
 import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
+import { ambiguity, membersNamed } from "../../../src/audit/memberNames.ts";
 import { formatPolicy } from "../../../src/audit/notes/policy.ts";
 import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type {
 	AuditProofService,
@@ -140,7 +140,7 @@ export class AuditProofs implements AuditProofService {
 		const to = asked.to ?? checkpoint.size;
 		requireSigned(Math.max(from + 1, to), checkpoint);
 		const header = await writeBundleHeader(this.#log, checkpoint, { from, to }, knownSizes);
-		await this.#log.append({ type: "log.exported", actor: caller.tokenName, facts: { from, to } });
+		await this.#log.append({ type: "log.exported", actor: actorOf(caller), facts: { from, to } });
 		return { header, to, checkpoint };
 	}
 
@@ -236,16 +236,18 @@ export class AuditProofs implements AuditProofService {
 	/** An organization's name resolves to its current node in preference to a former one. */
 	#keysOf(member = this.checkpoints.state.self): MemberKeys {
 		const { state, electorate } = this.checkpoints;
-		const isNamed = (peer: PeerId) => this.checkpoints.organizationOf(peer) === member;
-		const present = electorate.members.filter(isNamed);
-		const named = present.length > 0 ? present : [...state.keys.keys()].filter(isNamed);
-		// An organization must not impersonate another by using its peer ID as a name.
-		const [peer = member, ...others] = isPeerId(member) ? [member] : named;
-		if (others.length > 0)
-			throw new AlthingError(
-				"audit.ambiguous",
-				`Several nodes have this name. Specify one by its peer ID: ${named.join(", ")}.`,
-			);
+		const known = [...new Set([...electorate.members, ...state.keys.keys()])].map((peer) => ({
+			peer,
+			organization: this.checkpoints.organizationOf(peer),
+			about: `${state.cosigned.get(peer)?.size ?? 0} log entries witnessed here`,
+		}));
+		const found = membersNamed(known, member);
+		const present = found.filter(({ peer }) => electorate.members.includes(peer));
+		// A member must not hide a former one's log by using its short id as a name.
+		const isName = found.every(({ organization }) => organization === member);
+		const named = isName && present.length > 0 ? present : found;
+		if (named.length > 1) throw new AlthingError("audit.ambiguous", ambiguity(member, named));
+		const peer = named[0]?.peer ?? member;
 		const keys = state.keys.get(peer);
 		if (keys === undefined) throw noLog();
 		return keys;

@@ -39,7 +39,7 @@ export function registerAuditLog(audit: Command, bind: Bind): void {
 			.option("--type <types...>", "filter by type, e.g. job.ended, or job for all job entries")
 			.option("--job <id>", "filter by job")
 			.option("--dataset <name>", "filter by dataset")
-			.option("--actor <name>", "filter by the token or peer that caused the entry")
+			.option("--actor <name>", "filter by the person, token or peer that caused the entry")
 			.option("--since <time>", "start at this time", parseTime)
 			.option("--until <time>", "stop before this time", parseTime),
 		(session, _, options) => tail(session, options),

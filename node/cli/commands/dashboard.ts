@@ -9,7 +9,7 @@ import type { Role } from "../../api/common.ts";
 import { roles } from "../../api/roles.ts";
 import type { Bind } from "../common/session.ts";
 
-const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: "open", win32: "explorer.exe" };
+const OPENERS: Partial<Record<NodeJS.Platform, string>> = { darwin: "open" };
 
 export function registerDashboard(program: Command, bind: Bind): void {
 	bind<{ role?: Role; open?: boolean }>(

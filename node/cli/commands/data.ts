@@ -10,29 +10,31 @@ import { fields, printable, table } from "../common/text.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
+import { type Grounds, withGroundsFlags } from "../data/statement/flags.ts";
 
 export function registerData(program: Command, bind: Bind): void {
 	const data = program.command("data").description("manage this organization's datasets");
 
 	bind<
-		FormatFlags & {
-			description: string;
-			person?: string;
-			mapping?: string;
-			stream?: true;
-			table?: string;
-			credentials?: string;
-			sheet?: string;
-			accept?: true;
-			publish?: true;
-			capacity?: number;
-			safeHarbor?: true;
-			budgetOf?: string;
-			reason?: string;
-		}
+		FormatFlags &
+			Grounds & {
+				prompt: boolean;
+				description: string;
+				person?: string;
+				mapping?: string;
+				stream?: true;
+				table?: string;
+				credentials?: string;
+				sheet?: string;
+				accept?: true;
+				publish?: true;
+				capacity?: number;
+				safeHarbor?: true;
+				budgetOf?: string;
+				reason?: string;
+			}
 	>(
-		data
-			.command("add <name> <location>")
+		withGroundsFlags(data.command("add <name> <location>"))
 			.description("register a file, a Postgres table or a remote Parquet file as a dataset")
 			.requiredOption(
 				"--schema, --description <name|file>",
@@ -68,6 +70,8 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--accept", "register the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", path = ""], options) => {
 			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
+			const { completeGrounds, givenGrounds } = await import("../data/statement/completion.ts");
+			const statement = givenGrounds(options);
 			const description = await namedSchema(options.description, options.person);
 			const { mappingParam } = await import("../data/mappingFile.ts");
 			const mapped = await mappingParam(options.mapping, description);
@@ -85,6 +89,7 @@ export function registerData(program: Command, bind: Bind): void {
 				...(options.safeHarbor === undefined ? {} : { safeHarbor: true }),
 				...(options.budgetOf === undefined ? {} : { budgetOf: options.budgetOf }),
 				...(options.reason === undefined ? {} : { reason: options.reason }),
+				...(statement && { statement }),
 			};
 			const added = await addDataset(node, { name, ...where, ...mapped, description, stream }, () =>
 				out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
@@ -92,6 +97,7 @@ export function registerData(program: Command, bind: Bind): void {
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
 			if (options.publish) await publishAdded(node, name, out);
 			await printDataset(added, out);
+			await completeGrounds(node, out, name, options);
 		},
 	);
 
@@ -119,14 +125,14 @@ export function registerData(program: Command, bind: Bind): void {
 			.addOption(sheetOption()),
 		async ({ out }, [file = ""], options) => {
 			const { describeFile } = await import("../data/describeFile.ts");
-			const { text, isComplete } = await describeFile(file, options, out);
+			const { text, isComplete, addFlags } = await describeFile(file, options, out);
 			if (options.output === undefined)
 				out.result({ description: text }, ({ description }) => description.trimEnd());
 			else
 				out.result(
 					{ output: options.output },
 					({ output }) =>
-						`Wrote ${output}. ${isComplete ? "Next" : "Fill in the missing values, then run"}: althing data add NAME ${file} --schema ${output}`,
+						`Wrote ${output}. ${isComplete ? "Next" : "Fill in the missing values, then run"}: althing data add NAME ${file} --schema ${output}${addFlags}`,
 				);
 		},
 	);

@@ -10,9 +10,9 @@ import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arg
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
+import { answeredJob } from "../jobs/answeredJob.ts";
 import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText } from "../jobs/resultText.ts";
-import { answeredJob } from "./query.ts";
 
 const EXAMPLES = `
 Examples:

@@ -1,11 +1,13 @@
 /** `althing federation`: creates a federation and manages its membership. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
+import type { FederationView, JoinOutcome, PendingRequest } from "../../api/federation/membership.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
+import { reviewText } from "../operations/reviewText.ts";
+import { registerFederationRules } from "./federationRules.ts";
 
 export function registerFederation(program: Command, bind: Bind): void {
 	const federation = program.command("federation").description("create, join and govern a federation");
@@ -36,7 +38,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ ticketFile?: string; declaration?: string }>(
+	bind<{ ticketFile?: string; declaration?: string; wait: number }>(
 		federation
 			.command("join [ticket]")
 			.description("request admission with an invitation ticket")
@@ -44,6 +46,12 @@ export function registerFederation(program: Command, bind: Bind): void {
 			.option(
 				"--declaration <file>",
 				"YAML file with this organization's declaration about itself and its data",
+			)
+			.option(
+				"--wait <seconds>",
+				"fail unless a member receives the request in this time, at most 50; with 0, return without checking",
+				parseInteger,
+				20,
 			),
 		async ({ client, out }, [given], options) => {
 			const { readInput } = await import("../common/inputFile.ts");
@@ -56,11 +64,8 @@ export function registerFederation(program: Command, bind: Bind): void {
 				);
 			}
 			const declaration = options.declaration === undefined ? {} : await readObject(options.declaration);
-			const joined = await (await client()).call("federation.join", { ticket, declaration });
-			out.result(
-				joined,
-				({ requestId }) => `Asked to join. Request ${requestId} is waiting for the members' approval.`,
-			);
+			const params = { ticket, declaration, waitSeconds: options.wait };
+			out.result(await (await client()).call("federation.join", params), joinText);
 		},
 	);
 
@@ -101,6 +106,8 @@ export function registerFederation(program: Command, bind: Bind): void {
 		},
 	);
 
+	registerFederationRules(federation, bind);
+
 	bind<{ output: string; charterVersion?: number; force?: boolean }>(
 		federation
 			.command("export")
@@ -129,7 +136,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ reason: string }>(
 		federation
 			.command("expel <peer>")
-			.description("propose expelling a member, by name or peer ID; requires a quorum's approval")
+			.description("propose expelling a member, by name, peer ID or short ID; requires a quorum's approval")
 			.requiredOption("--reason <text>", "reason to send to the other members"),
 		async ({ client, out }, [peer = ""], { reason }) => {
 			const proposed = await (await client()).call("federation.expel", { peer, reason });
@@ -146,18 +153,26 @@ async function readObject(path: string): Promise<Record<string, unknown>> {
 	return readObjectFile(path);
 }
 
+function joinText({ requestId, standing }: JoinOutcome): string {
+	if (standing === "member") return `Joined. The members approved request ${requestId}.`;
+	if (standing === "candidate")
+		return `Asked to join. Request ${requestId} is waiting for the members' approval.`;
+	return `The node is sending request ${requestId}. Run \`althing federation show\` to see whether a member has it.`;
+}
+
 function decisionText(request: PendingRequest): string {
 	const { kind, organization, subject, approvals, approvalsNeeded, rejections } = request;
 	const counts = `approved by ${approvals.length}, rejected by ${rejections.length}; ${approvalsNeeded} must approve.`;
 	const effect = approvals.length < approvalsNeeded ? "" : " It takes effect with the next charter version.";
-	return `${kind} of ${printable(organization ?? subject)}: ${counts}${effect}`;
+	const rules = request.review?.differences.map(({ key }) => key).join(", ");
+	return `${kind} of ${printable(rules || (organization ?? subject))}: ${counts}${effect}`;
 }
 
 function pendingText(pending: readonly PendingRequest[], out: Output): string {
-	const amendments = pending.flatMap(({ requestId, changes = [] }) =>
-		changes.map((change) => `${shortId(requestId)} changes ${printable(change)}`),
+	const amendments = pending.flatMap(({ requestId, review }) =>
+		review === undefined ? [] : `Request ${shortId(requestId)} changes:\n${reviewText(review, out)}`,
 	);
-	return [pendingTable(pending, out), ...amendments].join("\n");
+	return [pendingTable(pending, out), ...amendments].join("\n\n");
 }
 
 function pendingTable(pending: readonly PendingRequest[], out: Output): string {

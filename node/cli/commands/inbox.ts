@@ -9,6 +9,7 @@ import { fields, printable, shortId, table, timeText } from "../common/text.ts";
 import { fetchKeyReport, keyReportText } from "../data/keyReport.ts";
 import { costText, disclosureBlocks } from "../jobs/disclosureText.ts";
 import { forecastText } from "../jobs/forecastText.ts";
+import { differencesText } from "../operations/reviewText.ts";
 
 /** The commands that approve and reject each kind of request. */
 const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> = {
@@ -70,6 +71,7 @@ function requestText(
 	return [
 		out.colors.bold(printable(request.title)),
 		...disclosureBlocks(request.disclosure, out),
+		request.differences && differencesText(request.differences, out),
 		fields([
 			["Requested by", askedAt === undefined ? askedBy : `${askedBy}, ${timeText(askedAt)}`],
 			...lines(request.facts),

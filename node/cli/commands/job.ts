@@ -11,6 +11,7 @@ import { schemaProblems } from "../data/offerText.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
+import { registerJobReport } from "../jobs/reportFile.ts";
 
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
@@ -23,7 +24,7 @@ export function registerJob(program: Command, bind: Bind): void {
 		async (session, [file = ""], { acceptKeys }) => {
 			const { client, out } = session;
 			const { jobFileWarning, readOpenJobFile } = await import("../jobs/jobFile.ts");
-			const spec = await readOpenJobFile(file);
+			const spec = await readOpenJobFile(file, client);
 			const warning = jobFileWarning(spec);
 			if (warning !== undefined) out.note(`warning: ${warning}`);
 			await reviewKeys(session, { spec }, acceptKeys);
@@ -43,7 +44,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			const { client, out } = session;
 			const { readOpenJobFile } = await import("../jobs/jobFile.ts");
 			// Parsed here first, so that errors name the file's line and column.
-			const spec = await readOpenJobFile(file);
+			const spec = await readOpenJobFile(file, client);
 			const check = await (await client()).call("job.check", { file: JSON.stringify(spec) });
 			for (const notice of check.notices ?? []) out.note(`warning: ${notice}`);
 			const keys = await fetchKeyReport(session, { spec });
@@ -98,7 +99,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			),
 		async ({ client, out }, [file = ""], { records, roundTrip, megabits, standIn, ceiling }) => {
 			const { readOpenJobFile } = await import("../jobs/jobFile.ts");
-			const spec = await readOpenJobFile(file);
+			const spec = await readOpenJobFile(file, client);
 			const given = { records, roundTripMs: roundTrip, megabitsPerSecond: megabits, standIn, ceiling };
 			const { jobPlanText } = await import("../jobs/jobPlanText.ts");
 			const plan = await (await client()).call("job.plan", { spec, ...given });
@@ -117,7 +118,7 @@ export function registerJob(program: Command, bind: Bind): void {
 					one.name,
 					one.state,
 					one.decision,
-					`${one.round}/${one.rounds}`,
+					one.finishesEarly ? `${one.round}` : `${one.round}/${one.rounds}`,
 					timeText(one.createdAt),
 				]),
 				"No jobs.",
@@ -135,6 +136,8 @@ export function registerJob(program: Command, bind: Bind): void {
 			out.result({ ...detail, now }, (shown) => jobText(shown, out));
 		},
 	);
+
+	registerJobReport(job, bind);
 
 	bind(
 		job

@@ -2,17 +2,25 @@
 import type { Command } from "commander";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import type { Restored } from "../../backup/restore.ts";
-import { upgradeNotes } from "../../network/upgrades.ts";
+import { failureNote, groupFailures } from "../../network/diagnosis/failureText.ts";
+import { capabilityNotes, upgradeNotes } from "../../network/upgrades.ts";
+import { repeated } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, fields, figure, printable, shortPeer, table, timeText } from "../common/text.ts";
 
 export function registerNode(program: Command, bind: Bind): void {
-	bind<{ organization?: string; passphraseFile?: string }>(
+	bind<{ organization?: string; passphraseFile?: string; relay?: string[]; listen?: boolean }>(
 		program
 			.command("init")
 			.description("create a data directory with keys and a configuration")
 			.option("--organization <name>", "this organization's name, as shown to the federation")
+			.option(
+				"--relay <address>",
+				"a relay through which this node can be reached; repeatable (default: the ticket's)",
+				repeated,
+			)
+			.option("--no-listen", "accept no inbound connections")
 			.option(
 				"--passphrase-file <file>",
 				"passphrase that encrypts the keys (default: ALTHING_PASSPHRASE or a prompt)",
@@ -30,6 +38,8 @@ export function registerNode(program: Command, bind: Bind): void {
 					]),
 					"",
 					"Keep the passphrase safe. The keys cannot be recovered without it.",
+					"Once the node runs, give each person a token with althing token create NAME --role ROLE.",
+					"Without one, decisions are recorded under ALTHING_USER or the login name, as unverified.",
 					"Next: review the configuration, then run althing start.",
 				].join("\n"),
 			);
@@ -134,19 +144,26 @@ export function registerNode(program: Command, bind: Bind): void {
 		out.result(answer, ({ peers }) =>
 			[
 				table(
-					["ORGANIZATION", "PEER", "MEMBER", "CONNECTED", "SOFTWARE", "RTT MS", "IN", "OUT"],
+					["ORGANIZATION", "PEER", "MEMBER", "CONNECTED", "SOFTWARE", "BUILD", "RTT MS", "IN", "OUT"],
 					peers.map((peer) => [
 						peer.organization,
 						shortPeer(peer.peer),
 						peer.member,
 						peer.connected,
 						peer.software,
+						peer.build,
 						figure(peer.rttMs),
 						bytesText(peer.bytesIn),
 						bytesText(peer.bytesOut),
 					]),
 					"No peers known yet.",
 					out.colors.bold,
+				),
+				...capabilityNotes(
+					peers.map((peer) => ({ ...peer, name: printable(peer.organization ?? peer.peer) })),
+				),
+				...groupFailures(peers.map((peer) => ({ ...peer, name: peer.organization ?? peer.peer }))).map(
+					({ names, failure }) => printable(failureNote(names, failure)),
 				),
 				...upgradeNotes(
 					peers.map(({ organization, peer, upgrade }) => ({ name: organization ?? peer, upgrade })),

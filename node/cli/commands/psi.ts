@@ -2,6 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
+import { ambiguity, distinctName, membersNamed, withLink } from "../../../src/audit/memberNames.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -179,6 +180,7 @@ interface Member {
 	readonly peer: string;
 	readonly organization: string;
 	readonly self: boolean;
+	readonly connected?: boolean;
 }
 
 /**
@@ -196,17 +198,17 @@ export function psiSpecOf(
 	const own = members.find(({ self }) => self);
 	const others = members.filter(({ self }) => !self);
 	const found = (named ?? [undefined]).map((name) => {
-		const [one, ...more] = others.filter(
-			({ peer, organization }) => name === undefined || name === peer || name === organization,
-		);
-		return more.length === 0 ? one?.peer : undefined;
+		const meant = name === undefined ? others : membersNamed(others, name);
+		if (name !== undefined && meant.length > 1)
+			throw new AlthingError("usage.invalid", ambiguity(name, meant.map(withLink)), { option: "--with" });
+		return meant.length === 1 ? meant[0]?.peer : undefined;
 	});
 	const compared = [own?.peer, ...found].filter((peer) => peer !== undefined);
 	if (own === undefined || new Set(compared).size <= found.length) {
-		const names = others.map(({ organization }) => organization);
+		const names = others.map(({ peer }) => distinctName(others, peer));
 		throw new AlthingError(
 			"usage.invalid",
-			`Name one or more other organizations with --with: ${names.join(", ")}. If two share a name, use the peer ID.`,
+			`Name one or more other organizations with --with: ${names.join(", ")}.`,
 			{ option: "--with" },
 		);
 	}

@@ -1,7 +1,6 @@
 /** `althing query`: runs differentially private queries on one dataset or across the federation. */
 
 import { Argument, type Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
 import type { PersonBounds } from "../../../src/jobs/keys/privacyUnit.ts";
 import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { roundedExact, roundedSpread } from "../../../src/jobs/results/digits.ts";
@@ -9,12 +8,12 @@ import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { queryResult } from "../../../src/techniques/queries/presentation.ts";
 import type { LocalAnswer } from "../../api/data/queries.ts";
-import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { parseInteger, parsePositive, repeated, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
+import { answeredJob } from "../jobs/answeredJob.ts";
 import {
 	type CohortOptions,
 	cohortKeysOf,
@@ -226,31 +225,4 @@ function chargedText(
 ): string {
 	const unit = person === undefined ? "" : ` ${unitText({ unit: "person", ...person })}`;
 	return `Charged to ${dataset}: epsilon ${epsilon}, delta ${delta}${unit}.`;
-}
-
-/**
- * Waits for a proposed job's answer.
- * @returns undefined when interrupted
- * @throws AlthingError `policy.query_refused`, `query.not_answered`
- */
-export async function answeredJob(
-	session: Session,
-	id: string,
-	timeoutSeconds?: number,
-): Promise<JobDetail | undefined> {
-	const { out } = session;
-	const client = await session.client();
-	out.note(`Proposed as job ${id}.`);
-	const { watchJob } = await import("../jobs/watch.ts");
-	const code = await watchJob({ ...session, out: { ...out, line: () => undefined } }, id, timeoutSeconds);
-	if (code === exitCodes.interrupted) return undefined;
-	const detail = await client.call("job.show", { job: id });
-	if (detail.answer === undefined) {
-		throw new AlthingError(
-			detail.state === "rejected" ? "policy.query_refused" : "query.not_answered",
-			`Job ${id} ended as ${detail.state} without an answer${detail.reason === undefined ? "" : `: ${detail.reason}`}.`,
-			{ job: id, state: detail.state },
-		);
-	}
-	return detail;
 }

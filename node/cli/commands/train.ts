@@ -1,43 +1,57 @@
-/** `althing train`: declares the command's options and prints its report. */
+/** `althing train`: declares the command's options, and trains on a file or a registered dataset. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
-import {
-	accuracyText,
-	errorText,
-	TOO_NOISY,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import { repeated, sheetOption } from "../common/arguments.ts";
-import type { Bind } from "../common/session.ts";
-import { bytesText, figure, printable, table } from "../common/text.ts";
+import type { Bind, Session } from "../common/session.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../jobs/derivationArguments.ts";
-import type { TrainOptions } from "../train/options.ts";
-import type { Trained } from "../train/train.ts";
+import { isTreeKind, MODEL_KINDS, statedModel } from "../train/models.ts";
+import type { DatasetOptions, TrainOptions } from "../train/options.ts";
 
-interface Options extends Omit<TrainOptions, "force" | keyof FormatFlags>, FormatFlags {
+type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & FormatFlags;
+
+interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force"> {
+	data?: string;
 	force?: true;
 	passphraseFile?: string;
 }
 
+/** The flags that describe a file or start a node. A registered dataset has its schema, and its node is running. */
+const OF_A_FILE = [
+	...["person", "description", "mapping", "bounds", "categories", "ignore"],
+	...["decimal", "dateFormat", "missingValues", "sheet", "stream", "passphraseFile"],
+	...GROUNDS,
+];
+
 export function registerTrain(program: Command, bind: Bind): void {
 	bind<Options>(
-		program
-			.command("train <file>")
-			.description("train a differentially private model on a local file and export it")
-			.requiredOption("--label <column>", "column to predict, from the file or --derive")
+		withGroundsFlags(program.command("train [file]"))
+			.description("train a differentially private model on a file or a registered dataset, and export it")
+			.addOption(
+				new Option("--data <name>", "registered dataset to train on, instead of a file").conflicts(OF_A_FILE),
+			)
+			.option("--federation", "with --data, train together with the other members")
+			.option("--label <column>", "column to predict, from the records or --derive; required for a file")
 			.requiredOption(
 				"--epsilon <number>",
-				"maximum privacy loss per record, or per person with --person: 1 is strong, 8 is weak",
+				"maximum privacy loss per record, or per person if a column identifies persons: 1 is strong, 8 is weak",
 				positive,
 			)
 			.option("--delta <number>", "total delta; keep it far below 1 / the number of records", positive, 1e-6)
 			.option("--person <column>", "column that identifies persons; epsilon then covers all rows of a person")
 			.option(
 				"--rows-per-person <count>",
-				"average at most this many rows of each person in a round (default: the noisy median)",
+				"average at most this many rows of each person in a round (default: the noisy median of a file, or 8)",
 				rowCount,
+			)
+			.option(
+				"--sites-per-person <count>",
+				"with --federation, the most members that hold rows of the same person (default: 1)",
+				positive,
 			)
 			.option(...WHERE_OPTION, repeated)
 			.option(...DERIVE_OPTION, repeated)
@@ -80,10 +94,8 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.addOption(
 				new Option(
 					"--model <kind>",
-					"train a tree model, exported with its feature effect curves, instead of a linear model",
-				)
-					.choices(["explainable_boosting", "boosted_trees"])
-					.conflicts("hidden"),
+					"kind of model (default: linear for a file; chosen from public facts for --data)",
+				).choices(MODEL_KINDS),
 			)
 			.addOption(new Option("--format <format>", "file format").choices(modelFormats).default("onnx"))
 			.option("--output <directory>", "output directory", "model")
@@ -92,32 +104,74 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"--passphrase-file <file>",
 				"passphrase of the node in the data directory, if it is not running",
 			),
-		async (
-			session,
-			[file = ""],
-			{ passphraseFile, force = false, decimal, dateFormat, missingValues, ...given },
-		) => {
+		async (session, [file], { force = false, ...flags }) => {
+			requireOneForm(file, flags);
+			const { data, label } = flags;
+			const options = { ...flags, force, ...(await namedColumns(flags)) };
+			if (data !== undefined) return trainOnDataset(session, { ...options, data });
+			if (label === undefined) throw misuse("required option '--label <column>' not specified");
+			const { passphraseFile, decimal, dateFormat, missingValues, ...others } = options;
 			const formats = await statedByFlags({ decimal, dateFormat, missingValues });
-			const options = { ...given, force, ...(await namedColumns(given)), ...formats };
-			const { withNode } = await import("../train/commandNode.ts");
-			const { requireOutputFolder } = await import("../train/outputFolder.ts");
-			const { notProtected } = await import("../train/cardText.ts");
-			const { train, withCost } = await import("../train/train.ts");
-			let hasStarted = false;
-			try {
-				fittingFormat(options.format, options.model === undefined ? networkFormats : treeFormats);
-				await requireOutputFolder(options);
-				const trained = await withNode(session, { passphraseFile }, (client) => {
-					hasStarted = true;
-					return train(session, client, file, options);
-				});
-				session.out.result(trained, () => report(trained, notProtected(trained.unit)));
-			} catch (error) {
-				// Once training has started, its errors already state their privacy cost.
-				throw hasStarted ? error : withCost(error);
-			}
+			return trainOnFile(session, file!, { ...others, label, ...formats }, passphraseFile);
 		},
 	);
+}
+
+/** @throws AlthingError `usage.invalid` for a flag that would have no effect */
+function requireOneForm(file: string | undefined, flags: Omit<Options, "force">): void {
+	const { data, federation, sitesPerPerson, model = "multilayer_perceptron", hidden } = flags;
+	if (federation && data === undefined)
+		throw misuse(
+			"--federation needs --data NAME, a dataset that the members registered with `althing data add`.",
+		);
+	if ((file === undefined) === (data === undefined)) throw misuse("Give either a file or --data NAME.");
+	if (sitesPerPerson !== undefined && !federation) throw misuse("--sites-per-person needs --federation.");
+	if (hidden !== undefined && model !== "multilayer_perceptron")
+		throw misuse(`--hidden cannot be used with --model ${model}.`);
+}
+
+function misuse(message: string): AlthingError {
+	return new AlthingError("usage.invalid", message);
+}
+
+function requireFormat({ format, model }: Pick<Options, "format" | "model">): void {
+	fittingFormat(format, isTreeKind(model) ? treeFormats : networkFormats);
+}
+
+async function trainOnFile(
+	session: Session,
+	file: string,
+	options: TrainOptions,
+	passphraseFile: string | undefined,
+): Promise<void> {
+	const { withNode } = await import("../train/commandNode.ts");
+	const { requireOutputFolder } = await import("../train/outputFolder.ts");
+	const { notProtected } = await import("../train/cardText.ts");
+	const { reportText } = await import("../train/result/reportText.ts");
+	const { withCost } = await import("../train/run.ts");
+	const { train } = await import("../train/train.ts");
+	let hasStarted = false;
+	try {
+		requireFormat(options);
+		await requireOutputFolder(options);
+		const trained = await withNode(session, { passphraseFile }, (client) => {
+			hasStarted = true;
+			return train(session, client, file, options);
+		});
+		session.out.result(trained, () => reportText(trained, notProtected(trained.unit)));
+	} catch (error) {
+		// Once training has started, its errors already state their privacy cost.
+		throw hasStarted ? error : withCost(error);
+	}
+}
+
+async function trainOnDataset(session: Session, options: DatasetOptions): Promise<void> {
+	const { trainRegistered } = await import("../train/registered/trainRegistered.ts");
+	const { reportText } = await import("../train/result/reportText.ts");
+	if (statedModel(options) !== undefined) requireFormat(options);
+	const trained = await trainRegistered(session, await session.client(), options);
+	const notProtected = `the schema, and each dataset's public size (its capacity, or its number of ${trained.unit}s rounded to two digits)`;
+	session.out.result(trained, () => reportText(trained, notProtected));
 }
 
 function declaring(flags: string, description: string): Option {
@@ -144,49 +198,4 @@ function positive(text: string): number {
 	const value = Number(text);
 	if (value > 0 && Number.isFinite(value)) return value;
 	throw new InvalidArgumentError("It must be a number above 0.");
-}
-
-function report(trained: Trained, notProtected: string): string {
-	const { files, epsilon, delta, budget, dataset, job, warnings, unit } = trained;
-	const { description, size, training } = epsilon;
-	const costs = [
-		...(description === 0 ? [] : [["schema", figure(description)]]),
-		[`counting ${unit}s`, figure(size)],
-		["training", figure(training)],
-		["total, at most", figure(description + size + training)],
-	];
-	return [
-		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
-		"",
-		...settingsLines(trained),
-		`On the test set, with noise (95 % interval): ${qualityText(trained)}.`,
-		...warnings.map((warning) => `warning: ${printable(warning)}`),
-		"",
-		table(["PRIVACY COST", "EPSILON"], costs, ""),
-		"",
-		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)}.`,
-		...(budget.unit === "mixed"
-			? ["That total includes charges per record, so it is not a guarantee per person."]
-			: []),
-		`Not protected: ${notProtected}.`,
-		`Predict with \`althing model predict ${job.slice(0, 12)} FILE\`, after \`althing start\` if the node is not running.`,
-	].join("\n");
-}
-
-function settingsLines({ unit, rowsPerPerson, cohort }: Trained): string[] {
-	const lines = (cohort?.facts ?? []).map(({ label, value }) => printable(`${label}: ${value}`));
-	if (cohort !== undefined) lines.push(`size, with noise: ${cohort.size} ${unit}s`);
-	if (rowsPerPerson !== undefined)
-		lines.push(
-			`unit of privacy: person; a round uses at most ${rowsPerPerson} of a person's rows, and metrics count each person once`,
-		);
-	return lines.length === 0 ? [] : [...lines, ""];
-}
-
-function qualityText(trained: Trained): string {
-	const { accuracy, majorityAccuracy = 0, meanError, tooNoisy, unit } = trained;
-	if (tooNoisy) return `${TOO_NOISY}; more ${unit}s or a larger epsilon would help`;
-	if (meanError !== undefined) return `mean error ${errorText(trained)}`;
-	if (accuracy === undefined) return "not evaluated";
-	return `accuracy ${accuracyText(trained)}; majority class: ${Math.round(100 * majorityAccuracy)} %`;
 }

@@ -16,6 +16,12 @@ export function parsePositive(text: string): number {
 	return value;
 }
 
+/** Parses a number that is 0 or more. */
+export function parseNonNegative(text: string): number {
+	if (text.trim() !== "" && Number.isFinite(Number(text)) && Number(text) >= 0) return Number(text);
+	throw new InvalidArgumentError("It must be a number, 0 or more.");
+}
+
 /** Parses a delta, which is strictly between 0 and 1. */
 export function parseDelta(text: string): number {
 	const value = parsePositive(text);

@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { ADMIN_TOKEN_FILE, SOCKET_NAME } from "../../api/paths.ts";
+import { currentUser } from "../../api/user.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
 import type { Output } from "./output.ts";
 
@@ -55,7 +56,11 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 			const tokenPath =
 				options.tokenFile ?? environment.ALTHING_TOKEN_FILE ?? join(dataDirectory, ADMIN_TOKEN_FILE);
 			const endpoint: Endpoint = url === undefined ? { socketPath } : { url: checkedUrl(url) };
-			return createRpcClient({ endpoint, token: await readToken(tokenPath, dataDirectory) });
+			return createRpcClient({
+				endpoint,
+				token: await readToken(tokenPath, dataDirectory),
+				user: currentUser(),
+			});
 		},
 	};
 }
@@ -96,12 +101,11 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 				{ cause },
 			);
 		}
-		throw new AlthingError(
-			"rpc.not_running",
-			`There is no access token at ${path}, so the node in ${dataDirectory} was never started. Run \`althing start\`, or select another node with --data-dir or --token-file.`,
-			{ path },
-			{ cause },
-		);
+		const message =
+			path === join(dataDirectory, ADMIN_TOKEN_FILE)
+				? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. Run \`althing start\`, or select another node with --data-dir or --token-file.`
+				: `There is no access token at ${path}. Check --token-file or ALTHING_TOKEN_FILE. An administrator issues tokens with \`althing token create\`.`;
+		throw new AlthingError("rpc.not_running", message, { path }, { cause });
 	}
 }
 

@@ -110,7 +110,9 @@ export function shortId(id: string): string {
 	return id.slice(0, 12);
 }
 
-/** Shortens a peer id longer than 12 characters to its last 8. */
-export function shortPeer(peer: string): string {
-	return peer.length > 12 ? `…${peer.slice(-8)}` : peer;
+export { shortPeer } from "../../../src/audit/memberNames.ts";
+
+/** Quotes an argument for a POSIX shell, if it needs that. */
+export function quoted(arg: string): string {
+	return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`;
 }

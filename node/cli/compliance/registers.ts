@@ -2,6 +2,7 @@
  * `althing compliance processing|request|models|erase|retrain`: records of processing, data subject requests
  * and erasure.
  */
+
 import { Argument, type Command, Option } from "commander";
 import {
 	LAWS,
@@ -10,11 +11,6 @@ import {
 	RIGHTS,
 	type Right,
 } from "../../../src/audit/declarations/laws.ts";
-import {
-	HIPAA_PERMISSIONS,
-	LEGAL_BASES,
-	SPECIAL_CONDITIONS,
-} from "../../../src/audit/declarations/legalGrounds.ts";
 import type { Statement } from "../../../src/audit/declarations/statement.ts";
 import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
@@ -29,6 +25,7 @@ import {
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, shortId, table } from "../common/text.ts";
+import { statementIn, withStatementFlags } from "../data/statement/flags.ts";
 
 export function registerRegisters(compliance: Command, bind: Bind): void {
 	registerProcessing(compliance, bind);
@@ -40,34 +37,14 @@ export function registerRegisters(compliance: Command, bind: Bind): void {
 }
 
 function registerProcessing(compliance: Command, bind: Bind): void {
-	const list = (text: string) => (text === "none" ? [] : text.split(","));
-	const oneOf = (flags: string, description: string, grounds: object) =>
-		new Option(flags, description).choices(Object.keys(grounds));
 	bind<Statement>(
-		compliance
-			.command("processing <dataset>")
-			.description(
-				"show or update a dataset's record of processing; entries are permanent, so do not name individuals",
-			)
-			.option("--purpose <text>", "purpose of the processing")
-			.addOption(oneOf("--legal-basis <basis>", "legal basis under GDPR Article 6", LEGAL_BASES))
-			.option("--subjects <list>", "comma-separated categories of data subjects", list)
-			.option("--categories <list>", "comma-separated categories of data", list)
-			.option("--special-categories <list>", "special categories of data, such as health, or none", list)
-			.addOption(
-				oneOf("--special-condition <condition>", "condition under GDPR Article 9", SPECIAL_CONDITIONS),
-			)
-			.option("--retain-until <date>", "last day of the retention period, e.g. 2030-12-31")
-			.option("--transfers <text>", "transfers to third countries and their safeguards, or none")
-			.addOption(
-				oneOf("--hipaa-permission <permission>", "HIPAA permission for the disclosure", HIPAA_PERMISSIONS),
-			)
-			.option("--sponsor <text>", "name, address and telephone number of the research sponsor"),
+		withStatementFlags(compliance.command("processing <dataset>")).description(
+			"show or update a dataset's record of processing; entries are permanent, so do not name individuals",
+		),
 		async ({ client, out }, [dataset = ""], options) => {
 			const node = await client();
-			const given = STATEMENT_KEYS.filter((key) => options[key] !== undefined);
-			const statement = Object.fromEntries(given.map((key) => [key, options[key]]));
-			const stated = await (given.length === 0
+			const statement = statementIn(options, STATEMENT_KEYS);
+			const stated = await (statement === undefined
 				? node.call("processing.show", { dataset })
 				: node.call("processing.state", { dataset, statement }));
 			out.result(stated, () =>
@@ -208,7 +185,7 @@ function affectedTable(jobs: readonly Omit<AffectedJob, "entries">[], out: Outpu
 			shortId(one.job),
 			one.name,
 			one.model && shortId(one.model),
-			descentText(one),
+			descentText(one, jobs),
 			one.heldBy.length,
 			one.retraining && `${shortId(one.retraining.job)} ${one.retraining.state}`,
 		]),

@@ -3,10 +3,9 @@
  */
 
 import { existsSync } from "node:fs";
-import { open, readFile, writeFile } from "node:fs/promises";
+import { open, readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
 import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Scope } from "../../../src/compliance/assessment.ts";
 import {
@@ -18,6 +17,7 @@ import {
 } from "../../../src/compliance/reporting/formats.ts";
 import { parseInteger, parseTime } from "../common/arguments.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
+import { unwritable, writeOutput } from "../common/outputFile.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
 
@@ -83,20 +83,10 @@ async function report({ client, out }: Session, _: string[], options: ReportOpti
 	const asked = { laws: law, format, table, job, account, federation, from, to, logSize: entries };
 	const { base64, name, ...made } = await (await client()).call("compliance.report", asked);
 	const file = output ?? basename(name);
-	await writeFile(file, base64, { encoding: "base64", flag: force ? "w" : "wx", mode: 0o600 }).catch(
-		({ code }) => Promise.reject(unwritable(file, code)),
-	);
+	await writeOutput(file, base64, force);
 	out.result({ file, ...made }, ({ logSize }) =>
 		printable(`Wrote ${file}. To reproduce it exactly, use the same options with --entries ${logSize}.`),
 	);
-}
-
-function unwritable(path: string, reason: string): AlthingError {
-	return reason === "EEXIST"
-		? new AlthingError("usage.file_exists", `${path} exists. Choose another --output, or pass --force.`, {
-				path,
-			})
-		: new AlthingError("usage.unwritable_file", `Cannot write ${path}: ${reason}.`, { path });
 }
 
 async function verify(

@@ -1,6 +1,7 @@
 /** Formats compliance assessments for the terminal. */
 
 import { CONTROL_STATES } from "../../../src/audit/declarations/laws.ts";
+import { actorText } from "../../../src/compliance/actorText.ts";
 import {
 	type Assessment,
 	type AttestationResult,
@@ -9,31 +10,37 @@ import {
 	type LawResult,
 	stateText,
 } from "../../../src/compliance/assessment.ts";
+import { counted } from "../../../src/compliance/sentences.ts";
 import { fields, printable, table, timeText } from "../common/text.ts";
 
 type Heading = (text: string) => string;
 
-export function assessmentText({ laws, logSize, asOf, integrity }: Assessment, heading: Heading): string {
+export function assessmentText(assessment: Assessment, heading: Heading): string {
+	const { laws, logSize, asOf, integrity, exactJobs = [] } = assessment;
 	return [
 		...laws.map((law) => lawText(law, heading)),
+		...(exactJobs.length === 0 ? [] : [exactJobs.map(({ text }) => printable(text)).join("\n")]),
 		...(integrity.verified ? [] : [`The audit log fails verification: ${printable(integrity.problem)}`]),
 		`Based on ${logSize} audit log entries${asOf === null ? "" : `, as of ${timeText(asOf)}`}. This is evidence, not a legal verdict.\nFindings and what to do: althing compliance status CONTROL`,
 	].join("\n\n");
 }
 
-function lawText({ title, counts, controls }: LawResult, heading: Heading): string {
+function lawText({ title, result, counts, controls }: LawResult, heading: Heading): string {
 	const summary = CONTROL_STATES.filter((state) => counts[state] > 0).map(
 		(state) => `${stateText(state)}: ${counts[state]}`,
 	);
 	const rows = controls.map(({ id, state, title, checks, attestations }) => [
 		id,
 		stateText(state),
-		`${checks.filter(({ outcome }) => outcome === "passed").length}/${checks.length}`,
-		`${attestations.filter(({ standing }) => standing === "valid").length}/${attestations.length}`,
+		...[
+			checks.map(({ outcome }) => outcome === "passed"),
+			attestations.map(({ standing }) => standing === "valid"),
+		].map((met) => (state === "not_applicable" ? undefined : `${met.filter(Boolean).length}/${met.length}`)),
 		title,
 	]);
 	const headers = ["CONTROL", "STATE", "PASSED", "ATTESTED", "TITLE"];
-	return [heading(title), summary.join(", "), table(headers, rows, "", heading)].join("\n");
+	const states = `${counted(controls.length, "control")} (${summary.join(", ")})`;
+	return [heading(title), result, states, table(headers, rows, "", heading)].filter(Boolean).join("\n");
 }
 
 export function controlText(control: ControlResult): string {
@@ -41,7 +48,7 @@ export function controlText(control: ControlResult): string {
 	const head = givenFields({
 		[id]: title,
 		state: stateText(state),
-		because: exclusion && `${exclusion.reason} (${exclusion.by}, entry ${exclusion.entry})`,
+		because: exclusion && `${exclusion.reason} (${actorText(exclusion.by)}, entry ${exclusion.entry})`,
 		law: references.map(({ provision }) => provision).join(", "),
 		requires: requirement,
 		"applies when": appliesWhen,
@@ -50,11 +57,12 @@ export function controlText(control: ControlResult): string {
 	return [head, ...control.checks.map(checkText), ...control.attestations.map(attestationText)].join("\n\n");
 }
 
-function checkText({ id, outcome, text, finding, entries }: CheckResult): string {
+function checkText({ id, label = id, outcome, text, finding, remedy, entries }: CheckResult): string {
 	return givenFields({
-		check: `${id}, ${outcome.replace("_", " ")}`,
+		check: `${label}, ${outcome.replace("_", " ")}`,
 		tests: text,
 		finding,
+		"to do": remedy,
 		entries: entries.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(", "),
 	});
 }
@@ -64,7 +72,7 @@ export function attestationText({ id, standing, statement, role, filed }: Attest
 		attestation: `${id}, ${standing}`,
 		states: statement,
 		role: filed?.role ?? role,
-		filed: filed && `${timeText(filed.at)} with token ${filed.by}, entry ${filed.entry}`,
+		filed: filed && `${timeText(filed.at)} by ${actorText(filed.by)}, entry ${filed.entry}`,
 		expires: filed && timeText(filed.expiresAt),
 		document: filed?.documentSha256,
 		"kept at": filed?.reference,

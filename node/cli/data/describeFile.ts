@@ -1,7 +1,7 @@
 /** `althing data describe`: inspects a file, prompts on a terminal and writes a draft schema. */
+
 import { writeFile } from "node:fs/promises";
 import { basename } from "node:path";
-import { createInterface } from "node:readline/promises";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
 import { lookInto } from "../../data/describing/fileLook.ts";
@@ -14,7 +14,11 @@ import {
 } from "../../data/describing/proposal.ts";
 import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
 import type { Output } from "../common/output.ts";
+import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
+import { quoted } from "../common/text.ts";
 import { askSchema } from "./describeWizard.ts";
+import { groundsArguments } from "./statement/completion.ts";
+import { askGrounds } from "./statement/questions.ts";
 
 export interface DescribeOptions {
 	readonly name?: string;
@@ -27,14 +31,15 @@ export interface DescribeOptions {
 }
 
 /**
- * Returns the draft schema and whether it is complete. Also writes it to `output`, if given.
+ * Returns the draft schema and whether it is complete. Also writes it to `output`, if given. On a terminal, it then
+ * asks for the purpose and legal basis. They do not belong in the public schema, so they become `addFlags` for `data add`.
  * @throws AlthingError `data.*`, `usage.no_such_column`, `usage.invalid`, `usage.file_exists`
  */
 export async function describeFile(
 	path: string,
 	options: DescribeOptions,
 	out: Output,
-): Promise<{ readonly text: string; readonly isComplete: boolean }> {
+): Promise<{ readonly text: string; readonly isComplete: boolean; readonly addFlags: string }> {
 	const { label, person, output, force = false } = options;
 	const {
 		columns: looks,
@@ -54,8 +59,10 @@ export async function describeFile(
 	if (person !== undefined && person === label)
 		throw new AlthingError("usage.invalid", "--person and --label must name different columns.");
 	const name = options.name ?? nameFrom(path);
-	const isTerminal = process.stdin.isTTY === true && process.stderr.isTTY === true && !out.json;
-	const choice = isTerminal ? await asked() : unasked();
+	const isTerminal = isInteractive(out);
+	const choice = isTerminal
+		? await askingOnTerminal((ask) => askSchema(name, looks, ask, options), "cancel")
+		: unasked();
 	if (choice.person === undefined)
 		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
 	const text = proposalText({
@@ -67,7 +74,12 @@ export async function describeFile(
 			const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
 			throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, { path: output });
 		});
-	return { text, isComplete: openIn(parse(text)).length === 0 };
+	const grounds =
+		isTerminal && output !== undefined ? await askingOnTerminal((ask) => askGrounds(ask, {}), "skip") : {};
+	const addFlags = groundsArguments(grounds)
+		.map((word) => ` ${quoted(word)}`)
+		.join("");
+	return { text, isComplete: openIn(parse(text)).length === 0, addFlags };
 
 	function unasked(): SchemaChoice {
 		const told =
@@ -78,15 +90,6 @@ export async function describeFile(
 			person,
 			columns: looks.map((look) => ({ ...look, unit: unitIn(look.name) })),
 		};
-	}
-
-	async function asked(): Promise<SchemaChoice> {
-		const terminal = createInterface({ input: process.stdin, output: process.stderr });
-		try {
-			return await askSchema(name, looks, (question) => terminal.question(question), options);
-		} finally {
-			terminal.close();
-		}
 	}
 }
 

@@ -1,9 +1,8 @@
 /** Prompts for a dataset's schema, column by column. */
+
 import type { ColumnLook } from "../../data/describing/fileLook.ts";
 import { type ColumnChoice, likelyLabel, type SchemaChoice, unitIn } from "../../data/describing/proposal.ts";
-
-/** Shows a prompt and resolves with the answer, which is empty if the user only presses Enter. */
-export type Ask = (question: string) => Promise<string>;
+import { type Ask, until } from "../common/prompt.ts";
 
 const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
 
@@ -146,18 +145,6 @@ async function textsOf(ask: Ask, question: string): Promise<readonly string[] | 
 	const texts = (await ask(question)).split(",").map((text) => text.trim());
 	const given = [...new Set(texts.filter((text) => text !== ""))];
 	return given.length === 0 ? undefined : given;
-}
-
-/** Repeats a prompt until the answer is valid. */
-async function until<Value>(
-	ask: Ask,
-	question: string,
-	read: (answer: string) => Value | undefined,
-): Promise<Value> {
-	for (let asked = question; ; asked = `  invalid answer. ${question.trim()} `) {
-		const value = read((await ask(asked)).trim());
-		if (value !== undefined) return value;
-	}
 }
 
 function isDate(text: string): boolean {

@@ -31,9 +31,10 @@ export function disclosureBlocks(stated: StatedDisclosure | undefined, out: Outp
 	];
 }
 
-function itemFields({ what, to, assumes }: StatedItem): [string, string][] {
+function itemFields({ what, details = [], to, assumes }: StatedItem): [string, string][] {
 	const lines: [string, string][] = [
 		["  what", what],
+		...details.map((detail, at): [string, string] => [`    ${at + 1}`, detail]),
 		["    to", to],
 	];
 	return assumes.length === 0 ? lines : [...lines, ["    assumes", assumes.join("; ")]];

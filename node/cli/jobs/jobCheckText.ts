@@ -17,7 +17,7 @@ export function jobCheckText({ problems, cost, schemas }: JobCheck, out: Output)
 	const costs = fields([
 		...derivation.map(({ label, value }) => [capitalized(label), value] as const),
 		["Participants", participants],
-		["Rounds", rounds],
+		["Rounds", cost.finishesEarly ? `at most ${rounds}` : rounds],
 		...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),
 	]);
 	return [

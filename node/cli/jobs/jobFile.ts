@@ -3,6 +3,7 @@
  * column.
  */
 
+import { withLink } from "../../../src/audit/memberNames.ts";
 import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import { catalog } from "../../../src/data/catalog.ts";
@@ -10,14 +11,23 @@ import { columnOrderWarning, type DatasetSchema } from "../../../src/data/schema
 import { readSpecification } from "../../../src/jobs/specification.ts";
 import { queryReleaseSchema } from "../../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../../src/techniques/training/tuning.ts";
+import { textWithPeerIds } from "../../federation/namesInJobFiles.ts";
 import { readInput } from "../common/inputFile.ts";
+import type { Session } from "../common/session.ts";
 
 /**
  * Reads a job for submission. It leaves `protocol: automatic` for the node to resolve.
- * @throws AlthingError as {@link readJobFile}
+ * @param client asked for the members if the file has their names or short ids
+ * @throws AlthingError `federation.ambiguous_member`, or as {@link readJobFile}
  */
-export async function readOpenJobFile(path: string): Promise<Record<string, unknown>> {
-	return { ...parseOpenJob(await readInput(path), path) };
+export async function readOpenJobFile(
+	path: string,
+	client: Session["client"],
+): Promise<Record<string, unknown>> {
+	const roster = async () => (await (await client()).call("federation.show", {})).members.map(withLink);
+	// Without a federation no name resolves, and the file's own error is the useful one.
+	const text = await textWithPeerIds(await readInput(path), () => roster().catch(() => []));
+	return { ...parseOpenJob(text, path) };
 }
 
 /**

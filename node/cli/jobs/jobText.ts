@@ -1,5 +1,6 @@
 /** Renders a job for a terminal: what it asks for, who participates, its result and its rounds. */
 
+import { distinctName } from "../../../src/audit/memberNames.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
@@ -15,13 +16,15 @@ import { robustnessText } from "./robustnessText.ts";
 import { roundsText } from "./roundsText.ts";
 import { selectionText } from "./selectionText.ts";
 
-export function jobLine(job: JobStatus): string {
+export function jobLine(job: JobStatus & Pick<JobDetail, "submittedBy" | "decidedBy">): string {
 	return fields([
 		["job", job.id],
 		["name", job.name],
 		["state", job.state],
+		...(job.submittedBy === undefined ? [] : ([["submitted by", job.submittedBy]] as const)),
 		["decision here", job.decision],
-		["round", `${job.round} of ${job.rounds}`],
+		...(job.decidedBy === undefined ? [] : ([["decided by", job.decidedBy]] as const)),
+		["round", job.finishesEarly ? `${job.round} so far` : `${job.round} of ${job.rounds}`],
 		...(job.reason === undefined || job.now?.message.includes(job.reason)
 			? []
 			: ([["reason", job.reason]] as const)),
@@ -32,8 +35,8 @@ export function jobLine(job: JobStatus): string {
 export function jobStatusText(job: JobStatus, out: Output): string {
 	if (job.now === undefined) return jobLine(job);
 	const { members, coordinator } = job.now;
-	const rows = members.map(({ peer, organization, part, connected, awaited }) => [
-		organization,
+	const rows = members.map(({ peer, part, connected, awaited }) => [
+		distinctName(members, peer),
 		`${inWords(part)}${peer === coordinator ? ", coordinates" : ""}`,
 		connected,
 		awaited,
@@ -42,7 +45,7 @@ export function jobStatusText(job: JobStatus, out: Output): string {
 }
 
 export function jobText(job: JobDetail & JobStatus, out: Output): string {
-	const names = new Map(job.participants.map(({ peer, organization }) => [peer, organization]));
+	const names = new Map(job.participants.map(({ peer }) => [peer, distinctName(job.participants, peer)]));
 	const participants = table(
 		["ORGANIZATION", "PEER", "DECISION", "REASON"],
 		job.participants.map((one) => [one.organization, shortPeer(one.peer), one.decision, one.reason]),

@@ -4,6 +4,8 @@ import { listedAnswer } from "../../../src/jobs/results/listing.ts";
 import {
 	cellText,
 	type LabeledValue,
+	type PrintedTable,
+	type ResultSection,
 	type ResultTable,
 	type ResultView,
 } from "../../../src/jobs/results/presentation.ts";
@@ -23,7 +25,7 @@ export function jobResultText(
 }
 
 export function resultText(
-	{ warnings = [], values = [], tables = [], summary = [] }: ResultView,
+	{ warnings = [], values = [], tables = [], summary = [], sections = [], methods = [] }: ResultView,
 	out: Style,
 ): string {
 	return [
@@ -31,7 +33,27 @@ export function resultText(
 		...(values.length === 0 ? [] : [fields(fieldsOf(values))]),
 		...tables.map((one) => tableText(one, out)),
 		...(summary.length === 0 ? [] : [summary.map(printable).join("\n")]),
+		...sections.map((section) => sectionText(section, out)),
+		...(methods.length === 0 ? [] : [out.colors.bold("Methods"), ...methods.map(printable)]),
 	].join("\n\n");
+}
+
+function sectionText({ title, warnings, summary, tables, notes }: ResultSection, out: Style): string {
+	return [
+		[out.colors.bold(printable(title)), ...summary.map(printable)].join("\n"),
+		...warningBlocks(warnings, out),
+		...tables.map((one) => printedText(one, out)),
+		...(notes.length === 0 ? [] : [notes.map(printable).join("\n")]),
+	].join("\n\n");
+}
+
+function printedText({ title, columns, rows, indented }: PrintedTable, { colors }: Style): string {
+	const inner = new Set(indented);
+	// A space keeps a cell blank. An empty one would be shown as a missing value.
+	const cells = rows.map((row, at) =>
+		row.map((cell, column) => (column === 0 && inner.has(at) ? `  ${cell}` : cell || " ")),
+	);
+	return `${printable(title)}\n${table(columns.map(printable), cells, "No rows.", colors.bold)}`;
 }
 
 /** Returns one block for each warning. They are printed before the numbers. */

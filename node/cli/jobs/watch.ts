@@ -49,6 +49,10 @@ const passing = new Set([
 	"rpc.rate_limited",
 ]);
 
+export function isPassing(error: unknown): boolean {
+	return error instanceof AlthingError && passing.has(error.code);
+}
+
 export async function watchJob(session: Session, prefix: string, timeoutSeconds?: number): Promise<ExitCode> {
 	const client = await session.client();
 	// The first call is not retried. A wrong id or a node that is not running is an error.
@@ -116,7 +120,7 @@ async function follow(
 				return end;
 			}
 		} catch (error) {
-			if (signal.aborted || !(error instanceof AlthingError) || !passing.has(error.code)) throw error;
+			if (signal.aborted || !isPassing(error)) throw error;
 			if (retryMs === RETRY_FIRST_MS) out.note("Lost the connection to the node; trying again ...");
 		}
 		await sleep(retryMs, undefined, { signal });

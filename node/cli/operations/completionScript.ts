@@ -76,7 +76,9 @@ _althing() {
 		word="\${COMP_WORDS[index]}"
 		if [[ " ${valued} " == *" $word "* ]]; then
 			index=$((index + 1))
-			[[ " ${NODE_OPTIONS} " == *" $word "* ]] && node+=("$word" "\${COMP_WORDS[index]}")
+			# xargs removes the quotes and backslashes of a path with spaces, and evaluates nothing.
+			[[ " ${NODE_OPTIONS} " == *" $word "* ]] &&
+				node+=("$word" "$(xargs printf %s <<<"\${COMP_WORDS[index]}" 2>/dev/null)")
 			continue
 		fi
 		[[ "$word" == -* ]] && continue

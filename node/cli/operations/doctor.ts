@@ -5,9 +5,13 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import { checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import { loadConfig } from "../../config/loadConfig.ts";
+import type { NodeConfig } from "../../config/schema.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 import { hasRunBefore } from "../../lifecycle/dataDirectory.ts";
+import { certificateChecks, proxyChecks } from "../../outbound/checks.ts";
+import { Connector } from "../../outbound/connector.ts";
+import { openServerCertificate } from "../../outbound/serverCertificate.ts";
 import { CONFIG_FILE, type Session } from "../common/session.ts";
 
 type Check = DoctorReport["checks"][number];
@@ -96,7 +100,19 @@ async function startable(dataDirectory: string): Promise<Check[]> {
 		const { requireListenable } = await import("../../network/libp2p/discovery/addresses.ts");
 		await requireListenable(listen);
 	});
-	return checks;
+	return [...checks, ...(await connections(dataDirectory, config))];
+}
+
+/** The proxy is that of this shell, which a service may not share. */
+async function connections(dataDirectory: string, { network, outbound }: NodeConfig): Promise<Check[]> {
+	const failed = (name: string) => (error: unknown) => {
+		if (!(error instanceof AlthingError)) throw error;
+		return [{ name, state: "failed", detail: error.message } as const];
+	};
+	return [
+		...(await Connector.open(dataDirectory, outbound).then(proxyChecks, failed("outbound connections"))),
+		...(await openServerCertificate(dataDirectory, network).then(certificateChecks, failed("certificate"))),
+	];
 }
 
 async function online(session: Session): Promise<Check[]> {

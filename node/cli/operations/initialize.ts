@@ -5,6 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { PASSPHRASE_COST, type PassphraseCost } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
+import { INITIAL_POLICY } from "../../config/initialPolicy.ts";
 import { createKeystore, KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { hasRunBefore, prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
@@ -31,14 +32,19 @@ export async function initialize(options: {
 	passphrase?: string;
 	/** The key derivation cost. Only the testnet sets it. */
 	cost?: PassphraseCost;
+	/** The addresses of relays. */
+	relay?: readonly string[];
+	/** False for a node that only dials out. */
+	listen?: boolean;
 }): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
+	const network = await networkSection(options);
 	const organization = checkedName(options.organization ?? (await askOrganization()));
 	const passphrase =
 		options.passphrase ?? (await readPassphrase({ file: options.passphraseFile, confirm: true }));
 	const dataDirectory = await prepareDataDirectory(options.directory);
 	const configFile = join(dataDirectory, CONFIG_FILE);
-	await writeConfiguration(configFile, organization);
+	await writeConfiguration(configFile, organization, network);
 	try {
 		const { peer } = await createKeystore({
 			directory: dataDirectory,
@@ -70,12 +76,28 @@ export async function initializeIfNew(options: {
 	else await createKeystore({ directory: await prepareDataDirectory(directory), passphrase });
 }
 
-async function writeConfiguration(path: string, organization: string): Promise<void> {
+/** Returns the `network` section, or undefined if the defaults apply. */
+async function networkSection({
+	relay = [],
+	listen = true,
+}: {
+	relay?: readonly string[];
+	listen?: boolean;
+}): Promise<object | undefined> {
+	if (relay.length === 0) return listen ? undefined : { listen: [] };
+	const { isRelayAddress, RELAY_ADDRESS_RULE } = await import("../../network/libp2p/relays/relayAddress.ts");
+	const invalid = relay.find((address) => !isRelayAddress(address));
+	if (invalid !== undefined)
+		throw new AlthingError("usage.invalid", `--relay ${invalid} ${RELAY_ADDRESS_RULE}.`);
+	return { ...(listen ? {} : { listen: [] }), relay: { use: relay } };
+}
+
+async function writeConfiguration(path: string, organization: string, network?: object): Promise<void> {
 	const { stringify } = await import("yaml");
 	const text = [
 		"# Configuration of an Althing node. Every key and its default: configs/node.schema.json",
-		stringify({ organization: { name: organization } }).trimEnd(),
-		"",
+		stringify({ organization: { name: organization }, network }, { lineWidth: 0 }).trimEnd(),
+		INITIAL_POLICY,
 	].join("\n");
 	let file: FileHandle;
 	try {

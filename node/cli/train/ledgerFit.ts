@@ -86,11 +86,7 @@ export function fittingEpsilon(
 		const eventOf = (multiplier: number) => selfComposed(roundEvent(samplingRate, multiplier), rounds);
 		const fits = (multiplier: number) =>
 			filter.epsilonOf(rdpOf(composed(...before, eventOf(multiplier)))) <= epsilon;
-		if (!fits(MAX_MULTIPLIER))
-			throw new AlthingError(
-				"train.epsilon_too_small",
-				`The ledger cannot account for a run within epsilon ${epsilon} under the limits of this dataset's budget. Choose a larger --epsilon.`,
-			);
+		if (!fits(MAX_MULTIPLIER)) throw epsilonTooSmall(epsilon);
 		let [low, high] = [MIN_MULTIPLIER, MAX_MULTIPLIER];
 		for (let step = 0; step < BISECTIONS; step++) {
 			const middle = Math.sqrt(low * high);
@@ -101,4 +97,11 @@ export function fittingEpsilon(
 		return Number((MARGIN * upper).toPrecision(3));
 	});
 	return Math.min(share.epsilon, ...fitting);
+}
+
+export function epsilonTooSmall(epsilon: number): AlthingError {
+	return new AlthingError(
+		"train.epsilon_too_small",
+		`The ledger cannot account for a run within epsilon ${epsilon} under the limits of this dataset's budget. Choose a larger --epsilon.`,
+	);
 }

@@ -31,8 +31,11 @@ import { sharesOf } from "./trainingJob.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
-/** @throws AlthingError `train.no_column`, `train.bad_declaration`, `train.too_few_records`, `data.*`, and the node's refusals */
-export async function addMeasured(run: Run, name: string): Promise<Prepared> {
+/**
+ * @param beforeUse called once, before the log records any use of the records
+ * @throws AlthingError `train.no_column`, `train.bad_declaration`, `train.too_few_records`, `data.*`, and the node's refusals
+ */
+export async function addMeasured(run: Run, name: string, beforeUse: () => Promise<void>): Promise<Prepared> {
 	const { client, out, path, options } = run;
 	const { person, decimal, sheet } = options;
 	const { plan, tallies } = await withUndescribedFile({ path, sheet, person }, options, (file) =>
@@ -93,6 +96,7 @@ export async function addMeasured(run: Run, name: string): Promise<Prepared> {
 	let findings: Findings = new Map();
 	if (isMeasured) {
 		await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), { measurement });
+		await beforeUse();
 		const { epsilon } = shares.schema;
 		await charging(run, "description", epsilon, () =>
 			client.call("train.charge", { dataset: name, measurement }),
@@ -114,6 +118,7 @@ export async function addMeasured(run: Run, name: string): Promise<Prepared> {
 		...(decimal === undefined ? {} : { decimal }),
 		formats: formatsFor(schema, tallies),
 	});
+	if (!isMeasured) await beforeUse();
 	run.warnings.push(...repeatedIdWarnings(added), ...omissions(plan, tallies, schema));
 	if (
 		[...findings].some(

@@ -1,27 +1,51 @@
 /** The options of `althing train`, and the columns that its flags declare. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { featuresSchema } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import type { TreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import { rowsOf } from "../../data/files/separator.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
+import type { Grounds } from "../data/statement/flags.ts";
 import type { CohortOptions } from "../jobs/derivationArguments.ts";
+import type { ModelFlags } from "./models.ts";
 
-export interface TrainOptions extends StatedFormats, CohortOptions {
-	/** Column that the model predicts, from the file or derived. */
-	readonly label: string;
+export interface ExportOptions {
+	readonly format: ModelFormat;
+	readonly output: string;
+	readonly force: boolean;
+}
+
+interface CommonOptions extends CohortOptions, ModelFlags, ExportOptions {
+	/** Column that the model predicts, from the records or derived. */
+	readonly label?: string | undefined;
 	readonly features?: readonly string[] | undefined;
-	/** The column that identifies persons. It makes the person the unit of privacy. */
-	readonly person?: string | undefined;
-	/** If absent, the noisy median is used. */
+	/** If absent, a file's noisy median or a job's default is used. */
 	readonly rowsPerPerson?: number | undefined;
-	/** Stream the file regardless of its size. */
-	readonly stream?: boolean | undefined;
 	/** The total epsilon of the command. */
 	readonly epsilon: number;
 	readonly delta: number;
+}
+
+/** The options for a registered dataset. */
+export interface DatasetOptions extends CommonOptions {
+	/** The dataset's name. */
+	readonly data: string;
+	/** Train with the other members. */
+	readonly federation?: true | undefined;
+	readonly sitesPerPerson?: number | undefined;
+}
+
+/** The options for a file. */
+export interface TrainOptions extends CommonOptions, StatedFormats, Grounds {
+	/** False for `--no-prompt`. */
+	readonly prompt?: boolean | undefined;
+	readonly label: string;
+	/** The column that identifies persons. It makes the person the unit of privacy. */
+	readonly person?: string | undefined;
+	/** Stream the file regardless of its size. */
+	readonly stream?: boolean | undefined;
 	/** A catalog name or a YAML file. */
 	readonly description?: string | undefined;
 	/** A YAML file that maps the file's names, units and codes to `description`. */
@@ -32,13 +56,6 @@ export interface TrainOptions extends StatedFormats, CohortOptions {
 	readonly categories?: readonly string[] | undefined;
 	readonly ignore?: readonly string[] | undefined;
 	readonly sheet?: string | undefined;
-	/** The number of hidden units. If absent, the model is linear. */
-	readonly hidden?: number | undefined;
-	/** A tree model instead. */
-	readonly model?: TreeJob["model"]["kind"] | undefined;
-	readonly format: ModelFormat;
-	readonly output: string;
-	readonly force: boolean;
 }
 
 const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;

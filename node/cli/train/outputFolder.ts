@@ -4,7 +4,8 @@ import { access, readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
-import type { TrainOptions } from "./options.ts";
+import { isTreeKind, type ModelFlags } from "./models.ts";
+import type { DatasetOptions, ExportOptions } from "./options.ts";
 
 const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
 	onnx: ["model.onnx"],
@@ -13,13 +14,17 @@ const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
 	xgboost: ["model.xgboost.json"],
 };
 const CARD_FILE = /^model-card\.(?:md|json)$/;
+const SIGNATURE_FILE = /^(?:signed\.txt(?:\.sig)?|federation-key\.pem)$/;
 const EXPLANATION_FILE = /^effects\.json$|\.svg$/;
 
 /**
  * Checks the output folder without creating it.
  * @throws AlthingError `model.file_exists`, `train.bad_output`
  */
-export async function requireOutputFolder({ output, force, format, model }: TrainOptions): Promise<void> {
+export async function requireOutputFolder(
+	options: ExportOptions & ModelFlags & Pick<DatasetOptions, "federation">,
+): Promise<void> {
+	const { output, force, format, model, federation } = options;
 	const directory = resolve(output);
 	const refuse = (why: string): never => {
 		throw new AlthingError(
@@ -40,7 +45,8 @@ export async function requireOutputFolder({ output, force, format, model }: Trai
 		const isWritten =
 			MODEL_FILES[format].includes(name) ||
 			CARD_FILE.test(name) ||
-			(model !== undefined && EXPLANATION_FILE.test(name));
+			(federation && SIGNATURE_FILE.test(name)) ||
+			(isTreeKind(model) && EXPLANATION_FILE.test(name));
 		if (!isWritten) continue;
 		const path = join(directory, name);
 		if (entry.isDirectory()) refuse(`${path} is a directory`);

@@ -13,6 +13,7 @@ import type { Dataset } from "../../api/data/datasets.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset, namedSchema } from "../data/addDataset.ts";
 import { mappingParam } from "../data/mappingFile.ts";
+import { completeGrounds, givenGrounds } from "../data/statement/completion.ts";
 import { fileLabel, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import { allowanceOf } from "./ledgerFit.ts";
@@ -29,9 +30,19 @@ import {
 import { check, checkRequest, isBySize, type Prepared, type Run, repeatedIdWarnings } from "./run.ts";
 import { sharesOf } from "./trainingJob.ts";
 
-/** Returns the dataset to train on, reusing the file's registration if one matches. */
+/**
+ * Returns the dataset to train on, reusing the file's registration if one matches. The purpose and legal basis are
+ * logged before the first use of its records.
+ */
 export async function prepare(asked: Run): Promise<Prepared> {
-	const { datasets } = await asked.client.call("data.list", {});
+	const { client, out } = asked;
+	const statement = givenGrounds(asked.options);
+	const { datasets } = await client.call("data.list", {});
+	const stateGrounds = async (dataset: string) => {
+		if (statement !== undefined) await client.call("processing.state", { dataset, statement });
+		if (!datasets.some(({ name }) => name === dataset))
+			await completeGrounds(client, out, dataset, asked.options);
+	};
 	const registrations = await registrationsOf(asked, datasets);
 	const { description } = asked.options;
 	const stated = description === undefined ? undefined : parsed(await namedSchema(description));
@@ -49,13 +60,16 @@ export async function prepare(asked: Run): Promise<Prepared> {
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
 		if (!fits) continue;
 		run.warnings.push(...reuseWarnings(detail, schema, options), ...repeatedIdWarnings(detail));
-		return opened(run, detail, schema);
+		const reused = await opened(run, detail, schema);
+		await stateGrounds(reused.dataset);
+		return reused;
 	}
 	requireSamePersons(registrations, options.person, mapped.mapping);
 	const name = freeName(run.path, new Set(datasets.map((set) => set.name)));
-	return given === undefined
-		? addMeasured(run, name)
-		: addDescribed(run, name, { description: given, ...mapped });
+	if (given === undefined) return addMeasured(run, name, () => stateGrounds(name));
+	const added = await addDescribed(run, name, { description: given, ...mapped });
+	await stateGrounds(name);
+	return added;
 }
 
 /** @throws AlthingError `usage.invalid`, `data.bad_mapping` */

@@ -57,7 +57,7 @@ const BY_SIZE =
  * any other error, such as a lost connection, may come after the charge.
  */
 export async function charging<Answer>(
-	{ spent }: Run,
+	{ spent }: Pick<Run, "spent">,
 	step: keyof Run["spent"],
 	epsilon: number,
 	call: () => Promise<Answer>,
@@ -68,6 +68,29 @@ export async function charging<Answer>(
 		if (error instanceof AlthingError && REFUSALS[step].test(error.code)) spent[step] = before;
 		throw error;
 	});
+}
+
+/** Adds the privacy budget spent so far to an error's message. */
+export function withCost(
+	error: unknown,
+	spent: Run["spent"] = { description: 0, size: 0, training: 0 },
+): AlthingError {
+	const { code, message, facts } =
+		error instanceof AlthingError
+			? error
+			: { code: "cli.failed", message: error instanceof Error ? error.message : String(error), facts: {} };
+	const epsilonSpent = spent.description + spent.size + spent.training;
+	const figure = (epsilon: number): number => Number(epsilon.toPrecision(3));
+	const parts = Object.entries({
+		"the schema": spent.description,
+		"counting records": spent.size,
+		training: spent.training,
+	}).flatMap(([step, epsilon]) => (epsilon === 0 ? [] : `${figure(epsilon)} on ${step}`));
+	const cost =
+		epsilonSpent === 0
+			? "No privacy budget was spent."
+			: `This run spent epsilon ${figure(epsilonSpent)} at most: ${parts.join(", ")}.`;
+	return new AlthingError(code, `${message}\n${cost}`, { ...facts, epsilonSpent }, { cause: error });
 }
 
 /** Error codes that occur before a step's charge. A query is charged before it reads the file. */

@@ -21,7 +21,7 @@ import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { type Findings, ROW_NUMBER_PAIRS, rehearseColumns } from "../../data/measuring/findings.ts";
 import { labelOf, schemaOf } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
-import { printable } from "../common/text.ts";
+import { printable, quoted } from "../common/text.ts";
 import { parseBounds, parseCategories } from "./options.ts";
 
 /** A column that needs a declaration, with the most common kind among its cells. */
@@ -252,8 +252,4 @@ export function commandWith(args: readonly string[], schemaFile: string): string
 	const end = kept.includes("--") ? kept.indexOf("--") : kept.length;
 	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";
 	return [program, ...kept.toSpliced(end, 0, "--description", schemaFile).map(quoted)].join(" ");
-}
-
-function quoted(arg: string): string {
-	return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`;
 }

@@ -6,12 +6,16 @@
 import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
-import { DEFAULT_ROWS_PER_PERSON } from "../../../src/techniques/training/job/privacyChoice.ts";
+import { checkJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import {
+	DEFAULT_ROWS_PER_PERSON,
+	DEFAULT_SAMPLING_RATE,
+} from "../../../src/techniques/training/job/privacyChoice.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";
+import { isTreeKind, linearModel, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
 
 export interface Privacy {
@@ -46,21 +50,11 @@ const MIN_MEDIAN_SIGNAL = 50;
 /** The smallest epsilon of a query. */
 const MIN_MEDIAN_EPSILON = 1e-3;
 /** Larger batches gain little, and the bound on float32 rounding in their sum adds noise. */
-const BATCH_ROWS = 2000;
-/** Smaller batches need many more rounds to see every record. */
+const BATCH_ROWS = 10_000;
+/** Smaller batches need so little noise that the ledger's accounting becomes loose. */
 const MIN_SAMPLING_RATE = 0.0035;
-const MIN_ROUNDS = 100;
-const MAX_ROUNDS = 500;
-const ROWS_PER_ROUND = 20;
-/** The limit on samplingRate^2 * rounds, which determines how much noise a round needs. */
-const MAX_SQUARED_EXPOSURE = 2;
 /** The command shows no learning curve, so the final model gets the whole evaluation budget. */
-const NO_CURVE = { finalEvaluationShare: 1 };
-const MOMENTUM = 0.9;
-/**
- * The maximum standard deviation that noise may add to a weight. The learning rate is lowered to satisfy it.
- */
-const WEIGHT_NOISE = 1;
+export const NO_CURVE = { finalEvaluationShare: 1 };
 /** The minimum capacity of a tree job, in records. */
 const MIN_CAPACITY = 100_000;
 
@@ -131,9 +125,8 @@ export function trainingJob(
 	dataset: string,
 	schema: DatasetSchema,
 	{
-		model,
-		hidden,
 		rowsPerPerson = DEFAULT_ROWS_PER_PERSON,
+		...flags
 	}: Pick<TrainOptions, "model" | "hidden" | "rowsPerPerson">,
 	{ privacy: share, size, allowance, about }: Terms,
 ): JsonObject & { readonly privacy: JsonObject & Privacy } {
@@ -148,44 +141,22 @@ export function trainingJob(
 		...(derivationKeysOf(schema) as JsonObject),
 	};
 	const unit = schema.person !== undefined && { unit: "person", rowsPerPerson };
-	const noise = { mechanism: "distributed_gaussian", delta: share.delta, ...unit };
-	if (model !== undefined) {
+	const noise = { delta: share.delta, ...unit };
+	const model = statedModel(flags) ?? linearModel(schema);
+	if (isTreeKind(model.kind)) {
 		const maximumRecordsPerSite = Math.max(MIN_CAPACITY, size.maxTrainingRows);
 		const privacy = { ...noise, epsilon: fittingEpsilon(allowance, share) };
-		return {
-			...common,
-			data: { ...data, maximumRecordsPerSite },
-			model: { kind: model },
-			training: NO_CURVE,
-			privacy,
-		};
+		return { ...common, data: { ...data, maximumRecordsPerSite }, model, training: NO_CURVE, privacy };
 	}
-	const trainingRows = (1 - HELD_OUT_FRACTION) * size.rows;
-	const rounds = Math.min(MAX_ROUNDS, Math.max(MIN_ROUNDS, Math.round(trainingRows / ROWS_PER_ROUND)));
-	const maxRate = Math.sqrt(MAX_SQUARED_EXPOSURE / rounds);
-	const batchRate = Math.max(MIN_SAMPLING_RATE, BATCH_ROWS / trainingRows);
-	const samplingRate = Number(Math.min(maxRate, batchRate).toPrecision(2));
-	const epsilon = fittingEpsilon(allowance, share, { rounds, samplingRate });
-	// All rounds together add about the noise of one Gaussian release to the mean gradient.
-	const gradientNoise = gaussianNoiseMultiplier(epsilon, share.delta) / trainingRows;
-	const learningRate = Math.min(1, (WEIGHT_NOISE * (1 - MOMENTUM)) / (rounds * gradientNoise));
-	const linear = schema.label.kind === "class" ? "softmax_regression" : "linear_regression";
+	// The rounds, the optimizer and its step sizes are those of any job that states none.
+	const { rounds } = checkJobSpec({ name: "any", data: { set: "any" }, model, privacy: share }).training;
+	const batchRate = Math.max(MIN_SAMPLING_RATE, BATCH_ROWS / ((1 - HELD_OUT_FRACTION) * size.rows));
+	const samplingRate = Number(Math.min(DEFAULT_SAMPLING_RATE, batchRate).toPrecision(2));
 	return {
 		...common,
 		data,
-		model: hidden === undefined ? { kind: linear } : { kind: "multilayer_perceptron", hidden: [hidden] },
-		training: {
-			algorithm: "fedsgd",
-			rounds,
-			// Sums are divided by the bound rather than by the actual batch size.
-			serverLearningRate: Math.min(
-				1000,
-				Number(((learningRate * size.maxTrainingRows) / trainingRows).toPrecision(3)),
-			),
-			momentum: MOMENTUM,
-			expectedBatch: size.maxTrainingRows * samplingRate,
-			...NO_CURVE,
-		},
-		privacy: { ...noise, epsilon, samplingRate, clippingNorm: 1 },
+		model,
+		training: { expectedBatch: size.maxTrainingRows * samplingRate, ...NO_CURVE },
+		privacy: { ...noise, epsilon: fittingEpsilon(allowance, share, { rounds, samplingRate }), samplingRate },
 	};
 }

@@ -14,7 +14,7 @@ import {
 	standingOf,
 } from "../../../src/compliance/attestations.ts";
 import { memberNamed, resolvedScope } from "../../../src/compliance/evidence/names.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext } from "../../api/call.ts";
 import type * as schemas from "../../api/compliance/controls.ts";
 import type { ControlService } from "../../api/compliance/controls.ts";
 import { noSuchEntry } from "../../store/auditLog/journalLog.ts";
@@ -36,7 +36,7 @@ export class LocalControlService implements ControlService {
 
 	/** Logs the verdict of a privacy audit before the caller receives it. */
 	async noteAttack(dataset: string, facts: FactsOf<"observed.attack">, { caller }: Call): Promise<void> {
-		await this.#store.audit.append({ type: "observed.attack", actor: caller.tokenName, dataset, facts });
+		await this.#store.audit.append({ type: "observed.attack", actor: actorOf(caller), dataset, facts });
 	}
 
 	/** @throws AlthingError `compliance.scope_not_found`, `compliance.bad_period` */
@@ -113,7 +113,7 @@ export class LocalControlService implements ControlService {
 	}
 
 	async #declare(entry: NewEntry, { caller }: Call): Promise<Declared> {
-		const { index } = await this.#store.audit.append<EntryType>({ ...entry, actor: caller.tokenName });
+		const { index } = await this.#store.audit.append<EntryType>({ ...entry, actor: actorOf(caller) });
 		await this.monitor.refresh(false);
 		return { entry: index };
 	}

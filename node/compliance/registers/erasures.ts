@@ -4,7 +4,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type AffectedJob, affectedJobs, erasureRecords } from "../../../src/compliance/registers/erasure.ts";
 import type { History } from "../../../src/compliance/registers/history.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Erased, Retraining } from "../../api/compliance/registers.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
@@ -75,7 +75,7 @@ export class Erasures {
 		// Logged last, so that every read of these records has an earlier entry.
 		await store.audit.append({
 			type: "erasure.ordered",
-			actor: context.caller.tokenName,
+			actor: actorOf(context.caller),
 			dataset,
 			facts: { reference },
 		});
@@ -116,7 +116,7 @@ export class Erasures {
 		const job = await jobs.submit({ spec: start === before ? spec : startingFrom(spec, start) }, context);
 		await store.audit.append({
 			type: "erasure.retraining",
-			actor: context.caller.tokenName,
+			actor: actorOf(context.caller),
 			job: job.id,
 			dataset,
 			facts: { replaces: id },

@@ -8,6 +8,7 @@ import type { RequestRecord } from "../../../src/compliance/registers/requests.t
 import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Erased, NewRequest, RegisterService, Retraining } from "../../api/compliance/registers.ts";
+import { latestStatement, updateStatement } from "../../data/processingStatement.ts";
 import { type CheckedRetraining, Erasures, type ErasuresOptions } from "./erasures.ts";
 import { Requests } from "./requests.ts";
 import { requireSecondPerson } from "./secondPerson.ts";
@@ -36,17 +37,14 @@ export class Registers implements RegisterService {
 
 	async statement(dataset: string): Promise<Statement> {
 		await this.#requireKnown(dataset);
-		const [latest] = await this.#audit.latest(1, { types: ["processing.stated"], dataset });
-		return latest?.facts ?? {};
+		return latestStatement(this.#audit, dataset);
 	}
 
 	/** Updates a dataset's statement. Omitted keys keep their values. */
 	state(dataset: string, changes: Statement, actor: string): Promise<Statement> {
 		return this.#inTurn(async () => {
-			const facts = { ...(await this.statement(dataset)), ...changes };
-			if (facts.specialCategories?.length === 0) delete facts.specialCondition;
-			await this.#audit.append({ type: "processing.stated", actor, dataset, facts });
-			return facts;
+			await this.#requireKnown(dataset);
+			return updateStatement(this.#audit, dataset, changes, actor);
 		});
 	}
 

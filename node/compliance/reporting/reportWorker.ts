@@ -3,8 +3,8 @@ import { workerData } from "node:worker_threads";
 import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { render } from "../../../src/compliance/reporting/render.ts";
 import { type ReportOrder, ReportReader } from "../../../src/compliance/reporting/reportReader.ts";
+import { readFonts } from "../../workers/pdfFonts.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";
-import { readFonts } from "./fonts.ts";
 
 /** A batch of leaves, or the final task, which returns the file. */
 export type ReportTask = { readonly leaves: readonly Uint8Array[] } | { readonly integrity: LogIntegrity };

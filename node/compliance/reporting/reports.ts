@@ -6,9 +6,10 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
 import { FILE_TYPES } from "../../../src/compliance/reporting/formats.ts";
-import { WORDING } from "../../../src/compliance/reporting/recipe.ts";
+import { recipeSchema } from "../../../src/compliance/reporting/recipe.ts";
 import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";
-import type { CallContext } from "../../api/call.ts";
+import { WORDING } from "../../../src/compliance/wordings.ts";
+import { actorOf, type CallContext } from "../../api/call.ts";
 import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
 import { SOFTWARE } from "../../version.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
@@ -63,7 +64,7 @@ export class Reports implements ReportService {
 		const hash = toHex(sha256(bytes));
 		await audit.append({
 			type: "report.made",
-			actor: caller.tokenName,
+			actor: actorOf(caller),
 			facts: { laws, format, logSize, sha256: hash, wording },
 		});
 		const { ending, mediaType } = FILE_TYPES[format];
@@ -74,7 +75,7 @@ export class Reports implements ReportService {
 	/** Returns the wording of the first report on these entries, so that requesting it again gives the same bytes. */
 	async #wordingAt(logSize: number): Promise<ReportOrder["wording"]> {
 		for await (const { facts } of this.#store.audit.entries({ types: ["report.made"], from: logSize }))
-			if (facts.logSize === logSize) return facts.wording === undefined ? undefined : WORDING;
+			if (facts.logSize === logSize) return recipeSchema.shape.wording.parse(facts.wording);
 		return WORDING;
 	}
 

@@ -12,7 +12,7 @@ import { type Recipe, recipeIn } from "../../../src/compliance/reporting/recipe.
 import { render } from "../../../src/compliance/reporting/render.ts";
 import { ReportReader } from "../../../src/compliance/reporting/reportReader.ts";
 import { SOFTWARE } from "../../version.ts";
-import { readFonts } from "./fonts.ts";
+import { readFonts } from "../../workers/pdfFonts.ts";
 
 /** Large enough for any header that passes verification. */
 const HEADER_BYTES = 2 ** 21;

@@ -1,4 +1,5 @@
 /** Dataset discovery: connects protocols/offers to the network, this organization's datasets and the RPC. */
+
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -7,11 +8,13 @@ import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exc
 import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
 import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
 import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import type { CallContext, NewEvent } from "../../api/call.ts";
+import { actorOf, type CallContext, type NewEvent } from "../../api/call.ts";
 import type { FederationDatasets, OfferService, Publication } from "../../api/data/offers.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
+import { isExcused } from "../../network/excuses.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
+import type { Network } from "../../network/port.ts";
 import type { Datasets } from "../datasets.ts";
 import { looksMeasured } from "../measuring/measuredSchema.ts";
 import { comparedDatasets, MEASURED_WARNING } from "./offerViews.ts";
@@ -30,7 +33,8 @@ interface OffersOptions {
 }
 
 interface Membership {
-	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault">;
+	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault"> &
+		Pick<Network, "versions">;
 	readonly federation: { readonly chain: CharterChain | undefined };
 	readonly unsubscribe: readonly (() => void)[];
 }
@@ -49,7 +53,9 @@ export class Offers implements OfferService {
 			send: async (to, message) =>
 				this.#membership?.network.send(to, CHANNEL, { body: encodeCanonical(message) }),
 			onOutput: ({ member }) => this.#announce(member),
-			onFault: ({ peer, code }) => this.#onFault(peer, code),
+			onFault: ({ peer, code, isUnread }) => {
+				if (!(isUnread && this.#membership?.network.versions?.excuses(peer))) this.#onFault(peer, code);
+			},
 			onFatal: options.onFatal,
 			nowMs: () => performance.now(),
 		});
@@ -77,14 +83,14 @@ export class Offers implements OfferService {
 				`${MEASURED_WARNING} To publish it anyway, run \`althing data publish ${name} --accept\`.`,
 				{ name },
 			);
-		await publications.add(name, this.#chain.federationId, caller.tokenName);
+		await publications.add(name, this.#chain.federationId, actorOf(caller));
 		this.#ownChanged();
 		return { name, schema: sharedSchema(description) };
 	}
 
 	async unpublish({ name }: { name: string }, { caller }: CallContext): Promise<void> {
 		this.#options.datasets.require(name);
-		await this.#withdraw(name, caller.tokenName);
+		await this.#withdraw(name, actorOf(caller));
 	}
 
 	async list({ name }: { name?: string | undefined }): Promise<FederationDatasets> {
@@ -172,7 +178,7 @@ export class Offers implements OfferService {
 			this.#driver.deliver(body.length, (nowMs) => this.#machine.receive(from, message, nowMs));
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			this.#onFault(from, error.code);
+			if (!isExcused(this.#membership?.network, from, error)) this.#onFault(from, error.code);
 		}
 	}
 

@@ -8,7 +8,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 const CHUNK_ROWS = 2048;
 
 /** Returns the label file's path, following the MNIST naming convention. */
-function labelsBeside(images: string): string {
+export function labelsBeside(images: string): string {
 	return images.replace(/images([-.])idx3/, "labels$1idx1");
 }
 

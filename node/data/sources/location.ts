@@ -11,6 +11,7 @@ import { changed } from "../../../src/data/split/split.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
 import { textFormat, textFormatSchema } from "../files/textFormat.ts";
+import { digestOf, FileDigests, versionOf } from "./fileDigest.ts";
 import type { RemoteSettings } from "./remoteSource.ts";
 
 /** Absent if the dataset was registered with one notation for all columns. */
@@ -21,9 +22,13 @@ const mapping = mappingShape.optional();
 const fileLocationSchema = z.strictObject({
 	kind: z.enum(["csv", "json", "parquet", "idx"]),
 	path: z.string(),
-	/** The file's size and modification time at registration. A difference means that it has changed. */
+	/** The file's size and modification time at registration. Without a digest, they identify it. */
 	sizeBytes: z.number(),
 	modifiedMs: z.number(),
+	/** See {@link digestOf}. Absent if an earlier release registered the file. */
+	digest: z.string().optional(),
+	/** The file's {@link versionOf} when it had this digest. */
+	version: z.string().optional(),
 	/** The record count of a JSON file. Absent if an earlier release registered it. */
 	records: z.int().optional(),
 	/** The dialect of a CSV file or workbook. Absent if release 0.1 registered it. */
@@ -120,16 +125,34 @@ export async function recognized(
 	return { kind: "csv", ...file, format };
 }
 
+/** Of this thread. A job's thread keeps its first location, so it meets files that are replaced while it runs. */
+const digests = new FileDigests(digestOf);
+
 /**
- * Checks a local file's size and modification time. Other sources are checked by their record count during a
- * pass.
+ * Checks a local file before a pass. Other sources are checked by their record count during the pass.
  * @throws AlthingError `data.changed`
  */
 export async function requireUnchanged(location: StreamedLocation): Promise<void> {
 	if (location.kind === "postgres" || location.kind === "remote") return;
+	if ((await unchangedVersion(location, digests)) === undefined) throw changed(`Data file ${location.path}`);
+}
+
+/**
+ * Returns the present version of a file that still has its registered bytes. The file is read only if it was touched.
+ * @returns undefined if it has changed or is gone
+ */
+export async function unchangedVersion(
+	location: FileLocation,
+	digests: FileDigests,
+): Promise<string | undefined> {
+	const version = await versionOf(location);
 	const found = await stampOf(location.path).catch(() => undefined);
-	if (found?.sizeBytes !== location.sizeBytes || found.modifiedMs !== location.modifiedMs)
-		throw changed(`Data file ${location.path}`);
+	if (found?.sizeBytes !== location.sizeBytes) return undefined;
+	const isSame =
+		location.digest === undefined
+			? found.modifiedMs === location.modifiedMs
+			: version === location.version || location.digest === (await digests.of(location));
+	return isSame ? version : undefined;
 }
 
 /** Returns a file's size and modification time. */

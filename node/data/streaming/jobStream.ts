@@ -66,7 +66,7 @@ export class JobStream {
 	constructor(options: JobStreamOptions) {
 		this.#options = options;
 		const { spec, plan, records, batchMemoryMiB } = options;
-		const work = streamedWork(spec, plan.localSteps);
+		const work = streamedWork(spec, plan.localSteps, records.trainingRows);
 		if (typeof work === "string")
 			throw new AlthingError("data.cannot_stream", `This job cannot stream: ${work}.`);
 		this.#work = work;

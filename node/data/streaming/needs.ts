@@ -44,7 +44,7 @@ export function streamNeeds(
 			if (isNoPasses(passes))
 				return new AlthingError(
 					"data.cannot_stream",
-					`dataset ${name} is streamed on this node, and ${passes.because}`,
+					`dataset ${name} is streamed on this node, and ${passes.because}. To hold it in memory, add it again from a local file without --stream, and raise data.streaming.thresholdMiB above the file's size if necessary`,
 				);
 			if (!isRoundPasses(passes)) return undefined;
 			const { spec, plan } = passes;
@@ -53,7 +53,7 @@ export function streamNeeds(
 					"data.cannot_stream",
 					`dataset ${name} is streamed on this node, and the job's client selection needs losses of records in memory`,
 				);
-			const how = streamedWork(spec, plan.localSteps);
+			const how = streamedWork(spec, plan.localSteps, trainingRows);
 			if (typeof how === "string")
 				return new AlthingError("data.cannot_stream", `dataset ${name} is streamed on this node: ${how}`);
 			try {

@@ -18,6 +18,7 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import type { Sketch } from "../overlap/sketch.ts";
+import type { DataFile } from "../sources/fileDigest.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
 
@@ -83,6 +84,7 @@ export type StreamTask =
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
+	| { readonly kind: "digest"; readonly file: DataFile }
 	/** Frees a job's resources before its thread exits. */
 	| { readonly kind: "close" };
 
@@ -118,4 +120,5 @@ export type StreamResult =
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
 	| { readonly kind: "figures"; readonly figures: TestMetrics }
 	| { readonly kind: "minimum"; readonly isMet: boolean }
+	| { readonly kind: "digest"; readonly digest: string | undefined }
 	| { readonly kind: "closed" };

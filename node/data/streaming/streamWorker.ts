@@ -12,6 +12,7 @@ import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localD
 import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
+import { digestOf } from "../sources/fileDigest.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { openWithSplit, readingWithSplit, withCohortSizes } from "./cohortSet.ts";
 import type { HistogramStream } from "./histogramStream.ts";
@@ -156,6 +157,8 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			const set = await withCohortSizes(task.set, signal);
 			return { result: await readingWithSplit(set, (source) => evaluate({ ...task, set }, source)) };
 		}
+		case "digest":
+			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };
 		case "minimum": {
 			const isMet = await readingWithSplit(task.set, (source) =>
 				hasTrainingUnits(source, task.minimum, signal),

@@ -15,19 +15,35 @@ import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/k
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
-import type { RegisteredStream, StreamResult, StreamTask, Surveyed, SurveyedSet } from "./streamTasks.ts";
+import type { DataFile } from "../sources/fileDigest.ts";
+import type {
+	RegisteredStream,
+	StreamedSet,
+	StreamResult,
+	StreamTask,
+	Surveyed,
+	SurveyedSet,
+} from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";
 
 /** A thread that has read a small file is likely to be needed for the next one. */
 const IDLE_MS = 20_000;
 
+type Location = StreamedSet["location"];
+
 export class DataStreams {
+	readonly #confirm: (location: Location) => Promise<Location>;
 	readonly #jobs = new Map<string, StreamThread>();
 	/** The threads of all tasks other than job rounds. */
 	readonly #passing = new Set<StreamThread>();
 	#idle: { readonly thread: StreamThread; readonly timer: NodeJS.Timeout } | undefined;
 	#collectedMs = Number.NEGATIVE_INFINITY;
 	#stopped = false;
+
+	/** @param confirm checks a location before each task, and returns the one to read */
+	constructor(confirm = async (location: Location) => location) {
+		this.#confirm = confirm;
+	}
 
 	/**
 	 * Computes a round's batches and sums in the job's own thread.
@@ -66,7 +82,7 @@ export class DataStreams {
 			this.#jobs.set(jobId, thread);
 		}
 		try {
-			return await thread.run(task);
+			return await thread.run(await this.#confirmed(task));
 		} catch (error) {
 			// A thread that crashed is replaced in the next round.
 			if (
@@ -156,6 +172,11 @@ export class DataStreams {
 		return answer(await this.#once(task), "keys").result as KeyPassResult<Kind>;
 	}
 
+	/** @returns as `digestOf` in sources/fileDigest.ts */
+	async digest(file: DataFile): Promise<string | undefined> {
+		return answer(await this.#once({ kind: "digest", file }), "digest").digest;
+	}
+
 	/** Stops a finished job's thread and frees its memory. */
 	async forget(jobId: string): Promise<void> {
 		const thread = this.#jobs.get(jobId);
@@ -175,11 +196,16 @@ export class DataStreams {
 		const thread = this.#takeIdle() ?? new StreamThread();
 		this.#passing.add(thread);
 		try {
-			return await thread.run(task);
+			return await thread.run(await this.#confirmed(task));
 		} finally {
 			this.#passing.delete(thread);
 			this.#keep(thread);
 		}
+	}
+
+	async #confirmed(task: StreamTask): Promise<StreamTask> {
+		if (!("set" in task) || task.set === undefined) return task;
+		return { ...task, set: { ...task.set, location: await this.#confirm(task.set.location) } } as StreamTask;
 	}
 
 	#takeIdle(): StreamThread | undefined {

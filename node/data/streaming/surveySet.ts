@@ -23,6 +23,7 @@ import { repeatedIdsIn, repeatedIdWarning } from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { PersonSketchBuilder } from "../overlap/personSketch.ts";
 import { SketchBuilder } from "../overlap/sketch.ts";
+import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
 import { examined, openLocation } from "../sources/openLocation.ts";
 import { repeatedKeyWarning } from "../splitWarnings.ts";
@@ -99,10 +100,13 @@ async function surveyAt(
 		const counted = await countSplit();
 		const checksRepeats = description.person === undefined && set.known === undefined;
 		const warnings = checksRepeats ? await repetitionWarnings(source, local, keys.finish(), signal) : [];
+		const isNewFile = "path" in location && set.known === undefined;
+		const version = isNewFile && (await versionOf(location));
+		const digest = isNewFile && (await digestOf(location, signal));
 		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
 		return {
-			location,
+			location: { ...location, ...(digest && version && { digest, version }) },
 			columns: source.columns,
 			...counted,
 			content: `${allColumns}/${summary.rows}/${content}`,

@@ -9,6 +9,7 @@ import type { RouteView } from "../../api/operations/alerts.ts";
 import { destinationOf, type Route } from "../../config/alerts.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
+import { retryAfterMsOf } from "../outbound/retryAfter.ts";
 import type { Alert, Delivery } from "./alert.ts";
 import { type AlertStore, newAlertId } from "./alertStore.ts";
 import { idOf, notificationOf, type Sender } from "./notification.ts";
@@ -173,7 +174,7 @@ export class Outbox {
 	}
 
 	async #send(message: Message, content: string, reference?: string): Promise<void> {
-		const { route, directory, signal } = this.#parts;
+		const { route, directory, connector, signal } = this.#parts;
 		signal.throwIfAborted();
 		const bytes = Buffer.from(message.body);
 		await this.#egress.enter({
@@ -187,7 +188,7 @@ export class Outbox {
 				sha256: toHex(sha256(bytes)),
 			},
 		});
-		await message.send({ directory, signal });
+		await message.send({ directory, connector, signal });
 	}
 
 	#succeeded(): void {
@@ -200,8 +201,8 @@ export class Outbox {
 	#failed(error: unknown): void {
 		const { signal, log, publish } = this.#parts;
 		if (signal.aborted) return;
-		this.#notBeforeMs =
-			performance.now() + Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures);
+		const backoffMs = Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures);
+		this.#notBeforeMs = performance.now() + Math.max(backoffMs, retryAfterMsOf(error));
 		this.#failures += 1;
 		if (this.#lastError !== reasonOf(error))
 			log.warn({ err: error, route: this.name }, "an alert route is failing");

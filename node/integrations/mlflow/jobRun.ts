@@ -2,9 +2,11 @@
  * Synchronizes one job's MLflow run. Progress is read from MLflow: the run is found by its tags, and a tag is
  * set after each step. The update is therefore safe to repeat after a failed request or a lost response.
  */
+
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { codeOf } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { MLFLOW_ACTOR } from "../../../src/audit/actor.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
 import type { ModelDetail, ModelFile } from "../../api/jobs/models.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";
@@ -143,7 +145,7 @@ async function exported(
 		const { name: file, bytes } = files[0]!;
 		// Reports and erasure requests use this entry to find copies of a model.
 		const facts = { model: model.id, format, file, sha256: toHex(sha256(bytes)), sizeBytes: bytes.length };
-		await egress.enter({ type: "model.exported", actor: "mlflow", job: model.job, facts });
+		await egress.enter({ type: "model.exported", actor: MLFLOW_ACTOR, job: model.job, facts });
 		return files;
 	}
 	try {

@@ -19,6 +19,7 @@ import type { MlflowConfig } from "../../config/mlflow.ts";
 import type { Collection } from "../../store/index.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
+import { retryAfterMsOf } from "../outbound/retryAfter.ts";
 import { artifactFolder, MlflowApi } from "./api.ts";
 import { Backlog } from "./backlog.ts";
 import { isTraining, whyWithheld } from "./disclosure.ts";
@@ -170,7 +171,7 @@ export class MlflowTracking implements MlflowService {
 			if (this.#obstacles.get(id)?.reason !== reason)
 				log.warn({ err: error, job: id }, "a job could not be sent to MLflow; retrying");
 			this.#obstacles.set(id, { state: "retrying", reason });
-			this.#backlog.failed(id, performance.now());
+			this.#backlog.failed(id, performance.now(), retryAfterMsOf(error));
 		} finally {
 			this.#current = undefined;
 		}

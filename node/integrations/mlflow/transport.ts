@@ -4,9 +4,11 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { MlflowConfig } from "../../config/mlflow.ts";
+import type { HttpAnswer } from "../../outbound/http.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
 import { type HttpRequest, sendHttp } from "../outbound/http.ts";
+import { retryFacts } from "../outbound/retryAfter.ts";
 
 export interface MlflowRequest {
 	readonly method: HttpRequest["method"];
@@ -20,6 +22,8 @@ export interface MlflowRequest {
 	readonly job?: string | undefined;
 }
 
+type TransportParts = Pick<IntegrationParts, "directory" | "connector" | "signal" | "store">;
+
 const TIMEOUT_MS = 30_000;
 /** A file upload gets extra time, assuming at least 1 Mbit/s. */
 const SLOWEST_BYTES_PER_MS = 125;
@@ -28,12 +32,12 @@ const refusal = z.object({ error_code: z.string().regex(/^[A-Z_]{1,64}$/) });
 
 export class Transport {
 	readonly #config: MlflowConfig;
-	readonly #parts: Pick<IntegrationParts, "directory" | "signal" | "store">;
+	readonly #parts: TransportParts;
 	readonly #egress: EgressLog;
 	/** The server's URL, without a trailing slash. */
 	readonly url: string;
 
-	constructor(config: MlflowConfig, parts: Pick<IntegrationParts, "directory" | "signal" | "store">) {
+	constructor(config: MlflowConfig, parts: TransportParts) {
 		this.#config = config;
 		this.#parts = parts;
 		this.#egress = new EgressLog(parts.store.audit);
@@ -45,7 +49,7 @@ export class Transport {
 	 *   `mlflow.refused`, `mlflow.bad_answer`, and as {@link sendHttp}
 	 */
 	async send<Answer>(request: MlflowRequest, schema: z.ZodType<Answer>): Promise<Answer> {
-		const { directory, signal } = this.#parts;
+		const { directory, connector, signal } = this.#parts;
 		const { method, path, body: given } = request;
 		const isFile = given instanceof Uint8Array;
 		const body = isFile ? given : given && Buffer.from(JSON.stringify(given));
@@ -56,13 +60,13 @@ export class Transport {
 		const answer = await sendHttp(
 			this.#config,
 			{ method, url: `${this.url}/api/2.0/${path}`, body, headers: { ...headers } },
-			{ directory, signal, timeoutMs },
+			{ directory, connector, signal, timeoutMs },
 		);
 		const json = jsonOf(answer.body);
 		const parsed = schema.safeParse(json);
 		if (answer.status === 200 && parsed.success) return parsed.data;
 		const asked = isFile ? "an upload" : path.replace(/^mlflow\/|\?.*/g, "");
-		throw failure(asked, answer.status, refusal.safeParse(json).data?.error_code);
+		throw failure(asked, answer, refusal.safeParse(json).data?.error_code);
 	}
 
 	async #enter({ path, content, reference, job }: MlflowRequest, bytes: Uint8Array): Promise<void> {
@@ -82,9 +86,11 @@ function jsonOf(body: Buffer): unknown {
 	}
 }
 
-function failure(asked: string, status: number, code: string | undefined): AlthingError {
+function failure(asked: string, answer: HttpAnswer, code: string | undefined): AlthingError {
+	const { status } = answer;
+	const facts = { status, ...retryFacts(answer) };
 	const told = `The server answered ${asked} with HTTP ${status}${code === undefined ? "" : ` (${code})`}.`;
-	const error = (name: string, advice: string) => new AlthingError(name, `${told} ${advice}`, { status });
+	const error = (name: string, advice: string) => new AlthingError(name, `${told} ${advice}`, facts);
 	if (status === 401)
 		return error("mlflow.not_permitted", "Check mlflow.tokenFile or mlflow.login in node.yaml.");
 	if (status === 403)

@@ -15,7 +15,10 @@ const METADATA = new Set([
 	"100.100.100.200",
 	"168.63.129.16",
 ]);
+/** Names without a dot, and the suffixes that are reserved for private networks. */
+const PRIVATE_NAME = /^[^.]+\.?$|\.(?:localhost|localdomain|local|internal|home\.arpa)\.?$/i;
 const GLOBAL_UNICAST = ipaddr.IPv6.parseCIDR("2000::/3");
+const HOW_TO_ALLOW = "To allow it, set allowPrivate: true for this destination in node.yaml";
 const NAT64 = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
 
 /**
@@ -44,9 +47,16 @@ export function requireAllowed(
 	const refuse = (why: string) => new AlthingError("egress.address_refused", `${named} ${why}.`, { host });
 	const scope = scopeOf(address);
 	if (scope === "reserved") throw refuse("is a link-local or reserved address, which is never allowed");
-	if (scope === "private" && !allowPrivate)
-		throw refuse(
-			"is a private address. To allow it, set allowPrivate: true for this destination in node.yaml",
-		);
+	if (scope === "private" && !allowPrivate) throw refuse(`is a private address. ${HOW_TO_ALLOW}`);
 	if (scope === "public" && !isEncrypted) throw refuse("is a public address: use TLS");
+}
+
+/**
+ * Checks a name that a proxy resolves, so that the node never sees its address. TLS covers other names that point
+ * into the network: only https:// uses the proxy, and no request is sent until the server proves the name.
+ * @throws AlthingError `egress.address_refused`
+ */
+export function requireAllowedName(host: string, { allowPrivate }: { readonly allowPrivate: boolean }): void {
+	if (allowPrivate || !PRIVATE_NAME.test(host)) return;
+	throw new AlthingError("egress.address_refused", `${host} is a private name. ${HOW_TO_ALLOW}.`, { host });
 }

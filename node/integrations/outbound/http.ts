@@ -1,11 +1,10 @@
-/** One HTTP request over a guarded connection. No redirect is followed, and no proxy is used. */
-import { type IncomingMessage, request } from "node:http";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { HttpDestination } from "../../config/destination.ts";
-import { type Outbound, withConnection } from "./connection.ts";
-import { readSecret } from "./secrets.ts";
+/** One HTTP request over a guarded connection. No redirect is followed. */
 
-const MAX_ANSWER_BYTES = 4 * 2 ** 20;
+import type { HttpDestination } from "../../config/destination.ts";
+import { exchangeHttp, type HttpAnswer } from "../../outbound/http.ts";
+import { endpointOf } from "../../outbound/proxy.ts";
+import { readSecret } from "../../outbound/secrets.ts";
+import { type Outbound, withConnection } from "./connection.ts";
 
 export interface HttpRequest {
 	readonly method: "GET" | "POST" | "PUT" | "PATCH";
@@ -23,36 +22,13 @@ export async function sendHttp(
 	destination: HttpDestination,
 	{ method, url, headers, body }: HttpRequest,
 	outbound: Outbound,
-): Promise<{ status: number; body: Buffer }> {
-	const { protocol, host, hostname, port, pathname, search } = new URL(url);
-	const isTls = protocol === "https:";
-	const server = {
-		...destination,
-		host: hostname.replace(/^\[(.*)\]$/, "$1"),
-		port: Number(port || (isTls ? 443 : 80)),
-		security: isTls ? "tls" : "none",
-	} as const;
-	const options = {
-		method,
-		path: pathname + search,
-		headers: { host, "user-agent": "althing", ...(await credentials(destination, outbound)), ...headers },
-	};
-	return withConnection(server, outbound, async (socket) => {
-		const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-			request({ ...options, createConnection: () => socket }, resolve)
-				.on("error", reject)
-				.end(body);
-		});
-		const chunks: Buffer[] = [];
-		let sizeBytes = 0;
-		for await (const chunk of answer as AsyncIterable<Buffer>) {
-			sizeBytes += chunk.length;
-			if (sizeBytes > MAX_ANSWER_BYTES)
-				throw new AlthingError("egress.bad_answer", `${host} answered with more than 4 MiB.`);
-			chunks.push(chunk);
-		}
-		return { status: answer.statusCode ?? 0, body: Buffer.concat(chunks) };
-	});
+): Promise<HttpAnswer> {
+	const parsed = new URL(url);
+	const security = parsed.protocol === "https:" ? "https" : "none";
+	const sent = { method, headers: { ...(await credentials(destination, outbound)), ...headers }, body };
+	return withConnection({ ...destination, ...endpointOf(parsed), security }, outbound, (socket) =>
+		exchangeHttp(socket, parsed, sent),
+	);
 }
 
 async function credentials({ tokenFile, login }: HttpDestination, { directory }: Outbound) {

@@ -5,8 +5,10 @@
 
 import { ownChoice, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
+import { requireAmendedRules } from "./amendedRules.ts";
 import { costsOf, refusalByBudget } from "./budgetOutlook.ts";
 import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
@@ -24,6 +26,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const bringsRecords = traitsOf(spec).bringsRecords?.(input.self) ?? true;
 	let plan: JobPlan;
 	try {
+		requireAmendedRules(input, input.currentCharter ?? charter);
 		const ownSize = declaredSize(spec, input.dataset(spec.data.set), input.self);
 		const who = sizedFor(requireCharter(spec, charter), ownSize);
 		const refusal =
@@ -56,9 +59,11 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 }
 
 /** Whether a privacy officer must decide on a job that passed every check. */
-function needsApproval({ spec, charter, policy, self, submitter }: Judgement): boolean {
+function needsApproval({ spec, charter, currentCharter, policy, self, submitter }: Judgement): boolean {
 	// Submitting a job is not an approval, so this rule also applies to the organization's own jobs.
-	const rules = [charter.rules.privacyFloor.exactDisclosures, policy.exactDisclosures];
+	const rules = [charter.rules.privacyFloor, currentCharter?.rules.privacyFloor, policy].map(
+		(one) => one?.exactDisclosures,
+	);
 	if (rules.includes("require_approval") && exactDisclosureOf(spec) !== undefined) return true;
 	if (submitter === self) return false;
 	const { start } = traitsOf(spec);
@@ -73,10 +78,11 @@ function needsApproval({ spec, charter, policy, self, submitter }: Judgement): b
 function refusalByData({
 	spec,
 	charter,
+	currentCharter = charter,
 	dataset: registered,
 	submitter,
 	self,
-}: Pick<Judgement, "spec" | "charter" | "dataset" | "submitter" | "self">): Refusal | undefined {
+}: Judgement): Refusal | undefined {
 	const { data } = spec;
 	const dataset = registered(data.set);
 	if (dataset === undefined) return refuse("policy.no_data", `we have no dataset named ${data.set}`);
@@ -85,8 +91,13 @@ function refusalByData({
 	const unfit = unfitFor(spec, { ...dataset, submitted: submitter === self, peer: self });
 	if (unfit !== undefined) return refuse(unfit.code, unfit.reason);
 	const rows = dataset.trainingRows;
-	const { minimumRecords } = charter.rules.dataRequirements;
+	const minimumRecords = Math.max(
+		...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords),
+	);
 	if (rows < minimumRecords)
-		return refuse("policy.few_records", `the charter requires ${minimumRecords} records, and we have fewer`);
+		return refuse(
+			"policy.few_records",
+			`the charter requires ${minimumRecords} records, and we have fewer. ${howToAmend("dataRequirements.minimumRecords")}`,
+		);
 	return undefined;
 }

@@ -1,13 +1,18 @@
 /** Checks a job against the federation's charter, which is the same at every member. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
+import { quorum } from "../../../protocols/decision/index.ts";
+import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
 import { unitMismatch, unmetUnitRule } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
-import { charterMinimumOf, participationOf, requireSafeChoice } from "./selection.ts";
+import { charterMinimumOf, organizationsOf, participationOf, requireSafeChoice } from "./selection.ts";
+
+const NOT_ALLOWED = "the federation's charter does not allow this job";
 
 /**
  * Checks a specification against the charter's privacy floor. Every member would refuse a violation, so the
@@ -17,54 +22,88 @@ import { charterMinimumOf, participationOf, requireSafeChoice } from "./selectio
  *   `aggregation.no_parameters`
  */
 export function requireCharter(spec: ResolvedSpecification, charter: Charter): Participation {
-	const { privacyFloor } = charter.rules;
-	const refuse = (why: string, key?: string): never => {
-		throw new AlthingError(
-			"job.below_privacy_floor",
-			`the federation's charter does not allow this job: ${why}`,
-			{ key },
-		);
-	};
-	const { promise } = traitsOf(spec);
-	if (promise === undefined) {
-		if (privacyFloor.requireDifferentialPrivacy) refuse("it requires differential privacy");
-	} else {
-		if (promise.epsilon > privacyFloor.maximumEpsilon) {
-			refuse(
-				`epsilon ${promise.epsilon} exceeds the maximum of ${privacyFloor.maximumEpsilon}`,
-				"privacy.epsilon",
-			);
-		}
-		if (promise.delta > privacyFloor.maximumDelta) {
-			refuse(`delta ${promise.delta} exceeds the maximum of ${privacyFloor.maximumDelta}`, "privacy.delta");
-		}
-	}
-	const unmet = unmetUnitRule(promise, privacyFloor, "privacyFloor");
-	if (unmet !== undefined) refuse(`it requires ${unmet}`, "privacy.unit");
+	const violation = floorViolation(spec, charter.rules.privacyFloor);
+	if (violation !== undefined) throw violation;
 	const { set, description } = spec.data;
-	const mismatch = description && unitMismatch(promise, set, description);
+	const mismatch = description && unitMismatch(traitsOf(spec).promise, set, description);
 	if (mismatch !== undefined) throw new AlthingError("job.invalid", mismatch, { key: "privacy.unit" });
-	const mechanism = promise?.mechanism ?? "none";
-	if (!(privacyFloor.techniques as readonly string[]).includes(mechanism)) {
-		refuse(`technique ${mechanism} is not among ${privacyFloor.techniques.join(", ")}`, "privacy.mechanism");
-	}
-	const exact = privacyFloor.exactDisclosures === "refuse" ? exactDisclosureOf(spec) : undefined;
-	if (exact !== undefined)
-		refuse(`it reveals ${exact} without differential privacy (privacyFloor.exactDisclosures)`, "technique");
 	const minimum = spec.aggregation.minimumSurvivors;
 	const charterMinimum = charterMinimumOf(spec, charter, charter.members.length);
-	if (minimum !== undefined && minimum > charter.members.length)
-		refuse(`it requires ${minimum} survivors of ${charter.members.length} members`);
+	if (minimum !== undefined && minimum > charter.members.length) {
+		const why = `it requires ${minimum} survivors of ${charter.members.length} members`;
+		throw new AlthingError("job.below_privacy_floor", `${NOT_ALLOWED}: ${why}`);
+	}
 	// A sum of fewer inputs reveals more about each, so the charter's threshold is a minimum.
-	if (minimum !== undefined && minimum < charterMinimum)
-		refuse(`it would reveal sums over ${minimum} participants, but the charter requires ${charterMinimum}`);
+	if (minimum !== undefined && minimum < charterMinimum) {
+		const why = `it would reveal sums over ${minimum} participants, but the charter requires ${charterMinimum}`;
+		const isFraction = charterMinimum > minSafeSurvivors(corruptionOf(charter));
+		throw refusalBy(isFraction ? "minimumSurvivorFraction" : "assumedCorruptFraction", why);
+	}
 	requireMembers(spec, charter);
 	requireSafeChoice(spec, charter);
 	traitsOf(spec).requireSafe?.(charter.members.length);
 	const who = participationOf(spec, charter, charter.members.length);
 	// A large cohort may have no secure masking graph. Refuse it here, not in the first round.
 	cohortSecurityOf(spec, who);
-	return who;
+	const members = charter.members.map(({ peer }) => peer);
+	return { ...who, ...organizationsOf(spec, members) };
+}
+
+/** Returns the first rule of a privacy floor that a job violates, as `job.below_privacy_floor`. */
+export function floorViolation(
+	spec: ResolvedSpecification,
+	floor: Charter["rules"]["privacyFloor"],
+): AlthingError | undefined {
+	const by = (rule: string, why: string, key?: string) => refusalBy(`privacyFloor.${rule}`, why, key);
+	const { promise } = traitsOf(spec);
+	if (promise === undefined && floor.requireDifferentialPrivacy)
+		return by(
+			"allowExactResults",
+			"it requires differential privacy (privacyFloor.requireDifferentialPrivacy)",
+		);
+	if (promise !== undefined && promise.epsilon > floor.maximumEpsilon)
+		return by(
+			"maximumEpsilon",
+			`epsilon ${promise.epsilon} exceeds the maximum of ${floor.maximumEpsilon}`,
+			"privacy.epsilon",
+		);
+	if (promise !== undefined && promise.delta > floor.maximumDelta)
+		return by(
+			"maximumDelta",
+			`delta ${promise.delta} exceeds the maximum of ${floor.maximumDelta}`,
+			"privacy.delta",
+		);
+	for (const rule of ["privacyUnit", "minimumSitesPerPerson"] as const) {
+		const unmet = unmetUnitRule(promise, { [rule]: floor[rule] }, "privacyFloor");
+		if (unmet !== undefined) return by(rule, `it requires ${unmet}`, "privacy.unit");
+	}
+	const mechanism = promise?.mechanism ?? "none";
+	if (!(floor.techniques as readonly string[]).includes(mechanism)) {
+		const why = `mechanism ${mechanism} is not among ${floor.techniques.join(", ")} (privacyFloor.techniques)`;
+		return by(promise === undefined ? "allowExactResults" : "techniques", why, "privacy.mechanism");
+	}
+	const exact = floor.exactDisclosures === "refuse" ? exactDisclosureOf(spec) : undefined;
+	if (exact === undefined) return undefined;
+	return by("exactDisclosures", `it reveals ${exact} without differential privacy`, "technique");
+}
+
+/**
+ * @param rule the key of a rules file to change
+ * @param key the key of the job file that violates it
+ */
+function refusalBy(rule: string, why: string, key?: string): AlthingError {
+	return new AlthingError("job.below_privacy_floor", `${NOT_ALLOWED}: ${why}. ${howToAmend(rule)}`, {
+		key,
+		rule,
+	});
+}
+
+/** Adds the rule to the reason that a job found too few participants, if the rule asked for more than a quorum. */
+export function withCohortRule(reason: string, charter: Charter, acceptancesNeeded: number): string {
+	const { minimumCohort } = charter.rules;
+	if (minimumCohort < acceptancesNeeded || minimumCohort <= quorum(electorateOf(charter))) return reason;
+	const rule = `The charter requires ${minimumCohort} participants. ${howToAmend("minimumCohort")}`;
+	return `${reason.replace(/[.: ]*$/, "")}. ${rule}`;
 }
 
 /** A cohort under a wrong peer id would leave the intended organization's rows unfiltered. */

@@ -20,7 +20,8 @@ function sizeFor(spec: Specification, dataset: PublicSizes): number {
  * size without disclosing it.
  */
 export function declaresSize(spec: Specification): boolean {
-	return disclosureOf(spec).items.includes(DECLARED_SIZE);
+	// A single organization's statement has its own copy of the item, with another audience.
+	return disclosureOf(spec).items.some(({ what }) => what === DECLARED_SIZE.what);
 }
 
 /**

@@ -41,7 +41,10 @@ export type Planner = (spec: ResolvedSpecification, who: Participation) => Promi
 
 export interface Judgement {
 	readonly spec: ResolvedSpecification;
+	/** The version that the job was proposed under. */
 	readonly charter: Charter;
+	/** The version in force. Default: `charter`. */
+	readonly currentCharter?: Charter;
 	readonly policy: JobPolicy;
 	/** The largest message that this organization accepts. */
 	readonly messageBytes: number;

@@ -6,6 +6,7 @@ import type { Charter } from "../../../protocols/federation/index.ts";
 import { ownChoice, ownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { Datasets } from "../../data/datasets.ts";
 
 /**
@@ -38,6 +39,6 @@ export async function requireCohortSize(
 	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords)) return;
 	throw new AlthingError(
 		"policy.few_records",
-		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here. Widen the cohort, or use differential privacy.`,
+		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here. Widen the cohort, or use differential privacy. ${howToAmend("dataRequirements.minimumRecords")}`,
 	);
 }

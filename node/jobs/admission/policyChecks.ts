@@ -19,7 +19,10 @@ export function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy):
 	const byUnit = unitRefusalByPolicy(promise, policy, techniqueOf(spec).alone === true);
 	if (byUnit !== undefined) return refuse(byUnit.code, byUnit.reason);
 	if (!policy.techniques.includes(spec.technique)) {
-		return refuse("policy.technique", `our policy does not allow ${spec.technique}`);
+		return refuse(
+			"policy.technique",
+			`our policy does not allow ${spec.technique}. To allow it, add it to policy.techniques in node.yaml and restart the node`,
+		);
 	}
 	const { maximumQueryEpsilon = Number.POSITIVE_INFINITY } = policy;
 	if ((queryEpsilonOf(spec) ?? 0) > maximumQueryEpsilon)

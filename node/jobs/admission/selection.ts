@@ -51,7 +51,17 @@ export function charterMinimumOf(
 
 /** Returns the minimum number of participants that the charter and the job's aggregation require. */
 export function minParticipantsOf(spec: ResolvedSpecification, charter: Charter): number {
-	return Math.max(charter.rules.minimumCohort, traitsOf(spec).sums === "none" ? 0 : MIN_ADDING);
+	const { sums, fixedSet } = traitsOf(spec);
+	const stated = fixedSet ? (spec.aggregation.minimumSurvivors ?? 0) : 0;
+	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : MIN_ADDING, stated);
+}
+
+/** Names the participants in the plan of a job with a fixed set. The plan hashes of other jobs do not cover them. */
+export function organizationsOf(
+	spec: ResolvedSpecification,
+	peers: readonly string[],
+): Pick<Participation, "organizations"> {
+	return traitsOf(spec).fixedSet ? { organizations: peers.toSorted() } : {};
 }
 
 /**
@@ -98,8 +108,8 @@ export function participationOf(
 	const asked = spec.aggregation.minimumSurvivors ?? charterMinimumOf(spec, charter, participants);
 	// A job that started under a lower minimum continues with the current one. {@link requireSafeChoice}
 	// refuses new jobs that ask for less.
-	const minimumSurvivors = Math.max(least, asked);
 	const traits = traitsOf(spec);
+	const minimumSurvivors = Math.max(least, asked, traits.fixedSet ? participants : 0);
 	const { selection: choice, sums } = traits;
 	const contributors = Math.min(participants, Math.max(least, traits.contributors(participants)));
 	if (sums !== "none") requireSafeCohort({ contributors, corruption, minimumSurvivors });

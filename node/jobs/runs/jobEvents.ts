@@ -1,7 +1,9 @@
 /** Job events for the event stream. Each has structured data and a readable message. */
+
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { AgreementOutput } from "../../../protocols/agreement/index.ts";
-import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
+import { distinctName } from "../../../src/audit/memberNames.ts";
 import type { JsonObject } from "../../api/common.ts";
 
 export interface JobEventData {
@@ -9,9 +11,9 @@ export interface JobEventData {
 	readonly data: JsonObject;
 }
 
-/** Returns a peer's organization name under a charter, or the peer id if it is not a member. */
+/** Returns a peer's name under a charter, distinct from any namesake's, or the peer id if it is not a member. */
 export function organizationOf(charter: Charter, peer: PeerId): string {
-	return memberOf(charter, peer)?.organization ?? peer;
+	return distinctName(charter.members, peer);
 }
 
 /** Returns the event that names the participant whose restart aborted a computation attempt. */

@@ -36,8 +36,20 @@ export interface RunKind {
 	 * @param hasCohorts whether the job has `aggregation.cohortSize`
 	 */
 	recover(jobId: string, records: readonly Uint8Array[], hasCohorts: boolean): Promise<Recovered>;
+	/**
+	 * Returns those of the participants that are gone for good without which the job cannot finish. If absent, it needs
+	 * them all.
+	 */
+	lacks?(gone: readonly PeerId[], job: Lineup): readonly PeerId[];
 	/** Releases the memory of an ended job. */
 	forget(jobId: string): void;
+}
+
+/** What is known of a started job before it is planned. */
+export interface Lineup {
+	readonly spec: ResolvedSpecification;
+	readonly charter: Charter;
+	readonly participants: readonly PeerId[];
 }
 
 export interface Run {
@@ -69,6 +81,10 @@ export interface Run {
 	wait?(): Wait | undefined;
 	/** Returns why the run cannot continue with the current connections, if it cannot. */
 	outOfReach?(): string | undefined;
+	/** Replaces {@link RunKind.lacks} if the answer depends on the run's state, unless it returns undefined. */
+	lacks?(gone: readonly PeerId[]): readonly PeerId[] | undefined;
+	/** Stops waiting for former members. Only for a protocol that does not pass over absent participants. */
+	leaveOut?(departed: readonly PeerId[]): void;
 	/** Whether the run is halted until {@link agree} is called. */
 	readonly awaitsAgreement?: boolean;
 	/**
@@ -117,7 +133,8 @@ export type RunEvent =
 	| { readonly kind: "round"; readonly finished: FinishedRound }
 	/** The run resumed after this round, whose effects may not all be recorded yet. */
 	| { readonly kind: "restored"; readonly model: RoundModel }
-	| { readonly kind: "done" };
+	/** The last round is certified. With `failure` the job has no result, but the run keeps serving lagging peers. */
+	| { readonly kind: "done"; readonly failure?: AlthingError | undefined };
 
 /** The model after a round. */
 export interface RoundModel {
@@ -137,6 +154,8 @@ export interface FinishedRound extends RoundModel {
 	readonly survivors: readonly PeerId[];
 	readonly excluded?: readonly PeerId[] | undefined;
 	readonly leftOut?: readonly PeerId[] | undefined;
+	/** Whether the job ends with this round, although it could have had more. */
+	readonly endsJob?: boolean | undefined;
 	/** The metrics visible to this organization, which may be local. */
 	readonly metrics: Readonly<Record<string, number>>;
 	/** The resources used at this node. */
@@ -255,13 +274,17 @@ export async function storedFor(
 	return stored;
 }
 
-/** Counts the connected participants, including this node. */
-export function connectedAmong(
-	participants: readonly PeerId[],
-	{ network, self }: Pick<RunSurroundings, "network" | "self">,
-): number {
+type Links = Pick<RunSurroundings, "network" | "self">;
+
+/** Returns the participants that are not connected to this node. */
+export function awayAmong(participants: readonly PeerId[], { network, self }: Links): PeerId[] {
 	const linked = new Set(network.peers().flatMap(({ peer, connected }) => (connected ? [peer] : [])));
-	return participants.filter((peer) => peer === self.peer || linked.has(peer)).length;
+	return participants.filter((peer) => peer !== self.peer && !linked.has(peer));
+}
+
+/** Counts the connected participants, including this node. */
+export function connectedAmong(participants: readonly PeerId[], links: Links): number {
+	return participants.length - awayAmong(participants, links).length;
 }
 
 /** Returns the network channel and journal record kind of a started job. */

@@ -1,7 +1,7 @@
 /** One job on this node: drives its agreement protocol and, once the job has started, its run. */
 
 import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, codeOf } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import {
@@ -15,19 +15,22 @@ import {
 } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
+import { type Capability, lackedBy } from "../../../protocols/version.ts";
 import {
 	checkSignedJob,
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { capabilitiesOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Characteristics } from "../../../src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { MachineDriver } from "../../machineDriver.ts";
+import { isExcused } from "../../network/excuses.ts";
 import type { Packet } from "../../network/port.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
-import { declaredFor, minParticipantsOf, participationOf } from "../admission/selection.ts";
+import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
+import { knownToLack } from "../admission/upgrades.ts";
 import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
 
@@ -37,6 +40,8 @@ export interface JobSurroundings
 	/** The characteristics that this organization declares. */
 	readonly characteristics: Characteristics;
 	readonly gatherMs: number;
+	/** The charter in force, which may be later than the job's. */
+	readonly currentCharter: () => Charter;
 	readonly plan: Planner;
 	readonly runs: Runs;
 	/**
@@ -96,6 +101,7 @@ export class JobRuntime {
 	readonly #starts: JobStart[];
 	/** The same starts, each with its plan. */
 	#generations: readonly Generation[] = [];
+	#departed: { readonly from: Charter; readonly peers: readonly PeerId[] } | undefined;
 	#waking: Promise<void> | undefined;
 	/** Whether this organization has paused the job. This also blocks a future start. */
 	#paused = false;
@@ -118,6 +124,11 @@ export class JobRuntime {
 			characteristics: declaredFor(traitsOf(this.spec).selection, around.characteristics),
 			minimumCohort: minParticipantsOf(this.spec, around.charter),
 			gatherMs: around.gatherMs,
+			needsAll: traitsOf(this.spec).fixedSet,
+			// An organization that is still deciding could never join later.
+			awaitsConnected: traitsOf(this.spec).fixedSet,
+			isOutdated: (peer) => this.#isOutdated(peer),
+			hasLeft: (peer) => this.departed.includes(peer),
 			leaderTimeoutMs: 3000,
 			joinable: traitsOf(this.spec).joinable,
 			beaconKey: () => around.beacons?.keyAmong(new Set(electorateOf(around.charter).members)),
@@ -130,8 +141,7 @@ export class JobRuntime {
 			persist: async (record) => {
 				await around.journal.append(agreementKind(this.jobId), record);
 			},
-			send: (to, message) =>
-				around.network.send(to, agreementKind(this.jobId), { body: encodeAgreementMessage(message) }),
+			send: (to, message) => this.#sendAgreement(to, message),
 			execute: () => Promise.reject(new Error("the agreement protocol has no tasks")),
 			onOutput: (output) => this.#agreementOutput(output),
 			onFault: (fault) => around.onEvent(this, { kind: "fault", fault }),
@@ -144,6 +154,19 @@ export class JobRuntime {
 
 	get charter(): Charter {
 		return this.#around.charter;
+	}
+
+	/** The members of the job's charter version that have since left or were expelled. */
+	get departed(): readonly PeerId[] {
+		const current = this.#around.currentCharter();
+		if (current.version <= this.charter.version) return [];
+		// The agreement asks about every member on every message.
+		if (this.#departed?.from !== current) {
+			const present = new Set(current.members.map(({ peer }) => peer));
+			const peers = this.charter.members.map(({ peer }) => peer).filter((peer) => !present.has(peer));
+			this.#departed = { from: current, peers };
+		}
+		return this.#departed.peers;
 	}
 
 	/** The certified participants, including later joiners. Undefined before the start. */
@@ -192,7 +215,7 @@ export class JobRuntime {
 		this.#agreementDriver.step((nowMs) => this.agreement.respond(accept, reason, nowMs, publicSize));
 	}
 
-	/** Aborts the job for all participants. Only the submitter may call this. */
+	/** Aborts the job for all participants. Does nothing if this organization may not. */
 	abort(reason: string): void {
 		this.#agreementDriver.step(() => this.agreement.abort(reason));
 	}
@@ -297,6 +320,24 @@ export class JobRuntime {
 		await this.#agreementDriver.stop();
 	}
 
+	/** Whether a member announces too little for this job. A participant has proven otherwise. */
+	#isOutdated(peer: PeerId): boolean {
+		const needs = capabilitiesOf(this.spec);
+		if (needs.length === 0 || this.participants?.includes(peer)) return false;
+		return knownToLack(this.#around.network.versions?.of(peer), needs).length > 0;
+	}
+
+	/** An outdated member gets the proposal at most, so that it can say why it must upgrade. */
+	async #sendAgreement(to: PeerId, message: AgreementMessage): Promise<void> {
+		const { network } = this.#around;
+		if (this.#isOutdated(to)) {
+			const takesNotices =
+				lackedBy<Capability>(network.versions?.of(to) ?? {}, ["upgrade-notices"]).length === 0;
+			if (message.kind !== "proposal" || !takesNotices) return;
+		}
+		await network.send(to, agreementKind(this.jobId), { body: encodeAgreementMessage(message) });
+	}
+
 	async #agreementOutput(output: AgreementOutput): Promise<void> {
 		if (output.kind === "started") {
 			this.#starts[output.generation] = output.start;
@@ -310,7 +351,8 @@ export class JobRuntime {
 				.catch(this.#around.onFatal);
 			return;
 		}
-		if (output.kind === "aborted") await this.pause();
+		// A completed job keeps its result, even if a lagging member aborts.
+		if (output.kind === "aborted" && !this.#around.isOver(this)) await this.pause();
 		await this.#around.onEvent(this, { kind: "agreement", output });
 	}
 
@@ -320,7 +362,10 @@ export class JobRuntime {
 			await this.#openRun(turn);
 		} catch (error) {
 			// Stopping the job or the node interrupts a run that is opening. That is not a job failure.
-			if (this.#turn === turn) throw error;
+			if (this.#turn !== turn) return;
+			// The cohort cannot grow, and the others would wait for this organization forever.
+			if (codeOf(error) !== "policy.few_records" || !traitsOf(this.spec).fixedSet) throw error;
+			this.abort((error as Error).message);
 		}
 	}
 
@@ -384,6 +429,7 @@ export class JobRuntime {
 		const participation = {
 			...participationOf(this.spec, charter, participants.length),
 			...largestDeclared(this.spec, start),
+			...organizationsOf(this.spec, participants),
 			...(this.hasOldNoise ? { uncoveredOwnShare: true as const } : {}),
 		};
 		return { start, participants, participation, plan: await planner(this.spec, participation) };
@@ -424,12 +470,13 @@ export class JobRuntime {
 			.catch(onFatal);
 	}
 
-	/** Decodes a message. A decoding error is reported as the sender's fault, and does not affect the job. */
+	/** Decodes a message. A decoding error is the sender's fault unless its build is newer, and does not affect the job. */
 	#decoded<T>(from: PeerId, decode: () => T, use: (message: T) => void): void {
 		let message: T;
 		try {
 			message = decode();
 		} catch (error) {
+			if (isExcused(this.#around.network, from, error)) return;
 			const fault: Fault = {
 				peer: from,
 				code: "job.malformed_message",

@@ -5,16 +5,16 @@
 
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { memberOf } from "../../../protocols/federation/index.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
 import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { protectionsOf } from "../../../src/jobs/traits.ts";
-import type { Caller } from "../../api/call.ts";
+import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
-import { organizationOf } from "../runs/jobEvents.ts";
 import type { FinishedRound, Recovered, RunEvent } from "../runs/run.ts";
 import type { JobsOf } from "../runs/runs.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
@@ -52,7 +52,7 @@ export class JobEntries {
 		const derivation = derivationOf(spec, (peer) => named(job, peer).organization);
 		await this.#log.append({
 			type: "job.proposed",
-			actor: caller?.tokenName ?? proposal.submitter,
+			actor: actorOf(caller) ?? proposal.submitter,
 			...subjectOf(job),
 			facts: {
 				name: spec.name,
@@ -76,7 +76,7 @@ export class JobEntries {
 		if (job.agreement.ownResponse !== undefined || !job.agreement.isOpen) return;
 		const facts = { specificationHash: toHex(specificationHash(job.spec)), by, role: caller?.role, code };
 		const type = accepts ? "job.accepted" : "job.refused";
-		await this.#log.append({ type, actor: caller?.tokenName, ...subjectOf(job), facts });
+		await this.#log.append({ type, actor: actorOf(caller), ...subjectOf(job), facts });
 	}
 
 	/** Writes one entry per set of participants, although each restart reports the start again. */
@@ -132,7 +132,7 @@ export class JobEntries {
 	}
 
 	async ended(job: JobRuntime, facts: FactsOf<"job.ended">, caller?: Caller): Promise<void> {
-		await this.#log.append({ type: "job.ended", actor: caller?.tokenName, ...subjectOf(job), facts });
+		await this.#log.append({ type: "job.ended", actor: actorOf(caller), ...subjectOf(job), facts });
 	}
 
 	#roundFacts(
@@ -154,5 +154,5 @@ function subjectOf({ jobId, spec }: JobRuntime) {
 }
 
 function named({ charter }: JobRuntime, peer: PeerId) {
-	return { peer, organization: organizationOf(charter, peer) };
+	return { peer, organization: memberOf(charter, peer)?.organization ?? peer };
 }

@@ -22,7 +22,7 @@ export interface Draft {
 	readonly submitter: PeerId;
 	readonly who: Participation;
 	readonly plan: JobPlan;
-	/** The retired options that were replaced, for the submitter. */
+	/** Replaced options and warnings, for the submitter. */
 	readonly notices: string[];
 }
 
@@ -71,24 +71,28 @@ export async function checkJobFile(
 /** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
 	{ spec, charter, submitter, who, plan, notices }: Draft,
-	decisions: Pick<JobDecisions, "judge" | "costOf">,
+	decisions: Pick<JobDecisions, "judge" | "costOf" | "ledgerEpsilonOf">,
 ): Promise<JobCheck> {
 	const job = { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
 	const verdict = await decisions.judge(job, plan);
-	const { promise, rounds, model } = traitsOf(spec);
+	const { promise, rounds, finishesEarly, model } = traitsOf(spec);
 	const derivation = derivationOf(spec, (peer) => organizationOf(charter, peer));
+	const budget = decisions.costOf(spec, plan);
 	return {
 		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
 		...(notices.length === 0 ? {} : { notices }),
 		cost: {
 			participants: who.participants,
 			rounds,
+			...(finishesEarly && { finishesEarly }),
 			parameters: model?.parameters(),
 			messageBytes: plan.messageBytes,
 			promise: promise && { ...promise, ...unitOf(promise) },
 			disclosure: jobDisclosure(job, submitter),
 			...(derivation.length === 0 ? {} : { derivation }),
-			budget: decisions.costOf(spec, plan),
+			budget,
+			...(budget && { ledgerEpsilon: decisions.ledgerEpsilonOf(spec, plan) }),
+			...(who.largestSize !== undefined && { declaredSize: who.largestSize }),
 		},
 	};
 }

@@ -14,6 +14,8 @@ interface Known {
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	/** Jobs that wait for a slot here, in order. */
 	readonly queue: readonly string[];
+	/** Set if the job needs a former member: see runtime/departures.ts. */
+	readonly shortfall?: string | undefined;
 	/** The run's current wait, if its protocol reports one. */
 	readonly wait: Wait | undefined;
 	/** The time on the protocol clock. */
@@ -49,7 +51,7 @@ export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 	if (!isOpen && !started?.start.participants.some(({ response }) => response.peer === known.self))
 		return undefined;
 	const { wait, connected, nowMs } = known;
-	const { awaited, ...found } = job.participates ? afterStart(job, known) : beforeStart(job, known);
+	const { awaited, ...found } = findingOf(job, known);
 	const partOf = partsIn(job, known);
 	const owing = new Set(awaited);
 	return {
@@ -68,9 +70,15 @@ export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 	};
 }
 
+function findingOf(job: JobRuntime, known: Known): Finding {
+	if (known.shortfall !== undefined) return { step: "quorum", awaited: [], message: known.shortfall };
+	return job.participates ? afterStart(job, known) : beforeStart(job, known);
+}
+
 function beforeStart(job: JobRuntime, known: Known): Finding {
 	const { answers, self, connected } = known;
-	const members = job.charter.members.map(({ peer }) => peer);
+	const { departed } = job;
+	const members = job.charter.members.map(({ peer }) => peer).filter((peer) => !departed.includes(peer));
 	if (job.participants !== undefined) {
 		return answers.has(self)
 			? { step: "start", awaited: [], message: "This organization is joining the job." }
@@ -88,6 +96,9 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 			known,
 		);
 	}
+	const { awaited } = job.agreement;
+	if (awaited.length > 0)
+		return waiting("approval", awaited, "answer: no organization can join this job later", job, known);
 	const away = accepted.filter((peer) => !connected.has(peer));
 	return accepted.length - away.length < needed
 		? waiting("quorum", away, `reconnect: the job needs ${needed} approving members to start`, job, known)
@@ -118,11 +129,12 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 
 function waiting(
 	step: JobNow["step"],
-	awaited: readonly PeerId[],
+	owing: readonly PeerId[],
 	owed: string,
-	{ charter }: JobRuntime,
+	{ charter, departed }: JobRuntime,
 	{ connected }: Known,
 ): Finding {
+	const awaited = owing.filter((peer) => !departed.includes(peer));
 	const names = awaited
 		.slice(0, MAX_NAMES)
 		.map((peer) => `${organizationOf(charter, peer)}${connected.has(peer) ? "" : " (not connected)"}`);

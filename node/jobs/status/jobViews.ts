@@ -1,6 +1,7 @@
 /** Converts a job and its rounds to the admin RPC's views. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { distinctName } from "../../../src/audit/memberNames.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -23,7 +24,9 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 	const own = job.agreement.ownResponse;
 	const { title, tracked, alone } = techniqueOf(spec);
 	const reason = states.reasonOf(jobId);
-	const { rounds } = traitsOf(spec);
+	const { rounds, finishesEarly } = traitsOf(spec);
+	const state = states.of(jobId);
+	const round = Math.min(job.run?.round ?? roundsOver, rounds);
 	return {
 		id: jobId,
 		name: spec.name,
@@ -32,12 +35,13 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 		...(tracked && { tracked }),
 		...(alone && { singleOrganization: alone }),
 		dataset: spec.data.set,
-		state: states.of(jobId),
+		state,
 		decision: own === undefined ? "pending" : own.accept ? "accepted" : "rejected",
 		proposer: proposal.submitter,
 		createdAt: proposal.createdAt,
-		round: Math.min(job.run?.round ?? roundsOver, rounds),
-		rounds,
+		round,
+		rounds: finishesEarly && state === "completed" ? round : rounds,
+		...(finishesEarly && state !== "completed" && { finishesEarly }),
 		...(reason === undefined ? {} : { reason }),
 	};
 }
@@ -93,7 +97,7 @@ export function detailOf(
 	const presentation = presentJob(job.spec, {
 		answer: detail.answer,
 		contributors: detail.history.at(-1)?.survivors.length ?? 0,
-		nameOf: (peer) => detail.participants.find((one) => one.peer === peer)?.organization ?? peer,
+		nameOf: (peer) => distinctName(detail.participants, peer),
 	});
 	return { ...detail, presentation };
 }

@@ -38,6 +38,7 @@ import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
 import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates } from "./localStates.ts";
+import { requirePinnedData } from "./pinnedData.ts";
 import { type ChargedJob, RoundCharges } from "./roundCharges.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
@@ -159,6 +160,7 @@ export class LocalWork {
 		const { jobId, spec, plan } = job;
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
+		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
 		if (isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || dataset.streamed !== undefined)
 			return undefined;
 		const { set, description } = spec.data;
@@ -365,6 +367,7 @@ export class LocalWork {
 			planHash: toHex(plan.hash),
 			description: (brings ? this.#schemaOf(job) : spec.data.description) as DatasetSchema,
 			submitted: submitter === this.self,
+			peer: this.self,
 			splitKey: dataset?.splitKey ?? new Uint8Array(),
 			backend: this.#options.backend,
 			threads: 1,

@@ -59,11 +59,23 @@ export class RoundCharges {
 	}
 
 	/** Holds a computed contribution until {@link charge} pays for it. */
-	hold({ jobId }: ChargedJob, round: number, contribution: Contribution): void {
-		const chargeId = `${jobId}/${round}/${toHex(randomBytes(8))}`;
+	hold(job: ChargedJob, round: number, contribution: Contribution): void {
+		const { jobId } = job;
+		const chargeId = this.#chargedBefore(job, round) ?? `${jobId}/${round}/${toHex(randomBytes(8))}`;
 		const { samplerDistance, level, participations, own } = contribution;
 		const held: HeldContribution = { chargeId, samplerDistance, level, participations, own };
 		this.#contributions.set(`${jobId}/${round}`, held);
+	}
+
+	/**
+	 * With a fixed set, returns the ID of the round's charge from before a restart. It also pays for the new vector,
+	 * because a round unmasks at most one. A second charge could exceed the budget, and its refund needs the round to
+	 * end, which it cannot without this node.
+	 */
+	#chargedBefore({ jobId, spec }: ChargedJob, round: number): string | undefined {
+		if (!traitsOf(spec).fixedSet) return undefined;
+		const held = this.#options.budgets.ledger.chargesOf(jobId, round).find(({ state }) => state === "held");
+		return held?.chargeId.slice(0, held.chargeId.lastIndexOf(`/${held.partition}`));
 	}
 
 	/**

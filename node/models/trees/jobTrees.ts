@@ -3,6 +3,7 @@
  * thread.
  */
 
+import type { Figure } from "../../../src/charts/figure.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
@@ -40,6 +41,10 @@ export class JobTrees implements JobModel {
 
 	card(facts: ModelCardFacts): Promise<string> {
 		return this.#ask({ kind: "card", facts });
+	}
+
+	figures(): Promise<Figure[]> {
+		return this.#ask({ kind: "figures" });
 	}
 
 	async personalEvaluation(): Promise<undefined> {

@@ -1,6 +1,7 @@
 /** Worker tasks for a stored tree model: exports, the model card with its explanation, and predictions. */
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { Figure } from "../../../src/charts/figure.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import {
 	cardMarkdown,
@@ -9,7 +10,7 @@ import {
 } from "../../../src/learning/formats/modelCard.ts";
 import { Captions } from "../../../src/techniques/trees/explanation/captions.ts";
 import { type Explanation, explain } from "../../../src/techniques/trees/explanation/effects.ts";
-import { picturesOf } from "../../../src/techniques/trees/explanation/pictures.ts";
+import { figuresOf, picturesOf } from "../../../src/techniques/trees/explanation/pictures.ts";
 import { cardSection, EFFECTS_FILE, effectsJson } from "../../../src/techniques/trees/explanation/tables.ts";
 import { exportTreesOnnx } from "../../../src/techniques/trees/formats/onnx.ts";
 import { exportXgboost } from "../../../src/techniques/trees/formats/xgboost.ts";
@@ -26,6 +27,7 @@ export type TreeRequest =
 	| { readonly kind: "card"; readonly facts: ModelCardFacts }
 	| { readonly kind: "artifacts"; readonly format: TreeFormat; readonly facts: ModelCardFacts }
 	| { readonly kind: "fileHashes" }
+	| { readonly kind: "figures" }
 	/** [rows, columns] */
 	| { readonly kind: "predict"; readonly codes: Float64Array };
 
@@ -33,6 +35,7 @@ export interface TreeAnswers {
 	readonly card: string;
 	readonly artifacts: ModelArtifact[];
 	readonly fileHashes: Record<string, string>;
+	readonly figures: Figure[];
 	readonly predict: Float64Array;
 }
 
@@ -57,6 +60,7 @@ export function performOnTrees(task: TreeTask): TreeAnswers[keyof TreeAnswers] {
 	const { features, label } = spec.data.description;
 	const captions = new Captions(model, { features: withNames(features, header), label });
 	const explanation = explain(model);
+	if (question.kind === "figures") return figuresOf(explanation.effects, captions);
 	const isExported = question.kind === "artifacts";
 	const files = isExported
 		? [modelFile(model, spec, question.format), ...explanationFiles(explanation, captions)]

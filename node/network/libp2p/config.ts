@@ -1,20 +1,25 @@
 /** The libp2p configuration: transports, encryption, multiplexing, DHT and gossipsub. */
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
-import { circuitRelayServer, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
-import type { GossipSub } from "@libp2p/gossipsub";
+import { circuitRelayServer, RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
+import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { gossipsub } from "@libp2p/gossipsub";
-import { type IdentifyPush, identify, identifyPush } from "@libp2p/identify";
+import { identify, identifyPush } from "@libp2p/identify";
 import type { PrivateKey } from "@libp2p/interface";
-import { type KadDHT, kadDHT, passthroughMapper } from "@libp2p/kad-dht";
+import { kadDHT, passthroughMapper } from "@libp2p/kad-dht";
+import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { ping } from "@libp2p/ping";
 import { prometheusMetrics } from "@libp2p/prometheus-metrics";
-import { tcp } from "@libp2p/tcp";
-import { webSockets } from "@libp2p/websockets";
-import { createLibp2p, type Libp2p, type Libp2pOptions } from "libp2p";
+import { multiaddr } from "@multiformats/multiaddr";
+import { createLibp2p, type Libp2pOptions } from "libp2p";
+import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import type { LinkFailures } from "./discovery/linkFailures.ts";
 import type { Gate } from "./gate.ts";
 import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
+import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions } from "./options.ts";
+import type { Relays } from "./relays/relays.ts";
+import { transports } from "./transports/transports.ts";
 import type { FederationNames } from "./wire/names.ts";
 
 const MiB = 1024 * 1024;
@@ -22,12 +27,43 @@ const DAY_MS = 24 * 3600 * 1000;
 const GOSSIP_BEAT_SECONDS = 5;
 const PREFIX = "althing";
 
-type Services = { gate: object; identifyPush: IdentifyPush; dht: KadDHT; pubsub: GossipSub };
-export type Node = Libp2p<Services>;
-
-/** Returns the protocols that non-members may use, which are those needed to search the DHT. */
+/** Returns the protocols that non-members may use: those needed to search the DHT, and to ask for a circuit. */
 export function openProtocols(names: FederationNames): string[] {
-	return [`/${PREFIX}/id/1.0.0`, `/${PREFIX}/id/push/1.0.0`, `/${PREFIX}/ping/1.0.0`, names.kad];
+	return [
+		`/${PREFIX}/id/1.0.0`,
+		`/${PREFIX}/id/push/1.0.0`,
+		`/${PREFIX}/ping/1.0.0`,
+		names.kad,
+		RELAY_V2_HOP_CODEC,
+	];
+}
+
+export function privateKeyOf(identitySeed: Uint8Array): PrivateKey {
+	// libp2p would take 40 ms to derive the public key in JavaScript.
+	return privateKeyFromRaw(
+		Uint8Array.of(...identitySeed, ...publicKeyOf(signingKeyFromSeed(identitySeed).peer)),
+	);
+}
+
+export function pingService(): ReturnType<typeof ping> {
+	return ping({ protocolPrefix: PREFIX });
+}
+
+export function multiplexer(): ReturnType<typeof yamux> {
+	return yamux({
+		// The initial window stays at its default: it is never advertised, so mixed
+		// settings break links (peerbit #1100). Keep-alive feeds the window's growth.
+		enableKeepAlive: true,
+		// Links have pings of their own (link.ts).
+		keepAliveInterval: 300_000,
+		streamOptions: {
+			maxStreamWindowSize: 8 * MiB,
+			// At least twice the window, or a paused stream is reset (measured at 8 MiB).
+			maxReadBufferLength: 16 * MiB,
+			// Unlimited by default.
+			maxWriteBufferLength: 32 * MiB,
+		},
+	});
 }
 
 /** Builds the libp2p node without starting it. A comment explains each unusual value. */
@@ -38,41 +74,32 @@ export async function createNode(
 		limits: NetworkLimits;
 		names: FederationNames;
 		gate: Gate;
+		relays: Relays;
+		failures?: LinkFailures;
 		datastore?: Libp2pOptions["datastore"];
 	},
 ): Promise<Node> {
-	const { limits, names, gate } = deps;
+	const { limits, names, relays, gate } = deps;
 	const relay = options.relay ?? {};
-	const listen = [...options.listen, ...(relay.use ?? []).map((address) => `${address}/p2p-circuit`)];
+	const self = peerIdFromPrivateKey(deps.privateKey).toString();
 	return (await createLibp2p({
 		start: false,
 		privateKey: deps.privateKey,
 		...(deps.datastore === undefined ? {} : { datastore: deps.datastore }),
-		addresses: { listen, ...(options.announce === undefined ? {} : { announce: [...options.announce] }) },
+		addresses: {
+			listen: [...options.listen],
+			announce: [...(options.announce ?? [])],
+			// libp2p would let `announce` replace the relayed addresses as well.
+			announceFilter: (own) =>
+				[...new Set([...own.map(String), ...relays.circuitsTo(self)])].map((text) => multiaddr(text)),
+		},
 		transports: [
-			tcp({ maxConnections: limits.maxConnections + 32, backlog: 64 }),
-			webSockets(),
-			// Also needed to dial through a relay. It only makes reservations for relay.use.
-			circuitRelayTransport(),
+			...transports({ ...options, maxConnections: limits.maxConnections + 32 }),
+			relays.transport(),
 		],
 		// Noise only, with no plaintext fallback on any transport.
 		connectionEncrypters: [noise({ prologueBytes: names.prologue })],
-		streamMuxers: [
-			yamux({
-				// The initial window stays at its default: it is never advertised, so mixed
-				// settings break links (peerbit #1100). Keep-alive feeds the window's growth.
-				enableKeepAlive: true,
-				// Links have pings of their own (link.ts).
-				keepAliveInterval: 300_000,
-				streamOptions: {
-					maxStreamWindowSize: 8 * MiB,
-					// At least twice the window, or a paused stream is reset (measured at 8 MiB).
-					maxReadBufferLength: 16 * MiB,
-					// Unlimited by default.
-					maxWriteBufferLength: 32 * MiB,
-				},
-			}),
-		],
+		streamMuxers: [multiplexer()],
 		connectionGater: gate.connectionGater(),
 		peerStore: {
 			// The default of one hour would lose the addresses of moved members after a night offline,
@@ -90,6 +117,8 @@ export async function createNode(
 			// The default of 10 is global, so a few idle sockets would block all inbound connections.
 			maxIncomingPendingConnections: 100,
 			inboundUpgradeTimeout: 5_000,
+			// dialing.ts sets each dial's own deadline.
+			addressDialTimeout: limits.layeredDialMs,
 			// See redial.ts (js-libp2p #3289).
 			reconnectRetries: 0,
 		},
@@ -106,10 +135,11 @@ export async function createNode(
 		services: {
 			// First, so that every later service registers through it.
 			gate: gate.service(),
+			...(deps.failures && { failures: deps.failures.service() }),
 			identify: identify({ protocolPrefix: PREFIX, maxMessageSize: 8192 }),
 			// See selfUpdates.ts.
 			identifyPush: identifyPush({ protocolPrefix: PREFIX, maxMessageSize: 8192, runOnSelfUpdate: false }),
-			ping: ping({ protocolPrefix: PREFIX }),
+			ping: pingService(),
 			dht: kadDHT({
 				protocol: names.kad,
 				clientMode: false,
@@ -156,7 +186,8 @@ export async function createNode(
 						}),
 					}
 				: {}),
-			...((relay.use ?? []).length === 0
+			// Hole punching needs a listening socket.
+			...((relay.use ?? []).length === 0 || options.listen.length === 0
 				? {}
 				: {
 						autonat: (await import("@libp2p/autonat")).autoNAT({ protocolPrefix: PREFIX }),

@@ -1,4 +1,5 @@
 /** Access control for libp2p connections and protocols, based on charter membership. */
+import { RELAY_V2_STOP_CODEC } from "@libp2p/circuit-relay-v2";
 import type {
 	Connection,
 	ConnectionGater,
@@ -10,6 +11,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Conduct } from "./limits/conduct.ts";
 import type { TrafficMeter } from "./limits/traffic.ts";
 import type { PeerClass } from "./options.ts";
+import type { Relays } from "./relays/relays.ts";
 
 /** The part of libp2p's registrar that the gate wraps. */
 interface Registrar {
@@ -21,13 +23,15 @@ interface Registrar {
  * Decides who may connect and which protocols a connection may use.
  *
  * Every protocol any component registers is closed to non-members, unless it is named in
- * `open` (identify, ping and the DHT for all; control and payload check for themselves).
+ * `open` (identify, ping and the DHT for all; control, payload and relaying check for themselves).
+ * A relay of this node may also hand over connections, each of which is then judged by its own peer.
  * The class is looked up when a stream arrives, before the protocol's handler sees a byte.
  */
 export class Gate {
 	readonly #classify: (peer: PeerId) => PeerClass;
 	readonly #conduct: Conduct;
 	readonly #traffic: TrafficMeter;
+	readonly #relays: Relays;
 	readonly #maxStrangers: number;
 	readonly #open: ReadonlySet<string>;
 	readonly #isLinked: (peer: PeerId) => boolean;
@@ -38,6 +42,7 @@ export class Gate {
 		classify: (peer: PeerId) => PeerClass;
 		conduct: Conduct;
 		traffic: TrafficMeter;
+		relays: Relays;
 		maxStrangers: number;
 		open: readonly string[];
 		isLinked: (peer: PeerId) => boolean;
@@ -45,6 +50,7 @@ export class Gate {
 		this.#classify = deps.classify;
 		this.#conduct = deps.conduct;
 		this.#traffic = deps.traffic;
+		this.#relays = deps.relays;
 		this.#maxStrangers = deps.maxStrangers;
 		this.#open = new Set(deps.open);
 		this.#isLinked = deps.isLinked;
@@ -63,12 +69,13 @@ export class Gate {
 			denyOutboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
 				if (this.#refuses(id, false)) return true;
+				if (this.#classify(id) === "member") this.#relays.reachedMember(connection.remoteAddr.toString());
 				this.#traffic.track(id, connection);
 				return false;
 			},
 			denyInboundRelayReservation: (peer) => this.#classify(peer.toString()) !== "member",
-			denyOutboundRelayedConnection: (from, to) =>
-				this.#classify(from.toString()) === "stranger" || this.#classify(to.toString()) !== "member",
+			// Only the inviter can distinguish a candidate from a stranger, so the member at the other end decides.
+			denyOutboundRelayedConnection: (_from, to) => this.#classify(to.toString()) !== "member",
 		};
 	}
 
@@ -90,7 +97,7 @@ export class Gate {
 	strangers(): number {
 		let count = 0;
 		for (const [peer, connections] of this.#strangers) {
-			if (this.#classify(peer) !== "member") count += connections;
+			if (this.#classify(peer) !== "member" && !this.#relays.carries(peer)) count += connections;
 		}
 		return count;
 	}
@@ -126,7 +133,8 @@ export class Gate {
 	#guard(protocol: string, handler: StreamHandler): StreamHandler {
 		return (stream, connection) => {
 			const peer = connection.remotePeer.toString();
-			if (this.#classify(peer) !== "member") {
+			const isHandover = protocol === RELAY_V2_STOP_CODEC && this.#relays.uses(peer);
+			if (!isHandover && this.#classify(peer) !== "member") {
 				// An honest newcomer may be one charter version ahead of this node, so this is only a minor fault.
 				this.#conduct.fault(peer, "network.not_a_member", 5);
 				stream.abort(new Error(`${protocol} is for members only`));

@@ -10,14 +10,14 @@
  * await network.stop();
  * ```
  */
-import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { MemoryDatastore } from "datastore-core/memory";
-import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { createNode, openProtocols } from "./config.ts";
+import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { createNode, openProtocols, privateKeyOf } from "./config.ts";
 import { openAddressBook } from "./discovery/addressBook.ts";
 import { PeerRecords } from "./discovery/peerRecords.ts";
 import { Libp2pNetwork } from "./network.ts";
 import { DEFAULT_LIMITS, type NetworkOptions } from "./options.ts";
+import { isRelayed, relaysIn } from "./wire/circuits.ts";
 import { federationNames } from "./wire/names.ts";
 
 export { requireListenable } from "./discovery/addresses.ts";
@@ -33,12 +33,16 @@ export type {
  * Rejects with `network.port_taken`, `network.cannot_listen`, `network.bad_federation`,
  * `network.store_locked` or `network.store_unreadable`.
  */
-export async function createLibp2pNetwork(options: NetworkOptions): Promise<Libp2pNetwork> {
+export async function createLibp2pNetwork(given: NetworkOptions): Promise<Libp2pNetwork> {
+	// A listen address behind a relay is another way to name that relay.
+	const options: NetworkOptions = {
+		...given,
+		listen: given.listen.filter((address) => !isRelayed(address)),
+		relay: { ...given.relay, use: [...(given.relay?.use ?? []), ...relaysIn(given.listen)] },
+	};
 	const limits = { ...DEFAULT_LIMITS, ...options.limits };
 	const names = federationNames(options.federationId, options.federationName);
 	const self = signingKeyFromSeed(options.identitySeed).peer;
-	// libp2p would take 40 ms to derive the public key in JavaScript.
-	const privateKey = privateKeyFromRaw(Uint8Array.of(...options.identitySeed, ...publicKeyOf(self)));
 	const network = new Libp2pNetwork(options, self, limits, names, openProtocols(names));
 	const { dataDirectory, log } = options;
 	// libp2p neither opens nor closes the datastore it is given.
@@ -49,10 +53,12 @@ export async function createLibp2pNetwork(options: NetworkOptions): Promise<Libp
 	const isMember = (peer: string): boolean => peer === self || options.membership.classify(peer) === "member";
 	try {
 		const node = await createNode(options, {
-			privateKey,
+			privateKey: privateKeyOf(options.identitySeed),
 			limits,
 			names,
 			gate: network.gate,
+			relays: network.relays,
+			failures: network.failures,
 			datastore: new PeerRecords(store ?? new MemoryDatastore(), isMember, names.provider),
 		});
 		await network.start(node, closeStore);

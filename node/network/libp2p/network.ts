@@ -5,7 +5,8 @@ import { peerIdFromString } from "@libp2p/peer-id";
 import { Counter } from "prom-client";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { PROTOCOL_VERSION } from "../../../protocols/version.ts";
+import { SPOKEN } from "../../../protocols/version.ts";
+import { buildId } from "../../build.ts";
 import { checkName, checkPacket, Handlers, type Openness, tooLarge } from "../channels.ts";
 import type {
 	AnnouncementHandler,
@@ -15,10 +16,10 @@ import type {
 	RequestHandler,
 	SendOptions,
 } from "../port.ts";
-import type { Node } from "./config.ts";
-import { listenError, parseAddress, reachabilityNotes, withPeer } from "./discovery/addresses.ts";
-import { dialInTurn } from "./discovery/dialing.ts";
+import { listenError, reachabilityNotes } from "./discovery/addresses.ts";
+import { Dialer } from "./discovery/dialer.ts";
 import { type Discovered, Discovery } from "./discovery/discovery.ts";
+import { LinkFailures } from "./discovery/linkFailures.ts";
 import { MemberSearch } from "./discovery/memberSearch.ts";
 import { Redialer } from "./discovery/redial.ts";
 import { pushChanges } from "./discovery/selfUpdates.ts";
@@ -32,18 +33,16 @@ import { type Hello, readRefusal, VersionMismatch } from "./links/hello.ts";
 import { Link, unreachable } from "./links/link.ts";
 import { PeerVersions } from "./links/peerVersions.ts";
 import { ControlServer } from "./links/serve.ts";
+import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions, PeerClass } from "./options.ts";
 import { queueMs, transferDeadlineMs } from "./payloads/payloadFormat.ts";
 import { PayloadReceiver } from "./payloads/payloadReceiver.ts";
 import { PayloadSender } from "./payloads/payloadSender.ts";
+import { type RelayState, Relays } from "./relays/relays.ts";
+import { relayIdOf } from "./wire/circuits.ts";
 import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "./wire/frames.ts";
 import type { FederationNames } from "./wire/names.ts";
 
-const MAX_LEARNED_PEERS = 1_000;
-const MAX_LEARNED_ADDRESSES = 16;
-/** The delay before a peer's next address is dialed. A peer that did not answer gets the longer delay. */
-const ADDRESS_DIAL_MS = 2_000;
-const PATIENT_DIAL_MS = 6_000;
 /** How long a message waits for a peer that is being dialed. */
 const DIAL_WAIT_MS = 10_000;
 /** How long a broken payload waits for the link to come back before it fails. */
@@ -62,6 +61,7 @@ export interface NetworkStatus {
 	readonly payloadPermitsTaken: number;
 	/** The number of peer faults since startup. */
 	readonly faults: number;
+	readonly relays: readonly (RelayState & Pick<PeerState, "failure">)[];
 	/** Notes on how this node can be reached. */
 	readonly notes: readonly string[];
 }
@@ -70,6 +70,9 @@ export interface NetworkStatus {
 export class Libp2pNetwork implements Network {
 	readonly self: PeerId;
 	readonly gate: Gate;
+	readonly relays: Relays;
+	readonly failures: LinkFailures;
+	readonly versions: PeerVersions;
 	readonly #options: NetworkOptions;
 	readonly #limits: NetworkLimits;
 	readonly #heartbeat: Heartbeat;
@@ -80,17 +83,15 @@ export class Libp2pNetwork implements Network {
 	readonly #received: PayloadReceiver;
 	readonly #sender: PayloadSender;
 	readonly #server: ControlServer;
+	readonly #dialer: Dialer;
 	readonly #redialer: Redialer;
 	/** Limits concurrent requests per peer, so that the excess queues here rather than being refused. */
 	readonly #asking: PermitPool;
-	readonly #versions: PeerVersions;
 	/** Connections whose peer refused this node's hello because of its version. Retrying would not help. */
 	readonly #mismatched = new WeakMap<Connection, VersionMismatch>();
 	readonly #links = new Map<PeerId, Link>();
 	readonly #opening = new Map<PeerId, Promise<Link>>();
 	readonly #known = new Map<PeerId, PeerClass>();
-	readonly #learned = new Map<PeerId, Set<string>>();
-	readonly #reachedAt = new Map<PeerId, string>();
 	readonly #queues = new Map<string, Promise<unknown>>();
 	/** Bytes of unacknowledged inline payloads, by member. Nothing can overtake them. */
 	readonly #inlineBytes = new Map<PeerId, number>();
@@ -120,11 +121,9 @@ export class Libp2pNetwork implements Network {
 		const classify = (peer: PeerId): PeerClass => options.membership.classify(peer);
 		const nameOf = (peer: PeerId): string =>
 			options.membership.members().find((member) => member.peer === peer)?.organization ?? peer;
-		this.#versions = new PeerVersions(
-			{ protocolVersion: PROTOCOL_VERSION, softwareVersion: options.softwareVersion },
-			log,
-			nameOf,
-		);
+		const ours = { ...SPOKEN, softwareVersion: options.softwareVersion, build: buildId() };
+		this.versions = new PeerVersions({ ours, log, nameOf, nowMs: this.#nowMs });
+		this.failures = new LinkFailures({ log, nameOf, isRelay: (peer) => this.relays.uses(peer) });
 		this.#conduct = new Conduct({
 			limits,
 			log,
@@ -133,11 +132,27 @@ export class Libp2pNetwork implements Network {
 			cut: (peer, code) => this.#cut(peer, code),
 			counter: options.metrics && faultCounter(options.metrics),
 		});
-		this.#traffic = new TrafficMeter(this.#nowMs, (peer, sizeBytes) => this.#conduct.bytes(peer, sizeBytes));
+		this.relays = new Relays({
+			self,
+			use: options.relay?.use ?? [],
+			limits,
+			log,
+			membership: options.membership,
+			lastSeenMs: (peer) => this.#traffic.of(peer).lastSeenMs,
+			onReserved: () => {
+				for (const peer of this.#redialer.missing()) this.#redialer.poke(peer);
+			},
+		});
+		// Relayed bytes count against the peer at the other end, so that its flood cannot get the relay banned.
+		this.#traffic = new TrafficMeter(
+			this.#nowMs,
+			(peer, sizeBytes) => this.relays.carries(peer) || this.#conduct.bytes(peer, sizeBytes),
+		);
 		this.gate = new Gate({
 			classify,
 			conduct: this.#conduct,
 			traffic: this.#traffic,
+			relays: this.relays,
 			maxStrangers: limits.maxStrangers,
 			open: [...open, names.control, names.payload],
 			isLinked: (peer) => this.#links.has(peer),
@@ -160,13 +175,22 @@ export class Libp2pNetwork implements Network {
 			log,
 			handlers: this.#handlers,
 			conduct: this.#conduct,
+			versions: this.versions,
 			payloads: this.#received,
 			classify,
 			hello: () => this.#hello(),
 			sendPayload: (peer, blob, replyTo) =>
 				this.#sender.send(peer, blob, replyTo, AbortSignal.timeout(this.#blobWaitMs(blob))),
 			onHello: (connection, hello) => this.#introduced(connection, hello),
-			onMismatch: ({ remotePeer }, { theirs }) => this.#versions.heard(remotePeer.toString(), theirs),
+			onMismatch: ({ remotePeer }, { theirs }) => this.versions.heard(remotePeer.toString(), theirs),
+		});
+		this.#dialer = new Dialer({
+			self,
+			membership: options.membership,
+			bootstrap: options.bootstrap,
+			limits,
+			relays: this.relays,
+			node: () => this.#started().node,
 		});
 		this.#redialer = new Redialer({
 			self,
@@ -233,7 +257,8 @@ export class Libp2pNetwork implements Network {
 		pushChanges(node, () => node.services.identifyPush.push());
 		this.#closers.push(this.#options.membership.onChange(() => this.#membershipChanged()));
 		this.#membershipChanged();
-		this.#bootstrap();
+		this.relays.start(node);
+		this.#dialer.bootstrap();
 		this.#mendGossip();
 	}
 
@@ -241,6 +266,8 @@ export class Libp2pNetwork implements Network {
 	async stop(): Promise<void> {
 		if (this.#state !== "started") return;
 		this.#state = "stopped";
+		this.relays.stop();
+		this.#dialer.stop();
 		this.#redialer.stop();
 		this.#search?.stop();
 		this.#discovery?.stop();
@@ -385,7 +412,7 @@ export class Libp2pNetwork implements Network {
 		return [...peers].map((peer) => {
 			const { bytesIn, bytesOut, lastSeenMs } = this.#traffic.of(peer);
 			const link = this.#links.get(peer);
-			const addresses = this.#addressesOf(peer);
+			const addresses = this.#dialer.addressesOf(peer);
 			return {
 				peer,
 				connected: link !== undefined,
@@ -394,7 +421,8 @@ export class Libp2pNetwork implements Network {
 				addresses,
 				bytesIn,
 				bytesOut,
-				...this.#versions.of(peer),
+				...this.versions.of(peer),
+				...(link === undefined && { failure: this.failures.of(peer) }),
 			};
 		});
 	}
@@ -418,16 +446,7 @@ export class Libp2pNetwork implements Network {
 
 	/** Adds addresses for a peer, e.g. from a ticket. Invalid multiaddrs are dropped. */
 	learn(peer: PeerId, addresses: readonly string[]): void {
-		// Strangers can put any number of peers into the DHT: members are always kept, others up to a bound.
-		const full = this.#learned.size >= MAX_LEARNED_PEERS && !this.#learned.has(peer);
-		if (peer === this.self || (full && this.#options.membership.classify(peer) !== "member")) return;
-		const known = this.#learned.get(peer) ?? new Set();
-		const news = addresses.filter((address) => !known.has(address) && parseAddress(address) !== undefined);
-		if (news.length === 0) return;
-		// Keep only the newest addresses. Announcements and the DHT could grow the set indefinitely, and old ones
-		// may be dead.
-		this.#learned.set(peer, new Set([...news, ...known].slice(0, MAX_LEARNED_ADDRESSES)));
-		if (!this.#links.has(peer)) this.#redialer.poke(peer);
+		if (this.#dialer.learn(peer, addresses) && !this.#links.has(peer)) this.#redialer.poke(peer);
 	}
 
 	/** Returns the network's status for `doctor`. */
@@ -441,7 +460,10 @@ export class Libp2pNetwork implements Network {
 			strangers: this.gate.strangers(),
 			payloadPermitsTaken: this.#received.permitsTaken,
 			faults: this.#conduct.faults,
-			notes: reachabilityNotes(addresses, this.#options),
+			relays: this.relays
+				.states()
+				.map((state) => ({ ...state, failure: this.failures.of(relayIdOf(state.address) ?? "") })),
+			notes: [...reachabilityNotes(addresses, this.#options), ...this.relays.notes()],
 		};
 	}
 
@@ -460,8 +482,7 @@ export class Libp2pNetwork implements Network {
 
 	#hello(): Hello {
 		return {
-			protocolVersion: PROTOCOL_VERSION,
-			softwareVersion: this.#options.softwareVersion,
+			...this.versions.ours,
 			federation: this.#names.tag,
 			charterVersion: this.#options.charterVersion(),
 			messagesPerSecond: this.#limits.messagesPerSecond,
@@ -527,20 +548,23 @@ export class Libp2pNetwork implements Network {
 				hello: () => this.#hello(),
 				nowMs: this.#nowMs,
 				lastSeenMs: () => this.#traffic.of(peer).lastSeenMs,
+				excuses: (from) => this.versions.excuses(from),
 				onClose: (closed) => this.#linkClosed(closed),
 			});
 		} catch (error) {
 			this.#options.log.debug({ peer, error: String(error) }, "no link");
+			if (this.#state === "started") this.failures.helloFailed(connection, error);
 			if (error instanceof VersionMismatch) {
 				this.#mismatched.set(connection, error);
-				this.#versions.heard(peer, error.theirs);
+				this.versions.heard(peer, error.theirs);
 			}
 			if (error instanceof AlthingError) throw error;
 			throw unreachable(peer, "it did not complete the hello", error);
 		}
 		if (!link.open || this.#state !== "started") throw unreachable(peer, "the link closed immediately");
 		this.#links.set(peer, link);
-		this.#versions.heard(peer, link.remote);
+		this.failures.linked(peer);
+		this.versions.heard(peer, link.remote);
 		this.#options.log.info({ peer, charterVersion: link.remote.charterVersion }, "peer linked");
 		// Connection pruning spares tagged peers. KEEP_ALIVE would enable libp2p's own reconnection.
 		void this.#node?.peerStore
@@ -551,48 +575,12 @@ export class Libp2pNetwork implements Network {
 		return link;
 	}
 
-	/**
-	 * Dials the known addresses, starting with the last one that worked. Also accepts a connection that the
-	 * peer opens in the meantime.
-	 */
 	async #dial(peer: PeerId): Promise<Connection> {
-		const { node } = this.#started();
-		const known = [this.#reachedAt.get(peer) ?? [], this.#addressesOf(peer)].flat();
-		const booked = await node.peerStore.get(peerIdFromString(peer)).catch(() => undefined);
-		const remembered = (booked?.addresses ?? []).slice(0, MAX_LEARNED_ADDRESSES);
-		for (const { multiaddr } of remembered) known.push(multiaddr.toString());
-		const addresses = [...new Set(known.map((address) => withPeer(address, peer)))]
-			.map((address) => parseAddress(address))
-			.filter((address) => address !== undefined);
-		// Dialing by id alone would make libp2p search the DHT for up to ten seconds. The discovery loop runs
-		// that search for all members together.
-		if (addresses.length === 0) throw unreachable(peer, "its address is unknown");
-		const settled = new AbortController();
-		const met = new AbortController();
-		const meanwhile = new Promise<Connection>((resolve) => {
-			const onOpen = ({ detail }: CustomEvent<Connection>): void => {
-				// Our own connection is announced before its dial resolves; aborting then would close it.
-				if (detail.direction !== "inbound" || detail.remotePeer.toString() !== peer) return;
-				met.abort();
-				resolve(detail);
-			};
-			node.addEventListener("connection:open", onOpen, { signal: settled.signal });
-		});
-		const timeoutMs = this.#redialer.failing(peer) ? PATIENT_DIAL_MS : ADDRESS_DIAL_MS;
-		const dial = dialInTurn(node, addresses, { timeoutMs, signal: met.signal }).then(
-			({ connection, address }) => {
-				this.#reachedAt.set(peer, address.toString());
-				return connection;
-			},
-		);
-		// An inbound connection aborts the dial, which is not an error.
-		dial.catch(() => {});
 		try {
-			return await Promise.race([meanwhile, dial]);
+			return await this.#dialer.dial(peer, this.#redialer.failing(peer));
 		} catch (error) {
-			throw unreachable(peer, `no answer at ${addresses.join(", ")}`, error);
-		} finally {
-			settled.abort();
+			if (this.#state === "started") this.failures.unanswered(peer, error);
+			throw error;
 		}
 	}
 
@@ -616,15 +604,9 @@ export class Libp2pNetwork implements Network {
 		);
 	}
 
-	#addressesOf(peer: PeerId): string[] {
-		const charter =
-			this.#options.membership.members().find((member) => member.peer === peer)?.addresses ?? [];
-		const bootstrap = this.#options.bootstrap.filter((address) => address.endsWith(`/p2p/${peer}`));
-		return [...new Set([...charter, ...bootstrap, ...(this.#learned.get(peer) ?? [])])];
-	}
-
-	#introduced(connection: Connection, _hello: Hello): void {
+	#introduced(connection: Connection, hello: Hello): void {
 		const peer = connection.remotePeer.toString();
+		this.versions.heard(peer, hello);
 		if (this.#options.membership.classify(peer) === "member") this.#linkSoon(peer);
 	}
 
@@ -676,35 +658,11 @@ export class Libp2pNetwork implements Network {
 			this.#conduct.forget(peer);
 			if (this.#options.membership.classify(peer) === "member") return;
 			this.#traffic.forget(peer);
-			this.#versions.forget(peer);
+			this.versions.forget(peer);
 		});
 		node.addEventListener("peer:identify", ({ detail }) => {
 			if (detail.protocols.includes(this.#names.kad)) this.#search?.start();
 		});
-	}
-
-	/** Dials the bootstrap addresses until one answers or another connection exists. */
-	#bootstrap(): void {
-		const addresses = this.#options.bootstrap
-			.map((address) => parseAddress(address))
-			.filter((address) => address !== undefined);
-		let pauseMs = 500;
-		const attempt = async (): Promise<void> => {
-			if (this.#state !== "started") return;
-			const { node } = this.#started();
-			if (node.getConnections().length === 0) {
-				const dials = addresses.map((address) =>
-					node.dial(address, { signal: AbortSignal.timeout(PATIENT_DIAL_MS) }),
-				);
-				await Promise.allSettled(dials);
-			}
-			pauseMs = Math.min(pauseMs * 2, this.#limits.redialCapMs);
-			timer = setTimeout(() => void attempt(), pauseMs * (0.7 + 0.6 * Math.random()));
-			timer.unref();
-		};
-		let timer: NodeJS.Timeout | undefined;
-		this.#closers.push(() => clearTimeout(timer));
-		if (addresses.length > 0) void attempt();
 	}
 
 	/** Reconnects to members that have stopped receiving announcements. */
@@ -723,6 +681,7 @@ export class Libp2pNetwork implements Network {
 		const { membership } = this.#options;
 		this.#redialer.want(membership.members().map((member) => member.peer));
 		this.#search?.hurry();
+		this.relays.membershipChanged();
 		const present = new Set(
 			this.#node.getConnections().map((connection) => connection.remotePeer.toString()),
 		);
@@ -730,8 +689,9 @@ export class Libp2pNetwork implements Network {
 			const before = this.#known.get(peer);
 			const now = membership.classify(peer);
 			if (now === "member") this.#linkSoon(peer);
-			if (before !== undefined && before !== "stranger" && now === "stranger")
-				this.#cut(peer, "network.expelled");
+			// While an invitation is open, a relay counts as a candidate too.
+			const hadRights = before === "member" || (before === "candidate" && !this.relays.carries(peer));
+			if (hadRights && now === "stranger") this.#cut(peer, "network.expelled");
 		}
 		this.#known.clear();
 		for (const { peer } of membership.members()) this.#known.set(peer, "member");

@@ -1,6 +1,8 @@
 /** Options and default limits of the libp2p network. */
 import type { Registry } from "prom-client";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { Connector } from "../../outbound/connector.ts";
+import type { ServerCertificate } from "../../outbound/serverCertificate.ts";
 
 /** A peer's relation to this node. `gate.ts` defines what each class may do. */
 export type PeerClass = "member" | "candidate" | "stranger";
@@ -8,6 +10,8 @@ export type PeerClass = "member" | "candidate" | "stranger";
 /** The network's view of the charter. It is consulted for every message. */
 export interface Membership {
 	classify(peer: PeerId): PeerClass;
+	/** Whether the peer has left or was expelled, and has not joined again. */
+	isFormerMember(peer: PeerId): boolean;
 	/** Returns the members, with addresses from the charter or the last run. May include this node. */
 	members(): readonly {
 		readonly peer: PeerId;
@@ -51,6 +55,8 @@ export interface NetworkLimits {
 	readonly heartbeatMs: number;
 	/** A link is pinged after this much silence, and closed if the silence lasts this long after the ping. */
 	readonly silenceMs: number;
+	/** Time for a dial that may need a proxy's tunnel, TLS, a WebSocket and a relay before its own handshake. */
+	readonly layeredDialMs: number;
 	/** Longest pause between two dials of an unreachable member. */
 	readonly redialCapMs: number;
 	/** How long a peer that exceeded a limit is banned. */
@@ -79,6 +85,7 @@ export const DEFAULT_LIMITS: NetworkLimits = {
 	inboundConnectionsPerSecond: 100,
 	heartbeatMs: 5_000,
 	silenceMs: 15_000,
+	layeredDialMs: 15_000,
 	redialCapMs: 60_000,
 	banMs: 30_000,
 	acknowledgeMs: 30_000,
@@ -98,6 +105,10 @@ export interface NetworkOptions {
 	readonly announce?: readonly string[];
 	/** Addresses of any node of the federation, with or without `/p2p/`. */
 	readonly bootstrap: readonly string[];
+	/** Opens every outbound connection. The default uses no proxy and no private authority. */
+	readonly connector?: Connector;
+	/** Required to listen on `/wss` or `/tls/ws`. */
+	readonly certificate?: ServerCertificate | undefined;
 	readonly membership: Membership;
 	readonly limits?: Partial<NetworkLimits>;
 	/** The directory of the address book. If absent, addresses are forgotten at shutdown. */

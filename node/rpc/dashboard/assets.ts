@@ -63,7 +63,8 @@ async function buildAssets(): Promise<Assets> {
 	const directory = await mkdtemp(join(tmpdir(), "althing-dashboard-"));
 	try {
 		const script = join(import.meta.dirname, "../../../scripts/web.ts");
-		await promisify(execFile)(process.execPath, [script, directory]);
+		// The bundler needs none of the node's environment, which may hold a proxy's login.
+		await promisify(execFile)(process.execPath, [script, directory], { env: { PATH: process.env.PATH } });
 		return await readAssets(directory);
 	} finally {
 		await rm(directory, { recursive: true, force: true });

@@ -3,24 +3,35 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Caller } from "../../api/call.ts";
 import type { Role } from "../../api/common.ts";
-import type { DashboardSettings } from "../../config/dashboard.ts";
-import type { DashboardLinks } from "../registry.ts";
-import type { Dashboard } from "./dashboard.ts";
-import type { SessionsOptions } from "./sessions.ts";
+import type { DoctorReport } from "../../api/operations/node.ts";
+import type { ListedSession } from "../../api/operations/sessions.ts";
+import type { DashboardService } from "../registry.ts";
+import type { Dashboard, DashboardOptions } from "./dashboard.ts";
 
-interface Options extends SessionsOptions {
-	readonly settings: DashboardSettings;
+/**
+ * The Host headers that the dashboard's port accepts. Any port is accepted, because a tunnel may use a different
+ * one. DNS rebinding requires a different host name.
+ */
+export const LOOPBACK_HOST = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
+
+interface Options extends DashboardOptions {
+	/** `rpc.http`, which also serves the dashboard. */
+	readonly http?:
+		| { readonly host?: string; readonly port: number; readonly tls?: object | undefined }
+		| undefined;
 	/** Starts a loopback listener that accepts only sessions, and resolves with its origin. */
 	listen(port: number): Promise<string>;
 }
 
-export class DashboardOnDemand implements DashboardLinks {
+export class DashboardOnDemand implements DashboardService {
 	/** @throws AlthingError `dashboard.disabled`, `dashboard.unavailable` */
 	readonly load: () => Promise<Dashboard>;
 	readonly #listen: () => Promise<string>;
+	readonly #options: Options;
 	#loaded: Dashboard | undefined;
 
 	constructor(options: Options) {
+		this.#options = options;
 		this.#listen = untilSuccess(() => options.listen(options.settings.port));
 		this.load = untilSuccess(async () => {
 			if (!options.settings.enabled) {
@@ -30,6 +41,38 @@ export class DashboardOnDemand implements DashboardLinks {
 			this.#loaded = await (await import("./dashboard.ts")).Dashboard.load(options);
 			return this.#loaded;
 		});
+	}
+
+	/** Opens a fixed port if people sign in with OpenID Connect, because they never run `althing dashboard`. */
+	async start(): Promise<void> {
+		const { enabled, oidc, port } = this.#options.settings;
+		if (enabled && oidc !== undefined && port !== 0) await this.#listen();
+	}
+
+	sessions(): ListedSession[] {
+		return this.#loaded?.sessions.list() ?? [];
+	}
+
+	async revoke(id: string): Promise<ListedSession[]> {
+		const ended = (await this.#loaded?.sessions.revoke(id)) ?? [];
+		if (ended.length > 0) return ended;
+		throw new AlthingError(
+			"dashboard.session_not_found",
+			`No open session matches "${id}". See \`althing session ls\`.`,
+			{ id },
+		);
+	}
+
+	async checks(): Promise<DoctorReport["checks"]> {
+		const { settings, http } = this.#options;
+		if (!settings.enabled || settings.oidc === undefined) return [];
+		const remedy = missingListener(new URL(settings.oidc.origin), settings.port, http);
+		if (remedy !== undefined) {
+			const detail = `nothing listens for browsers at ${settings.oidc.origin}`;
+			return [{ name: "sign-in", state: "failed", detail, remedy }];
+		}
+		const { oidc } = await this.load();
+		return oidc === undefined ? [] : [await oidc.check()];
 	}
 
 	/** Implements `dashboard.link`. */
@@ -49,6 +92,23 @@ export class DashboardOnDemand implements DashboardLinks {
 	async stop(): Promise<void> {
 		await this.#loaded?.stop();
 	}
+}
+
+/** Returns what to configure if no listener can serve the sign-in's origin. */
+export function missingListener(
+	origin: URL,
+	dashboardPort: number,
+	http: Options["http"],
+): string | undefined {
+	if (origin.protocol === "https:")
+		return http?.tls ? undefined : "set rpc.http with tls in node.yaml, even behind a reverse proxy";
+	// The dashboard's port accepts a tunnel from any port. Without TLS, rpc.http accepts only its own.
+	const isOnPort = http?.tls === undefined && origin.port === String(http?.port);
+	if (isOnPort && origin.hostname === http?.host) return undefined;
+	if (!LOOPBACK_HOST.test(origin.host)) return "use localhost or 127.0.0.1 in dashboard.oidc.origin";
+	return dashboardPort !== 0 || isOnPort
+		? undefined
+		: "set dashboard.port in node.yaml, or make dashboard.oidc.origin match rpc.http";
 }
 
 /**

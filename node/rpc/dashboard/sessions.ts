@@ -1,5 +1,5 @@
 /**
- * One-time sign-in links, and the sessions that they are exchanged for.
+ * Dashboard sessions, and the one-time links that open them. A sign-in with OpenID Connect also opens one.
  *
  * Each secret is 256 random bits. Only its SHA-256 is kept, in memory, so lookup timing reveals nothing about
  * the secret and a restart ends all sessions. A link or session never outlives the access token that
@@ -10,10 +10,11 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
-import type { Caller } from "../../api/call.ts";
+import { actorOf, type Caller } from "../../api/call.ts";
 import type { Clock } from "../../api/clock.ts";
 import type { Role } from "../../api/common.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import type { ListedSession } from "../../api/operations/sessions.ts";
 import type { DashboardSettings } from "../../config/dashboard.ts";
 import { SESSION_PREFIX, type TokenStore } from "../tokens.ts";
 
@@ -21,12 +22,21 @@ const MINUTE_MS = 60_000;
 /** Long enough to set up a tunnel. */
 const LINK_MINUTES = 5;
 /**
- * Applies separately to links and sessions. A new one evicts the same token's oldest, so users cannot lock
- * each other out.
+ * Applies separately to links and sessions. A new one evicts the oldest of the same token or person, so users
+ * cannot lock each other out.
  */
 const MAX_PER_TOKEN = 16;
+/** Tokens are limited in number, but a provider's people are not. */
+const MAX_SIGNED_IN = 1000;
 
 type EndReason = FactsOf<"session.ended">["reason"];
+
+/** A person for whom the OpenID provider has vouched. */
+export interface SignedIn {
+	readonly caller: Caller;
+	readonly issuer: string;
+	readonly subject: string;
+}
 
 interface Link {
 	readonly caller: Caller;
@@ -35,6 +45,9 @@ interface Link {
 
 interface Session extends Link {
 	readonly caller: Caller & { readonly session: string };
+	/** Present after a sign-in with OpenID Connect. No token stands behind such a session. */
+	readonly account: Omit<SignedIn, "caller"> | undefined;
+	readonly openedAtMs: number;
 	idleAtMs: number;
 }
 
@@ -49,6 +62,8 @@ export class Sessions {
 	readonly #options: SessionsOptions;
 	readonly #links = new Map<string, Link>();
 	readonly #sessions = new Map<string, Session>();
+	/** Sign-ins that wait for their audit entry. They count toward the limit. */
+	#signingIn = 0;
 
 	constructor(options: SessionsOptions) {
 		this.#options = options;
@@ -72,22 +87,38 @@ export class Sessions {
 	 * @returns the session's secret, or undefined if the link is unknown, used or expired
 	 */
 	async open(linkSecret: string): Promise<string | undefined> {
-		const { clock, audit, settings } = this.#options;
 		const link = this.#links.get(hashOf(linkSecret));
 		this.#links.delete(hashOf(linkSecret));
 		if (link === undefined || this.#whyEnded(link) !== undefined) return undefined;
-		const caller = { ...link.caller, session: toHex(randomBytes(6)) };
-		const { tokenName: actor, ...who } = caller;
-		const { idleMinutes, sessionHours } = settings;
-		await audit?.append({ type: "session.opened", actor, facts: { ...who, idleMinutes, sessionHours } });
-		const secret = SESSION_PREFIX + newSecret();
-		this.#sessions.set(hashOf(secret), {
-			caller,
-			expiresAtMs: clock.nowMs() + sessionHours * 60 * MINUTE_MS,
-			idleAtMs: clock.nowMs() + idleMinutes * MINUTE_MS,
-		});
-		await Promise.all(surplus(this.#sessions, caller).map((hash) => this.#end(hash, "displaced")));
-		return secret;
+		return this.#open(link.caller, undefined);
+	}
+
+	/**
+	 * Opens a session for a person, and returns its secret.
+	 * @throws AlthingError `dashboard.too_many_sessions`
+	 */
+	async signIn({ caller, ...account }: SignedIn): Promise<string> {
+		if (this.#live().filter(([, session]) => session.account).length + this.#signingIn >= MAX_SIGNED_IN) {
+			const message = `The limit of ${MAX_SIGNED_IN} sessions has been reached. Try again later, or ask an administrator to revoke some.`;
+			throw new AlthingError("dashboard.too_many_sessions", message, { limit: MAX_SIGNED_IN });
+		}
+		this.#signingIn += 1;
+		return this.#open(caller, account).finally(() => this.#signingIn--);
+	}
+
+	/** Lists the live sessions, oldest first. */
+	list(): ListedSession[] {
+		return this.#live().map(([, session]) => viewOf(session));
+	}
+
+	/**
+	 * Ends sessions, and returns them.
+	 * @param id a session's ID, a token's name or a person's ID
+	 */
+	async revoke(id: string): Promise<ListedSession[]> {
+		const meant = this.#live().filter(([, { caller }]) => caller.session === id || caller.tokenName === id);
+		await Promise.all(meant.map(([hash]) => this.#end(hash, "revoked")));
+		return meant.map(([, session]) => viewOf(session));
 	}
 
 	/**
@@ -124,9 +155,34 @@ export class Sessions {
 		);
 	}
 
+	async #open(who: Caller, account: Session["account"]): Promise<string> {
+		const { clock, audit, settings } = this.#options;
+		const caller = { ...who, session: toHex(randomBytes(6)) };
+		const { session, tokenId, role } = caller;
+		const { idleMinutes, sessionHours } = settings;
+		const facts = { session, tokenId, role, idleMinutes, sessionHours, ...account };
+		await audit?.append({ type: "session.opened", actor: actorOf(caller), facts });
+		const secret = SESSION_PREFIX + newSecret();
+		const openedAtMs = clock.nowMs();
+		this.#sessions.set(hashOf(secret), {
+			caller,
+			account,
+			openedAtMs,
+			expiresAtMs: openedAtMs + sessionHours * 60 * MINUTE_MS,
+			idleAtMs: openedAtMs + idleMinutes * MINUTE_MS,
+		});
+		await Promise.all(surplus(this.#sessions, caller).map((hash) => this.#end(hash, "displaced")));
+		return secret;
+	}
+
+	#live(): [hash: string, session: Session][] {
+		return [...this.#sessions].filter(([, session]) => this.#whyEnded(session) === undefined);
+	}
+
 	#whyEnded(held: Link | Session): EndReason | undefined {
 		const nowMs = this.#options.clock.nowMs();
-		if (!this.#options.tokens.isLive(held.caller.tokenId)) return "token_ended";
+		const hasToken = !("account" in held && held.account);
+		if (hasToken && !this.#options.tokens.isLive(held.caller.tokenId)) return "token_ended";
 		if (nowMs >= held.expiresAtMs) return "expired";
 		return "idleAtMs" in held && nowMs >= held.idleAtMs ? "idle" : undefined;
 	}
@@ -136,7 +192,7 @@ export class Sessions {
 		if (caller === undefined) return;
 		this.#sessions.delete(hash);
 		const facts = { session: caller.session, reason };
-		await this.#options.audit?.append({ type: "session.ended", actor: caller.tokenName, facts });
+		await this.#options.audit?.append({ type: "session.ended", actor: actorOf(caller), facts });
 	}
 }
 
@@ -146,7 +202,19 @@ function surplus(held: ReadonlyMap<string, Link>, { tokenId }: Caller): string[]
 	return own.slice(0, -MAX_PER_TOKEN).map(([hash]) => hash);
 }
 
-function newSecret(): string {
+function viewOf({ caller, account, openedAtMs, expiresAtMs }: Session): ListedSession {
+	return {
+		id: caller.session,
+		actor: actorOf(caller),
+		identity: caller.tokenName,
+		role: caller.role,
+		...account,
+		openedAt: new Date(openedAtMs).toISOString(),
+		expiresAt: new Date(expiresAtMs).toISOString(),
+	};
+}
+
+export function newSecret(): string {
 	return Buffer.from(randomBytes(32)).toString("base64url");
 }
 

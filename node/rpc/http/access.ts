@@ -1,12 +1,19 @@
 /** Access control for the admin RPC: Host and Origin, token or session, rate limit, and role. */
 import { AlthingError } from "../../../crypto/error.ts";
+import {
+	MAX_NAME_CHARACTERS,
+	OWNER_TOKEN_NAME,
+	personName,
+	unverifiedActor,
+} from "../../../src/audit/actor.ts";
 import type { Caller } from "../../api/call.ts";
 import type { Clock } from "../../api/clock.ts";
+import { USER_HEADER } from "../../api/user.ts";
 import type { RpcLimits } from "../limits.ts";
 import { RateLimiter } from "../rateLimit.ts";
 import { type Method, permits } from "../registry.ts";
 import { SESSION_PREFIX, type TokenStore } from "../tokens.ts";
-import type { HttpRequest } from "./request.ts";
+import { decoded, type HttpRequest } from "./request.ts";
 
 /** Properties of the listener that received a request. */
 export interface ListenerBindings {
@@ -47,10 +54,14 @@ export class Access {
 		this.#strangers = new RateLimiter(options.limits.unauthenticatedRate, options.clock);
 	}
 
-	/** @throws AlthingError `rpc.unauthenticated`, `rpc.rate_limited` */
+	/** @throws AlthingError `rpc.unauthenticated`, `rpc.rate_limited`, `rpc.invalid_user` */
 	authenticate(request: HttpRequest, listener: ListenerBindings): Caller {
 		const caller = this.#callerOf(request, listener);
-		return typeof caller === "string" ? this.refuseStranger(caller) : caller;
+		if (typeof caller === "string") return this.refuseStranger(caller);
+		const claimed = request.header(USER_HEADER);
+		// Only the data directory's token is shared. Every other caller already has a name, and cannot change it.
+		const isShared = caller.tokenName === OWNER_TOKEN_NAME && caller.session === undefined;
+		return isShared && claimed ? { ...caller, person: unverifiedActor(claimedName(claimed)) } : caller;
 	}
 
 	/** Whether the request's token or session is still valid. */
@@ -79,6 +90,19 @@ export class Access {
 		if (token.startsWith(SESSION_PREFIX)) return this.#options.dashboard.authenticate(token) ?? "session";
 		return sessionsOnly ? "listener" : this.#options.tokens.authenticate(token);
 	}
+}
+
+/** @param header percent-encoded UTF-8 */
+function claimedName(header: string): string {
+	const text = decoded(header);
+	// Decoding leaves a percent sign in place only if it fails.
+	const isDecoded = text !== header || !header.includes("%");
+	const name = /^[\x21-\x7e]+$/.test(header) && isDecoded ? personName(text) : undefined;
+	if (name !== undefined) return name;
+	throw new AlthingError(
+		"rpc.invalid_user",
+		`The user's name must be 1 to ${MAX_NAME_CHARACTERS} printable characters in UTF-8. Set ALTHING_USER, or percent-encode the Althing-User header.`,
+	);
 }
 
 export function bearerOf(request: HttpRequest): string | undefined {
@@ -123,7 +147,8 @@ export function refuseRole(caller: Caller, method: Pick<Method, "name" | "roles"
 	);
 }
 
-function refuseWhenOver(retryAfterSeconds: number): void {
+/** @throws AlthingError `rpc.rate_limited` */
+export function refuseWhenOver(retryAfterSeconds: number): void {
 	if (retryAfterSeconds === 0) return;
 	throw new AlthingError("rpc.rate_limited", `Too many requests. Try again in ${retryAfterSeconds} s.`, {
 		retryAfterSeconds,

@@ -87,8 +87,8 @@ function urlOf({ url: target = "", headers: { host = "" }, socket }: IncomingMes
 	throw new AlthingError("rpc.wrong_host", "The request's Host header is not a host name.");
 }
 
-/** A malformed segment is returned unchanged, and matches no route. */
-function decoded(segment: string): string {
+/** Percent-decodes text. Malformed text is returned unchanged, so such a segment matches no route. */
+export function decoded(segment: string): string {
 	try {
 		return decodeURIComponent(segment);
 	} catch {

@@ -3,6 +3,7 @@
  * connects.
  */
 import { z } from "zod";
+import { actorOf } from "../../api/call.ts";
 import { alertList, listRequest, routeRequest, testResult } from "../../api/operations/alerts.ts";
 import { defineMethod } from "../registry.ts";
 
@@ -23,7 +24,7 @@ export const alertMethods = [
 		result: z.object({ id: z.string() }),
 		errors: ["alert.not_found", "alert.still_holds"],
 		handler: async ({ services, caller }, { id }) => {
-			await (await services.alerts()).resolve(id, caller.tokenName);
+			await (await services.alerts()).resolve(id, actorOf(caller));
 			return { id };
 		},
 	}),
@@ -35,7 +36,7 @@ export const alertMethods = [
 		result: testResult,
 		errors: ["alert.route_not_found"],
 		handler: async ({ services, caller }, { route }) =>
-			(await services.alerts()).test(route, caller.tokenName),
+			(await services.alerts()).test(route, actorOf(caller)),
 	}),
 	defineMethod({
 		name: "alert.retry",

@@ -1,7 +1,8 @@
-/** The method that signs a browser in to the dashboard. */
+/** The methods that sign a browser in to the dashboard, and that list and end its sessions. */
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { role, time } from "../../api/common.ts";
+import { listedSession } from "../../api/operations/sessions.ts";
 import { defineMethod } from "../registry.ts";
 
 export const dashboardMethods = [
@@ -25,5 +26,22 @@ export const dashboardMethods = [
 			if (dashboard !== undefined) return dashboard.link(caller, params);
 			throw new AlthingError("rpc.forbidden", "Creating a link requires an access token.");
 		},
+	}),
+	defineMethod({
+		name: "session.list",
+		summary: "List open dashboard sessions",
+		roles: ["auditor"],
+		params: z.strictObject({}),
+		result: z.object({ sessions: z.array(listedSession) }),
+		handler: async ({ dashboard }) => ({ sessions: dashboard?.sessions() ?? [] }),
+	}),
+	defineMethod({
+		name: "session.revoke",
+		summary: "End a dashboard session by its ID, or all sessions of a token name or a person's ID",
+		roles: [],
+		params: z.strictObject({ id: z.string().min(1).max(64) }),
+		result: z.object({ sessions: z.array(listedSession) }),
+		errors: ["dashboard.session_not_found"],
+		handler: async ({ dashboard }, { id }) => ({ sessions: (await dashboard?.revoke(id)) ?? [] }),
 	}),
 ] as const;

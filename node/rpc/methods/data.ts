@@ -1,5 +1,7 @@
 /** The `data.*` methods: this organization's datasets. */
+
 import { z } from "zod";
+import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
@@ -64,6 +66,8 @@ export const dataMethods = [
 			 * takes the source's names.
 			 */
 			mapping: jsonObject.optional(),
+			/** The purpose, legal basis and other fields of the record of processing, as for `processing.state`. */
+			statement: statementSchema.optional(),
 		}),
 		result: datasetDetail,
 		errors: [

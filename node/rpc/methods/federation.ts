@@ -1,7 +1,16 @@
 /** The `federation.*` methods: creation, membership and approvals. */
 import { z } from "zod";
-import { jsonObject, peerId, shortName, time } from "../../api/common.ts";
-import { charterFile, federationView, pendingRequest } from "../../api/federation/membership.ts";
+import { jsonObject, shortName, time } from "../../api/common.ts";
+import {
+	amendmentDraft,
+	amendmentPreview,
+	charterFile,
+	federationView,
+	joinOutcome,
+	pendingRequest,
+	proposedAmendment,
+	rulesFile,
+} from "../../api/federation/membership.ts";
 import { defineMethod } from "../registry.ts";
 
 const nothing = z.strictObject({});
@@ -37,9 +46,27 @@ export const federationMethods = [
 		name: "federation.join",
 		summary: "Request to join a federation with an invitation ticket",
 		roles: [],
-		params: z.strictObject({ ticket, declaration: jsonObject.default({}) }),
-		result: requested,
-		errors: ["federation.already_member", "federation.bad_ticket", "federation.ticket_expired"],
+		params: z.strictObject({
+			ticket,
+			declaration: jsonObject.default({}),
+			waitSeconds: z
+				.number()
+				.int()
+				.min(0)
+				.max(50)
+				.optional()
+				.describe(
+					"Fail unless a member receives the request within this time. The node keeps retrying either way.",
+				),
+		}),
+		result: joinOutcome,
+		errors: [
+			"federation.already_member",
+			"federation.bad_ticket",
+			"federation.ticket_expired",
+			"federation.unreachable",
+			"federation.refused",
+		],
 		timeoutMs: 60_000,
 		handler: (context, params) => context.services.federation.join(params, context),
 	}),
@@ -58,7 +85,7 @@ export const federationMethods = [
 		roles: ["privacy_officer"],
 		params: z.strictObject({ requestId }),
 		result: pendingRequest,
-		errors: ["federation.request_not_found"],
+		errors: ["federation.request_not_found", "federation.unworkable_rules"],
 		handler: (context, params) => context.services.federation.approve(params, context),
 	}),
 	defineMethod({
@@ -67,7 +94,7 @@ export const federationMethods = [
 		roles: ["privacy_officer"],
 		params: z.strictObject({ requestId, reason: reason.optional() }),
 		result: pendingRequest,
-		errors: ["federation.request_not_found"],
+		errors: ["federation.request_not_found", "federation.already_approved"],
 		handler: (context, params) => context.services.federation.reject(params, context),
 	}),
 	defineMethod({
@@ -89,6 +116,40 @@ export const federationMethods = [
 		handler: (context, params) => context.services.federation.charter(params, context),
 	}),
 	defineMethod({
+		name: "federation.rules",
+		summary: "Get the rules in force as a YAML file to edit",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: nothing,
+		result: rulesFile,
+		errors: ["federation.none"],
+		handler: (context) => context.services.federation.rules(context),
+	}),
+	defineMethod({
+		name: "federation.preview",
+		summary: "Show how a rules file would change the rules, without proposing it",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: amendmentDraft,
+		result: amendmentPreview,
+		errors: ["federation.none", "federation.bad_rules", "federation.rules_changed"],
+		handler: (context, params) => context.services.federation.preview(params, context),
+	}),
+	defineMethod({
+		name: "federation.amend",
+		summary: "Propose and approve an amendment of the rules; it takes effect when a quorum approves",
+		roles: [],
+		params: amendmentDraft,
+		result: proposedAmendment,
+		errors: [
+			"federation.none",
+			"federation.not_member",
+			"federation.bad_rules",
+			"federation.rules_changed",
+			"federation.no_change",
+			"federation.unworkable_rules",
+		],
+		handler: (context, params) => context.services.federation.amend(params, context),
+	}),
+	defineMethod({
 		name: "federation.leave",
 		summary: "Leave the federation",
 		roles: [],
@@ -101,9 +162,14 @@ export const federationMethods = [
 		name: "federation.expel",
 		summary: "Propose expelling a member; this takes effect when a quorum approves",
 		roles: [],
-		params: z.strictObject({ peer: peerId, reason }),
+		params: z.strictObject({ peer: organization.describe("A name, peer ID or short ID"), reason }),
 		result: requested,
-		errors: ["federation.none", "federation.not_member", "federation.member_not_found"],
+		errors: [
+			"federation.none",
+			"federation.not_member",
+			"federation.member_not_found",
+			"federation.ambiguous_member",
+		],
 		handler: (context, params) => context.services.federation.expel(params, context),
 	}),
 ] as const;

@@ -1,9 +1,13 @@
 /** The `job.*` methods. */
 import { z } from "zod";
+import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
+import type { CallContext } from "../../api/call.ts";
 import { jsonObject } from "../../api/common.ts";
+import { jobFigure, jobReportFile } from "../../api/jobs/jobReports.ts";
 import { jobCheck, jobStatus } from "../../api/jobs/jobStatus.ts";
 import { jobDetail, jobPlan, jobPlanRequest, jobSummary, roundView } from "../../api/jobs/jobs.ts";
+import type { Services } from "../../api/services.ts";
 import { withoutOwnLoss, withoutOwnLosses } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
@@ -12,6 +16,12 @@ const job = z.string().min(4).max(128);
 const one = z.strictObject({ job });
 const oneWithReason = z.strictObject({ job, reason: z.string().min(1).max(500).optional() });
 
+/** Returns a job as `job.show` returns it to the caller's role. */
+async function visibleJob(job: string, context: CallContext & { readonly services: Services }) {
+	const detail = await context.services.jobs.show({ job }, context);
+	return context.caller.role === "data_scientist" ? withoutOwnLosses(detail) : detail;
+}
+
 export const jobMethods = [
 	defineMethod({
 		name: "job.submit",
@@ -19,7 +29,14 @@ export const jobMethods = [
 		roles: ["data_scientist"],
 		params: z.strictObject({ spec: jsonObject }),
 		result: jobSummary.extend({ disclosure: jobDetail.shape.disclosure, notices: jobDetail.shape.notices }),
-		errors: ["job.invalid", "job.no_starting_model", "trainer.away", "trainer.not_found", "federation.none"],
+		errors: [
+			"job.invalid",
+			"job.no_starting_model",
+			"trainer.away",
+			"trainer.not_found",
+			"federation.none",
+			"federation.ambiguous_member",
+		],
 		handler: (context, params) => context.services.jobs.submit(params, context),
 	}),
 	defineMethod({
@@ -45,7 +62,7 @@ export const jobMethods = [
 			})
 			.refine(({ job, spec }) => (job === undefined) !== (spec === undefined), "give either job or spec"),
 		result: z.object({ keys: keyReportSchema.optional() }),
-		errors: ["job.not_found", "job.invalid"],
+		errors: ["job.not_found", "job.invalid", "federation.ambiguous_member"],
 		timeoutMs: 600_000,
 		handler: async (context, { job, spec = {} }) => ({
 			keys: await context.services.jobs.keys(job === undefined ? { spec } : { job }, context),
@@ -58,7 +75,13 @@ export const jobMethods = [
 		roles: ["data_scientist"],
 		params: jobPlanRequest,
 		result: jobPlan,
-		errors: ["job.invalid", "job.one_protocol", "policy.private_stand_in", "federation.none"],
+		errors: [
+			"job.invalid",
+			"job.one_protocol",
+			"policy.private_stand_in",
+			"federation.none",
+			"federation.ambiguous_member",
+		],
 		timeoutMs: 120_000,
 		handler: async (context, params) => ({
 			...(await context.services.jobs.plan(params, context)),
@@ -85,6 +108,29 @@ export const jobMethods = [
 			return { ...detail, forecast: await context.services.forecasts.checked(detail) };
 		},
 		forDataScientists: withoutOwnLosses,
+	}),
+	defineMethod({
+		name: "job.figures",
+		summary: "Draw the figures of a job's result as SVG; a model's curves need the role that may export it",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: one,
+		result: z.object({ figures: z.array(jobFigure) }),
+		errors: ["job.not_found"],
+		timeoutMs: 120_000,
+		handler: async (context, { job }) => ({
+			figures: await (await context.services.jobReports()).figures(await visibleJob(job, context), context),
+		}),
+	}),
+	defineMethod({
+		name: "job.report",
+		summary: "Make a completed job's report, with its tables, figures and methods, as HTML, PDF or CSV",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: z.strictObject({ job, format: z.enum(JOB_REPORT_FORMATS).default("html") }),
+		result: jobReportFile,
+		errors: ["job.not_found", "job.not_finished"],
+		timeoutMs: 300_000,
+		handler: async (context, { job, format }) =>
+			(await context.services.jobReports()).file(await visibleJob(job, context), format, context),
 	}),
 	defineMethod({
 		name: "job.status",
@@ -120,7 +166,7 @@ export const jobMethods = [
 		roles: ["privacy_officer"],
 		params: one,
 		result: jobSummary,
-		errors: ["job.not_found", "job.decided", "job.refused_by_policy"],
+		errors: ["job.not_found", "job.decided", "job.refused_by_policy", "job.member_gone"],
 		handler: (context, params) => context.services.jobs.approve(params, context),
 	}),
 	defineMethod({

@@ -48,7 +48,7 @@ export const keyMethods = [
 		roles: ["privacy_officer"],
 		params: z.strictObject({ member: z.string().min(1).max(200) }),
 		result: keyView,
-		errors: ["federation.none", "keys.no_repair"],
+		errors: ["federation.none", "federation.ambiguous_member", "keys.no_repair"],
 		handler: (context, params) => context.services.keys.approve(params, context),
 	}),
 ] as const;

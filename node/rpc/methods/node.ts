@@ -23,7 +23,16 @@ export const nodeMethods = [
 		result: doctorReport,
 		// The check waits for peers that may be offline.
 		timeoutMs: 60_000,
-		handler: (context) => context.services.node.doctor(context),
+		handler: async (context) => {
+			const [own, signIn = []] = await Promise.all([
+				context.services.node.doctor(context),
+				context.dashboard?.checks(),
+			]);
+			return {
+				healthy: own.healthy && signIn.every(({ state }) => state !== "failed"),
+				checks: [...own.checks, ...signIn],
+			};
+		},
 	}),
 	defineMethod({
 		name: "node.resources",

@@ -5,6 +5,7 @@ import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { digest } from "../../../src/audit/entryTypes/facts.ts";
 import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
 import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
+import { actorOf } from "../../api/call.ts";
 import { shortName } from "../../api/common.ts";
 import { jobDetail, jobSummary } from "../../api/jobs/jobs.ts";
 import { defineMethod } from "../registry.ts";
@@ -25,7 +26,7 @@ export const registerMethods = [
 		result: statementSchema,
 		errors: ["data.not_found"],
 		handler: ({ services, caller }, params) =>
-			services.registers.state(params.dataset, params.statement, caller.tokenName),
+			services.registers.state(params.dataset, params.statement, actorOf(caller)),
 	}),
 	defineMethod({
 		name: "processing.show",
@@ -48,7 +49,7 @@ export const registerMethods = [
 		}),
 		result: requestRecordSchema,
 		errors: ["compliance.unknown_right", "compliance.future_request", "data.not_found"],
-		handler: ({ services, caller }, params) => services.registers.openRequest(params, caller.tokenName),
+		handler: ({ services, caller }, params) => services.registers.openRequest(params, actorOf(caller)),
 	}),
 	defineMethod({
 		name: "request.extend",
@@ -58,7 +59,7 @@ export const registerMethods = [
 		result: requestRecordSchema,
 		errors: [...NO_OPEN_REQUEST, "compliance.not_extendable"],
 		handler: ({ services, caller }, params) =>
-			services.registers.extendRequest(params.reference, caller.tokenName),
+			services.registers.extendRequest(params.reference, actorOf(caller)),
 	}),
 	defineMethod({
 		name: "request.close",
@@ -67,7 +68,7 @@ export const registerMethods = [
 		params: z.strictObject({ reference, outcome: z.enum(REQUEST_OUTCOMES) }),
 		result: requestRecordSchema,
 		errors: NO_OPEN_REQUEST,
-		handler: ({ services, caller }, params) => services.registers.closeRequest(params, caller.tokenName),
+		handler: ({ services, caller }, params) => services.registers.closeRequest(params, actorOf(caller)),
 	}),
 	defineMethod({
 		name: "request.list",

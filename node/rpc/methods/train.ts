@@ -3,6 +3,7 @@
  * its schema.
  */
 import { z } from "zod";
+import { actorOf, tokenHolderOf } from "../../api/call.ts";
 import {
 	trainChargeRequest,
 	trainCheckRequest,
@@ -51,7 +52,7 @@ export const trainMethods = [
 		],
 		timeoutMs: 120_000,
 		handler: async (context, params) => {
-			await context.services.train.check(params, context.caller.tokenName);
+			await context.services.train.check(params, tokenHolderOf(context.caller));
 			return {};
 		},
 	}),
@@ -63,7 +64,7 @@ export const trainMethods = [
 		result: z.object({}),
 		errors: ["data.not_found", "data.changed", "budget.exceeded", "budget.unit", "policy.unit"],
 		handler: async (context, params) => {
-			await context.services.train.charge(params, context.caller.tokenName);
+			await context.services.train.charge(params, tokenHolderOf(context.caller), actorOf(context.caller));
 			return {};
 		},
 	}),

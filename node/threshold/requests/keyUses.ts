@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
-import type { CallContext } from "../../api/call.ts";
+import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type {
 	KeyUseView,
@@ -141,7 +141,7 @@ export class KeyUses implements OpeningService {
 	}
 
 	request(heading: SealedHeadingParameters, { caller }: CallContext): OpeningView {
-		return this.#member.openings.request(heading, caller.tokenName);
+		return this.#member.openings.request(heading, actorOf(caller));
 	}
 
 	withdraw({ request }: { request: string }): OpeningView {
@@ -153,7 +153,7 @@ export class KeyUses implements OpeningService {
 	}
 
 	async approve({ request }: { request: string }, { caller }: CallContext): Promise<OpeningRequest> {
-		return await this.#member.openings.approve(request, caller.tokenName);
+		return await this.#member.openings.approve(request, actorOf(caller));
 	}
 
 	reject({ request, reason }: { request: string; reason?: string | undefined }): OpeningRequest {

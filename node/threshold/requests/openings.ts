@@ -75,7 +75,7 @@ export class Openings {
 	/**
 	 * Requests the decryption of a file, or returns the progress of an existing request.
 	 * @param heading set `again` to retry a refused request
-	 * @param by the name of the caller's access token
+	 * @param by the caller's actor
 	 * @throws AlthingError `keys.none`; `seal.unreadable`, `seal.other_federation`
 	 */
 	request(heading: SealedHeadingParameters, by: string): OpeningView {
@@ -148,7 +148,7 @@ export class Openings {
 		const own = asker === this.#options.self ? this.#own.get(id) : undefined;
 		const isAgreed = await this.#options.uses.has(asker, id);
 		if (isAgreed || own !== undefined || this.#options.autoApprove) {
-			if (!isAgreed) await this.#note(held, own?.by ?? "policy");
+			if (!isAgreed) await this.#note(held, own?.by);
 			return { kind: "allow" };
 		}
 		return { kind: "ask" };
@@ -201,10 +201,10 @@ export class Openings {
 		this.#options.publish({ type: "opening.progress", data: { message, ...view } });
 	}
 
-	async #note({ asker, id, use }: HeldRequest, by: string): Promise<void> {
+	async #note({ asker, id, use }: HeldRequest, by: string | undefined): Promise<void> {
 		const { files } = readDescription((use as OpeningUse).description);
 		const subject = files.map(({ name }) => name).join(", ");
-		await this.#options.uses.note({ at: new Date().toISOString(), kind: "opening", id, asker, subject, by });
+		await this.#options.uses.note({ at: new Date().toISOString(), kind: "opening", id, asker, subject }, by);
 	}
 
 	#held(): HeldRequest[] {

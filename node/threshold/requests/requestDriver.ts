@@ -2,6 +2,7 @@
  * Runs the key request protocol over the federation's network, and returns the result of each local request
  * to its caller.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
@@ -20,13 +21,16 @@ import {
 } from "../../../protocols/threshold/requests/index.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
+import { isExcused } from "../../network/excuses.ts";
 import type { Network } from "../../network/port.ts";
 
 const CHANNEL = "key-requests";
 
 export interface RequestDriverOptions {
 	readonly self: SigningKey;
-	readonly network: Pick<Network, "send" | "onMessage"> & { reportFault?(peer: PeerId, code: string): void };
+	readonly network: Pick<Network, "send" | "onMessage" | "versions"> & {
+		reportFault?(peer: PeerId, code: string): void;
+	};
 	/** Returns the key's current epoch, with this node's share. */
 	readonly key: () => CurrentKey | undefined;
 	/** Returns this organization's verdict on a request. An approval must be persisted before this resolves. */
@@ -80,6 +84,7 @@ export class RequestDriver {
 			try {
 				message = decodeKeyRequestMessage(body);
 			} catch (error) {
+				if (isExcused(network, from, error)) return;
 				log.warn({ peer: from, err: error }, "a key request was dropped");
 				network.reportFault?.(from, "threshold.malformed");
 				return;

@@ -138,7 +138,6 @@ export class FederationSignatures {
 			id,
 			asker,
 			subject: nameOf(subject),
-			by: "policy",
 		});
 		return { kind: "allow" };
 	}

@@ -15,7 +15,7 @@ const loggedUseSchema = z.strictObject({
 	asker: z.string(),
 	/** The subject that was signed, or the names of the decrypted files. */
 	subject: z.string(),
-	/** `policy`, or the name of the approver's access token. */
+	/** `policy`, or the approver's actor. */
 	by: z.string(),
 });
 
@@ -33,15 +33,16 @@ export class UseLog {
 	/**
 	 * Persists a use before resolving. Only the first approval of a request is logged, and it also covers
 	 * repeats.
+	 * @param approver absent if the policy agreed. A token may be named `policy` too.
 	 */
-	async note(use: LoggedUse): Promise<void> {
-		const { kind, id, asker, by } = use;
+	async note(use: Omit<LoggedUse, "by">, approver?: string): Promise<void> {
+		const { kind, id, asker } = use;
 		if (await this.has(asker, id)) return;
 		// Omit the subject, because a file name may identify a person.
 		const facts = { use: kind, request: id, asker };
 		await Promise.all([
-			this.#audit.append({ type: "key.used", actor: by === "policy" ? undefined : by, facts }),
-			this.#stored.put(keyOf(asker, id), use),
+			this.#audit.append({ type: "key.used", actor: approver, facts }),
+			this.#stored.put(keyOf(asker, id), { ...use, by: approver ?? "policy" }),
 		]);
 	}
 

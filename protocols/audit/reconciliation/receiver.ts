@@ -73,16 +73,21 @@ export class Receiver {
 		return { cursor: this.#cursor, prove: this.#claims.ask(cosigned) };
 	}
 
-	answered({ cursor, statements, underWay, proofs }: Answer): Finding[] {
+	/**
+	 * @param isNewer whether the sender's build may write entries that this one cannot read. Messages that such an answer
+	 *   leaves out are unconfirmed, as if it had not answered. Its readable entries are checked as always.
+	 */
+	answered({ cursor, statements, underWay, proofs }: Answer, isNewer = () => false): Finding[] {
 		this.#lastAnswered = this.#questions;
 		if (this.#forgotten > 0) return this.giveUp();
 		const isUnbroken =
 			cursor.session === this.#cursor?.session && cursor.next - statements.length === this.#cursor.next;
 		this.#cursor = cursor;
 		const unproven = this.#claims.check(proofs);
-		const { counterparts, missing, unclaimed } = this.#take(statements);
+		const { counterparts, missing, unclaimed, hasIgnored } = this.#take(statements);
 		const unstated = this.#arrived.splice(0, this.#early).filter((hash) => !this.#expected.take(hash));
-		const unexcused = isUnbroken ? unstated.filter((hash) => !this.#excused.take(hash)).length : 0;
+		const isComplete = isUnbroken && !(hasIgnored && statements.some((one) => !readEntry(one)) && isNewer());
+		const unexcused = isComplete ? unstated.filter((hash) => !this.#excused.take(hash)).length : 0;
 		// An excused message still counts as unstated, so a sender that fakes a restart cannot hide it as in
 		// flight.
 		if (!isUnbroken) for (const hash of [...underWay, ...this.#arrived]) this.#excused.add(hash);
@@ -116,9 +121,14 @@ export class Receiver {
 	/**
 	 * @returns this node's counterparts of the sender's entries; the number of messages reported as delivered
 	 *   that have not arrived; and the number of messages in entries that will not be checked against the
-	 *   sender's log for lack of room
+	 *   sender's log for lack of room; and whether a statement was ignored
 	 */
-	#take(statements: readonly Statement[]): { counterparts: Finding[]; missing: number; unclaimed: number } {
+	#take(statements: readonly Statement[]): {
+		counterparts: Finding[];
+		missing: number;
+		unclaimed: number;
+		hasIgnored: boolean;
+	} {
 		const here = new Tally();
 		for (const hash of this.#arrived) here.add(hash);
 		const found = (hashes: readonly string[]) => hashes.filter((hash) => here.take(hash)).length;
@@ -146,7 +156,7 @@ export class Receiver {
 			const own = { ...facts, peer: this.#peer, messages, senderIndex: index, senderLeafHash: toHex(hash) };
 			if (messages > 0) counterparts.push({ type: "messages.received", job, facts: own });
 		}
-		return { counterparts, missing, unclaimed };
+		return { counterparts, missing, unclaimed, hasIgnored: opened.length < statements.length };
 	}
 
 	/**
@@ -154,20 +164,24 @@ export class Receiver {
 	 * is ignored.
 	 */
 	#entryOf(statement: Statement): Entry<"messages.sent"> | undefined {
-		try {
-			const entry = decodeEntry(statement.leaf);
-			if (entry.type !== "messages.sent") return undefined;
-			const { peer, messages, digest } = entry.facts;
-			return peer === this.#self && messages === messagesIn(statement) && digest === digestOf(statement)
-				? entry
-				: undefined;
-		} catch (error) {
-			if (hasCode(error, "audit.bad_entry")) return undefined;
-			throw error;
-		}
+		const entry = readEntry(statement);
+		if (entry?.type !== "messages.sent") return undefined;
+		const { peer, messages, digest } = entry.facts;
+		return peer === this.#self && messages === messagesIn(statement) && digest === digestOf(statement)
+			? entry
+			: undefined;
 	}
 
 	#unconfirmed(messages: number): Finding[] {
 		return messages === 0 ? [] : [{ type: "messages.unconfirmed", facts: { peer: this.#peer, messages } }];
+	}
+}
+
+function readEntry({ leaf }: Statement): Entry | undefined {
+	try {
+		return decodeEntry(leaf);
+	} catch (error) {
+		if (hasCode(error, "audit.bad_entry")) return undefined;
+		throw error;
 	}
 }

@@ -18,6 +18,7 @@ import { blame } from "../faults.ts";
 import type { Out } from "../outputs.ts";
 import type { Proposal } from "../version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
+import { earliestAmendmentMs } from "./amendments.ts";
 import { Gathering } from "./gathering.ts";
 import { PendingRequests } from "./pendingRequests.ts";
 
@@ -37,6 +38,8 @@ export interface ApprovalsOptions {
 
 export class Approvals {
 	readonly pending = new PendingRequests();
+	/** The ids of all requests that this member has ever stored, including replaced and decided ones. */
+	readonly stored = new Set<string>();
 	readonly #options: ApprovalsOptions;
 	readonly #gathering = new Gathering();
 
@@ -50,7 +53,7 @@ export class Approvals {
 	 */
 	restore(out: Out, chain: CharterChain, promises: readonly FederationWriteAhead[], nowMs: number): void {
 		for (const promise of promises) {
-			if (promise.kind === "request") this.#restoreRequest(chain, promise.request);
+			if (promise.kind === "request") this.#restoreRequest(chain, promise.request, promise.rulesVersion);
 			if (promise.kind === "verdict") this.pending.judge(chain, promise.verdict);
 		}
 		const { self, policy } = this.#options;
@@ -83,7 +86,8 @@ export class Approvals {
 	ask(chain: CharterChain, change: Change): (out: Out, nowMs: number) => void {
 		const { self, unixMs } = this.#options;
 		// The newer of two requests on a subject wins, so the time must increase even if the clock went back.
-		const requestedMs = Math.max(unixMs(), this.pending.newestOf(self.peer) + 1);
+		const earliestMs = change.kind === "rules" ? earliestAmendmentMs(chain) : 0;
+		const requestedMs = Math.max(unixMs(), this.pending.newestOf(self.peer) + 1, earliestMs);
 		const requestedAt = new Date(requestedMs).toISOString();
 		const request = signChangeRequest(self, chain.federationId, requestedAt, change);
 		this.pending.add(chain, request, this.#createdAt(chain));
@@ -159,16 +163,20 @@ export class Approvals {
 
 	/** Persists and forwards a new request, and applies the approval policy. */
 	#announce(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, nowMs: number): void {
+		this.stored.add(requestIdOf(request));
 		this.#gathering.news(nowMs);
 		if (request.change.kind === "join") this.#gathering.arrived(request.change.ticket);
-		out.persist(encodeWriteAhead({ kind: "request", request }));
+		const rulesVersion = this.pending.amendments.rulesVersionOf(request);
+		out.persist(encodeWriteAhead({ kind: "request", request, ...(rulesVersion && { rulesVersion }) }));
 		// The first recipient broadcasts it, and gossip reaches the members that it misses.
 		if (from === request.author) out.sendAll(this.#others(chain), { kind: "request", request });
 		if (this.#options.policy.autoApprove(request)) this.judge(out, chain, requestIdOf(request), true, nowMs);
 		out.output({ kind: "pending", requests: this.pending.list(chain) });
 	}
 
-	#restoreRequest(chain: CharterChain, request: ChangeRequest): void {
+	#restoreRequest(chain: CharterChain, request: ChangeRequest, rulesVersion: number | undefined): void {
+		this.stored.add(requestIdOf(request));
+		if (rulesVersion !== undefined) this.pending.amendments.note(request, rulesVersion);
 		try {
 			this.pending.add(chain, request, this.#createdAt(chain));
 		} catch (error) {

@@ -10,6 +10,7 @@ import { type Ticket, ticketKey } from "../charter/ticket.ts";
 import { JOIN_SLOTS, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_SLOTS } from "../constants.ts";
 import type { PendingRequest } from "../outputs.ts";
 import type { Verified } from "../version/proposal.ts";
+import { Amendments } from "./amendments.ts";
 import { RequestPace } from "./requestPace.ts";
 
 /**
@@ -17,17 +18,18 @@ import { RequestPace } from "./requestPace.ts";
  * out other requests, including its own expulsion.
  */
 export class PendingRequests implements Verified {
+	readonly amendments = new Amendments();
 	readonly #requests = new Map<string, { request: ChangeRequest; verdicts: Map<PeerId, Verdict> }>();
 	readonly #pace = new RequestPace();
 
 	/**
 	 * Adds a signed request that applies to the chain's head at `createdAt` (ISO 8601).
-	 * @returns false if it is already known or superseded by a newer request of its author
+	 * @returns false if it is already known, superseded by a newer request of its author, or an outdated amendment
 	 * @throws AlthingError if it does not apply, or `federation.too_many_requests`
 	 */
 	add(chain: CharterChain, request: ChangeRequest, createdAt: string): boolean {
 		const id = requestIdOf(request);
-		if (this.#requests.has(id)) return false;
+		if (this.#requests.has(id) || this.amendments.wouldRevert(chain, [request])) return false;
 		chain.outcomeOf([request], createdAt);
 		if (request.change.kind === "join") {
 			this.#requirePlace(chain, request.change.ticket);
@@ -37,6 +39,7 @@ export class PendingRequests implements Verified {
 		if (older !== undefined && !isNewer(request, older)) return false;
 		if (!this.#pace.take(request, Date.parse(createdAt))) throw tooMany("arrived in the last hour");
 		if (older !== undefined) this.#requests.delete(requestIdOf(older));
+		this.amendments.note(request, chain.lastAmended.version);
 		this.#requests.set(id, { request, verdicts: new Map() });
 		return true;
 	}
@@ -62,7 +65,7 @@ export class PendingRequests implements Verified {
 	prune(chain: CharterChain, createdAt: string): boolean {
 		let dropped = false;
 		for (const [id, { request }] of this.#requests) {
-			if (applies(chain, [request], createdAt)) continue;
+			if (this.#applies(chain, [request], createdAt)) continue;
 			this.#requests.delete(id);
 			dropped = true;
 		}
@@ -74,8 +77,8 @@ export class PendingRequests implements Verified {
 		const chosen: ChangeRequest[] = [];
 		for (const { request, approvals, approvalsNeeded } of this.list(chain)) {
 			if (approvals.length < approvalsNeeded || chosen.length >= MAX_CHANGES) continue;
-			// Requests can conflict, such as two joins with the same ticket or two expulsions of the same peer.
-			if (applies(chain, [...chosen, request], createdAt)) chosen.push(request);
+			// Requests can conflict, such as two amendments, or two joins with the same ticket.
+			if (this.#applies(chain, [...chosen, request], createdAt)) chosen.push(request);
 		}
 		return chosen;
 	}
@@ -121,6 +124,15 @@ export class PendingRequests implements Verified {
 		return [...(this.#requests.get(requestId)?.verdicts.values() ?? [])];
 	}
 
+	#applies(chain: CharterChain, changes: readonly ChangeRequest[], createdAt: string): boolean {
+		try {
+			chain.outcomeOf(changes, createdAt);
+			return !this.amendments.wouldRevert(chain, changes);
+		} catch {
+			return false;
+		}
+	}
+
 	/**
 	 * Limits join requests per ticket and per inviter, because a candidate can create any number of keys but
 	 * cannot create tickets.
@@ -162,13 +174,4 @@ function isNewer(a: ChangeRequest, b: ChangeRequest): boolean {
 
 function tooMany(which: string): AlthingError {
 	return new AlthingError("federation.too_many_requests", `Too many requests ${which}; ask again later.`);
-}
-
-function applies(chain: CharterChain, changes: readonly ChangeRequest[], createdAt: string): boolean {
-	try {
-		chain.outcomeOf(changes, createdAt);
-		return true;
-	} catch {
-		return false;
-	}
 }

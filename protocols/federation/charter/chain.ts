@@ -162,6 +162,12 @@ export class CharterChain implements ChainHistory {
 		return (this.links.at(-1) as ChainLink).charter;
 	}
 
+	/** The version that set the rules in force: the newest one with an amendment, or the founding charter. */
+	get lastAmended(): Charter {
+		const amends = ({ charter }: ChainLink) => charter.changes.some(({ change }) => change.kind === "rules");
+		return (this.links.findLast(amends) ?? (this.links[0] as ChainLink)).charter;
+	}
+
 	/** The members that decide the next version. */
 	get electorate(): Electorate {
 		return electorateOf(this.head);

@@ -18,11 +18,13 @@ export const organizationName = z
 export const federationIdText = z.string().regex(/^[0-9a-f]{64}$/, "must be 64 lower-case hex digits");
 
 /** Bounded so that a charter of the largest federation fits one message. */
+export const MAX_ADDRESSES = 4;
+
 export const addresses = z
 	.array(
 		z.string().min(1).max(256).refine(isMultiaddr, "must be a multiaddr such as /ip4/192.0.2.1/tcp/4001"),
 	)
-	.max(4);
+	.max(MAX_ADDRESSES);
 
 export const declarationSchema = z.strictObject({
 	organization: organizationName,

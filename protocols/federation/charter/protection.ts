@@ -25,7 +25,6 @@ function guaranteeOf(charter: Charter): string {
 	return `This federation is protected against up to ${corruptMembers(corruption)} of ${members}, who can submit false data or ${stalled} but cannot forge a decision or break a job's disclosure statement while its other assumptions hold`;
 }
 
-/** No command changes `assumedCorruptFraction`, so a different value requires a new federation. */
 function remedyOf(charter: Charter): string {
 	const wanted = electorateOf(charter).corruption + 1;
 	const members = charter.members.length;
@@ -35,10 +34,11 @@ function remedyOf(charter: Charter): string {
 	if (grown <= MAX_MEMBERS) ways.push(`grow to ${grown} members`);
 	// Require more than three times as many members as corrupt ones, so that the corrupt members cannot block
 	// decisions.
-	const founded = Math.max(members, 3 * wanted + 1);
-	if (founded < grown && founded <= MAX_MEMBERS) {
-		const fraction = Math.ceil((1000 * wanted) / founded) / 1000;
-		ways.push(`found a federation of ${founded} with assumedCorruptFraction ${fraction}`);
+	const needed = Math.max(members, 3 * wanted + 1);
+	if (needed < grown && needed <= MAX_MEMBERS) {
+		const fraction = Math.ceil((1000 * wanted) / needed) / 1000;
+		const size = needed > members ? `grow to ${needed} and ` : "";
+		ways.push(`${size}amend assumedCorruptFraction to ${fraction}`);
 	}
 	if (ways.length === 0) return "no federation withstands more";
 	return `to withstand ${corruptMembers(wanted)}, ${ways.join(" or ")}`;

@@ -58,6 +58,25 @@ export function verifyTicket(ticket: Ticket): boolean {
 	return verifySignature(ticket.inviter, signedBytes(unsigned), signature);
 }
 
+/**
+ * Checks that an organization can ask to join with a ticket at a Unix time.
+ * @throws AlthingError `federation.ticket_expired` | `federation.bad_ticket`
+ */
+export function requireUsable(ticket: Ticket, organization: string, unixMs: number): void {
+	if (Date.parse(ticket.expiresAt) < unixMs) {
+		throw new AlthingError(
+			"federation.ticket_expired",
+			`This ticket expired at ${ticket.expiresAt}; ask for a new one.`,
+		);
+	}
+	if (!verifyTicket(ticket) || ticket.organization !== organization) {
+		throw new AlthingError(
+			"federation.bad_ticket",
+			`This ticket is for "${ticket.organization}", not for "${organization}".`,
+		);
+	}
+}
+
 /** Key of a ticket in the set of used ones. */
 export function ticketKey(ticket: Ticket): string {
 	return toHex(ticket.id);
@@ -88,16 +107,18 @@ export function parseTicket(text: string): Ticket {
 		throw badTicket("it is incomplete or was changed; copy the whole ticket again", cause);
 	}
 	const parsed = ticketSchema.safeParse(decoded);
-	if (!parsed.success) throw badTicket(issueText(parsed.error));
+	if (!parsed.success)
+		throw badTicket(`${issueText(parsed.error)}. If a newer release made it, upgrade this node`);
 	if (!verifyTicket(parsed.data)) throw badTicket("its signature does not match; it was changed or forged");
 	return parsed.data;
 }
 
-/** Returns the peers that a candidate contacts: the inviter and every peer in the ticket's addresses. */
+/** Returns the peers that a candidate contacts: the inviter and the peer at the end of each address, but no relay. */
 export function peersOf(ticket: Ticket): PeerId[] {
 	const named = ticket.addresses.flatMap((address) =>
 		multiaddr(address)
 			.getComponents()
+			.slice(-1)
 			.filter(({ name }) => name === "p2p")
 			.map(({ value }) => value ?? ""),
 	);

@@ -10,7 +10,7 @@ const MAX_MESSAGE_BYTES = INLINE_BYTES + 2048;
 /** The number of earlier failed computations in this job. */
 const trial = z.int().min(0).max(1_000_000).default(0);
 
-const roundMessageSchema = z.union([
+export const roundMessageSchema = z.union([
 	z.strictObject({
 		round: z.int().min(0).max(1_000_000),
 		trial,

@@ -11,7 +11,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
-import type { DecisionMessage, DecisionSink, Kept } from "../../decision/index.ts";
+import { type DecisionMessage, type DecisionSink, type Kept, quorum } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import type { Wait } from "../../wait.ts";
 import type { MpcOutput, MpcTaskResult, Step } from "../contract.ts";
@@ -149,6 +149,35 @@ export class MpcRounds
 
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): RoundStep {
 		return this.#each(nowMs, (job) => job.connectivity(peer, connected, nowMs));
+	}
+
+	/**
+	 * Returns the parties among `departed` without which the job cannot finish. The others can decide to repeat a round
+	 * without them if they are enough, and if none of its results may be known.
+	 */
+	lacks(departed: readonly PeerId[]): PeerId[] {
+		if (this.#current === undefined) return [];
+		const { parties, gone, job } = this.#current;
+		const { corruption, settingWithout } = this.#options;
+		const silent = departed.filter((peer) => parties.includes(peer));
+		const votes = quorum({ members: parties, corruption: Math.min(corruption, parties.length) });
+		const canRepeat =
+			!job.mayBeOpened &&
+			parties.length - silent.length >= votes &&
+			settingWithout([...gone, ...silent.map((peer) => ({ peer, why: "left" }) as const)]) !== undefined;
+		return canRepeat ? [] : silent;
+	}
+
+	/** Proposes to continue without parties that have left the federation, as it would after their long silence. */
+	leaveOut(departed: readonly PeerId[], nowMs: number): RoundStep {
+		const current = this.#current;
+		if (!this.#isUnderWay || current === undefined || !this.#mayGiveUp(current)) return {};
+		const silent = departed.filter((peer) => current.parties.includes(peer));
+		if (silent.length === 0 || this.lacks(silent).length > 0) return {};
+		const out = this.#collector();
+		const reason = `${silent[0]} is no longer a member of the federation. Propose the job again`;
+		this.#giveUp(out, current, { code: "mpc.silent", reason, cheaters: [], silent }, nowMs);
+		return out.effects();
 	}
 
 	receive(from: PeerId, received: RoundMessage, nowMs: number, blob?: Uint8Array): RoundStep {
@@ -423,10 +452,13 @@ export class MpcRounds
 			silent.length > 0
 				? `no message has arrived from ${silent.join(", ")} for an hour`
 				: "the computation has stalled for an hour, though every awaited party responds";
-		const hasStopped = this.#aftermaths.get(current.trial)?.hasStopped === true;
-		if (missing.length > 0 && !hasStopped && !current.job.mayBeOpened)
+		if (missing.length > 0 && this.#mayGiveUp(current))
 			this.#giveUp(out, current, { code: "mpc.silent", reason, cheaters: [], silent }, nowMs);
 		return out.effects();
+	}
+
+	#mayGiveUp({ trial, job }: Computation): boolean {
+		return this.#aftermaths.get(trial)?.hasStopped !== true && !job.mayBeOpened;
 	}
 
 	/** Stops computing and announces the reason. */

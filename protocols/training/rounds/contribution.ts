@@ -101,6 +101,14 @@ export class Contribution {
 		out.output({ kind: "withdrawn", round: this.#round, code, reason: error.message });
 	}
 
+	/** Undoes a withdrawal, so that the next request repeats the task that failed. */
+	rejoin(): void {
+		if (!this.#withdrawn) return;
+		this.#withdrawn = false;
+		this.#absent = false;
+		this.#computing = this.#computed !== undefined;
+	}
+
 	/**
 	 * Requests the charge once the vector is ready and wanted. Each iteration is charged separately, because
 	 * its sum can still be decided after a later one has begun.

@@ -14,7 +14,7 @@ import type { JobState } from "../jobState.ts";
 import type { Membership } from "../membership.ts";
 import type { TrainingMessage } from "../messages.ts";
 import type { CatchUp } from "../recovery/catchUp.ts";
-import type { RoundResult } from "../result.ts";
+import { type RoundResult, resultHash } from "../result.ts";
 import { encodeWriteAhead, type TrainingWriteAhead } from "../writeAhead.ts";
 import type { Consent } from "./consent.ts";
 import type { OpenRounds, Round } from "./openRounds.ts";
@@ -71,7 +71,7 @@ export class RoundLifecycle {
 		const round = rounds.get(number) ?? this.#open(out, chain.head, nowMs);
 		if (!consent.allows(out, round.start, round.rules)) return;
 		this.#relay(out, number, round.sum.startFrom(previous, nowMs), nowMs);
-		if (number < this.#options.rounds) {
+		if (chain.hasInputs) {
 			if (excluded.includes(this.#options.self.peer)) {
 				const reason =
 					"this organization is excluded because it provably violated the protocol in an earlier round";
@@ -196,15 +196,22 @@ export class RoundLifecycle {
 		if (chain.head.round === head.round) rounds.suspend(head.round);
 		chain.advance(head);
 		rounds.dropBefore(out, head.round - 1);
-		this.certifyIfProven(out);
+		this.certifyIfProven(out, record.kind === "certified");
 		if (!chain.done) this.enter(out, nowMs);
 	}
 
-	/** Certifies the head if its proof has already arrived. */
-	certifyIfProven(out: Collector): void {
-		const { previous } = this.#parts.chain.head;
-		const proof = this.#parts.catchUp.proofOf(previous);
-		if (proof !== undefined) this.#certify(out, previous, proof);
+	/**
+	 * Certifies the head if its proof has already arrived.
+	 * @param isWritten whether the journal has that proof. A restart must not undo a round that was reported and settled
+	 */
+	certifyIfProven(out: Collector, isWritten = false): void {
+		const { chain, catchUp } = this.#parts;
+		const { previous, last: content, round } = chain.head;
+		const proof = catchUp.proofOf(previous);
+		if (proof === undefined) return;
+		if (!isWritten && content !== undefined && chain.certified.round < round)
+			out.persist(encodeWriteAhead({ kind: "certified", result: { content, proof } }));
+		this.#certify(out, previous, proof);
 	}
 
 	/** @param hash of the result that the current round's decision starts from */
@@ -218,24 +225,30 @@ export class RoundLifecycle {
 			return;
 		}
 		if (last === undefined || chain.certified.round >= head.round) return;
-		const round = rounds.get(last.round);
-		const isReleased = round !== undefined && last.outcome === "released";
-		const invited = isReleased ? round.rules.askedIn(last.attempt, last.survivors) : last.survivors;
+		const { impliedResult } = chain;
+		if (impliedResult !== undefined) this.#report(out, impliedResult);
 		chain.certifyHead(proof);
 		if (head.round <= chain.recorded) out.output({ kind: "recovered", content: last });
-		else
-			out.output({
-				kind: "round",
-				content: last,
-				resultHash: previous,
-				generation: round?.start.generation ?? head.generation,
-				opened: rounds.openedIn(last),
-				invited,
-			});
+		else this.#report(out, last);
 		if (!chain.done) return;
 		rounds.discardSecrets(out, rounds.numbers);
 		out.output({ kind: "done", rounds: chain.round });
 		for (const peer of membership.others) catchUp.sendStatus(out, peer, false);
+	}
+
+	#report(out: Collector, content: RoundResult): void {
+		const { chain, rounds } = this.#parts;
+		const { attempt, survivors, outcome } = content;
+		const round = rounds.get(content.round);
+		out.output({
+			kind: "round",
+			content,
+			resultHash: resultHash(content),
+			generation: round?.start.generation ?? chain.head.generation,
+			opened: rounds.openedIn(content),
+			invited:
+				round !== undefined && outcome === "released" ? round.rules.askedIn(attempt, survivors) : survivors,
+		});
 	}
 
 	/** Handles a current round that has stalled, after its decision or before it. */
@@ -245,10 +258,13 @@ export class RoundLifecycle {
 	}
 
 	#voidIfLost(out: Collector, nowMs: number): void {
-		const { chain, rounds } = this.#parts;
+		const { chain, membership, rounds } = this.#parts;
 		const round = rounds.get(chain.head.round);
 		if (round?.decidedMs === undefined || round.released !== undefined || chain.done) return;
-		if (chain.head.round >= this.#options.rounds || nowMs - round.decidedMs < this.#voidAfterMs) return;
+		// A fixed set has to wait for a missing participant anyway, and its shares may still unmask the sum.
+		if (this.#options.fixedSet && membership.others.some((peer) => !membership.connected.has(peer)))
+			round.decidedMs = nowMs;
+		if (!chain.hasInputs || nowMs - round.decidedMs < this.#voidAfterMs) return;
 		this.outcomes.lost(out, round, nowMs);
 	}
 

@@ -7,6 +7,7 @@ import { DEFAULT_TIMING, type RoundSum, SecureSum, type SumOutput } from "../../
 import { stepSlot } from "../certified.ts";
 import type { Checkpoint, Restored, Voided } from "../checkpoint.ts";
 import type { Collector, TrainingJobOptions } from "../contract.ts";
+import { isFinal } from "../ending.ts";
 import type { Membership } from "../membership.ts";
 import type { RoundResult } from "../result.ts";
 import { RoundRules } from "../roundRules.ts";
@@ -19,6 +20,7 @@ export interface Round {
 	readonly start: Checkpoint;
 	readonly sum: RoundSum;
 	readonly openedMs: number;
+	/** When the sum was decided or, with a fixed set, when a participant was last away since then. */
 	decidedMs?: number;
 	/** The unmasked sum, held until the federation's key yields the round's beacon. */
 	opened?: Released;
@@ -26,6 +28,8 @@ export interface Round {
 	voided?: Voided;
 	beacon?: "asked" | Uint8Array;
 	released?: Omit<Released, "sum">;
+	/** With a fixed set: the participants that a session was last seen waiting for. */
+	missing?: readonly PeerId[];
 	/** The coordinator that was last reported. */
 	leader?: PeerId;
 }
@@ -76,9 +80,10 @@ export class OpenRounds {
 	}
 
 	/** The round after the last has no inputs: its decision only certifies the final result. */
-	#sumFor({ round: number, generation }: Checkpoint, rules: RoundRules): RoundSum {
-		const { self, rounds, timing = DEFAULT_TIMING, beaconKey, isKeyNew } = this.#options;
-		const isLast = number >= rounds;
+	#sumFor(start: Checkpoint, rules: RoundRules): RoundSum {
+		const { round: number, generation } = start;
+		const { self, timing = DEFAULT_TIMING, beaconKey, isKeyNew } = this.#options;
+		const isLast = isFinal(this.#options, start);
 		const { records = [], held = new Map() } = this.#written.get(number) ?? {};
 		const decision = {
 			self,

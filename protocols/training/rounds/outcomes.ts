@@ -127,6 +127,7 @@ export class Outcomes {
 			metrics: { ...result.metrics },
 			previous: start.previous,
 			coordinator: proposer,
+			...(result.finished === true ? { finished: true } : {}),
 			...leftOutOf(survivors, result.leftOut, screening?.leftOut),
 			...nextExclusion(start, screening?.offenders.map(({ peer }) => peer) ?? []),
 			...nextGeneration(start, round.sum.value?.generation),

@@ -10,8 +10,8 @@ import { Preparation } from "./preparation.ts";
 type Relay = (out: Collector, round: number, effects: RoundEffects, nowMs: number) => void;
 
 export class OwnInput {
-	readonly #options: Pick<TrainingJobOptions, "self" | "rounds">;
-	readonly #chain: Pick<CheckpointChain, "head">;
+	readonly #options: Pick<TrainingJobOptions, "self" | "fixedSet">;
+	readonly #chain: Pick<CheckpointChain, "head" | "hasInputs">;
 	readonly #rounds: Pick<OpenRounds, "get">;
 	readonly #relay: Relay;
 	readonly #contribution = new Contribution();
@@ -19,8 +19,8 @@ export class OwnInput {
 	readonly #preparation: Preparation | undefined;
 
 	constructor(
-		options: Pick<TrainingJobOptions, "self" | "rounds" | "buffer">,
-		chain: Pick<CheckpointChain, "head">,
+		options: Pick<TrainingJobOptions, "self" | "fixedSet" | "buffer">,
+		chain: Pick<CheckpointChain, "head" | "hasInputs">,
 		rounds: Pick<OpenRounds, "get">,
 		relay: Relay,
 	) {
@@ -48,6 +48,8 @@ export class OwnInput {
 
 	/** An iteration's session asks for the input. */
 	wanted(out: Collector, iteration: number, nowMs: number): void {
+		// No sum can complete without this node, so a failure must not keep it out of the round for good.
+		if (this.#options.fixedSet) this.#contribution.rejoin();
 		this.#contribution.want(out, iteration);
 		this.#provide(out, nowMs);
 		this.#reportAbsence(out, nowMs);
@@ -68,7 +70,7 @@ export class OwnInput {
 
 	/** Buffered rounds: training from this model version has finished. */
 	prepared(out: Collector, version: number, result: TrainingTaskResult | Error, nowMs: number): void {
-		if (this.#chain.head.round >= this.#options.rounds) return;
+		if (!this.#chain.hasInputs) return;
 		if (result instanceof Error) {
 			this.#preparation?.failed();
 			this.#contribution.withdraw(out, result);
@@ -104,8 +106,9 @@ export class OwnInput {
 		this.#relay(out, number, round.sum.provideInput(iteration, vector, nowMs, publicPart), nowMs);
 	}
 
-	/** Notifies a session that is waiting for an input that will not come. */
+	/** Notifies a session that is waiting for an input that will not come, unless it cannot do without. */
 	#reportAbsence(out: Collector, nowMs: number): void {
+		if (this.#options.fixedSet) return;
 		const { round: number } = this.#chain.head;
 		const iteration = this.#contribution.missedBy;
 		const sum = this.#rounds.get(number)?.sum;

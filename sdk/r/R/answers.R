@@ -10,9 +10,18 @@ as_object <- function(value) {
 }
 
 # Parameters as the node reads them; what is NULL is left out.
-json_of <- function(parameters) {
+# isLossless: whether numbers keep all their digits, as a study's do. Other calls keep jsonlite's 15, so that a computed
+#   bound gives the same schema in every version of this package.
+json_of <- function(parameters, isLossless = inherits(parameters[["spec"]], "althing_study_job")) {
   parameters <- as_object(parameters[!vapply(parameters, is.null, NA)])
-  as.character(jsonlite::toJSON(parameters, auto_unbox = TRUE, null = "null", na = "null", digits = NA))
+  if (isLossless) parameters <- rapply(parameters, with_all_digits, "numeric", how = "replace")
+  as.character(jsonlite::toJSON(
+    parameters, auto_unbox = TRUE, null = "null", na = "null", digits = NA, json_verbatim = isLossless
+  ))
+}
+
+with_all_digits <- function(number) {
+  if (length(number) == 1 && is.finite(number)) structure(sprintf("%.17g", number), class = "json") else number
 }
 
 answer_of <- function(text) {

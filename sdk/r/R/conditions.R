@@ -10,13 +10,24 @@ refusal <- function(message, code, facts = list(), status = NULL) {
 warn_about <- function(result) {
   # A release of several queries has one list of warnings beside its answers.
   answer <- if (!is.list(result)) NULL else if (is.null(result[["answers"]])) result[["answer"]] else result
-  for (one in if (is.list(answer)) answer[["warnings"]]) {
-    warning(structure(
-      class = c(one$code, "althing_warning", "warning", "condition"),
-      list(message = sprintf("%s (%s)", one$message, one$code), call = NULL, code = one$code)
-    ))
-  }
+  for (one in if (is.list(answer)) answer[["warnings"]]) warning(coded_caution(one))
   result
+}
+
+# A warning of class `code`.
+caution <- function(message, code, class = NULL) {
+  structure(
+    class = c(code, class, "althing_warning", "warning", "condition"),
+    list(message = message, call = NULL, code = code)
+  )
+}
+
+# Other organizations choose names, formulas and levels, and a terminal obeys control characters.
+printable <- function(text) gsub("[\u0001-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]", "?", text, perl = TRUE)
+
+# one: a list of `code` and `message`.
+coded_caution <- function(one, prefix = NULL, class = NULL) {
+  caution(printable(paste0(prefix, one$message, " (", one$code, ")")), one$code, class)
 }
 
 # The error of a problem document (RFC 9457).

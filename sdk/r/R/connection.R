@@ -49,6 +49,15 @@ data_directory <- function(directory) {
   path.expand(directory %||% if (nzchar(from)) from else "~/.althing")
 }
 
+# The name that the node records with the data directory's token, as the command line chooses it. NULL if there is none.
+user_header <- function() {
+  names <- c(Sys.getenv(c("ALTHING_USER", "SUDO_USER")), setdiff(Sys.info()[["effective_user"]], "unknown"))
+  name <- Find(nzchar, names)
+  if (is.null(name)) return(NULL)
+  # In the C locale, the bytes are already UTF-8, and converting would escape them.
+  paste0("%", charToRaw(if (validUTF8(name)) name else enc2utf8(name)), collapse = "")
+}
+
 read_token <- function(path) {
   if (file.access(path, 4) == 0) return(trimws(readLines(path, 1, warn = FALSE)))
   stop(refusal(
@@ -86,7 +95,7 @@ base_url <- function(where) if (grepl("://", where, fixed = TRUE)) where else "h
 perform <- function(wire, path, seconds, body = NULL, headers = list()) {
   request <- httr2::request(paste0(base_url(wire$where), path))
   request <- do.call(httr2::req_options, c(list(request), wire$options))
-  request <- httr2::req_headers(request, Authorization = paste("Bearer", wire$token))
+  request <- httr2::req_headers(request, Authorization = paste("Bearer", wire$token), `Althing-User` = user_header())
   if (length(headers) > 0) request <- do.call(httr2::req_headers, c(list(request), headers))
   request <- httr2::req_timeout(request, seconds)
   request <- httr2::req_error(request, is_error = function(response) FALSE)

@@ -68,7 +68,7 @@ estimate_text <- function(value, interval) {
 }
 
 state_text <- function(job) {
-  paste0(job$name, ": ", job$state, if (!is.null(job$reason)) paste0(" (", job$reason, ")"))
+  printable(paste0(job$name, ": ", job$state, if (!is.null(job$reason)) paste0(" (", job$reason, ")")))
 }
 
 # Curves with their 95 % bands, and the final evaluation as a point with an error bar.

@@ -24,6 +24,8 @@
 #'
 #'   A private fit has no standard errors. Its `noise` estimates the standard deviation that the privacy noise adds to
 #'   each coefficient; sampling error comes on top of it.
+#' @seealso [study_glm()] fits gaussian, binomial and Poisson models without an R process at the other organizations,
+#'   and has standard errors with differential privacy too.
 #' @examples
 #' \dontrun{
 #' model <- glm_model(died ~ age + lactate, binomial(), bounds = list(age = c(18, 100), lactate = c(0, 20)))

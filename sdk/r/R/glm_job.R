@@ -24,6 +24,8 @@
 #'   person. The guarantee assumes it. The default is 1.
 #' @return A job for [althing_train()] or `node$job$submit(spec = ...)`. It has 25 rounds, or 40 with `epsilon`. A private
 #'   fit needs all 40, and gains little from more.
+#' @seealso [study_glm()] fits gaussian, binomial and Poisson models without an R process at the other organizations,
+#'   and has standard errors with differential privacy too.
 #' @export
 glm_job <- function(name, model, epsilon = NULL, records = NULL, delta = 1e-6, rows_per_person = NULL,
                     sites_per_person = NULL) {

@@ -7,6 +7,8 @@
 #' @return `predict`: a number for each row. It is `NA` where a variable has no value that the model knows, and, with a
 #'   warning, where the prediction depends on an aliased coefficient. A value beyond its bounds counts as the bound, with a
 #'   warning. `vcov` is an error unless the fit is exact.
+#' @seealso [study_glm()] fits gaussian, binomial and Poisson models without an R process at the other organizations,
+#'   and has standard errors with differential privacy too.
 #' @name althing_glm
 NULL
 
@@ -61,14 +63,18 @@ summary.althing_glm <- function(object, ...) {
   if (is.null(object$vcov)) {
     object$table <- cbind(Estimate = estimates, `Noise SD` = object$noise)
   } else {
-    errors <- sqrt(diag(object$vcov))
-    ratios <- estimates / errors
-    isFixed <- has_fixed_dispersion(object$model)
-    chances <- 2 * if (isFixed) stats::pnorm(-abs(ratios)) else stats::pt(-abs(ratios), object$df.residual)
-    object$table <- cbind(estimates, errors, ratios, chances)
-    colnames(object$table) <- c("Estimate", "Std. Error", if (isFixed) c("z value", "Pr(>|z|)") else c("t value", "Pr(>|t|)"))
+    object$table <- wald_table(estimates, object$vcov, if (has_fixed_dispersion(object$model)) Inf else object$df.residual)
   }
   structure(object, class = "summary.althing_glm")
+}
+
+# The coefficients of summary.glm(). df: of Student's t, or Inf for the normal distribution.
+wald_table <- function(estimates, vcov, df) {
+  errors <- sqrt(diag(vcov))
+  ratios <- estimates / errors
+  table <- cbind(estimates, errors, ratios, 2 * stats::pt(-abs(ratios), df))
+  colnames(table) <- c("Estimate", "Std. Error", if (is.finite(df)) c("t value", "Pr(>|t|)") else c("z value", "Pr(>|z|)"))
+  table
 }
 
 #' @export

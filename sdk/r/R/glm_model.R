@@ -35,6 +35,8 @@ LINKS <- list(
 #' glm_model(died ~ age * ward + log1p(lactate), binomial(),
 #'   bounds = list(age = c(18, 100), lactate = c(0, 20)),
 #'   levels = list(ward = c("medicine", "surgery")))
+#' @seealso [study_glm()] fits gaussian, binomial and Poisson models without an R process at the other organizations,
+#'   and has standard errors with differential privacy too.
 #' @export
 glm_model <- function(formula, family = stats::gaussian(), bounds = list(), levels = list(), weights = NULL,
                       contrasts = NULL, person = NULL) {

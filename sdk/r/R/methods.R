@@ -15,12 +15,15 @@ methods_of <- function(call) {
     federation = list(
       create = function(name, rules = NULL) call("federation.create", list(name = name, rules = as_object(rules))),
       invite = function(organization, expiresInHours = NULL) call("federation.invite", list(organization = organization, expiresInHours = expiresInHours)),
-      join = function(ticket, declaration = NULL) call("federation.join", list(ticket = ticket, declaration = as_object(declaration))),
+      join = function(ticket, declaration = NULL, waitSeconds = NULL) call("federation.join", list(ticket = ticket, declaration = as_object(declaration), waitSeconds = waitSeconds)),
       pending = function() call("federation.pending", list()),
       approve = function(requestId) call("federation.approve", list(requestId = requestId)),
       reject = function(requestId, reason = NULL) call("federation.reject", list(requestId = requestId, reason = reason)),
       show = function() call("federation.show", list()),
       charter = function(version = NULL) call("federation.charter", list(version = version)),
+      rules = function() call("federation.rules", list()),
+      preview = function(rules, basedOnVersion = NULL) call("federation.preview", list(rules = rules, basedOnVersion = basedOnVersion)),
+      amend = function(rules, basedOnVersion = NULL) call("federation.amend", list(rules = rules, basedOnVersion = basedOnVersion)),
       leave = function() call("federation.leave", list()),
       expel = function(peer, reason) call("federation.expel", list(peer = peer, reason = reason))
     ),
@@ -32,7 +35,7 @@ methods_of <- function(call) {
       approve = function(member) call("keys.approve", list(member = member))
     ),
     data = list(
-      add = function(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, mapping = NULL) call("data.add", list(name = name, path = path, description = description, stream = stream, table = table, credentials = credentials, decimal = decimal, capacity = capacity, safeHarbor = safeHarbor, accept = accept, budgetOf = budgetOf, reason = reason, sheet = sheet, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats), mapping = as_object(mapping))),
+      add = function(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, mapping = NULL, statement = NULL) call("data.add", list(name = name, path = path, description = description, stream = stream, table = table, credentials = credentials, decimal = decimal, capacity = capacity, safeHarbor = safeHarbor, accept = accept, budgetOf = budgetOf, reason = reason, sheet = sheet, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats), mapping = as_object(mapping), statement = as_object(statement))),
       list = function() call("data.list", list()),
       show = function(name) call("data.show", list(name = name)),
       remove = function(name) call("data.remove", list(name = name)),
@@ -47,6 +50,8 @@ methods_of <- function(call) {
       plan = function(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL) call("job.plan", list(spec = as_object(spec), records = records, roundTripMs = roundTripMs, megabitsPerSecond = megabitsPerSecond, standIn = standIn, ceiling = ceiling)),
       list = function() call("job.list", list()),
       show = function(job) call("job.show", list(job = job)),
+      figures = function(job) call("job.figures", list(job = job)),
+      report = function(job, format = NULL) call("job.report", list(job = job, format = format)),
       status = function(job) call("job.status", list(job = job)),
       rounds = function(job, first = NULL) call("job.rounds", list(job = job, first = first)),
       approve = function(job) call("job.approve", list(job = job)),
@@ -179,6 +184,10 @@ methods_of <- function(call) {
     ),
     dashboard = list(
       link = function(role = NULL, origin = NULL) call("dashboard.link", list(role = role, origin = origin))
+    ),
+    session = list(
+      list = function() call("session.list", list()),
+      revoke = function(id) call("session.revoke", list(id = id))
     )
   )
 }

@@ -139,7 +139,9 @@ trainer_wire <- function(name, directory) {
   node <- new.env()
   node$post <- function(what, body, seconds = WAIT_SECONDS) {
     body <- list(bytes = body, type = "application/octet-stream")
-    perform(wire, paste0("/trainers/", name, "/", what), seconds, body, list(`althing-session` = node$session %||% ""))
+    # The node would hold `attach` open as a long poll, and delay registering the records and submitting the job.
+    headers <- c(list(`althing-session` = node$session %||% ""), if (what == "attach") list(prefer = "wait=0"))
+    perform(wire, paste0("/trainers/", name, "/", what), seconds, body, headers)
   }
   node
 }

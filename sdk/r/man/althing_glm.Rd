@@ -30,3 +30,7 @@ warning. \code{vcov} is an error unless the fit is exact.
 \description{
 Coefficients, standard errors and predictions of a trained model
 }
+\seealso{
+\code{\link[=study_glm]{study_glm()}} fits gaussian, binomial and Poisson models without an R process at the other organizations,
+and has standard errors with differential privacy too.
+}

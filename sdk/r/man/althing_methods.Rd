@@ -35,23 +35,24 @@ error of the class that is named here.
     \code{expiresInHours}: whole number.
     Roles: admin.
     Errors: \code{federation.none}.}
-  \item{\code{node$federation$join(ticket, declaration = NULL)}}{Request to join a federation with an invitation ticket.
+  \item{\code{node$federation$join(ticket, declaration = NULL, waitSeconds = NULL)}}{Request to join a federation with an invitation ticket.
     \code{ticket}: text.
     \code{declaration}: named list.
+    \code{waitSeconds}: whole number.
     Roles: admin.
-    Errors: \code{federation.already_member}, \code{federation.bad_ticket}, \code{federation.ticket_expired}.}
+    Errors: \code{federation.already_member}, \code{federation.bad_ticket}, \code{federation.ticket_expired}, \code{federation.unreachable}, \code{federation.refused}.}
   \item{\code{node$federation$pending()}}{List requests that are waiting for members' approval.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{federation.none}.}
   \item{\code{node$federation$approve(requestId)}}{Approve a pending request on behalf of this organization.
     \code{requestId}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{federation.request_not_found}.}
+    Errors: \code{federation.request_not_found}, \code{federation.unworkable_rules}.}
   \item{\code{node$federation$reject(requestId, reason = NULL)}}{Reject a pending request on behalf of this organization.
     \code{requestId}: text.
     \code{reason}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{federation.request_not_found}.}
+    Errors: \code{federation.request_not_found}, \code{federation.already_approved}.}
   \item{\code{node$federation$show()}}{Show the charter, the members, the quorum and how many members can be offline.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{federation.none}.}
@@ -59,6 +60,19 @@ error of the class that is named here.
     \code{version}: whole number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{federation.none}, \code{federation.version_not_found}.}
+  \item{\code{node$federation$rules()}}{Get the rules in force as a YAML file to edit.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{federation.none}.}
+  \item{\code{node$federation$preview(rules, basedOnVersion = NULL)}}{Show how a rules file would change the rules, without proposing it.
+    \code{rules}: named list or text.
+    \code{basedOnVersion}: whole number.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{federation.none}, \code{federation.bad_rules}, \code{federation.rules_changed}.}
+  \item{\code{node$federation$amend(rules, basedOnVersion = NULL)}}{Propose and approve an amendment of the rules; it takes effect when a quorum approves.
+    \code{rules}: named list or text.
+    \code{basedOnVersion}: whole number.
+    Roles: admin.
+    Errors: \code{federation.none}, \code{federation.not_member}, \code{federation.bad_rules}, \code{federation.rules_changed}, \code{federation.no_change}, \code{federation.unworkable_rules}.}
   \item{\code{node$federation$leave()}}{Leave the federation.
     Roles: admin.
     Errors: \code{federation.none}.}
@@ -66,7 +80,7 @@ error of the class that is named here.
     \code{peer}: text.
     \code{reason}: text.
     Roles: admin.
-    Errors: \code{federation.none}, \code{federation.not_member}, \code{federation.member_not_found}.}
+    Errors: \code{federation.none}, \code{federation.not_member}, \code{federation.member_not_found}, \code{federation.ambiguous_member}.}
 }}
 \section{keys}{
 \describe{
@@ -88,11 +102,11 @@ error of the class that is named here.
   \item{\code{node$keys$approve(member)}}{Approve the recovery of a member's share, by organization name or peer ID.
     \code{member}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{federation.none}, \code{keys.no_repair}.}
+    Errors: \code{federation.none}, \code{federation.ambiguous_member}, \code{keys.no_repair}.}
 }}
 \section{data}{
 \describe{
-  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, mapping = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
+  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, mapping = NULL, statement = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
     \code{name}: text.
     \code{path}: text.
     \code{description}: text or named list.
@@ -110,6 +124,7 @@ error of the class that is named here.
     \code{missingValues}: several: any value or any value.
     \code{formats}: named list.
     \code{mapping}: named list.
+    \code{statement}: named list.
     Roles: admin.
     Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}.}
   \item{\code{node$data$list()}}{List this organization's datasets.
@@ -141,7 +156,7 @@ error of the class that is named here.
   \item{\code{node$job$submit(spec)}}{Sign a job spec and propose it to the federation.
     \code{spec}: named list.
     Roles: admin, data_scientist.
-    Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{trainer.away}, \code{trainer.not_found}, \code{federation.none}.}
+    Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{trainer.away}, \code{trainer.not_found}, \code{federation.none}, \code{federation.ambiguous_member}.}
   \item{\code{node$job$check(file)}}{Check a job file against the charter, policy and budget, and report its cost; nothing is proposed or spent.
     \code{file}: text.
     Roles: admin, data_scientist.}
@@ -149,7 +164,7 @@ error of the class that is named here.
     \code{job}: text.
     \code{spec}: named list.
     Roles: admin, data_scientist, privacy_officer, auditor.
-    Errors: \code{job.not_found}, \code{job.invalid}.}
+    Errors: \code{job.not_found}, \code{job.invalid}, \code{federation.ambiguous_member}.}
   \item{\code{node$job$plan(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL)}}{Estimate a job's cost under each supported protocol, or forecast a training job's accuracy; nothing is proposed.
     \code{spec}: named list.
     \code{records}: whole number.
@@ -158,13 +173,22 @@ error of the class that is named here.
     \code{standIn}: text.
     \code{ceiling}: number.
     Roles: admin, data_scientist.
-    Errors: \code{job.invalid}, \code{job.one_protocol}, \code{policy.private_stand_in}, \code{federation.none}.}
+    Errors: \code{job.invalid}, \code{job.one_protocol}, \code{policy.private_stand_in}, \code{federation.none}, \code{federation.ambiguous_member}.}
   \item{\code{node$job$list()}}{List jobs, newest first.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$job$show(job)}}{Show a job's spec, participants and rounds.
     \code{job}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
+  \item{\code{node$job$figures(job)}}{Draw the figures of a job's result as SVG; a model's curves need the role that may export it.
+    \code{job}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{job.not_found}.}
+  \item{\code{node$job$report(job, format = NULL)}}{Make a completed job's report, with its tables, figures and methods, as HTML, PDF or CSV.
+    \code{job}: text.
+    \code{format}: "html", "pdf", "csv".
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{job.not_found}, \code{job.not_finished}.}
   \item{\code{node$job$status(job)}}{Show who is in a job's current round, who it is waiting for, and why.
     \code{job}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
@@ -177,7 +201,7 @@ error of the class that is named here.
   \item{\code{node$job$approve(job)}}{Accept a job on behalf of this organization.
     \code{job}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.refused_by_policy}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.refused_by_policy}, \code{job.member_gone}.}
   \item{\code{node$job$reject(job, reason = NULL)}}{Reject a job on behalf of this organization.
     \code{job}: text.
     \code{reason}: text.
@@ -722,5 +746,14 @@ error of the class that is named here.
     \code{origin}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{dashboard.disabled}, \code{dashboard.unavailable}, \code{rpc.port_taken}.}
+}}
+\section{session}{
+\describe{
+  \item{\code{node$session$list()}}{List open dashboard sessions.
+    Roles: admin, auditor.}
+  \item{\code{node$session$revoke(id)}}{End a dashboard session by its ID, or all sessions of a token name or a person's ID.
+    \code{id}: text.
+    Roles: admin.
+    Errors: \code{dashboard.session_not_found}.}
 }}
 \seealso{\code{\link{althing_connect}}, \code{\link{althing_events}}, \code{\link{althing_follow}}}

@@ -47,3 +47,7 @@ fit <- althing_train("icu", model, icu)
 summary(fit)
 }
 }
+\seealso{
+\code{\link[=study_glm]{study_glm()}} fits gaussian, binomial and Poisson models without an R process at the other organizations,
+and has standard errors with differential privacy too.
+}

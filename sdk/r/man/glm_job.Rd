@@ -49,3 +49,7 @@ levels, rare outcomes and many columns need more records: single coefficients ca
 the fit does not converge, which it reports. A heavily skewed column whose effect is not linear can move a converged fit
 by ten standard errors or more: transform such a column. The package's README has the measurements.
 }
+\seealso{
+\code{\link[=study_glm]{study_glm()}} fits gaussian, binomial and Poisson models without an R process at the other organizations,
+and has standard errors with differential privacy too.
+}

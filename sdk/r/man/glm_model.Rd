@@ -50,3 +50,7 @@ glm_model(died ~ age * ward + log1p(lactate), binomial(),
   bounds = list(age = c(18, 100), lactate = c(0, 20)),
   levels = list(ward = c("medicine", "surgery")))
 }
+\seealso{
+\code{\link[=study_glm]{study_glm()}} fits gaussian, binomial and Poisson models without an R process at the other organizations,
+and has standard errors with differential privacy too.
+}

@@ -4,7 +4,8 @@
  * (epsilon, delta) pair.
  */
 
-import { gaussianMu, normalCdf, normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
+import { gaussianMu } from "../../privacy/accounting/gaussianTradeoff.ts";
+import { normalCdf, normalQuantile } from "../../statistics/normal.ts";
 import { requireSignificance } from "./clopperPearson.ts";
 import { type Guesses, largestRefuted, requireGuesses } from "./oneRun.ts";
 

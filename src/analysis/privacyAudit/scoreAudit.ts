@@ -6,7 +6,8 @@
  *   prove that an implementation is not the mechanism that it claims to be.
  */
 
-import { epsilonOfMu, normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
+import { epsilonOfMu } from "../../privacy/accounting/gaussianTradeoff.ts";
+import { normalQuantile } from "../../statistics/normal.ts";
 import { clopperPearsonUpper, requireSignificance } from "./clopperPearson.ts";
 import { type Guesses, oneRunEpsilonLower } from "./oneRun.ts";
 import { type MinFalsePositiveRate, refutesTradeoff } from "./oneRunTradeoff.ts";

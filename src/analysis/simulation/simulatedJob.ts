@@ -56,9 +56,9 @@ export function statedRecords(spec: SimulatedJob, sites: number): number | undef
 	if (trainsTrees(spec)) return undefined;
 	const { privacy, training } = spec;
 	if (privacy.mechanism === "none" || privacy.unit === "client") return undefined;
-	return privacy.mechanism === "site_gaussian"
-		? sites * Math.floor(training.localBatch / privacy.samplingRate)
-		: Math.floor(training.expectedBatch! / recordRate(privacy));
+	if (privacy.mechanism === "site_gaussian")
+		return sites * Math.floor(training.localBatch / privacy.samplingRate);
+	return training.expectedBatch && Math.floor(training.expectedBatch / recordRate(privacy));
 }
 
 /**
@@ -68,7 +68,8 @@ export function statedRecords(spec: SimulatedJob, sites: number): number | undef
 export function sizedFor(spec: SimulatedJob, trainingRecords: number, sites: number): SimulatedJob {
 	const perSite = Math.ceil(trainingRecords / sites);
 	if (trainsTrees(spec)) {
-		const maximumRecordsPerSite = Math.max(spec.data.maximumRecordsPerSite, perSite);
+		const { maximumRecordsPerSite: cap } = spec.data;
+		const maximumRecordsPerSite = typeof cap === "number" ? Math.max(cap, perSite) : perSite;
 		return { ...spec, data: { ...spec.data, maximumRecordsPerSite } };
 	}
 	const { privacy, training } = spec;

@@ -2,7 +2,7 @@
  * A function of independent uniform factors as a short sum of orthonormal polynomials, fitted by least squares: a sparse
  * polynomial chaos expansion. The square of a term's coefficient is the variance that it accounts for.
  */
-import { dot } from "../../techniques/training/robustness/vectors.ts";
+import { dot } from "../../statistics/matrices.ts";
 
 export interface Term {
 	/** The degree in each factor; all 0 for the constant term. */

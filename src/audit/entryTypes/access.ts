@@ -1,4 +1,4 @@
-/** Entries about the admin RPC. Their actor is the name of the caller's token. */
+/** Entries about the admin RPC. Their actor is the caller, as ../actor.ts describes. */
 import { z } from "zod";
 import { count, label } from "./facts.ts";
 
@@ -31,12 +31,29 @@ export const accessEntries = {
 	"token.created": token.describe("An access token was issued."),
 	"token.revoked": token.describe("An access token was revoked or replaced."),
 	"session.opened": z
-		.object({ session: label, tokenId: label, role: label, idleMinutes: count, sessionHours: count })
+		.object({
+			session: label,
+			/** After a sign-in with OpenID Connect, the person's ID, which is derived from `issuer` and `subject`. */
+			tokenId: label,
+			role: label,
+			idleMinutes: count,
+			sessionHours: count,
+			issuer: label.optional(),
+			subject: label.optional(),
+		})
 		.describe("A browser signed in to the dashboard, with these session limits."),
 	"session.ended": z
 		.object({
 			session: label,
-			reason: z.enum(["signed_out", "idle", "expired", "token_ended", "displaced", "node_stopped"]),
+			reason: z.enum([
+				"signed_out",
+				"idle",
+				"expired",
+				"token_ended",
+				"displaced",
+				"node_stopped",
+				"revoked",
+			]),
 		})
 		.describe("A dashboard session ended."),
 };

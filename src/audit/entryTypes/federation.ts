@@ -2,6 +2,13 @@
 import { z } from "zod";
 import { count, digest, label, settings } from "./facts.ts";
 
+const amendment = z.object({
+	/** One line for each rule that changes. */
+	changes: z.array(z.string().max(500)).max(64),
+	/** Whether any change weakens privacy or security. */
+	weakens: z.boolean(),
+});
+
 export const federationEntries = {
 	"charter.changed": z
 		.object({
@@ -13,6 +20,9 @@ export const federationEntries = {
 			rules: settings,
 		})
 		.describe("A new version of the charter took effect on this node."),
+	"charter.proposed": z
+		.object({ request: label, charterVersion: count, ...amendment.shape })
+		.describe("A person proposed an amendment of the charter's rules, and thereby approved it."),
 	"charter.answered": z
 		.object({
 			request: label,
@@ -20,6 +30,7 @@ export const federationEntries = {
 			subject: label,
 			approves: z.boolean(),
 			reason: z.string().max(500).optional(),
+			...amendment.partial().shape,
 		})
 		.describe("A person approved or refused a change of the charter."),
 	"key.changed": z

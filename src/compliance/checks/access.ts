@@ -1,9 +1,24 @@
 /** Access control checks: tokens, dashboard sessions and failed authentication. */
+
 import type { FactsOf } from "../../audit/entry.ts";
 import { DAY_MS, type Evidence } from "../evidence/evidence.ts";
-import { type Case, type Check, isStale, judged, latestState, reworded, unknown } from "./check.ts";
+import { counted, minuteText } from "../sentences.ts";
+import { reworded } from "../wordings.ts";
+import {
+	type Case,
+	type Check,
+	isStale,
+	judged,
+	latestState,
+	NOT_REVIEWED,
+	named,
+	unknown,
+} from "./check.ts";
 
-const NO_TOKEN = "No token but the data directory's own was observed lately: see `althing token create`.";
+const NO_TOKEN = reworded(
+	"The node has no recent record of an access token other than the data directory's own.",
+	"No token but the data directory's own was observed lately: see `althing token create`.",
+);
 const DORMANT_DAYS = 90;
 const LONGEST_LIFETIME_DAYS = 90;
 const LONGEST_IDLE_MINUTES = 30;
@@ -36,13 +51,15 @@ export const accessChecks = {
 		evidence: "cfg.rbac",
 		text: "At least one active issued token has a role narrower than admin.",
 		none: NO_TOKEN,
+		holds: () => "At least one issued access token has a role narrower than admin.",
 		cases: ({ log }) =>
 			log.latest("observed.tokens")?.facts.live.some(isIssued)
 				? latestState(
 						log,
 						"observed.tokens",
 						({ facts }) =>
-							facts.live.every(({ role }) => role === "admin") && "every token may do everything",
+							facts.live.every(({ role }) => role === "admin") &&
+							reworded("has only access tokens with the admin role", "every token may do everything"),
 					)
 				: [],
 	},
@@ -50,15 +67,18 @@ export const accessChecks = {
 		evidence: "cfg.session",
 		text: `Each active issued token expires at most ${LONGEST_LIFETIME_DAYS} days after it was created.`,
 		none: NO_TOKEN,
+		holds: (tokens) => `The lifetime of ${tokens} is at most ${LONGEST_LIFETIME_DAYS} days.`,
 		cases: eachToken(({ name, createdAt, expiresAt }) => {
 			const days = Math.ceil((Date.parse(expiresAt) - Date.parse(createdAt)) / DAY_MS);
-			return judged(name, days > LONGEST_LIFETIME_DAYS && `it lasts ${days} days`);
+			const problem = reworded(`is valid for ${days} days`, `it lasts ${days} days`);
+			return judged(named("token", name), days > LONGEST_LIFETIME_DAYS && problem);
 		}),
 	},
 	"access.sessions": {
 		evidence: "cfg.session",
 		text: `The latest dashboard session, if there was one, was limited to ${LONGEST_IDLE_MINUTES} idle minutes and ${LONGEST_SESSION_HOURS} hours, or less.`,
 		none: "The period has no entries.",
+		holds: () => "The latest dashboard session, if there was one, had time limits within these bounds.",
 		cases: ({ log }) => {
 			if (log.period === undefined) return [];
 			if (log.latest("session.opened") === undefined)
@@ -68,7 +88,10 @@ export const accessChecks = {
 				"session.opened",
 				({ facts: { idleMinutes, sessionHours } }) =>
 					(idleMinutes > LONGEST_IDLE_MINUTES || sessionHours > LONGEST_SESSION_HOURS) &&
-					`a session ends after ${idleMinutes} idle minutes or ${sessionHours} hours`,
+					reworded(
+						`ends a dashboard session only after ${counted(idleMinutes, "idle minute")} or ${counted(sessionHours, "hour")}`,
+						`a session ends after ${idleMinutes} idle minutes or ${sessionHours} hours`,
+					),
 			);
 		},
 	},
@@ -76,6 +99,7 @@ export const accessChecks = {
 		evidence: "log.admin",
 		text: "The creation of each active issued token is logged, with its current role.",
 		none: NO_TOKEN,
+		holds: (tokens) => `The log records the creation and the current role of ${tokens}.`,
 		cases: eachToken(({ id, name, role, createdAt }, log) => {
 			const created = log.all("token.created").findLast(({ facts }) => facts.tokenId === id);
 			const began = log.latest("log.began");
@@ -85,25 +109,36 @@ export const accessChecks = {
 				began.facts.earlierRecords > 0 &&
 				createdAt < began.time
 			)
-				return unknown(name, "it is older than the log", began);
-			const problem = reworded(`no entry grants it the role ${role}`, `nobody granted it the role ${role}`);
-			return judged(name, created?.facts.role !== role && problem, created);
+				return unknown(
+					named("token", name),
+					reworded("is older than the log", "it is older than the log"),
+					began,
+				);
+			const problem = reworded(
+				`has the role ${role.replaceAll("_", " ")}, which no log entry grants it`,
+				`no entry grants it the role ${role}`,
+				`nobody granted it the role ${role}`,
+			);
+			return judged(named("token", name), created?.facts.role !== role && problem, created);
 		}),
 	},
 	"access.dormant": {
 		evidence: "meas.dormant",
 		text: `Each active issued token was created or used within the last ${DORMANT_DAYS} days.`,
 		none: NO_TOKEN,
+		holds: (tokens) => `The creation or last use of ${tokens} was within ${DORMANT_DAYS} days.`,
 		cases: eachToken(({ id, name, createdAt }, log) => {
 			const call = log.lastCalls.get(id);
 			const since = call?.time ?? createdAt;
-			return judged(name, log.daysSince(since) > DORMANT_DAYS && `unused since ${since}`, call);
+			const problem = reworded(`has not been used since ${minuteText(since)}`, `unused since ${since}`);
+			return judged(named("token", name), log.daysSince(since) > DORMANT_DAYS && problem, call);
 		}),
 	},
 	"access.failures": {
 		evidence: "log.auth",
 		text: `Each hour with more than ${MAX_FAILURES_PER_HOUR} logged requests without a valid token was reviewed by a person.`,
 		none: "The period has no entries.",
+		holds: () => "The period has no unreviewed burst of requests without a valid token.",
 		cases: ({ log }) => {
 			if (log.period === undefined) return [];
 			const bursts = [...log.failedCalls].filter(([, { calls }]) => calls > MAX_FAILURES_PER_HOUR);
@@ -111,8 +146,11 @@ export const accessChecks = {
 			return bursts.map(([hour, { calls, range }]) => {
 				const review = log.all("compliance.reviewed").find(({ facts }) => facts.through >= range[1]);
 				return judged(
-					`${calls} requests from ${hour}`,
-					review === undefined && "not reviewed",
+					reworded(
+						`the burst of ${calls} refused requests in the hour from ${minuteText(hour)}`,
+						`${calls} requests from ${hour}`,
+					),
+					review === undefined && NOT_REVIEWED,
 					range,
 					review,
 				);

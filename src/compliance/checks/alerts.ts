@@ -1,6 +1,9 @@
 /** The check that alert routes are tested. */
+
 import { z } from "zod";
-import { type Check, judged, unknown } from "./check.ts";
+import { minuteText } from "../sentences.ts";
+import { reworded } from "../wordings.ts";
+import { type Check, judged, named, unknown } from "./check.ts";
 
 const TEST_VALID_DAYS = 92;
 
@@ -13,7 +16,11 @@ export const alertChecks = {
 	"alerts.tested": {
 		evidence: "cfg.alerts",
 		text: `Each configured alert route accepted its last test alert, at its current host and port and within the last ${TEST_VALID_DAYS} days. The node cannot tell whether a person read it.`,
-		none: "No alert route is configured: see docs/how-to/integrations.md.",
+		none: reworded(
+			"No alert route is configured.",
+			"No alert route is configured: see docs/how-to/integrations.md.",
+		),
+		holds: (routes) => `A recent test alert reached ${routes}.`,
 		cases: ({ log }) => {
 			const started = log.latest("node.started");
 			const routes = configuredSchema.safeParse(started?.facts.configuration.alerts).data?.routes ?? [];
@@ -21,14 +28,21 @@ export const alertChecks = {
 				const test = log
 					.all("alert.tested")
 					.findLast(({ facts }) => facts.route === name && facts.destination === destination);
-				if (test === undefined) return unknown(name, "never tested with `althing alert test`", started);
-				if (test.facts.code !== undefined) return judged(name, `its test failed (${test.facts.code})`, test);
-				return judged(
-					name,
-					log.daysSince(test.time) > TEST_VALID_DAYS && `last tested ${test.time}`,
-					started,
-					test,
-				);
+				const route = named("alert route", name);
+				if (test === undefined)
+					return unknown(
+						route,
+						reworded("has never been tested", "never tested with `althing alert test`"),
+						started,
+					);
+				if (test.facts.code !== undefined)
+					return judged(
+						route,
+						reworded("failed its last test", `its test failed (${test.facts.code})`),
+						test,
+					);
+				const problem = reworded(`was last tested on ${minuteText(test.time)}`, `last tested ${test.time}`);
+				return judged(route, log.daysSince(test.time) > TEST_VALID_DAYS && problem, started, test);
 			});
 		},
 	},

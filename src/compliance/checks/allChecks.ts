@@ -1,8 +1,10 @@
 /** Every check that a catalog may name. */
+
 import { accessChecks } from "./access.ts";
 import { accountabilityChecks } from "./accountability.ts";
 import { alertChecks } from "./alerts.ts";
 import { dataChecks } from "./data.ts";
+import { exposureChecks } from "./exposure.ts";
 import { jobChecks } from "./jobs.ts";
 import { memberChecks } from "./members.ts";
 import { requestChecks } from "./requests.ts";
@@ -13,6 +15,7 @@ export const CHECKS = {
 	...accountabilityChecks,
 	...alertChecks,
 	...dataChecks,
+	...exposureChecks,
 	...jobChecks,
 	...memberChecks,
 	...requestChecks,

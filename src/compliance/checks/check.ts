@@ -1,7 +1,7 @@
 /**
  * The framework for compliance checks. A check applies one rule to every case in scope, and passes only if
- * there are cases and the rule holds for all of them. Its texts appear in reports: see
- * ../reporting/wording.ts before changing any.
+ * there are cases and the rule holds for all of them. Its texts appear in reports: see ../wordings.ts before
+ * changing any.
  */
 
 import type { Law } from "../../audit/declarations/laws.ts";
@@ -9,65 +9,87 @@ import type { Entry } from "../../audit/entry.ts";
 import type { CheckResult, EntryRange } from "../assessment.ts";
 import type { Evidence, KeptType } from "../evidence/evidence.ts";
 import type { Subjects } from "../evidence/subjects.ts";
+import { minuteText, quoted, series } from "../sentences.ts";
+import { type Phrase, reworded, type Wording } from "../wordings.ts";
 
-const MAX_NAMED_CASES = 3;
-const MAX_CITED_RANGES = 8;
+export const MAX_NAMED_CASES = 3;
 /** A running node records observations of itself daily. */
 const OBSERVATION_VALID_DAYS = 2;
+
+export const NOT_REVIEWED = reworded("has not been reviewed", "not reviewed");
 
 export interface Examined extends Subjects {
 	readonly log: Evidence;
 	readonly law: Law;
-	/** Which text of a reworded phrase the findings use. */
-	readonly phrasing: Phrasing;
+	readonly wording: Wording;
 }
 
 export interface Check {
 	/** `cfg.*` configuration, `log.*` entries, `meas.*` measurements, `inv.*` inventories. */
 	readonly evidence: `${"cfg" | "log" | "meas" | "inv"}.${string}`;
 	/** States exactly what `cases` tests. */
-	readonly text: string;
+	readonly text: Phrase;
 	/** The finding to report when there are no cases. */
-	readonly none: string;
+	readonly none: Phrase;
+	/**
+	 * The finding to report when all cases pass.
+	 * @param subjects one or several of them, so no verb may agree with it
+	 */
+	holds(subjects: string): string;
 	/** Set if the cases depend on the law. Other checks run once for all laws. */
 	readonly byLaw?: true;
 	cases(examined: Examined): readonly Case[];
 }
 
-type Citation = { readonly index: number } | EntryRange | undefined;
+export type Citation = { readonly index: number } | EntryRange | undefined;
 
-/** Reports in the first wording use the `earlier` text. */
-export type Phrasing = "current" | "earlier";
-export type Phrase = string | Readonly<Record<Phrasing, string>>;
-
-/** A finding contains user-chosen names, so its wording has to be selected before it is assembled. */
-export function reworded(current: string, earlier: string): Phrase {
-	return { current, earlier };
-}
-
+/** In the current wording, `subject` and `reason` are the subject and the predicate of one sentence. */
 export interface Case {
 	readonly outcome: CheckResult["outcome"];
-	readonly subject: string;
+	readonly subject: Phrase;
 	readonly reason?: Phrase;
+	/** A sentence that the reader must see although the case passed. */
+	readonly remark?: string;
 	readonly cited: readonly Citation[];
 }
 
 /** A description of the problem, or false if there is none. */
 export type Problem = Phrase | false;
 
-export function judged(subject: string, problem: Problem, ...cited: Citation[]): Case {
+export function judged(subject: Phrase, problem: Problem, ...cited: Citation[]): Case {
 	return problem === false
 		? { outcome: "passed", subject, cited }
 		: { outcome: "failed", subject, reason: problem, cited };
 }
 
-export function unknown(subject: string, reason: Phrase, ...cited: Citation[]): Case {
+export function unknown(subject: Phrase, reason: Phrase, ...cited: Citation[]): Case {
 	return { outcome: "no_evidence", subject, reason, cited };
 }
 
-/** Returns a problem that lists the items found, or false if there are none. */
-export function anyOf(what: string, found: readonly string[]): Problem {
-	return found.length > 0 && `${what} ${firstFew(found, ", ")}`;
+/** A subject with a user-chosen name, such as `dataset “heart”`. */
+export function named(kind: string, name: string): Phrase {
+	return reworded(`${kind} ${quoted(name)}`, name);
+}
+
+/**
+ * Returns a problem that lists the items found, or false if there are none.
+ * @param earlier what precedes the list in earlier wordings
+ */
+export function anyOf(
+	found: readonly string[],
+	predicate: (list: string) => string,
+	earlier: string,
+): Problem {
+	return (
+		found.length > 0 &&
+		reworded(predicate(series(found.map(quoted), MAX_NAMED_CASES)), `${earlier} ${firstFew(found, ", ")}`)
+	);
+}
+
+/** Lists texts as earlier wordings do. */
+export function firstFew(texts: readonly string[], separator: string): string {
+	const more = texts.length - MAX_NAMED_CASES;
+	return [...texts.slice(0, MAX_NAMED_CASES), ...(more > 0 ? [`and ${more} more`] : [])].join(separator);
 }
 
 /**
@@ -81,65 +103,19 @@ export function latestState<Type extends KeptType>(
 ): Case[] {
 	const latest = log.latest(type);
 	if (latest === undefined) return [];
-	if (type.startsWith("observed.") && isStale(log, latest))
-		return [unknown("the node", `last observed ${latest.time}`, latest)];
+	if (type.startsWith("observed.") && isStale(log, latest)) {
+		const stale = `last observed this on ${minuteText(latest.time)}, too long ago to count as evidence`;
+		return [unknown("the node", reworded(stale, `last observed ${latest.time}`), latest)];
+	}
 	const problem = problemOf(latest);
 	if (problem !== false) return [judged("the node", problem, latest)];
 	const earlier = log.inPeriod(type).findLast((entry) => problemOf(entry) !== false);
-	const subject = earlier === undefined ? "the node" : `the node, though not at ${earlier.time}`;
-	return [judged(subject, false, earlier, latest)];
+	if (earlier === undefined) return [judged("the node", false, latest)];
+	const subject = reworded("the node", `the node, though not at ${earlier.time}`);
+	const remark = `This was not yet so on ${minuteText(earlier.time)}.`;
+	return [{ ...judged(subject, false, earlier, latest), remark }];
 }
 
 export function isStale(log: Evidence, observation: { readonly time: string }): boolean {
 	return log.daysSince(observation.time) > OBSERVATION_VALID_DAYS;
-}
-
-/** The worst outcome among a check's cases, with the cases that have it. */
-export function verdictOf(
-	check: Check,
-	examined: Examined,
-): Pick<CheckResult, "outcome" | "finding" | "entries"> {
-	const { failed, no_evidence, passed } = Object.groupBy(check.cases(examined), ({ outcome }) => outcome);
-	const cases = failed ?? no_evidence ?? passed;
-	if (cases === undefined) return { outcome: "no_evidence", finding: check.none, entries: [] };
-	const named = firstFew([...new Set(cases.map((one) => caseText(one, examined.phrasing)))], "; ");
-	const entries = rangesOf(cases.flatMap(({ cited }) => cited));
-	if (cases === failed && examined.log.activities.size + examined.log.all("data.added").length === 0)
-		return { outcome: "no_evidence", finding: `Will fail once there are records, for ${named}.`, entries };
-	if (cases === failed) return { outcome: "failed", finding: `Fails for ${named}.`, entries };
-	if (cases === no_evidence) return { outcome: "no_evidence", finding: `Unknown for ${named}.`, entries };
-	// Controls apply to processing, so correct settings are not evidence until records have been used.
-	if (examined.activities.length === 0)
-		return {
-			outcome: "no_evidence",
-			finding: `Holds for ${named}, but no records were used in scope.`,
-			entries,
-		};
-	return { outcome: "passed", finding: `Holds for ${named}.`, entries };
-}
-
-function caseText({ subject, reason }: Case, phrasing: Phrasing): string {
-	if (reason === undefined) return subject;
-	return `${subject}: ${typeof reason === "string" ? reason : reason[phrasing]}`;
-}
-
-function firstFew(texts: readonly string[], separator: string): string {
-	const more = texts.length - MAX_NAMED_CASES;
-	return [...texts.slice(0, MAX_NAMED_CASES), ...(more > 0 ? [`and ${more} more`] : [])].join(separator);
-}
-
-/** Returns ascending, disjoint ranges. The last range absorbs any that do not fit. */
-function rangesOf(citations: readonly Citation[]): EntryRange[] {
-	const cited = citations
-		.filter((citation) => citation !== undefined)
-		.map((citation): EntryRange => ("index" in citation ? [citation.index, citation.index] : citation))
-		.sort(([a], [b]) => a - b);
-	const ranges: [number, number][] = [];
-	for (const [first, last] of cited) {
-		const before = ranges.at(-1);
-		if (before !== undefined && (first <= before[1] + 1 || ranges.length === MAX_CITED_RANGES))
-			before[1] = Math.max(before[1], last);
-		else ranges.push([first, last]);
-	}
-	return ranges;
 }

@@ -1,13 +1,14 @@
 /** Job checks: approval, privacy guarantees, releases and their budget charges. */
 
 import type { Entry } from "../../audit/entry.ts";
-import { exactStated } from "../../audit/statedDisclosure.ts";
 import type { Activity, RoundRule } from "../evidence/activity.ts";
-import { hidesInputsIn } from "../evidence/safeguards.ts";
-import { type Case, type Check, type Examined, judged, reworded, unknown } from "./check.ts";
+import { counted, quoted } from "../sentences.ts";
+import { reworded } from "../wordings.ts";
+import { type Case, type Check, type Examined, judged, named, unknown } from "./check.ts";
 
-const NO_JOB = "No job ran in scope.";
+export const NO_JOB = "No job ran in scope.";
 const AUDIT_VALID_DAYS = 365;
+const LEDGER = reworded("the budget ledger", "the ledger");
 
 /** @param judge returns no case for a job that the rule does not apply to */
 export function eachJob(
@@ -17,17 +18,30 @@ export function eachJob(
 		examined.activities.flatMap((job) => {
 			if (job.proposed !== undefined) return judge(job, job.proposed, examined);
 			const isJob = job.starts.length > 0 || job.uses.some(({ facts }) => facts.use === "job");
-			return isJob ? unknown(job.name, "its proposal is not in the log", job.worked?.first) : [];
+			return isJob
+				? unknown(
+						job.name,
+						reworded("has no proposal in the log", "its proposal is not in the log"),
+						job.worked?.first,
+					)
+				: [];
 		});
 }
+
+const BROKEN_RULES: Readonly<Record<RoundRule, string>> = {
+	withinLimit: "took its account over the budget",
+	paid: "released a result without a valid charge",
+	cohort: "revealed a sum with too few contributors",
+	useLogged: "released a result before its use of records was logged",
+};
 
 function tallied({ name, tallies }: Activity, rule: RoundRule): Case[] {
 	const tally = tallies[rule];
 	if (tally === undefined) return [];
 	const { brokenAt: index, range } = tally;
-	return [
-		index === undefined ? judged(name, false, range) : judged(name, `first at entry ${index}`, { index }),
-	];
+	if (index === undefined) return [judged(name, false, range)];
+	const where = `first at entry ${index}`;
+	return [judged(name, reworded(`${BROKEN_RULES[rule]}, ${where}`, where), { index })];
 }
 
 function eachRound(rule: RoundRule): Check["cases"] {
@@ -51,12 +65,24 @@ function audits(attacker: "sums" | "model"): Check["cases"] {
 				.filter(({ time, facts }) => facts.attacker === attacker && log.daysSince(time) <= AUDIT_VALID_DAYS);
 			// A violation takes precedence, so that repeating the attack until it fails cannot pass the check.
 			const audit = recent.find(({ facts }) => facts.violated) ?? recent.findLast(hasPower) ?? recent.at(-1);
-			if (audit === undefined)
-				return unknown(dataset, `run \`althing privacy audit --attacker ${attacker}\``);
+			if (audit === undefined) {
+				const attacked = attacker === "sums" ? "aggregates" : "a final model";
+				const reason = reworded(
+					`has had no recent privacy audit of ${attacked}`,
+					`run \`althing privacy audit --attacker ${attacker}\``,
+				);
+				return unknown(named("dataset", dataset), reason);
+			}
 			const { canaries, claimedEpsilon, violated } = audit.facts;
-			const subject = `${dataset} (${canaries} canaries against epsilon ${claimedEpsilon.toPrecision(3)})`;
-			if (!violated && !hasPower(audit)) return unknown(subject, "too few canaries for such a claim", audit);
-			return judged(subject, violated && "the claim was refuted", audit);
+			const extent = `(${canaries} canaries against epsilon ${claimedEpsilon.toPrecision(3)})`;
+			const subject = reworded(`the audit of dataset ${quoted(dataset)} ${extent}`, `${dataset} ${extent}`);
+			if (!violated && !hasPower(audit))
+				return unknown(
+					subject,
+					reworded("had too few canaries to test that claim", "too few canaries for such a claim"),
+					audit,
+				);
+			return judged(subject, violated && reworded("refuted that claim", "the claim was refuted"), audit);
 		});
 }
 
@@ -65,74 +91,79 @@ export const jobChecks = {
 		evidence: "log.job",
 		text: "Before each job started or read records here, this organization accepted the specification that was proposed, by its hash.",
 		none: NO_JOB,
-		cases: eachJob(({ name, accepted, starts: [start], uses: [use] }, proposed) => {
-			const holds =
-				accepted?.facts.specificationHash === proposed.facts.specificationHash &&
-				accepted.index < Math.min(start?.index ?? Infinity, use?.index ?? Infinity);
-			return judged(name, !holds && "not accepted beforehand", proposed, accepted, start, use);
+		holds: (jobs) => `This organization accepted ${jobs} beforehand.`,
+		cases: eachJob((job, proposed) => {
+			const { name, accepted, starts, uses } = job;
+			const problem = reworded(
+				"ran before this organization accepted it as proposed",
+				"not accepted beforehand",
+			);
+			return judged(name, !job.isAcceptedBeforehand && problem, proposed, accepted, starts[0], uses[0]);
 		}),
 	},
 	"jobs.reviewed": {
 		evidence: "log.approval",
 		text: "Each job that another organization proposed was accepted by a person, not by policy alone.",
 		none: "No job of another organization ran in scope.",
+		holds: (jobs) => `A person approved ${jobs}.`,
 		cases: eachJob(({ name, accepted }, proposed, { log }) =>
 			log.all("node.started").some(({ facts }) => facts.peer === proposed.facts.submitter.peer)
 				? []
-				: judged(name, accepted?.facts.by !== "person" && "no person accepted it", proposed, accepted),
+				: judged(
+						name,
+						accepted?.facts.by !== "person" &&
+							reworded("was not approved by a person", "no person accepted it"),
+						proposed,
+						accepted,
+					),
 		),
-	},
-	"jobs.private": {
-		evidence: "cfg.job.manifest",
-		text: "The specification of each job guarantees differential privacy.",
-		none: NO_JOB,
-		cases: eachJob(({ name }, proposed) => {
-			const { privacy, disclosure } = proposed.facts;
-			if (privacy === undefined)
-				return judged(name, reworded("it has no such guarantee", "it promises none"), proposed);
-			const isPartlyExact = exactStated(disclosure).length > 0;
-			return judged(name, isPartlyExact && "it also has exact disclosures", proposed);
-		}),
-	},
-	"jobs.hidden_updates": {
-		evidence: "cfg.job.manifest",
-		text: "The specification of each job with others names secure aggregation with no contribution in the clear, secure computation, homomorphic encryption or private set intersection.",
-		none: "No job with others ran in scope.",
-		cases: eachJob(({ name }, proposed) => {
-			if (proposed.facts.federationId === undefined) return [];
-			return judged(name, !hidesInputsIn(proposed.facts) && "it names none of them", proposed);
-		}),
 	},
 	"releases.paid": {
 		evidence: "log.release",
 		text: "Each charge that a release refers to was logged before it and was not refunded. A differentially private job that released results has at least one release with such a charge, by reference or by round.",
 		none: "Nothing was released with differential privacy in scope.",
+		holds: (uses) => `The privacy budget was charged before the results of ${uses} were released.`,
 		cases: ({ activities }) =>
 			activities.flatMap((activity) => {
 				const { name, proposed, tallies } = activity;
 				const releases = tallies.useLogged?.range;
 				return proposed?.facts.privacy !== undefined && releases !== undefined && tallies.paid === undefined
-					? unknown(name, "none of its releases has a charge", releases)
+					? unknown(
+							name,
+							reworded("has no release with a charge", "none of its releases has a charge"),
+							releases,
+						)
 					: tallied(activity, "paid");
 			}),
 	},
 	"releases.cohort": {
 		evidence: "meas.cohort",
-		text: "Each securely aggregated sum that included this organization had at least as many contributors as the charter's minimumCohort when the job was proposed.",
+		text: reworded(
+			"Each securely aggregated sum that included this organization had at least as many contributors as the charter required when the job was proposed.",
+			"Each securely aggregated sum that included this organization had at least as many contributors as the charter's minimumCohort when the job was proposed.",
+		),
 		none: "No securely aggregated sum was revealed in scope.",
+		holds: (jobs) => `Every sum of ${jobs} had enough contributors.`,
 		cases: eachRound("cohort"),
 	},
 	"data.use_logged": {
 		evidence: "log.data.access",
-		text: "Each release with this organization's contribution follows an entry that names the dataset and the columns read.",
+		text: reworded(
+			"Each release with this organization's contribution follows an entry that names the dataset, and names or counts the columns read.",
+			"Each release with this organization's contribution follows an entry that names the dataset and the columns read.",
+		),
 		none: "Nothing was released in scope.",
+		holds: (uses) => `The use of records by ${uses} was logged before any release.`,
 		cases: ({ activities }) =>
 			activities.flatMap((activity) => {
 				const { name, uses, tallies } = activity;
 				return tallies.useLogged !== undefined && uses.length === 0 && tallies.paid === undefined
 					? unknown(
 							name,
-							"nothing was read or charged here, as when a node only helps others",
+							reworded(
+								"read and charged nothing here, as when a node only helps others",
+								"nothing was read or charged here, as when a node only helps others",
+							),
 							tallies.useLogged.range,
 						)
 					: tallied(activity, "useLogged");
@@ -142,39 +173,65 @@ export const jobChecks = {
 		evidence: "log.budget",
 		text: "Wherever a charge states its account's epsilon, that is within the account's limit.",
 		none: "Nothing was charged in scope.",
+		holds: (uses) => `The charges for ${uses} stayed within the budget.`,
 		cases: eachRound("withinLimit"),
 	},
 	"budgets.replayed": {
 		evidence: "meas.dp.recompute",
 		text: "After the last work on records in scope, the whole ledger was replayed against certified rounds and executions, with no difference and no overdrawn account.",
-		none: "The ledger was not replayed yet: run `althing budget audit`.",
+		none: reworded(
+			"The budget ledger has not been replayed yet.",
+			"The ledger was not replayed yet: run `althing budget audit`.",
+		),
+		holds: () => "The replay of the budget ledger found no difference and no overdrawn account.",
 		cases: ({ log, activities }) => {
 			const replay = log.latest("observed.ledger");
 			if (replay === undefined) return [];
 			const { differences, overdrawn, logSize } = replay.facts;
 			if (differences + overdrawn > 0)
-				return [judged("the ledger", `${differences} differences, ${overdrawn} overdrawn accounts`, replay)];
+				return [
+					judged(
+						LEDGER,
+						reworded(
+							`has ${counted(differences, "difference")} and ${counted(overdrawn, "overdrawn account")}`,
+							`${differences} differences, ${overdrawn} overdrawn accounts`,
+						),
+						replay,
+					),
+				];
 			return activities.some(({ worked }) => (worked?.last.index ?? 0) >= logSize)
-				? [unknown("the ledger", "records were used since; run `althing budget audit`", replay)]
-				: [judged("the ledger", false, replay)];
+				? [
+						unknown(
+							LEDGER,
+							reworded(
+								"has not been replayed since records were last used",
+								"records were used since; run `althing budget audit`",
+							),
+							replay,
+						),
+					]
+				: [judged(LEDGER, false, replay)];
 		},
 	},
 	"privacy.audited": {
 		evidence: "meas.dp.audit",
 		text: `For each dataset used, a privacy audit within the last ${AUDIT_VALID_DAYS} days searched for canaries in the aggregates of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. This is not a proof of privacy.`,
 		none: NO_JOB,
+		holds: (audits) => `No violation was found in ${audits}.`,
 		cases: audits("sums"),
 	},
 	"privacy.membership": {
 		evidence: "meas.mia",
 		text: `For each dataset used, a privacy audit within the last ${AUDIT_VALID_DAYS} days ran a membership inference attack on the final model of a trial training run. It used enough canaries to be able to refute the claimed epsilon, and no such audit refuted it. Released models are not attacked.`,
 		none: NO_JOB,
+		holds: (audits) => `No violation was found in ${audits}.`,
 		cases: audits("model"),
 	},
 	"models.traced": {
 		evidence: "inv.models",
 		text: "Each exported model file is logged with its hash, the token that exported it, and its job's proposal.",
 		none: "No model was exported in scope.",
+		holds: (jobs) => `The log traces every exported file of ${jobs}.`,
 		cases: ({ log, includes }) =>
 			log
 				.inPeriod("model.exported")
@@ -183,8 +240,9 @@ export const jobChecks = {
 					const job = log.activities.get(exported.job ?? "");
 					return job?.proposed === undefined || exported.actor === undefined
 						? unknown(
-								exported.facts.file,
+								named("the exported file", exported.facts.file),
 								reworded(
+									"cannot be traced to both its job and its exporter",
 									"its job or the token that exported it is not in the log",
 									"its job or its taker is not in the log",
 								),

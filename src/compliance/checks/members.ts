@@ -1,6 +1,8 @@
 /** Checks of the other organizations that took part in jobs. */
+
 import type { Entry } from "../../audit/entry.ts";
-import { anyOf, type Check, judged, type Problem, unknown } from "./check.ts";
+import { reworded } from "../wordings.ts";
+import { anyOf, type Check, judged, named, type Problem, unknown } from "./check.ts";
 import { eachJob } from "./jobs.ts";
 
 const NO_JOB = "No job with others ran in scope.";
@@ -27,10 +29,12 @@ function eachPartner(problemOf: (inForce: readonly (Agreement | undefined)[]) =>
 				.filter(({ peer }) => !own.has(peer))
 				.map(({ peer, organization }) => {
 					const agreements = byPeer.get(peer);
-					if (agreements === undefined) return unknown(organization, "no agreement is on file", start);
+					const member = named("member", organization);
+					if (agreements === undefined)
+						return unknown(member, reworded("has no agreement on file", "no agreement is on file"), start);
 					const inForce = [worked.first, worked.last].map(({ time }) => inForceAt(agreements, time));
 					const cited = inForce.map((agreement) => agreement ?? agreements.at(-1));
-					return judged(organization, problemOf(inForce), start, ...cited);
+					return judged(member, problemOf(inForce), start, ...cited);
 				});
 		})(examined);
 	};
@@ -48,22 +52,33 @@ export const memberChecks = {
 		evidence: "cfg.peers",
 		text: "For each other participant of a job, an agreement on file was in force at the job's first and last work in the period.",
 		none: NO_JOB,
-		cases: eachPartner((inForce) => inForce.includes(undefined) && "no agreement was in force"),
+		holds: (members) => `An agreement was in force with ${members}.`,
+		cases: eachPartner(
+			(inForce) =>
+				inForce.includes(undefined) &&
+				reworded("took part in a job while no agreement was in force", "no agreement was in force"),
+		),
 	},
 	"members.transfers": {
 		evidence: "inv.flows",
 		text: "For each other participant of a job, the agreement in force declares a country of the EEA or names a transfer instrument.",
 		none: NO_JOB,
+		holds: (members) => `A country of the EEA or a transfer instrument is declared for ${members}.`,
 		cases: eachPartner(
 			(inForce) =>
 				!inForce.every((one) => one && (EEA.has(one.facts.country) || one.facts.transferInstrument)) &&
-				"neither is declared for that time",
+				reworded(
+					"took part in a job while neither a country of the EEA nor a transfer instrument was declared for it",
+					"neither is declared for that time",
+				),
 		),
 	},
 	"messages.recipients": {
 		evidence: "log.egress",
 		text: "Each logged recipient of a job's messages is named, with its organization, in a charter of that job's federation.",
 		none: "No messages of jobs are on record in scope.",
+		holds: (jobs) =>
+			`The logged messages of ${jobs} were addressed only to organizations in a charter. This check does not cover relays or proxies, which carry messages in encrypted form.`,
 		cases: eachJob(({ name, recipients }, proposed, { log }) => {
 			if (recipients.size === 0) return [];
 			const charters = log
@@ -71,7 +86,12 @@ export const memberChecks = {
 				.filter(({ facts }) => facts.federationId === proposed.facts.federationId);
 			const members = new Set(charters.flatMap(({ facts }) => facts.members.map(({ peer }) => peer)));
 			const strangers = [...recipients.keys()].filter((peer) => !members.has(peer));
-			return judged(name, anyOf("sent to", strangers), ...charters, ...recipients.values());
+			return judged(
+				name,
+				anyOf(strangers, (peers) => `sent messages to ${peers}, which no charter names`, "sent to"),
+				...charters,
+				...recipients.values(),
+			);
 		}),
 	},
 } satisfies Record<string, Check>;

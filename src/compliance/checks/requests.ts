@@ -5,6 +5,7 @@
 
 import type { Right } from "../../audit/declarations/laws.ts";
 import { afterDayMs } from "../evidence/deadlines.ts";
+import { reworded } from "../wordings.ts";
 import { type Check, judged } from "./check.ts";
 
 function timely(right?: Right): Check {
@@ -13,6 +14,7 @@ function timely(right?: Right): Check {
 		evidence: right === undefined ? "meas.requests" : "log.request",
 		text: `Each ${request} under this law that was entered, and open in the period, was closed by its last day (UTC) or is not due yet.`,
 		none: `No ${request} under this law was open in the period.`,
+		holds: (requests) => `No deadline was missed for ${requests}.`,
 		byLaw: true,
 		cases: ({ log, law }) => {
 			const extensions = new Map(log.all("request.extended").map((entry) => [entry.facts.reference, entry]));
@@ -28,7 +30,14 @@ function timely(right?: Right): Check {
 					const { dueOn } = (extended ?? received).facts;
 					const openUntilMs = closed === undefined ? log.asOfMs : Date.parse(closed.time);
 					const isLate = openUntilMs >= afterDayMs(dueOn);
-					return judged(reference, isLate && `open beyond ${dueOn}`, received, extended, closed);
+					const problem = reworded(`was still open after its deadline, ${dueOn}`, `open beyond ${dueOn}`);
+					return judged(
+						reworded(`request ${reference}`, reference),
+						isLate && problem,
+						received,
+						extended,
+						closed,
+					);
 				});
 		},
 	};

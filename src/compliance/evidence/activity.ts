@@ -2,8 +2,11 @@
  * Reconstructs a job, query or tuning run from the log. Rounds are evaluated as they are read and are not
  * kept in memory.
  */
+
 import type { Entry, FactsOf } from "../../audit/entry.ts";
 import type { EntryRange } from "../assessment.ts";
+import { minuteText, quoted } from "../sentences.ts";
+import { type Phrase, reworded } from "../wordings.ts";
 
 /** Tolerance for rounding differences between two computations of the same epsilon. */
 const EPSILON_TOLERANCE = 1e-9;
@@ -17,6 +20,14 @@ export interface Tally {
 
 export type RoundRule = "withinLimit" | "paid" | "cohort" | "useLogged";
 
+const USES: Readonly<Record<FactsOf<"data.used">["use"], string>> = {
+	job: "job",
+	query: "query",
+	tuning: "tuning run",
+	privacy_audit: "privacy audit",
+	evaluation: "evaluation",
+};
+
 export class Activity {
 	readonly id: string;
 	/** The minimum number of contributors that the charter required when the activity first appeared. */
@@ -26,6 +37,8 @@ export class Activity {
 	dataset: string | undefined;
 	proposed: Entry<"job.proposed"> | undefined;
 	accepted: Entry<"job.accepted"> | undefined;
+	/** Whether another job in the log has the same name. */
+	hasNamesake = false;
 	readonly starts: Entry<"job.started">[] = [];
 	readonly uses: Entry<"data.used">[] = [];
 	/** The first and last entries in the period that show work on records. */
@@ -40,9 +53,29 @@ export class Activity {
 		this.#minimumCohort = minimumCohort;
 	}
 
-	/** For findings. */
-	get name(): string {
-		return this.proposed === undefined ? this.id : `job ${this.id.slice(0, 12)}`;
+	/** The subject of findings. It shows the ID only if the name is ambiguous or missing. */
+	get name(): Phrase {
+		const { id, proposed, uses, worked } = this;
+		const shortId = id.slice(0, 12);
+		if (proposed !== undefined)
+			return reworded(
+				`job ${quoted(proposed.facts.name)}${this.hasNamesake ? ` (${shortId})` : ""}`,
+				`job ${shortId}`,
+			);
+		const first = uses[0] ?? worked?.first;
+		if (first === undefined) return reworded(`job ${shortId}`, id);
+		const kind = uses[0] === undefined ? "activity" : USES[uses[0].facts.use];
+		return reworded(`the ${kind} of ${minuteText(first.time)} (entry ${first.index})`, id);
+	}
+
+	/** Whether this organization accepted the proposed specification before the job started or read records. */
+	get isAcceptedBeforehand(): boolean {
+		const { accepted, proposed, starts, uses } = this;
+		return (
+			accepted !== undefined &&
+			accepted.facts.specificationHash === proposed?.facts.specificationHash &&
+			accepted.index < Math.min(starts[0]?.index ?? Infinity, uses[0]?.index ?? Infinity)
+		);
 	}
 
 	/**

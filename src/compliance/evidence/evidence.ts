@@ -57,6 +57,8 @@ export class Evidence {
 	readonly #toMs: number;
 	/** Entries indexed by type, and by type and dataset. */
 	readonly #kept = new Map<string, Entry[]>();
+	/** The first job of each name. */
+	readonly #jobsByName = new Map<string, Activity>();
 	#last: Entry | undefined;
 	#failedVerification: string | undefined;
 	#contradiction: string | undefined;
@@ -106,6 +108,7 @@ export class Evidence {
 			if (entry.dataset !== undefined) this.#keep(`${entry.type}/${entry.dataset}`, entry);
 		}
 		if (entry.job !== undefined) this.#activity(entry.job).add(entry, isInPeriod);
+		if (entry.type === "job.proposed" && entry.job !== undefined) this.#noteName(entry.job, entry.facts.name);
 		if (entry.type === "log.checkpoint" && entry.facts.witnesses.length > 0) this.cosigned = entry;
 		if (entry.type === "rpc.called") this.lastCalls.set(entry.facts.tokenId, entry);
 		if (entry.type === "auth.failed" && isInPeriod) this.#countFailure(entry);
@@ -141,6 +144,13 @@ export class Evidence {
 			this.#contradiction = `entry ${index} records a ${facts.reason.replace("_", " ")} of this log.`;
 		// A restored node signs as a different log and reports what it lost.
 		if (type === "backup.restored") this.#contradiction = undefined;
+	}
+
+	#noteName(id: string, name: string): void {
+		const job = this.#activity(id);
+		const first = this.#jobsByName.get(name) ?? job;
+		this.#jobsByName.set(name, first);
+		if (first !== job) for (const namesake of [first, job]) namesake.hasNamesake = true;
 	}
 
 	#keep(key: string, entry: Entry): void {

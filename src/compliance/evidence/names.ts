@@ -2,7 +2,9 @@
  * Resolves user-supplied names to IDs in the log. A mistyped name is an error, so that it cannot look like
  * missing evidence.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import { ambiguity, membersNamed, type NamedMember } from "../../audit/memberNames.ts";
 import type { Scope } from "../assessment.ts";
 import type { Evidence } from "./evidence.ts";
 
@@ -38,11 +40,19 @@ export function resolvedScope(log: Evidence, asked: Scope): Scope {
 
 /** @returns the peer id of a present or former member @throws AlthingError `compliance.member_not_found` */
 export function memberNamed(log: Evidence, name: string): string {
-	const members = log.all("charter.changed").flatMap(({ facts }) => facts.members);
-	// An organization could use another member's peer id as its name.
-	if (members.some(({ peer }) => peer === name)) return name;
-	const peers = members.filter(({ organization }) => organization === name).map(({ peer }) => peer);
-	return theOne(peers, "compliance.member_not_found", `member ${name}`, "federation show");
+	const members = new Map<string, NamedMember>();
+	for (const { time, facts } of log.all("charter.changed"))
+		for (const { peer, organization } of facts.members)
+			if (!members.has(peer)) members.set(peer, { peer, organization, about: `first logged ${time}` });
+	const found = membersNamed([...members.values()], name);
+	const code = "compliance.member_not_found";
+	if (found.length > 1) throw new AlthingError(code, ambiguity(name, found));
+	return theOne(
+		found.map(({ peer }) => peer),
+		code,
+		`member ${name}`,
+		"federation show",
+	);
 }
 
 function theOne(ids: readonly string[], code: string, what: string, command: string): string {

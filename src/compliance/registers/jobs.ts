@@ -5,7 +5,10 @@ import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import { unitText } from "../../privacy/budget/unitText.ts";
 import type { EntryRange } from "../assessment.ts";
 import { safeguardsIn } from "../evidence/safeguards.ts";
+import { WORDING, type Wording } from "../wordings.ts";
 import type { History, JobHistory } from "./history.ts";
+
+export const REFUSED_HERE = "refused here";
 
 export interface JobRecord {
 	readonly job: string;
@@ -16,6 +19,8 @@ export interface JobRecord {
 	readonly proposedBy: string | null;
 	/** `policy`, or the access token of a person. */
 	readonly decidedBy: string | null;
+	/** Whether `decidedBy` is a person. Absent in earlier wordings, and if nobody decided. */
+	readonly isDecidedByPerson?: boolean | undefined;
 	readonly state: string;
 	/** Within the period. */
 	readonly firstAt: string;
@@ -36,7 +41,7 @@ export interface JobRecord {
 	readonly entries: readonly EntryRange[];
 }
 
-export function jobRecords(history: History): JobRecord[] {
+export function jobRecords(history: History, wording: Wording): JobRecord[] {
 	return history.jobsInScope().map((job) => {
 		const { proposed, decided, use } = job;
 		const { first, last } = job.active!;
@@ -46,8 +51,12 @@ export function jobRecords(history: History): JobRecord[] {
 			name: nameOf(job),
 			technique: proposed?.facts.technique ?? null,
 			dataset: job.dataset ?? null,
-			proposedBy: proposed?.facts.submitter.organization ?? use?.actor ?? null,
+			// The actor of a job's use of records is a peer ID, not a token.
+			proposedBy:
+				proposed?.facts.submitter.organization ??
+				(wording === WORDING && use?.facts.use === "job" ? null : (use?.actor ?? null)),
 			decidedBy: (decided?.facts.by === "person" ? decided.actor : decided?.facts.by) ?? null,
+			...(wording === WORDING && decided && { isDecidedByPerson: decided.facts.by === "person" }),
 			state: stateOf(job),
 			firstAt: first.time,
 			lastAt: last.time,
@@ -75,7 +84,7 @@ export function nameOf({ proposed, use }: JobHistory): string {
 }
 
 export function stateOf({ proposed, decided, ended, firstUse, releases }: JobHistory): string {
-	if (decided?.type === "job.refused") return "refused here";
+	if (decided?.type === "job.refused") return REFUSED_HERE;
 	if (ended !== undefined) return ended.facts.state;
 	if (proposed === undefined) return releases > 0 ? "completed" : "no end recorded";
 	return firstUse === undefined ? "proposed" : "running";

@@ -1,5 +1,7 @@
 /** Builds all registers for a set of laws, as plain JSON. */
+
 import type { Law } from "../../audit/declarations/laws.ts";
+import { WORDING, type Wording } from "../wordings.ts";
 import { type Disclosure, disclosures, type ModelExport, modelExports } from "./disclosures.ts";
 import { type ErasureRecord, erasureRecords } from "./erasure.ts";
 import type { History } from "./history.ts";
@@ -19,14 +21,19 @@ export interface Registers {
 }
 
 /** @param asOf the ISO time at which deadlines are evaluated */
-export function registersOf(history: History, laws: readonly Law[], asOf: string): Registers {
-	const jobs = jobRecords(history);
+export function registersOf(
+	history: History,
+	laws: readonly Law[],
+	asOf: string,
+	wording: Wording = WORDING,
+): Registers {
+	const jobs = jobRecords(history, wording);
 	const processing = processingRecords(history, jobs, laws, asOf);
 	const exports = modelExports(history);
 	return {
 		jobs,
 		processing,
-		impact: impactDrafts(processing, jobs, exports),
+		impact: impactDrafts(processing, jobs, exports, wording),
 		disclosures: disclosures(history, jobs),
 		exports,
 		requests: requestRecords(history, asOf).filter(({ law }) => laws.includes(law)),

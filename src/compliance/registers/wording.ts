@@ -4,6 +4,7 @@ import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "../../audit/
 import type { Statement } from "../../audit/declarations/statement.ts";
 import { type StatedUnit, unitText } from "../../privacy/budget/unitText.ts";
 import type { EntryRange } from "../assessment.ts";
+import { quoted } from "../sentences.ts";
 import type { AffectedJob } from "./erasure.ts";
 
 /** The labels of a statement's fields, in display order. */
@@ -18,6 +19,19 @@ export const STATEMENT_LABELS: Readonly<Record<keyof Statement, string>> = {
 	transfers: "Transfers to third countries",
 	hipaaPermission: "Permission under HIPAA",
 	sponsor: "Research sponsor",
+};
+/** The same fields, to follow "its" in a sentence. */
+export const STATEMENT_NOUNS: Readonly<Record<keyof Statement, string>> = {
+	purpose: "purpose",
+	legalBasis: "legal basis",
+	subjects: "categories of people",
+	categories: "categories of data",
+	specialCategories: "special categories",
+	specialCondition: "Article 9(2) condition",
+	retainUntil: "retention date",
+	transfers: "transfers to third countries",
+	hipaaPermission: "permission under HIPAA",
+	sponsor: "research sponsor",
 };
 export const STATEMENT_KEYS = Object.keys(STATEMENT_LABELS) as (keyof Statement)[];
 
@@ -49,10 +63,6 @@ export function listText(items: readonly string[], most = Infinity): string {
 	return `${items.slice(0, most).join(", ")}${items.length > most ? ` and ${items.length - most} more` : ""}`;
 }
 
-export function counted(count: number, noun: string): string {
-	return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
-
 /** Formats epsilon rounded up to three decimals, so that privacy loss is never understated. */
 export function epsilonText(epsilon: number): string {
 	return `${Math.ceil(Number((epsilon * 1000).toPrecision(12))) / 1000}`;
@@ -68,18 +78,17 @@ export function entriesText(ranges: readonly EntryRange[]): string {
 	return listText(ranges.map(([first, last]) => (first === last ? `${first}` : `${first}–${last}`)));
 }
 
-export function minuteText(time: string): string {
-	return `${time.slice(0, 16).replace("T", " ")} UTC`;
-}
-
-/** Describes how a job came to depend on the records. */
-export function descentText({ how, through }: Pick<AffectedJob, "how" | "through">): string {
-	const start = through === null ? [] : [`started from the model of ${through.slice(0, 12)}`];
+/**
+ * Describes how a job came to depend on the records.
+ * @param known jobs to refer to by name
+ */
+export function descentText(
+	{ how, through }: Pick<AffectedJob, "how" | "through">,
+	known: readonly Pick<AffectedJob, "job" | "name">[],
+): string {
+	const name = known.find(({ job }) => job === through)?.name;
+	const source = name === undefined ? through?.slice(0, 12) : `job ${quoted(name)}`;
+	const start = source === undefined ? [] : [`started from the model of ${source}`];
 	if (how === "unknown_start") return `not ruled out: ${start[0] ?? "started from a model made elsewhere"}`;
 	return [...(how === "read" ? ["read the records"] : []), ...start].join(", and ");
-}
-
-/** Names an actor by its access token. */
-export function actorText(token: string | null): string {
-	return token === null ? "the node" : `access token "${token}"`;
 }

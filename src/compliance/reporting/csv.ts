@@ -3,13 +3,14 @@
 import type { Statement } from "../../audit/declarations/statement.ts";
 import { exactStated } from "../../audit/statedDisclosure.ts";
 import { csvLine } from "../../csv.ts";
+import { linesOf } from "../../documents/blocks.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { JobRecord } from "../registers/jobs.ts";
 import { STATEMENT_KEYS, statedText } from "../registers/wording.ts";
-import { linesOf } from "./document/blocks.ts";
 import type { CsvTable } from "./formats.ts";
 import type { Report } from "./report.ts";
 import { filingText, referencesText } from "./sections/controls.ts";
+import { wordingOf } from "./wording.ts";
 
 type Value = string | number | boolean | null | undefined | readonly string[];
 type Cited = { readonly entries: readonly EntryRange[] };
@@ -175,7 +176,7 @@ function rowsOf<const Key extends string>(
 	];
 }
 
-function controlRows({ assessment }: Report): (Cited & { readonly kind: string })[] {
+function controlRows({ assessment, recipe }: Report): (Cited & { readonly kind: string })[] {
 	const only = (entry?: number): EntryRange[] => (entry === undefined ? [] : [[entry, entry]]);
 	return assessment.laws
 		.flatMap(({ controls }) => controls)
@@ -191,7 +192,7 @@ function controlRows({ assessment }: Report): (Cited & { readonly kind: string }
 					id: one.id,
 					text: one.statement,
 					outcome: one.standing,
-					finding: filingText(one),
+					finding: filingText(one, wordingOf(recipe)),
 					entries: only(one.filed?.entry),
 				})),
 			].map((row) => ({ law, control: id, title, references: referencesText(control), state, ...row }));

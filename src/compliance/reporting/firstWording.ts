@@ -1,6 +1,7 @@
-/** The frozen texts of the first wording of reports, where the current wording differs. wording.ts applies them. */
-import type { ControlResult } from "../assessment.ts";
+/** The frozen texts of the first wording of reports, where the second differs. wording.ts applies them. */
+
 import type { CheckId } from "../checks/allChecks.ts";
+import type { ControlTexts } from "./secondWording.ts";
 
 export const FIRST_PHRASES = {
 	notice:
@@ -87,8 +88,6 @@ export const FIRST_CHECKS: Partial<Record<CheckId, { readonly text: string; read
 		text: "SHA-256, HKDF, AES-256-GCM, X25519 and Ed25519 each gave the published answer to one test vector in the running node.",
 	},
 };
-
-type ControlTexts = Partial<Pick<ControlResult, "title" | "requirement" | "appliesWhen" | "notes">>;
 
 export const FIRST_CONTROLS: Readonly<Record<string, ControlTexts>> = {
 	"GDPR-07": {

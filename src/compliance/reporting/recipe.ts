@@ -2,22 +2,21 @@
  * A report's recipe: everything that its bytes depend on. Each file embeds it, so anyone with the log can
  * regenerate the report.
  */
+
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { LAWS } from "../../audit/declarations/laws.ts";
 import { digest } from "../../audit/entryTypes/facts.ts";
+import { WORDING } from "../wordings.ts";
 import { CSV_TABLES, REPORT_FORMATS } from "./formats.ts";
-
-/** The wording version of new reports. */
-export const WORDING = 2;
 
 const name = z.string().min(1).max(256);
 
-const recipeSchema = z.strictObject({
+export const recipeSchema = z.strictObject({
 	/** The release that generates the report. Other releases may have different checks and wording. */
 	software: name,
 	/** Absent in reports with the first wording (firstWording.ts). */
-	wording: z.literal(WORDING).optional(),
+	wording: z.literal([2, WORDING]).optional(),
 	laws: z.array(z.enum(LAWS)).min(1).max(LAWS.length),
 	scope: z
 		.strictObject({

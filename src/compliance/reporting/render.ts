@@ -1,7 +1,8 @@
 /** Renders a report in the format that its recipe names. */
+
+import { htmlOf } from "../../documents/html.ts";
+import type { Fonts } from "../../documents/typesetter.ts";
 import { csvOf } from "./csv.ts";
-import { htmlOf } from "./document/html.ts";
-import type { Fonts } from "./document/typesetter.ts";
 import { dpvOf } from "./dpv.ts";
 import { oscalOf } from "./oscal.ts";
 import type { Report } from "./report.ts";
@@ -18,7 +19,7 @@ export async function render(report: Report, readFonts: () => Promise<Fonts>): P
 		case "html":
 			return Buffer.from(htmlOf(documentOf(report)));
 		case "pdf":
-			return (await import("./document/pdf.ts")).pdfOf(documentOf(report), await readFonts());
+			return (await import("../../documents/pdf.ts")).pdfOf(documentOf(report), await readFonts());
 		case "json":
 			return json(report);
 		case "oscal":

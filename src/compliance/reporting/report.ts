@@ -5,7 +5,7 @@ import type { Assessment } from "../assessment.ts";
 import type { History } from "../registers/history.ts";
 import { type Registers, registersOf } from "../registers/registers.ts";
 import { identifierOf, type Recipe } from "./recipe.ts";
-import { worded, wordedAssessment } from "./wording.ts";
+import { worded, wordedAssessment, wordingOf } from "./wording.ts";
 
 export interface Report {
 	readonly identifier: string;
@@ -49,7 +49,7 @@ export function reportOf(recipe: Recipe, history: History, assessment: Assessmen
 		period: { from: asked !== undefined && Date.parse(asked) > Date.parse(logged) ? asked : logged, to },
 		isOlderThanLog: (began?.facts.earlierRecords ?? 0) > 0,
 		assessment: wordedAssessment(recipe, assessment),
-		registers: registersOf(history, recipe.laws, to),
+		registers: registersOf(history, recipe.laws, to, wordingOf(recipe)),
 	};
 }
 

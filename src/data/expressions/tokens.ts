@@ -17,7 +17,7 @@ const KEYWORDS = /^(?:and|as|between|case|cast|else|end|false|in|is|not|null|or|
  * Characters that could make an approver read something other than what runs. The zero-width joiner and
  * non-joiner are allowed, because Persian and Indic words need them.
  */
-const HIDDEN = /(?!\u200c|\u200d)[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u;
+export const HIDDEN = /(?!\u200c|\u200d)[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u;
 
 const BLANKS = /[ \t\r\n]+/y;
 const WORD = /[\p{L}_][\p{L}\p{M}\p{N}_]*/uy;
@@ -66,7 +66,7 @@ export function tokensOf(text: string): Token[] {
 	return [...tokens, { kind: "end", value: "", position }];
 }
 
-function matchAt(pattern: RegExp, text: string, offset: number): string | undefined {
+export function matchAt(pattern: RegExp, text: string, offset: number): string | undefined {
 	pattern.lastIndex = offset;
 	return pattern.exec(text)?.[0];
 }
@@ -123,6 +123,6 @@ function checkVisible(written: string, position: number): void {
 	);
 }
 
-function codePointName(character: string): string {
+export function codePointName(character: string): string {
 	return `U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0")}`;
 }

@@ -10,6 +10,8 @@ export const jobName = z
 	)
 	.describe("A short name for the job.");
 
+export const trainingName = jobName.default("training").describe("A short name for the job.");
+
 export const jobDescription = z
 	.string()
 	.max(2000)

@@ -2,6 +2,7 @@
  * How a technique presents a job, as plain data. The node sends it with `job.show`, and the CLI and the dashboard render
  * it without knowing the technique. The dashboard imports this file, so it imports only types.
  */
+import type { Disclosure } from "../disclosure.ts";
 import type { AnswerWarning } from "./answerWarnings.ts";
 import type { Interval } from "./digits.ts";
 
@@ -26,6 +27,27 @@ export interface ResultTable {
 	readonly rows: readonly (readonly Cell[])[];
 }
 
+/** A table as a paper prints it. Clients change neither its text, which holds users' names, nor its order. */
+export interface PrintedTable {
+	readonly title: string;
+	readonly columns: readonly string[];
+	/** The first cell of a row is its header. */
+	readonly rows: readonly (readonly string[])[];
+	/** The indices of the rows that belong to a row above them, such as the levels of a category. */
+	readonly indented?: readonly number[] | undefined;
+}
+
+/** One part of a result that has several, such as an analysis of a study. */
+export interface ResultSection {
+	readonly title: string;
+	readonly warnings: readonly AnswerWarning[];
+	/** Sentences that go before the tables. */
+	readonly summary: readonly string[];
+	readonly tables: readonly PrintedTable[];
+	/** Sentences that explain the tables, and why a value is missing. */
+	readonly notes: readonly string[];
+}
+
 /** A job's answer, prepared for people. Clients show its warnings first. */
 export interface ResultView {
 	/** A sentence that says what was computed, for pages that do not show the job's settings next to it. */
@@ -37,6 +59,9 @@ export interface ResultView {
 	readonly summary?: readonly string[] | undefined;
 	/** The rest of the answer. The dashboard shows it, and the CLI leaves it to `--json`. */
 	readonly details?: readonly ResultTable[] | undefined;
+	readonly sections?: readonly ResultSection[] | undefined;
+	/** Paragraphs for the methods section of a paper (methods.ts). */
+	readonly methods?: readonly string[] | undefined;
 }
 
 export interface Presentation {
@@ -58,6 +83,8 @@ export interface JobOutcome {
 	readonly answer: object | undefined;
 	/** The number of organizations whose contributions are in the last round. */
 	readonly contributors: number;
+	/** The job's complete disclosure statement. The catalog fills it in once there is an answer. */
+	readonly disclosure?: Disclosure | undefined;
 	/** Returns the name of the organization with this peer id. */
 	nameOf(peer: string): string;
 }

@@ -2,7 +2,7 @@
  * Proportions and means, with confidence intervals that cover both sampling error and differential privacy
  * noise.
  */
-import { normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
+import { normalQuantile } from "../../statistics/normal.ts";
 
 /** An estimate with a 95% interval for the population that the records were drawn from. */
 export interface Estimated {

@@ -2,7 +2,7 @@
  * Exact closed forms for the Gaussian mechanism and for one Poisson-subsampled Gaussian step. The noise
  * multiplier z is the standard deviation divided by the L2 sensitivity.
  */
-import { logNormalTail } from "./numerics/normal.ts";
+import { logNormalTail } from "../../statistics/normal.ts";
 import { decreasingRoot } from "./numerics/root.ts";
 
 /**

@@ -154,6 +154,18 @@ export class Balances {
 		return this.lifetimeEpsilon(account, window);
 	}
 
+	/** Returns the epsilon of the current period's filter for hypothetical charges alone. */
+	epsilonAlone(account: Account, supposed: readonly SupposedCharge[]): number {
+		const window = new Window(datasetOf(account), this.#tree);
+		for (const one of supposed) {
+			const priced = this.#prices.price(one.event, one.extraDelta);
+			for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing);
+		}
+		const { filterEpsilon: epsilon, filterWeights } = account.period;
+		const limits = { epsilon, delta: account.limits.delta };
+		return largest(window.branches().map((loss) => adaptiveEpsilon(loss, limits, filterWeights)));
+	}
+
 	/** Whether any charge counts in the account's current period or lifetime. */
 	isCharged(account: Account, during: "period" | "lifetime"): boolean {
 		const window = during === "period" ? account.period.window : account.lifetime;

@@ -363,8 +363,19 @@ export class BudgetLedger {
 	 * @throws as {@link affords}
 	 */
 	spentAfter(dataset: string, costs: readonly Cost[]): Spent {
-		const supposed = costs.map((cost) => this.#registered({ ...cost, dataset, jobId: "" }));
-		return this.#balances.supposing(supposed, () => this.spent(dataset));
+		return this.#balances.supposing(this.#supposed(dataset, costs), () => this.spent(dataset));
+	}
+
+	/**
+	 * Returns the epsilon that the filter of a dataset's account would state if these costs were its only ones. Charges nothing.
+	 * @throws as {@link affords}
+	 */
+	epsilonAlone(dataset: string, costs: readonly Cost[]): number {
+		return this.#balances.epsilonAlone(this.#tree.require(dataset), this.#supposed(dataset, costs));
+	}
+
+	#supposed(dataset: string, costs: readonly Cost[]) {
+		return costs.map((cost) => this.#registered({ ...cost, dataset, jobId: "" }));
 	}
 
 	/**

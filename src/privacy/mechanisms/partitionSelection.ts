@@ -10,7 +10,7 @@
  * released with probability at most delta, and the output has the same law on both datasets when it is not. So the
  * mechanism is charged as a Gaussian, and delta is added directly (joint convexity of the hockey-stick divergence).
  */
-import { normalQuantileOfLogTail } from "../accounting/numerics/normal.ts";
+import { normalQuantileOfLogTail } from "../../statistics/normal.ts";
 import { sampleExactGaussian } from "../samplers/exactGaussian.ts";
 import { RandomWords } from "../samplers/randomWords.ts";
 import { runMechanism } from "./recording.ts";

@@ -3,9 +3,11 @@
  * participants secret-share their inputs to it. It is large enough to have an honest majority in any draw, so
  * biasing the draw gains nothing.
  */
+
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { howToAmend } from "../../jobs/charterRule.ts";
 
 /** The minimum committee size. Sizes are odd, since one more party would tolerate no more corruptions. */
 const MIN_SIZE = 7;
@@ -19,7 +21,7 @@ export function committeeSize(participants: number, corruption: number): number 
 	if (2 * corruption < participants) return Math.min(participants, Math.max(MIN_SIZE, 2 * corruption + 1));
 	throw new AlthingError(
 		"job.too_many_corrupt",
-		`The charter assumes up to ${corruption} corrupt members of ${participants}: MPC needs an honest majority.`,
+		`The charter assumes up to ${corruption} corrupt members of ${participants}: MPC needs an honest majority. ${howToAmend("assumedCorruptFraction")}`,
 		{ participants, corruption },
 	);
 }

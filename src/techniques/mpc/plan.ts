@@ -3,6 +3,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
 import { withNames } from "../../data/features/featureColumns.ts";
+import { howToAmend } from "../../jobs/charterRule.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { withCaveats } from "./caveats.ts";
 import { type Circuit, circuitHash, MAX_PARTIES_WITH_INTEGERS } from "./circuit.ts";
@@ -61,7 +62,7 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 	if (committee === undefined && corruption > withstood)
 		throw new AlthingError(
 			"job.too_many_corrupt",
-			`The charter assumes up to ${corruption} corrupt members, but secret sharing among ${parties} parties tolerates ${withstood}.${parties === 2 ? " Let a third organization take part; it needs no records." : ""}`,
+			`The charter assumes up to ${corruption} corrupt members, but secret sharing among ${parties} parties tolerates ${withstood}.${parties === 2 ? " Let a third organization take part; it needs no records." : ""} ${howToAmend("assumedCorruptFraction")}`,
 			{ corruption, threshold: withstood },
 		);
 	const stages = committee === undefined ? all : circuitsOf(spec, { parties, contributors });

@@ -9,6 +9,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../data/features/keyColumns.ts";
 import { keysARecord } from "../../data/keys/keyForms.ts";
+import { howToAmend } from "../../jobs/charterRule.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { keyedGuarantee, listedRecords } from "../../jobs/keyedPersons.ts";
 import { choicesIn, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
@@ -124,7 +125,7 @@ function tooManyCorrupt(
 			: "Counts and sums have no proofs. Use results.kind records with protocol ristretto255.";
 	return new AlthingError(
 		"job.too_many_corrupt",
-		`The charter assumes up to ${corruption} corrupt members, but protocol ${protocol} is secure against semi-honest parties only. ${advice}`,
+		`The charter assumes up to ${corruption} corrupt members, but protocol ${protocol} is secure against semi-honest parties only. ${advice} ${howToAmend("assumedCorruptFraction")}`,
 		{ corruption, threshold: 0 },
 	);
 }

@@ -2,6 +2,7 @@
 import {
 	aggregated,
 	assuming,
+	DECLARED_SIZE,
 	EXACT,
 	OWN_COHORTS,
 	OWN_COUNT,
@@ -14,9 +15,11 @@ import {
 } from "../../jobs/commonDisclosures.ts";
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
+import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
+import { followsDeclaredSizes } from "./plan/declaredBatch.ts";
 import { validatesInputs, weighsAlike } from "./robustness/robustnessChoice.ts";
 
 const NEIGHBORS: Audience = {
@@ -29,6 +32,14 @@ const ONE_DRAW =
 /** A trainer's statistics can reveal more than a gradient, and the node cannot verify what they are. */
 const APPENDED =
 	"the statistics that the trainer computes in each round (for a GLM in R: counts of used, incomplete and clamped records, column moments, score, deviance and the information matrix, which holds all two-way counts and, without noise, the values of a record that alone has a level)";
+
+function measured(isExact: boolean): string {
+	const statistics = isExact
+		? "the columns' means, mean absolute deviations and covariances, which hold all two-way shares and the values of a record that alone has a level"
+		: "the number of sampled records or persons, and the columns' means, mean absolute deviations and covariances";
+	const later = isExact ? "" : "; later, for a numeric label, also the bounded training loss";
+	return `the update of each round (in the first ${MEASURING_ROUNDS}: ${statistics}${later})`;
+}
 
 export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 	const { privacy, selection, training } = spec;
@@ -48,7 +59,7 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 				protection: EXACT,
 				assumes: [],
 			},
-			PUBLIC_SIZE,
+			followsDeclaredSizes(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 		],
 		experimentalBecause(spec),
 	);
@@ -155,7 +166,11 @@ function updateText(spec: ResolvedJobSpec): string {
 		personalization?.method === "clustered"
 			? ` that chose each model${isExact ? ", which is your own update if you are the only one" : ""}`
 			: "";
-	const update = appendsSums(spec) ? APPENDED : "the update of each round";
+	const update = appendsSums(spec)
+		? APPENDED
+		: isAutomatic(spec)
+			? measured(isExact)
+			: "the update of each round";
 	return `${update}, ${summed}${perModel}${isExact ? "; a participant can subtract its own part" : ""}`;
 }
 
@@ -209,6 +224,7 @@ function experimentalBecause(spec: ResolvedJobSpec): (string | false)[] {
 		privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&
 			"The proof for distributed correlated noise is our own and has had no independent review.",
+		isAutomatic(spec) && "The automatic optimizer is our own design and has had no independent review.",
 		model.kind === "trainer" && "The node tests an attached trainer's code but cannot verify it.",
 	];
 }

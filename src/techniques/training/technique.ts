@@ -4,6 +4,7 @@
  */
 
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
@@ -19,8 +20,10 @@ import { trainingDisclosure } from "./disclosure.ts";
 import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { FINAL_RING, finalMechanism } from "./evaluation/finalEvaluation.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
+import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
+import { withSingleMomentum } from "./job/defaultRobustness.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
-import { type JobSpec, jobSpecSchema } from "./job/jobSchema.ts";
+import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
 import { requireTokens } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
@@ -29,6 +32,7 @@ import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOpt
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import { levelCharged, requireNegligibleSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
+import { followsDeclaredSizes } from "./plan/declaredBatch.ts";
 import { trainingFootprint } from "./plan/footprint.ts";
 import { networkModel, roundPasses } from "./plan/opaque.ts";
 import { globalParameterCount, modelOf, noiseLevelOf, planHash, planTraining } from "./plan/plan.ts";
@@ -43,23 +47,33 @@ import { inputValidationRules } from "./release/robustUpdate.ts";
 import { sharedChoiceOf, validatesInputs } from "./robustness/robustnessChoice.ts";
 import { contributorsOf } from "./selection/cohort.ts";
 
+const SHAPED_KINDS = ["convolutional", "compact_convolutional", "recurrent"];
+
 export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	name: "federated_learning",
 	trains: true,
 	tracked: true,
-	schema: jobSpecSchema,
+	schema: jobFileSchema,
 	validated,
 	replaced: withoutRetiredOptions,
-	proposed: withFinalEvaluation,
+	proposed: (spec) => withSingleMomentum(withFinalEvaluation(spec)),
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
 	traits,
+	capabilities: (spec) =>
+		capabilitiesWhere({
+			"automatic-optimizer": isAutomatic(spec),
+			"declared-batch": followsDeclaredSizes(spec),
+			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
+		}),
 	disclosure: trainingDisclosure,
 	present: (spec) => ({
 		subject: inWords(spec.model.kind),
 		method: inWords(spec.training.algorithm),
 		settings: [
 			modelSetting(spec.model.kind, `${parameterCount(modelOf(spec)).toLocaleString("en")} parameters`),
+			...shapeSettings(spec),
+			...automaticSettings(spec),
 			...personSettings(spec),
 		],
 	}),
@@ -71,6 +85,20 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	unfit,
 	workerTasks: async (sites) => (await import("./workerTasks.ts")).trainingWorkerTasks(sites),
 };
+
+function shapeSettings(spec: ResolvedJobSpec): LabeledValue[] {
+	const { inputShape } = modelOf(spec);
+	if (inputShape === undefined || "inputShape" in spec.model) return [];
+	return [{ label: "input shape", value: `[${inputShape.join(", ")}], assumed from the schema` }];
+}
+
+function automaticSettings(spec: JobSpec): LabeledValue[] {
+	if (!isAutomatic(spec)) return [];
+	const { training, privacy } = spec;
+	const sampled = privacy.mechanism === "none" ? "" : ` at sampling rate ${privacy.samplingRate}`;
+	const rounds = `${MEASURING_ROUNDS} rounds standardize the columns and ${training.rounds - MEASURING_ROUNDS} train`;
+	return [{ label: "optimizer", value: `automatic; ${rounds}${sampled}` }];
+}
 
 function personSettings({ privacy }: JobSpec): LabeledValue[] {
 	const { rowsPerPerson } = personBounds(privacy) ?? {};
@@ -224,7 +252,7 @@ function mechanismOf(
 function unfit(spec: ResolvedJobSpec, own: OwnRecords): Unfit | undefined {
 	const other = schemaMismatch(spec, own);
 	const rows = own.trainingRows + (usesAllRecords(spec) ? own.heldOutRows : 0);
-	if (other !== undefined || fitsPublicBatch(spec, rows)) return other;
+	if (other !== undefined || followsDeclaredSizes(spec) || fitsPublicBatch(spec, rows)) return other;
 	return {
 		code: "job.batch_too_small",
 		reason: "this participant alone samples more than the job's public batch size",

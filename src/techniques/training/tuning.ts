@@ -14,7 +14,6 @@ import type { Participation } from "../../jobs/participation.ts";
 import { createTrainer, type Trainer, type TrainerOptions } from "../../learning/trainer.ts";
 import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
-import { normalQuantile } from "../../privacy/accounting/gaussianTradeoff.ts";
 import { repeatedSlackDelta } from "../../privacy/accounting/rdp/repeatAndSelect.ts";
 import { latticeSlack, sigmaFor } from "../../privacy/integerNoise.ts";
 import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
@@ -22,6 +21,7 @@ import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tabl
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
+import { normalQuantile } from "../../statistics/normal.ts";
 import type { JobSpec } from "./job/jobSchema.ts";
 import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
 import { LocalTrainer } from "./local/contribution.ts";

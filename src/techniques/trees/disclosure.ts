@@ -1,6 +1,7 @@
 /** The disclosure statement of a job that trains trees or an additive model on horizontally partitioned records. */
 import {
 	aggregated,
+	DECLARED_SIZE,
 	OWN_COHORTS,
 	OWN_COUNT,
 	PUBLIC_SIZE,
@@ -9,7 +10,7 @@ import {
 } from "../../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../../jobs/disclosure.ts";
 import { lossReports } from "../training/disclosure.ts";
-import type { ResolvedTreeJob } from "./job/treeJob.ts";
+import { DECLARED_CAP, type ResolvedTreeJob } from "./job/treeJob.ts";
 
 export function treesDisclosure({ data, privacy, aggregation, selection }: ResolvedTreeJob): Disclosure {
 	const summed = summedOver(aggregation);
@@ -28,7 +29,7 @@ export function treesDisclosure({ data, privacy, aggregation, selection }: Resol
 				privacy,
 			),
 			...lossReports(privacy, selection),
-			PUBLIC_SIZE,
+			data.maximumRecordsPerSite === DECLARED_CAP ? DECLARED_SIZE : PUBLIC_SIZE,
 		],
 		[
 			!isExact && "The sensitivity analysis of the histograms is our own and has had no independent review.",

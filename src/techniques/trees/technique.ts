@@ -8,6 +8,7 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
@@ -27,13 +28,16 @@ import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
 import { tableOf } from "./job/table.ts";
 import {
+	DECLARED_CAP,
 	type ResolvedTreeJob,
 	TREE_KINDS,
 	type TreeJob,
 	treeJobSchema,
 	treePersonBounds,
+	treeRecordCap,
 	validatedTreeJob,
 } from "./job/treeJob.ts";
+import { withUntunedTrees } from "./job/untunedTrees.ts";
 import { Examples } from "./rounds/examples.ts";
 import { initialTreeState, largestModel, largestStep } from "./rounds/schedule.ts";
 import {
@@ -54,9 +58,11 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	modelKinds: TREE_KINDS,
 	trains: true,
 	tracked: true,
-	schema: treeJobSchema,
+	schema: withUntunedTrees(treeJobSchema),
 	validated: validatedTreeJob,
 	proposed: withFinalEvaluation,
+	capabilities: ({ model, data }) =>
+		capabilitiesWhere({ "untuned-trees": "growth" in model || data.maximumRecordsPerSite === DECLARED_CAP }),
 	resolved(spec, own) {
 		const resolved = described(spec, own);
 		const { length } = largestStep(tableOf(resolved));
@@ -90,7 +96,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 
 export const centralTrees = centralForm(
 	trees,
-	treeJobSchema.extend({ technique: z.literal("differential_privacy") }),
+	withUntunedTrees(treeJobSchema.extend({ technique: z.literal("differential_privacy") })),
 );
 
 function traits(spec: ResolvedTreeJob): JobTraits {
@@ -161,7 +167,7 @@ function unfit(spec: ResolvedTreeJob, own: OwnRecords): Unfit | undefined {
 	const other = schemaMismatch(spec, own);
 	// The public size may count persons, but without noise each of their rows has a record's weight.
 	const units = (spec.privacy.mechanism === "none" ? own.publicRows : undefined) ?? own.trainingRows;
-	if (other !== undefined || units <= spec.data.maximumRecordsPerSite) return other;
+	if (other !== undefined || units <= treeRecordCap(spec)) return other;
 	return {
 		code: "job.too_many_records",
 		reason: `this organization may have more records than the job's sums have room for; set data.maximumRecordsPerSite to ${units} or more`,

@@ -6,7 +6,9 @@ import { datasetCases } from "./datasetCases.ts";
 import { frameCases } from "./frameCases.ts";
 import { officerCases } from "./officerCases.ts";
 import { operatorCases } from "./operatorCases.ts";
+import { rulesCases } from "./rulesCases.ts";
 import { scientistCases } from "./scientistCases.ts";
+import { signInCases } from "./signInCases.ts";
 import { Stage } from "./stage.ts";
 
 describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")("the dashboard", () => {
@@ -20,4 +22,6 @@ describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")(
 	describe("the data scientist", () => scientistCases(stage));
 	describe("the operator", () => operatorCases(stage));
 	describe("the datasets", () => datasetCases(stage));
+	describe("the rules", () => rulesCases(stage));
+	describe("the sign-in", () => signInCases(stage));
 });

@@ -1,14 +1,15 @@
 /** The federation that the dashboard is tested and pictured in. */
-import { digitsJob, Fleet } from "../fleet.ts";
+import { digitsJob, Fleet, type NodeSettings } from "../fleet.ts";
 
 export const ORGANIZATIONS = ["Northfield Hospital", "Lakeside Clinic", "St. Brigid's Institute"] as const;
 
 /** Three members with a third of the digits each. Node 0 asks a person about others' jobs; they accept by policy. */
-export async function foundFederation(): Promise<Fleet> {
+export async function foundFederation(dashboard?: NodeSettings["dashboard"]): Promise<Fleet> {
 	const fleet = await Fleet.start(ORGANIZATIONS.length, (index) => ({
 		organization: ORGANIZATIONS[index]!,
 		budgets: { epsilon: 30, delta: 1e-5 },
 		policy: { autoApproveJobs: index !== 0 },
+		dashboard: index === 0 ? dashboard : undefined,
 	}));
 	try {
 		await fleet.node(0).call("federation.create", { name: "imaging-network", rules: {} });

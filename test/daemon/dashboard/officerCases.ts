@@ -176,7 +176,7 @@ async function attests(stage: Stage): Promise<void> {
 	expect(await violations(page)).toEqual([]);
 
 	const advising = laws[0]!.controls.find(({ checks }) =>
-		checks.some(({ finding }) => finding.includes("`althing backup`")),
+		checks.some(({ remedy }) => remedy?.includes("`althing backup`")),
 	)!;
 	await visit(page, `#/compliance/hipaa/${advising.id}`);
 	await page.locator(".finding code").getByText("althing backup", { exact: true }).first().waitFor();

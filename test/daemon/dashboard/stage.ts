@@ -1,6 +1,8 @@
 /** What all cases of the browser test share: one federation, one Chromium, one tab. */
 import type { Browser, Page } from "playwright-core";
 import type { Role } from "../../../node/api/common.ts";
+import { freePort } from "../../../testnet/freePort.ts";
+import { type OpenIdProvider, startProvider } from "../../node/rpc/dashboard/openIdProvider.ts";
 import type { Fleet } from "../fleet.ts";
 import { launchChromium, setLook, settled, visit, watchedContext } from "./browser.ts";
 import { completeJob, foundFederation } from "./federation.ts";
@@ -8,6 +10,8 @@ import { completeJob, foundFederation } from "./federation.ts";
 export class Stage {
 	/** See {@link foundFederation}. The dashboard is that of node 0. */
 	fleet!: Fleet;
+	/** The OpenID provider of node 0. */
+	provider!: OpenIdProvider;
 	/** Id of `digits-baseline`, completed in three rounds. */
 	completedJob!: string;
 	/** A case that leaves one here has failed. */
@@ -18,7 +22,9 @@ export class Stage {
 	async start(): Promise<void> {
 		this.#browser = await launchChromium();
 		this.#page = await (await watchedContext(this.#browser, this.faults)).newPage();
-		this.fleet = await foundFederation();
+		const port = await freePort();
+		this.provider = await startProvider(`http://127.0.0.1:${port}`);
+		this.fleet = await foundFederation({ port, oidc: this.provider.settings });
 		this.completedJob = await completeJob(this.fleet, { name: "digits-baseline", rounds: 3, epsilon: 4 });
 	}
 
@@ -50,5 +56,6 @@ export class Stage {
 	async end(): Promise<void> {
 		await this.#browser?.close();
 		await this.fleet?.end();
+		await this.provider?.stop();
 	}
 }

@@ -16,6 +16,10 @@ const MONITORED = {
 	"networkPolicy.enabled": true,
 	"networkPolicy.metricsFrom": PROMETHEUS,
 };
+const SECURE = { "tls.existingSecret": "althing-tls", "tls.host": "althing.example.org" };
+
+const configOf = (chart: Awaited<ReturnType<typeof render>>) =>
+	nodeConfigSchema.parse(parse(chart["ConfigMap/althing"].data["node.yaml"]));
 
 it("has the node's version, and the schema that `npm run docs` writes", () => {
 	expect(parse(readFileSync(join(CHART, "Chart.yaml"), "utf8")).appVersion).toBe(VERSION);
@@ -33,7 +37,7 @@ describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the
 			"config.organization.name": name,
 			"config.policy": { maximumDelta: 1e-7, maximumParameters: 50_000_000 },
 		});
-		expect(nodeConfigSchema.parse(parse(chart["ConfigMap/althing"].data["node.yaml"]))).toMatchObject({
+		expect(configOf(chart)).toMatchObject({
 			organization: { name },
 			policy: { maximumDelta: 1e-7, maximumParameters: 50_000_000 },
 			network: { announce: ["/dns/althing.research.svc.cluster.local/tcp/4001"] },
@@ -68,7 +72,54 @@ describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the
 		expect(chart["Service/althing"].metadata.labels).not.toMatchObject(matchLabels);
 	});
 
+	it("serves port 443 from a pod without privileges, with the certificate of a Secret", async () => {
+		const chart = await render({ ...MONITORED, ...SECURE });
+		const { containers, volumes } = chart["StatefulSet/althing"].spec.template.spec;
+		expect(configOf(chart).network).toMatchObject({
+			announce: ["/dns/althing.example.org/tcp/443/wss"],
+			webSocket: { listen: ["/ip4/0.0.0.0/tcp/8443/wss"], tls: { key: "/etc/althing/peer-tls/tls.key" } },
+		});
+		expect(chart["Service/althing"].spec.ports[1]).toMatchObject({ port: 443, targetPort: "peers-8443" });
+		expect(containers[0].ports).toContainEqual({ name: "peers-8443", containerPort: 8443 });
+		expect(chart["NetworkPolicy/althing"].spec.ingress[0].ports).toContainEqual({ port: 8443 });
+		const mount = { name: "peer-tls", mountPath: "/etc/althing/peer-tls", readOnly: true };
+		expect(containers[0].volumeMounts).toContainEqual(mount);
+		expect(volumes).toContainEqual({
+			name: "peer-tls",
+			secret: { secretName: "althing-tls", defaultMode: 0o440 },
+		});
+	});
+
+	it("opens nothing to members when outbound-only, and keeps the proxy's login in its Secret", async () => {
+		const chart = await render({
+			...MONITORED,
+			outboundOnly: true,
+			proxy: { existingSecret: "proxy", noProxy: [".cluster.local", "10.0.0.0/8"] },
+			"certificateAuthorities.existingConfigMap": "hospital-ca",
+		});
+		const { containers, volumes } = chart["StatefulSet/althing"].spec.template.spec;
+		expect(chart["Service/althing"]).toBeUndefined();
+		expect(chart["NetworkPolicy/althing"].spec.ingress).toEqual([
+			{ ports: [{ port: 7421 }], from: PROMETHEUS },
+		]);
+		expect(containers[0].env.slice(1)).toEqual([
+			{ name: "HTTPS_PROXY", valueFrom: { secretKeyRef: { name: "proxy", key: "url" } } },
+			{ name: "NO_PROXY", value: ".cluster.local,10.0.0.0/8" },
+		]);
+		expect(configOf(chart)).toMatchObject({
+			network: { listen: [], announce: [] },
+			outbound: { certificateAuthorities: ["/etc/althing/authorities/ca.crt"] },
+		});
+		expect(volumes).toContainEqual({
+			name: "authorities",
+			configMap: { name: "hospital-ca", items: [{ key: "ca.crt", path: "ca.crt" }] },
+		});
+	});
+
 	it.each([
+		[{ "tls.existingSecret": "althing-tls" }, /Set tls.host/],
+		[{ ...SECURE, outboundOnly: true }, /outboundOnly accepts no connections/],
+		[{ ...SECURE, "tls.port": 4001 }, /tls uses ports 4001 and 8443/],
 		[{ replicas: 2 }, /'replicas' not allowed|replicas is not allowed/],
 		[{ "config.policy.maximumEpsilom": 1 }, /maximumEpsilom('| is) not allowed/],
 		[{ "config.health.host": "127.0.0.1" }, /must be one of/],

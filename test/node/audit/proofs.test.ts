@@ -8,6 +8,7 @@ import type { Federation } from "../../../node/federation/federation.ts";
 import { createLogger } from "../../../node/logging/logger.ts";
 import { ENTRY_KIND } from "../../../node/store/auditLog/tiles.ts";
 import { openStore, rewriteStore } from "../../../node/store/index.ts";
+import { shortPeer } from "../../../src/audit/memberNames.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { verdicts } from "../../src/audit/bothVerifiers.ts";
 import { keysOf, seedOf } from "../../src/audit/madeLogs.ts";
@@ -206,5 +207,21 @@ it("does not guess which of an organization's two nodes is meant", async () => {
 	const node = await started(0);
 	node.join();
 	vi.spyOn(node.proofs.checkpoints, "organizationOf").mockReturnValue("Clinic");
-	await expect(node.proofs.checkpoint({ member: "Clinic" })).rejects.toThrow(peers.join(", "));
+	await expect(node.proofs.checkpoint({ member: "Clinic" })).rejects.toMatchObject({
+		code: "audit.ambiguous",
+		message: expect.stringMatching(peers.map((peer) => `${peer} \\(Clinic`).join(".*")),
+	});
+});
+
+it("lets no member use a former one's short id as its name", async () => {
+	const node = await started(0);
+	node.join();
+	const former = keysOf(2).published;
+	const short = shortPeer(former.member);
+	const { checkpoints } = node.proofs;
+	(checkpoints.state.keys as Map<string, unknown>).set(former.member, former);
+	vi.spyOn(checkpoints, "organizationOf").mockImplementation((peer) =>
+		peer === peers[0] ? short : "Clinic",
+	);
+	await expect(node.proofs.checkpoint({ member: short })).rejects.toMatchObject({ code: "audit.ambiguous" });
 });

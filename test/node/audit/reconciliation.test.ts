@@ -24,6 +24,8 @@ class Member {
 	reconciliation!: Reconciliation;
 	/** What a dishonest log makes of an entry. */
 	forge = (entry: Entry) => entry;
+	/** Whether its hello announces something that the other lacks. */
+	isNewer = false;
 
 	found(type: EntryType): object[] {
 		return this.entries.filter((entry) => entry.type === type).map(({ facts }) => facts);
@@ -77,6 +79,7 @@ class Pair {
 			});
 		const network: Partial<Network> = {
 			self,
+			versions: { of: () => ({}), excuses: () => other.isNewer },
 			peers: () => [{ peer, connected: true } as never],
 			onMessage: (prefix, handler) => handlers.onMessage(prefix, handler),
 			onRequest: (method, handler) => handlers.onRequest(method, handler, "members"),
@@ -176,6 +179,22 @@ describe("comparing what was sent with what was received", () => {
 			pair.send(1);
 			await pair.compare();
 			expect(pair.b.alarms).toMatchObject([{ omitted: 1 }]);
+		},
+	);
+
+	it.each([
+		[true, { time: "in another format" }, 0],
+		[false, { time: "in another format" }, 1],
+		[true, { type: "node.stopped" }, 1],
+	])(
+		"excuses only an unreadable entry of a newer sender (newer: %s, %o)",
+		async (isNewer, change, alarms) => {
+			const pair = await Pair.acquainted();
+			pair.a.isNewer = isNewer;
+			pair.a.forge = (entry) => ({ ...entry, ...change }) as Entry;
+			pair.send(1);
+			await pair.compare();
+			expect(pair.b.alarms).toHaveLength(alarms);
 		},
 	);
 

@@ -50,7 +50,7 @@ it("a store of format 5 keeps its charges, and then turns an earlier release awa
 	await store.close();
 	await expect(openStore({ directory, key, migrations: FORMAT_5 })).rejects.toMatchObject({
 		code: "store.newer_version",
-		facts: { found: 6, supported: 5 },
+		facts: { found: 1 + MIGRATIONS.length, supported: 5 },
 	});
 	store = await openStore({ directory, key });
 });

@@ -12,6 +12,8 @@ export interface Running {
 	readonly ended: Promise<Run>;
 	/** Resolves when stdout holds `text`; rejects when the process ends without. */
 	printed(text: string): Promise<void>;
+	/** As `printed`, for stderr. */
+	noted(text: string): Promise<void>;
 	signal(name: NodeJS.Signals): void;
 }
 
@@ -25,13 +27,23 @@ export function startCli(
 	});
 	let stdout = "";
 	let stderr = "";
-	const waiting: { text: string; resolve: () => void; reject: (error: Error) => void }[] = [];
+	const waiting: { text: string; read: () => string; resolve: () => void; reject: (error: Error) => void }[] =
+		[];
+	const wake = () => {
+		for (const one of waiting) if (one.read().includes(one.text)) one.resolve();
+	};
+	const appearsIn = (read: () => string) => (text: string) =>
+		new Promise<void>((resolve, reject) => {
+			waiting.push({ text, read, resolve, reject });
+			wake();
+		});
 	child.stdout.on("data", (chunk: Buffer) => {
 		stdout += chunk.toString("utf8");
-		for (const one of waiting) if (stdout.includes(one.text)) one.resolve();
+		wake();
 	});
 	child.stderr.on("data", (chunk: Buffer) => {
 		stderr += chunk.toString("utf8");
+		wake();
 	});
 	child.stdin.end(options.input ?? "");
 	const ended = new Promise<Run>((resolve, reject) => {
@@ -43,11 +55,8 @@ export function startCli(
 	});
 	return {
 		ended,
-		printed: (text) =>
-			new Promise((resolve, reject) => {
-				if (stdout.includes(text)) resolve();
-				else waiting.push({ text, resolve, reject });
-			}),
+		printed: appearsIn(() => stdout),
+		noted: appearsIn(() => stderr),
 		signal: (name) => void child.kill(name),
 	};
 }

@@ -152,6 +152,14 @@ describe("completion", () => {
 		expect(execFileSync("bash", ["-c", script, "bash", ...line]).toString()).toBe("0a1b 0c2d\n");
 	});
 
+	it.each(['"/srv/nœud a"', "/srv/nœud\\ a"])("bash passes on the data directory %s", async (typed) => {
+		const { stdout } = await runCli(["completion", "bash"]);
+		const althing = `althing() { [ "$2" = "/srv/nœud a" ] && printf 'JOB\\n0a1b\\n'; }`;
+		const script = `${stdout}\n${althing}\nCOMP_WORDS=("$@"); COMP_CWORD=5; _althing; echo "\${COMPREPLY[@]}"`;
+		const line = ["althing", "--data-dir", typed, "job", "show", "0"];
+		expect(execFileSync("bash", ["-c", script, "bash", ...line]).toString()).toBe("0a1b\n");
+	});
+
 	it("does not know other shells", async () => {
 		expect((await runCli(["completion", "tcsh"])).code).toBe(exitCodes.usage);
 	});

@@ -63,7 +63,10 @@ it("makes a job of the command's options", () => {
 	expect(asked.data.publishedBy).toBe(asked.data.from[1]);
 	expect(() => psiSpecOf({ ...published, count: true }, two)).toThrow("--published reveals");
 	expect(() => psiSpecOf({ ...summed, largest: 20, count: true }, two)).toThrow("either --count or --sum");
-	for (const other of [undefined, "Nobody", "North", "Own"])
+	const asking = (name: string) => psiSpecOf({ delta: 1e-6, data: "p", tell: "them", with: [name] }, all);
+	expect(() => asking("North")).toThrow(`${north} (North, not connected)`);
+	expect(asking(`…${north!.slice(-8)}`)).toMatchObject({ results: { to: [north] } });
+	for (const other of [undefined, "Nobody", "Own"])
 		expect(() =>
 			psiSpecOf({ delta: 1e-6, data: "p", tell: "both", ...(other ? { with: [other] } : {}) }, all),
 		).toThrow("Name one or more other organizations with --with: Harbor");

@@ -74,11 +74,13 @@ async function checkNamed(check: string) {
 
 it("observes the real keystore, modes and primitives", async () => {
 	await run("j1");
-	expect((await checkNamed("storage.passphrase"))?.finding).toMatch(/^Fails.*256 KiB/);
+	expect((await checkNamed("storage.passphrase"))?.finding).toMatch(/^The node derives.*only 256 KiB/);
 	for (const check of ["storage.permissions", "storage.sealed", "cryptography.known_answers"])
 		expect(await checkNamed(check)).toMatchObject({ outcome: "passed" });
 	await chmod(join(parts.directory, "admin.token"), 0o640);
-	expect((await checkNamed("storage.permissions"))?.finding).toMatch(/^Fails.*admin\.token/);
+	expect((await checkNamed("storage.permissions"))?.finding).toMatch(
+		/^The node grants other users.*admin\.token/,
+	);
 	await writeFile(join(parts.directory, "store/index/999999.ldb"), "..a stored text..");
 	expect((await observeStorage(parts.directory, ["a stored text"])).inClear).toEqual(["index/999999.ldb"]);
 });

@@ -16,12 +16,12 @@ afterAll(async () => {
 const call = (
 	job: string,
 	tokenName: string,
-	{ tokenId = tokenName, start }: { tokenId?: string; start?: string } = {},
+	{ tokenId = tokenName, start, ...named }: { tokenId?: string; start?: string; person?: string } = {},
 ) =>
 	requireSecondPerson(
 		store.audit,
 		{ job, dataset: "heart", start },
-		{ tokenId, tokenName, role: "privacy_officer" },
+		{ tokenId, tokenName, role: "privacy_officer", ...named },
 	).then(
 		() => "approved",
 		({ code }) => code,
@@ -38,6 +38,14 @@ it("lets another caller approve a request once, and logs both", async () => {
 		{ type: "erasure.retraining_requested", actor: "ann" },
 		{ type: "erasure.retraining_approved", actor: "bob", facts: { requestedBy: "ann" } },
 	]);
+});
+
+it("counts tokens, not the names that callers choose or sign in with", async () => {
+	expect(await call("n", "data-directory", { person: "Ann (unverified)" })).toBe(WAITS);
+	expect(await call("n", "data-directory", { person: "Bob (unverified)", tokenId: "replaced" })).toBe(WAITS);
+	expect(await call("n", "data-directory")).toBe(WAITS);
+	expect(await call("n", "sso:01", { person: "Ann (signed in, sso:01)" })).toBe("rpc.forbidden");
+	expect(await call("n", "bob")).toBe("approved");
 });
 
 it("takes no approval from the same person, for another job or start, or after seven days", async () => {

@@ -1,14 +1,13 @@
 import { readFile } from "node:fs/promises";
+import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
 import { loadConfig, parseConfig } from "../../../node/config/loadConfig.ts";
 import { nodeConfigJsonSchema } from "../../../node/config/schema.ts";
-import { rulesSchema } from "../../../protocols/federation/charter/rules.ts";
 import { nearest } from "../../../src/yaml/nearest.ts";
 import type { YamlProblem } from "../../../src/yaml/read.ts";
 
-const configs = new URL("../../../configs/", import.meta.url).pathname;
+const configs = fileURLToPath(new URL("../../../configs/", import.meta.url));
 
 function problems(text: string): readonly YamlProblem[] {
 	try {
@@ -36,11 +35,6 @@ describe("defaults", () => {
 		const example = await loadConfig(`${configs}node.example.yaml`);
 		const bare = parseConfig("organization: { name: Example Hospital }\nrpc: { http: {} }", "node.yaml");
 		expect(example).toEqual(bare);
-	});
-
-	test("the example of a federation's rules fits the charter's schema", async () => {
-		const rules = parse(await readFile(`${configs}federation.example.yaml`, "utf8"));
-		expect(rulesSchema.parse(rules)).toMatchObject(rules);
 	});
 
 	test("the published JSON schema is current", async () => {

@@ -234,3 +234,16 @@ it("notices a file that has changed, held in memory or not", { tags: "slow" }, a
 	await expect(datasets.parts("held")).rejects.toMatchObject({ code: "data.changed" });
 	await expect(datasets.requireUnchanged("held")).rejects.toMatchObject({ code: "data.changed" });
 });
+
+it("logs the statement of a new dataset with its registration, and none if the dataset is refused", async () => {
+	const path = join(folder, "stated.csv");
+	await writeFile(path, ["weight,age,ill", ...ROWS.map((row) => row.join(","))].join("\n"));
+	const statement = { purpose: "Research", legalBasis: "public_task" } as const;
+	const stated = () => store.audit.latest(9, { types: ["processing.stated"] });
+	await expect(
+		datasets.add({ name: "stated", path: `${path}.gone`, description, statement }),
+	).rejects.toThrow();
+	expect(await stated()).toEqual([]);
+	await datasets.add({ name: "stated", path, description, statement }, context("admin"));
+	expect(await stated()).toMatchObject([{ dataset: "stated", actor: "t", facts: statement }]);
+});

@@ -12,6 +12,7 @@ import { type LocalUpdate, trainLocally } from "../../../src/learning/localTrain
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
 import { INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { epochsStart, plainSteps } from "../../../src/techniques/training/local/localSteps.ts";
 import {
@@ -29,6 +30,7 @@ import { seededWords } from "../../src/data/seededWords.ts";
 import { relativeDistance } from "../../src/learning/reference.ts";
 import {
 	digitsJob,
+	emptySite,
 	type Overrides,
 	seededBytesForTests,
 	WHO,
@@ -137,6 +139,31 @@ describe("a job's stream", () => {
 		}
 		expect(passes()).toBe(2);
 	});
+
+	it.each([everyRecord.privacy, { mechanism: "none" }])(
+		"gives the automatic optimizer the sums that it gets in memory, with $mechanism",
+		{ tags: "slow" },
+		async (privacy) => {
+			const training = { optimizer: "automatic", rounds: 36, expectedBatch: undefined };
+			const { stream, spec, state } = opened({ training, privacy });
+			const noisy = planTraining(spec, { ...WHO, largestSize: 1800 });
+			const plan = { ...noisy, noise: noisy.noise.map((level) => ({ ...level, parameterSigma: 0 })) };
+			const trainer = await createTrainer({ model: plan.model });
+			const [whole, empty] = [inMemory(), emptySite()].map(
+				(data) => new LocalTrainer({ spec, plan, data, trainer }),
+			);
+			for (const measured of [1, 11, 18]) {
+				const from = { ...state, automatic: { ...state.automatic!, measured } };
+				const streamed = await empty!.contribute(measured, from, {}, await stream.round(measured, from));
+				const { vector } = await whole!.contribute(measured, from);
+				expect(streamed.vector.subarray(0, plan.layout.update)).toEqual(
+					vector.subarray(0, plan.layout.update),
+				);
+				expect(vector[0]).not.toBe(0);
+			}
+			await trainer.dispose();
+		},
+	);
 
 	it("draws afresh what is asked for again, and discards what was missed", { tags: "slow" }, async () => {
 		const half = { ...everyRecord, privacy: { ...PRIVACY, samplingRate: 0.5 } };

@@ -46,7 +46,7 @@ it("limits whom people name: a member, or who has a token", async () => {
 
 it("refuses a name that nobody has, or several", async () => {
 	await expect(limit("Nort Clinic", 1)).rejects.toMatchObject({ code: "budget.analyst_not_found" });
-	await expect(limit("Twin", 1)).rejects.toThrow(/name of several/);
+	await expect(limit("Twin", 1)).rejects.toThrow(/is ambiguous/);
 	expect((await office.tree())[0]?.analysts ?? []).toEqual([]);
 });
 

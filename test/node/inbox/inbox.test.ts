@@ -20,7 +20,7 @@ const asked = {
 const pending: PendingRequest[] = [
 	{ ...asked, requestId: "1110", kind: "join", subject: "d", organization: "Lab" },
 	{ ...asked, requestId: "1111", kind: "expel", subject: "c", reason: "silent", rejections: ["c"] },
-	{ ...asked, requestId: "2222", kind: "amend", changes: ["corruption: 0 to 1"] },
+	{ ...asked, requestId: "2222", kind: "amend" },
 	{ ...asked, requestId: "3333", kind: "amend", rejections: ["a"] },
 	{ ...asked, requestId: "4444", kind: "leave" },
 ];

@@ -3,15 +3,25 @@ import { createServer, type RequestListener } from "node:http";
 import { connect, isIP } from "node:net";
 import { expect, it, vi } from "vitest";
 import { scopeOf } from "../../../node/integrations/outbound/addressGuard.ts";
-import type { Dialer, Outbound } from "../../../node/integrations/outbound/connection.ts";
+import type { Outbound } from "../../../node/integrations/outbound/connection.ts";
 import { sendHttp } from "../../../node/integrations/outbound/http.ts";
+import { Connector, type Dialer } from "../../../node/outbound/connector.ts";
 import { listen, TRUSTED, webhookReceiver } from "./alerts/receivers.ts";
 
-const get = (url: string, allowPrivate: boolean, outbound: Partial<Outbound>) =>
+const get = (
+	url: string,
+	allowPrivate: boolean,
+	{ dialer, ...outbound }: Partial<Outbound> & { dialer?: Dialer },
+) =>
 	sendHttp(
 		{ ...TRUSTED, allowPrivate },
 		{ method: "GET", url },
-		{ directory: ".", signal: new AbortController().signal, ...outbound },
+		{
+			directory: ".",
+			connector: new Connector(dialer && { dialer }),
+			signal: new AbortController().signal,
+			...outbound,
+		},
 	);
 const resolving = (...addresses: string[]) =>
 	vi.fn(async () => addresses.map((address) => ({ address, family: isIP(address) })));

@@ -74,6 +74,17 @@ it("takes a proposal up only from a member of the charter that it names", async 
 	expect(node.fatal).toEqual([]);
 });
 
+it("says that it must upgrade for a newer member's job that it cannot read", async () => {
+	node.newer = node.keys[1]!.peer;
+	const codes = [1, 2].map((member) => {
+		const proposal = node.proposal(member, { ...digitsJob(), novel: true } as never);
+		node.hear(member, proposal);
+		return node.jobs.show({ job: jobIdOf(proposal) }).catch(({ code }) => code);
+	});
+	expect(await Promise.all(codes)).toEqual(["job.upgrade_needed", "job.not_found"]);
+	expect(node.said).toEqual([]);
+});
+
 it("takes no proposal up whose time is none", async () => {
 	const sound = node.proposal(1);
 	node.hear(1, signProposal(node.keys[1]!, { ...sound, createdAt: "yesterday" }));

@@ -65,6 +65,8 @@ export function judge(
 	overrides: {
 		spec?: ReturnType<typeof spec>;
 		rules?: object;
+		/** The rules in force, if they were amended after the proposal. */
+		amended?: object;
 		policy?: Partial<JobPolicy>;
 		rows?: number | undefined;
 		limit?: number;
@@ -90,6 +92,7 @@ export function judge(
 	return judgeJob({
 		spec: overrides.spec ?? spec(),
 		charter: charter(overrides.rules),
+		currentCharter: charter(overrides.amended ?? overrides.rules),
 		policy: { ...POLICY, ...overrides.policy },
 		messageBytes: overrides.messageBytes ?? 2 ** 26,
 		ledger,

@@ -69,6 +69,8 @@ export class OneNode {
 	hasData = false;
 	/** Of the charter, where they are not as usual. */
 	rules: object = {};
+	/** The member whose hello announces something that this build lacks. */
+	newer: PeerId | undefined;
 	readonly earlierCharters: Charter[] = [];
 	#jobs: Jobs | undefined;
 	#directory = "";
@@ -217,6 +219,7 @@ export class OneNode {
 	#network() {
 		return {
 			self: this.#key(0).peer,
+			versions: { of: () => ({}), excuses: (peer: PeerId) => peer === this.newer },
 			send: async (to: PeerId, channel: string, { body }: Packet) => {
 				if (channel.startsWith("agreement/")) this.said.push({ to, message: decodeAgreementMessage(body) });
 			},

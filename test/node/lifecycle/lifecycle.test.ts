@@ -4,6 +4,7 @@ import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from "node:fs/pro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
@@ -27,7 +28,7 @@ afterEach(async () => {
 
 /** Starts the test daemon; `until` waits for a line, `ended` for the exit. */
 function daemon(behaviour = "plain", deadlineMs = STOP_DEADLINE_MS) {
-	const script = new URL("./daemonProcess.ts", import.meta.url).pathname;
+	const script = fileURLToPath(new URL("./daemonProcess.ts", import.meta.url));
 	const child = spawn(process.execPath, [script, directory, behaviour, String(deadlineMs)], {
 		stdio: ["ignore", "pipe", "ignore"],
 	});

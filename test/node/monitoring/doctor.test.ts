@@ -4,6 +4,8 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { NodeConfig } from "../../../node/config/schema.ts";
 import type { Federation } from "../../../node/federation/federation.ts";
 import { examineNode } from "../../../node/monitoring/doctor.ts";
+import { memberChecks, relayChecks } from "../../../node/monitoring/linkChecks.ts";
+import type { LinkFailure, PeerState } from "../../../node/network/port.ts";
 import { Simulation } from "../../protocols/federation/simulation.ts";
 
 interface Clocks {
@@ -22,10 +24,10 @@ async function examined(
 ) {
 	const [founder] = new Simulation("doctor").found(names, assumedCorruptFraction);
 	const peers = names.slice(1).map((peer) => ({ peer, connected: true }));
-	const status = () => ({ peers, missingMembers: [], addresses: ["/ip4/127.0.0.1/tcp/4001"], notes: [] });
+	const status = () => ({ peers, relays: [], addresses: ["/ip4/127.0.0.1/tcp/4001"], notes: [] });
 	const { checks } = await examineNode({
 		directory: tmpdir(),
-		config: { training: { backend: "onnx" } } as NodeConfig,
+		config: { training: { backend: "onnx" }, policy: {} } as NodeConfig,
 		federation: {
 			chain: founder?.machine.chain,
 			network: {
@@ -95,4 +97,27 @@ test("the doctor names what jobs are refused for: lost files, frozen and spent b
 		state: "warning",
 		detail: expect.stringMatching(/jobs require 3 members$/),
 	});
+});
+
+const failure: LinkFailure = { step: "dns", address: "/dns4/r", reason: "it is unknown", advice: "Ask." };
+
+test("the doctor explains lost links, and fails without a quorum of members", () => {
+	const electorate = { members: ["self", "a", "b", "c"], corruption: 0 };
+	const checks = (...up: string[]) => {
+		const peers = [..."abcx"].map((peer) => ({ peer, connected: up.includes(peer), failure }) as PeerState);
+		return memberChecks(electorate, peers, (peer) => peer.toUpperCase());
+	};
+	expect(checks("a", "b").map(({ state }) => state)).toEqual(["warning", "warning"]);
+	// x is no member, so it does not count toward the quorum.
+	expect(checks("a", "x")).toMatchObject([
+		{ name: "peers", state: "failed" },
+		{ name: "link to B, C", detail: "the DNS step failed at /dns4/r: it is unknown", remedy: "Ask." },
+	]);
+});
+
+test("the doctor fails for a founder that cannot reach its only relay", () => {
+	const down = { address: "/dns4/r", reserved: false, failure };
+	expect(relayChecks({ relays: [down], peers: [] })).toMatchObject([{ state: "failed", remedy: "Ask." }]);
+	const relays = [down, { address: "/dns4/s", reserved: true }];
+	expect(relayChecks({ relays, peers: [] })).toMatchObject([{ state: "warning" }]);
 });

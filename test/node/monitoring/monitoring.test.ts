@@ -107,6 +107,18 @@ it.each([
 	expect(request).toHaveBeenCalledTimes(hours.length);
 });
 
+it("does not ask for the members' clocks as a candidate", async () => {
+	const request = vi.fn();
+	const resources = new Resources({
+		directory: tmpdir(),
+		pool: { load: () => ({ running: 0, waiting: 0 }) },
+		budgets: { time: { wallMs: 0, hasJumped: false } },
+		federation: { network: { peers: () => [{ peer: "inviter", connected: true }], request } },
+	} as unknown as ResourceParts);
+	await resources.read();
+	expect(request).not.toHaveBeenCalled();
+});
+
 describe("what is shipped", () => {
 	const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
 

@@ -5,13 +5,14 @@ import { afterEach } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { peerIdFromPublicKey, publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { createNode, type Node, openProtocols } from "../../../node/network/libp2p/config.ts";
+import { createNode, openProtocols } from "../../../node/network/libp2p/config.ts";
 import {
 	createLibp2pNetwork,
 	type NetworkOptions,
 	type PeerClass,
 } from "../../../node/network/libp2p/index.ts";
 import { Libp2pNetwork } from "../../../node/network/libp2p/network.ts";
+import type { Node } from "../../../node/network/libp2p/node.ts";
 import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
 import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
 import type { Network } from "../../../node/network/port.ts";
@@ -22,7 +23,7 @@ export const bytes = (value: string): Uint8Array => text.encode(value);
 export const string = (value: Uint8Array): string => new TextDecoder().decode(value);
 
 /** A fixed identity for each name. */
-function seedOf(name: string): Uint8Array {
+export function seedOf(name: string): Uint8Array {
 	return sha256(bytes(`network test ${name}`));
 }
 
@@ -37,6 +38,7 @@ export class TestMembership {
 	readonly classes = new Map<string, PeerClass>();
 	readonly addresses = new Map<string, string[]>();
 	readonly #listeners = new Set<() => void>();
+	readonly #everMembers = new Set<string>();
 
 	constructor(members: readonly string[] = []) {
 		for (const name of members) this.classes.set(peerOf(name), "member");
@@ -44,6 +46,10 @@ export class TestMembership {
 
 	classify(peer: string): PeerClass {
 		return this.classes.get(peer) ?? "stranger";
+	}
+
+	isFormerMember(peer: string): boolean {
+		return this.#everMembers.has(peer) && this.classify(peer) !== "member";
 	}
 
 	members(): { peer: string; addresses: string[] }[] {
@@ -58,6 +64,7 @@ export class TestMembership {
 	}
 
 	set(name: string, peerClass: PeerClass): void {
+		for (const { peer } of this.members()) this.#everMembers.add(peer);
 		this.classes.set(peerOf(name), peerClass);
 		for (const listener of this.#listeners) listener();
 	}
@@ -70,7 +77,7 @@ afterEach(async () => {
 	running.clear();
 });
 
-const silentLog = { debug: () => {}, info: () => {}, warn: () => {} };
+export const silentLog = { debug: () => {}, info: () => {}, warn: () => {} };
 
 /** A started node on a free loopback port, stopped after the test. */
 export async function startNode(
@@ -200,6 +207,7 @@ export async function startRogue(
 		limits: DEFAULT_LIMITS,
 		names,
 		gate: unused.gate,
+		relays: unused.relays,
 	});
 	await node.start();
 	rogues.add(node);

@@ -98,6 +98,25 @@ it("names the older side of a version mismatch", async () => {
 	expect(refusal).toContain("this node is older");
 });
 
+it.each([
+	[["teleport"], 0],
+	[[], 1],
+])(
+	"counts a frame of an unknown type against a member unless it is newer (%j)",
+	async (capabilities, faults) => {
+		const a = await startNode("a", new TestMembership(["a", "b"]));
+		const stream = await rogueStream(await startRogue("b"), a, names.control);
+		const answers: number[] = [];
+		const wire = new Wire(stream, 2_000_000, { onFrame: (frame) => answers.push(frame[0]!), onEnd() {} });
+		await wire.write(
+			Buffer.concat([helloFrame({ capabilities }), encodeFrame(99 as never, 1), encodeFrame(FRAME.ping, 2)]),
+		);
+		await until(() => answers.length === 3 || a.status().faults > 0, "the frames are handled");
+		expect(a.status().faults).toBe(faults);
+		if (faults === 0) expect(answers).toEqual([FRAME.helloAnswer, FRAME.failure, FRAME.pong]);
+	},
+);
+
 it("cuts off a member that announces a frame above the limit, allocating nothing for it", async () => {
 	const a = await startNode("a", new TestMembership(["a", "b"]));
 	const stream = await rogueStream(await startRogue("b"), a, names.control);

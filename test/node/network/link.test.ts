@@ -35,6 +35,7 @@ async function linked(heartbeat = new Heartbeat(DEFAULT_LIMITS.heartbeatMs)) {
 		hello: () => ({ ...versions, federation: "test", messagesPerSecond, maxBlobBytes }),
 		nowMs: () => Date.now(),
 		lastSeenMs: () => peer.seenMs,
+		excuses: () => false,
 		onClose() {},
 	});
 	await pass(80);

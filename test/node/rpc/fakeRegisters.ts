@@ -14,7 +14,7 @@ const facts = {
 const request = async () =>
 	requestRecord({ received: { type: "request.received", index: 7, time, salt: "", facts } }, time);
 
-export function fakeRegisters(job: JobSummary): Pick<Services, "registers" | "reports"> {
+export function fakeRegisters(job: JobSummary): Pick<Services, "registers" | "reports" | "jobReports"> {
 	return {
 		registers: {
 			statement: async () => ({}),
@@ -27,6 +27,10 @@ export function fakeRegisters(job: JobSummary): Pick<Services, "registers" | "re
 			erase: async (dataset) => ({ removed: [dataset], stopped: [], jobs: [] }),
 			retrain: async () => ({ job, withOwnRecords: true }),
 		},
+		jobReports: async () => ({
+			figures: async () => [],
+			file: async () => ({ name: "job.html", mediaType: "text/html", base64: "" }),
+		}),
 		reports: {
 			make: async () => ({ name: "report.html", mediaType: "text/html", logSize: 8, sha256: "", base64: "" }),
 		},

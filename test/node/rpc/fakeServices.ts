@@ -15,6 +15,8 @@ import { openingRequest as inboxOpening } from "../../../node/inbox/memberReques
 import { fakeControls } from "./fakeControls.ts";
 import { fakeRegisters } from "./fakeRegisters.ts";
 
+const PREVIEW = { differences: [], warnings: [], charterVersion: 1, approvalsNeeded: 1 };
+
 const at = "2026-01-02T03:04:05.000Z";
 const checkpoint = { size: 1, note: "", cosignatures: 0, required: 0 };
 const modelBytes = new Uint8Array([1, 2, 3, 250]);
@@ -294,6 +296,9 @@ export function fakeServices(): Fakes {
 			show: async () => federation,
 			charter: async () => ({ version: 2, charter: "a0" }),
 			leave: async () => ({ requestId: "request-3" }),
+			rules: async () => ({ charterVersion: 1, file: "minimumCohort: 3\n" }),
+			preview: async () => PREVIEW,
+			amend: async () => ({ ...PREVIEW, requestId: "request-2" }),
 			expel: async () => ({ requestId: "request-4" }),
 		},
 		data: {

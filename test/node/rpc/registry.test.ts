@@ -25,6 +25,9 @@ const expected: Record<string, readonly string[]> = {
 	"federation.approve": ["privacy_officer"],
 	"federation.reject": ["privacy_officer"],
 	"federation.show": everybody,
+	"federation.rules": everybody,
+	"federation.preview": everybody,
+	"federation.amend": [],
 	"federation.leave": [],
 	"federation.expel": [],
 	"audit.entries": ["privacy_officer", "auditor"],
@@ -60,6 +63,8 @@ const expected: Record<string, readonly string[]> = {
 	"job.plan": ["data_scientist"],
 	"job.list": everybody,
 	"job.show": everybody,
+	"job.figures": everybody,
+	"job.report": everybody,
 	"job.status": everybody,
 	"job.rounds": everybody,
 	"job.approve": ["privacy_officer"],
@@ -139,6 +144,8 @@ const expected: Record<string, readonly string[]> = {
 	"alert.retry": ["privacy_officer"],
 	"token.create": [],
 	"token.list": ["auditor"],
+	"session.list": ["auditor"],
+	"session.revoke": [],
 	"token.revoke": [],
 	"token.rotate": [],
 };
@@ -150,6 +157,8 @@ const sample: Record<string, unknown> = {
 	"federation.join": { ticket: "t" },
 	"federation.approve": { requestId: "request-1" },
 	"federation.reject": { requestId: "request-1" },
+	"federation.preview": { rules: "minimumCohort: 4" },
+	"federation.amend": { rules: { minimumCohort: 4 } },
 	"federation.expel": { peer: "12D3KooWOther", reason: "silent" },
 	"opening.request": {
 		description: "a0",
@@ -171,6 +180,8 @@ const sample: Record<string, unknown> = {
 	"job.rounds": { job: "job-0001" },
 	"job.plan": { spec: { name: "digits" } },
 	"job.show": { job: "job-0001" },
+	"job.figures": { job: "job-0001" },
+	"job.report": { job: "job-0001" },
 	"job.approve": { job: "job-0001" },
 	"job.reject": { job: "job-0001" },
 	"job.abort": { job: "job-0001" },
@@ -237,6 +248,7 @@ const sample: Record<string, unknown> = {
 	"erasure.retrain": { job: "abcd" },
 	"token.create": { name: "made", role: "auditor" },
 	"token.revoke": { id: "absent" },
+	"session.revoke": { id: "absent" },
 	"token.rotate": { token: "absent" },
 };
 /** What the sample call answers where it is not 200: the fakes refuse these. */
@@ -246,6 +258,7 @@ const refusals: Record<string, number> = {
 	"job.continue": 409,
 	"model.import": 422,
 	"token.revoke": 404,
+	"session.revoke": 404,
 	"token.rotate": 404,
 };
 

@@ -150,7 +150,10 @@ describe("opening a sealed file", () => {
 			return waiting!;
 		});
 		expect(request).toMatchObject({ asker: asker.self.peer, files: [{ name: "model.onnx" }] });
-		await other.uses.approve({ request: request.id.slice(0, 8) }, operator);
+		// A person's token may have any name, even the one that the list of uses gives to the policy.
+		const caller = { ...operator.caller, tokenName: "policy" };
+		await other.uses.approve({ request: request.id.slice(0, 8) }, { ...operator, caller });
+		expect(await other.store.audit.latest(1, { types: ["key.used"] })).toMatchObject([{ actor: "policy" }]);
 		const opened = () => {
 			const view = asker.uses.request(heading, operator);
 			expect(view.key).toBeDefined();
@@ -167,7 +170,10 @@ describe("opening a sealed file", () => {
 		asker.uses.request(heading, operator);
 		expect(await vi.waitFor(opened, { timeout: 10_000 })).toBe(key);
 		const openings = (await other.uses.log()).filter(({ kind }) => kind === "opening");
-		expect(openings).toMatchObject([{ asker: asker.self.peer, subject: "model.onnx", by: "officer" }]);
+		expect(openings).toMatchObject([{ asker: asker.self.peer, subject: "model.onnx", by: "policy" }]);
+		expect((await asker.uses.log()).filter(({ kind }) => kind === "opening")).toMatchObject([
+			{ by: "officer" },
+		]);
 	});
 
 	it("is refused for another federation, another key, and what was changed", async () => {

@@ -24,3 +24,21 @@ it.each([
 	if (charterChanged.mock.calls.length === 0) change();
 	expect(charterChanged.mock.calls).toEqual([["version 2"]]);
 });
+
+it("approves no repair for a member that took another's name", async () => {
+	const members = ["honest", "impostor"].map((peer) => ({
+		peer,
+		organization: "Lakeside",
+		joinedVersion: 1,
+	}));
+	const federation = { chain: { head: { members } } } as never;
+	const approveRepair = vi.fn();
+	const view = () => ({ waitingRepairs: [{ peer: "impostor", sinceMs: 0 }] });
+	vi.spyOn(Keyring, "open").mockResolvedValue({ approveRepair, view } as never);
+	const keys = new Keys({} as never, () => federation);
+	await keys.open({} as never, federation);
+	const approve = (member: string) => keys.approve({ member }, {} as never);
+	await expect(approve("Lakeside")).rejects.toMatchObject({ code: "federation.ambiguous_member" });
+	await expect(approve("honest")).rejects.toMatchObject({ code: "keys.no_repair" });
+	expect(approveRepair).not.toHaveBeenCalled();
+});

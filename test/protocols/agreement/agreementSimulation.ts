@@ -44,6 +44,10 @@ export class AgreementSimulation {
 			readonly absent?: (leader: number) => readonly number[];
 			readonly answers?: readonly Answer[];
 			readonly joinable?: boolean;
+			readonly awaitsConnected?: boolean;
+			readonly needsAll?: boolean;
+			/** The member whose build cannot read the job. */
+			readonly outdated?: number;
 			/** The federation's key, as each member knows it. */
 			readonly beaconKey?: (index: number) => Uint8Array | undefined;
 		} = {},
@@ -68,6 +72,9 @@ export class AgreementSimulation {
 			gatherMs: 2000,
 			leaderTimeoutMs: 3000,
 			joinable: settings.joinable ?? true,
+			awaitsConnected: settings.awaitsConnected,
+			needsAll: settings.needsAll,
+			isOutdated: (peer) => this.peers.indexOf(peer) === settings.outdated,
 			random: this.#random,
 		};
 		this.simulation = new MachineSimulation({

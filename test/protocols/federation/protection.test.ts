@@ -21,24 +21,24 @@ function charterOf(members: number, rules: object = {}): Charter {
 
 test("the default charter of four members says that it assumes no corrupt member", () => {
 	expect(protectionOf(charterOf(4))).toBe(
-		"This federation assumes no corrupt member: it is protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude; to withstand 1 corrupt member, grow to 5 members or found a federation of 4 with assumedCorruptFraction 0.25.",
+		"This federation assumes no corrupt member: it is protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude; to withstand 1 corrupt member, grow to 5 members or amend assumedCorruptFraction to 0.25.",
 	);
 });
 
 test.each([
-	[1, 0.2, /no corrupt member.*grow to 5 members or found a federation of 4 with/],
+	[1, 0.2, /no corrupt member.*grow to 5 members or grow to 4 and amend/],
 	[3, 0.2, /no corrupt member.*grow to 5 members/],
 	[
 		5,
 		0.2,
-		/up to 1 corrupt member of 5, .*stall a job.*2 corrupt members, grow to 10 .* of 7 with .* 0.286\.$/,
+		/up to 1 corrupt member of 5, .*stall a job.*2 corrupt members, grow to 10 .* grow to 7 and .* 0.286\.$/,
 	],
 	[9, 0.2, /up to 1 corrupt member of 9,/],
 	[10, 0.2, /up to 2 corrupt members of 10,/],
 	[3, 1 / 3, /up to 1 corrupt member of 3, .*block every decision.*grow to 6 members\.$/],
 	[4, 1 / 3, /up to 1 corrupt member of 4, .*stall a job/],
-	[50, 0, /no corrupt member.*1 corrupt member, found a federation of 50 with .* 0.02\.$/],
-	[256, 0.2, /up to 51 .*52 corrupt members, found a federation of 256/],
+	[50, 0, /no corrupt member.*1 corrupt member, amend .* to 0.02\.$/],
+	[256, 0.2, /up to 51 .*52 corrupt members, amend .* to 0.204/],
 	[256, 1 / 3, /up to 85 .*no federation withstands more\.$/],
 ])("%i members at a fraction of %f", (members, assumedCorruptFraction, text) => {
 	expect(protectionOf(charterOf(members, { assumedCorruptFraction }))).toMatch(text);
@@ -80,13 +80,12 @@ test.each(FRACTIONS)("each remedy withstands one more corrupt member, from a fra
 		const rules = { assumedCorruptFraction: fraction };
 		const sentence = protectionOf(charterOf(members, rules));
 		const wanted = corruptionOf(charterOf(members, rules)) + 1;
-		const [, grown] = /grow to (\d+)/.exec(sentence) ?? [];
-		const [, founded, other] = /of (\d+) with assumedCorruptFraction (0\.\d+)/.exec(sentence) ?? [];
+		const [, grown] = /grow to (\d+) members/.exec(sentence) ?? [];
+		const [, size = members, other] =
+			/(?:grow to (\d+) and )?amend assumedCorruptFraction to ([\d.]+)\.$/.exec(sentence) ?? [];
 		const remedies = [
 			...(grown === undefined ? [] : [charterOf(Number(grown), rules)]),
-			...(founded === undefined
-				? []
-				: [charterOf(Number(founded), { assumedCorruptFraction: Number(other) })]),
+			...(other === undefined ? [] : [charterOf(Number(size), { assumedCorruptFraction: Number(other) })]),
 		];
 		expect(remedies.length > 0).toBe(3 * wanted <= MAX_MEMBERS);
 		for (const remedy of remedies) expect(corruptionOf(remedy)).toBe(wanted);

@@ -56,6 +56,8 @@ interface Settings {
 	readonly crashAfter?: number;
 	/** It does not come back. */
 	readonly isLost?: boolean;
+	/** The others learn that it has left the federation. */
+	readonly isExpelled?: boolean;
 	readonly untilMs?: number;
 }
 
@@ -227,6 +229,8 @@ function run(settings: Settings): Party[] {
 		}
 		for (const output of effects.output ?? []) {
 			party.outputs.push(output);
+			if (output.kind === "waits" && settings.isExpelled)
+				queue.push(() => take(party, party.machine.leaveOut([keys[1]!.peer], nowMs)));
 			if (output.kind === "obsolete") for (const hash of output.blobs) party.blobs.delete(hash);
 		}
 	};
@@ -334,6 +338,24 @@ describe("a round on shares whose computation fails", () => {
 		const [left] = run({ participants: 3, crashAfter: 4, isLost: true, untilMs: 4_000_000 });
 		expect(left!.of("waits")).not.toHaveLength(0);
 		expect([...left!.of("failed"), ...left!.of("ended")]).toEqual([]);
+	});
+
+	it("begins again at once without a former member, unless too few would be left", () => {
+		const expelled = { crashAfter: 4, isLost: true, isExpelled: true, untilMs: 60_000 };
+		for (const party of run({ participants: 4, ...expelled }).toSpliced(1, 1)) {
+			expect(party.of("failed")).toMatchObject([{ gone: { peer: peerOf(4, 1), why: "left" } }]);
+			expect(party.of("done")).toHaveLength(1);
+		}
+		const [left] = run({ participants: 3, ...expelled });
+		expect([...left!.of("failed"), ...left!.of("done")]).toEqual([]);
+	});
+
+	it("lacks a former member only if the round cannot be repeated without it", () => {
+		const lacked = (participants: number) => {
+			const keys = keysForTests(participants);
+			return new Party(0, keys, { participants }).machine.lacks([keys[1]!.peer]);
+		};
+		expect([lacked(4), lacked(3)]).toEqual([[], [peerOf(3, 1)]]);
 	});
 
 	it("begins again in another order where nobody can be named, and ends when that goes on", () => {

@@ -61,3 +61,22 @@ for (let seed = 1; seed <= sampleSize(10); seed++) {
 		expect(job.running).toHaveLength(members);
 	});
 }
+
+for (let seed = 1; seed <= sampleSize(4); seed++) {
+	test(`a fixed set that finishes early loses no round to them (seed ${seed})`, { tags: "slow" }, () => {
+		const job = new JobSimulation({
+			members: 3 + (seed % 2),
+			minimumSurvivors: 3,
+			seed,
+			rounds: 9,
+			finishesWith: 3,
+			configure: (options) => ({ ...options, fixedSet: true }),
+		});
+		disturb(job, seed, 60_000);
+		job.run(
+			200_000,
+			() => job.simulation.nowMs > 60_000 && job.running.every((index) => job.job(index).done),
+		);
+		for (const { survivors } of job.check()) expect(survivors).toEqual(job.peers);
+	});
+}

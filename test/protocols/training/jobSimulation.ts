@@ -40,6 +40,8 @@ export interface JobSimulationOptions {
 	readonly corruption?: number;
 	readonly minimumSurvivors?: number;
 	readonly rounds?: number;
+	/** The job finishes with the sum of this round. */
+	readonly finishesWith?: number;
 	readonly roundsPerEpoch?: number;
 	readonly lossProbability?: number;
 	readonly configure?: (options: TrainingJobOptions, index: number) => TrainingJobOptions;
@@ -371,7 +373,8 @@ export class JobSimulation {
 		}
 		for (const peer of this.peers) this.#checkJournal(peer);
 		if (expected.done === false) return results;
-		const rounds = this.options[0]?.rounds ?? 0;
+		const { finishesWith = (this.options[0]?.rounds ?? 0) - 1 } = this.#settings;
+		const rounds = finishesWith + 1;
 		expect(results).toHaveLength(rounds);
 		for (const index of this.running) {
 			if (expected.ignore?.includes(index)) continue;
@@ -477,6 +480,7 @@ export class JobSimulation {
 					kind: "applied",
 					state: added(inMemory(task.state), task.sum),
 					metrics: { loss: 1 / (task.round + 3) },
+					finished: task.round === this.#settings.finishesWith,
 				};
 			case "beacon":
 				return { kind: "drawn", beacon: drawnBeacon(task.key, task.round) };

@@ -5,6 +5,7 @@ import { personKeyedCases } from "./persons/keyed.ts";
 import { personStatisticsCases } from "./persons/statistics.ts";
 import { personTrainingCases } from "./persons/training.ts";
 import { shippedJobCases } from "./shippedJobs.ts";
+import { studyCases } from "./studies.ts";
 import { trainCases } from "./train.ts";
 
 export const ALL_CASES: readonly Case[] = [
@@ -14,5 +15,6 @@ export const ALL_CASES: readonly Case[] = [
 	...personTrainingCases,
 	...personStatisticsCases,
 	...personKeyedCases,
+	...studyCases,
 	...trainCases,
 ];

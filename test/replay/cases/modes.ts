@@ -48,6 +48,12 @@ const training = [
 	network("norm bound", { robustness: { mode: "norm_bound", clientMomentum: 0 } }, { movesShares: false }),
 	network("fine-tuning", { personalization: { method: "fine_tuning" } }),
 	network("single site", alone, ALONE),
+	jobCase(
+		"training/automatic optimizer",
+		numbers,
+		merged(NETWORK, { training: { optimizer: "automatic", rounds: 36, expectedBatch: undefined } }),
+		{ isSlow: true },
+	),
 	jobCase("training/regression", numbers, NETWORK),
 	jobCase("training/streamed", streamed, merged(NETWORK, everyRecord)),
 	localSteps("FedAvg", {}),

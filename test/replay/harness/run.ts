@@ -7,6 +7,7 @@ import type { MethodName, ParamsOf, ResultOf } from "../../../node/rpc/methods/i
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";
+import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import type { Case } from "../cases/case.ts";
 import { firstUnits, type Table } from "../cases/tables.ts";
 import { nodeContext } from "../process/nodeContext.ts";
@@ -120,6 +121,7 @@ export class Run {
 			const detail = await untilEnded(node, job);
 			if (index === 0) this.specs.push(detail.spec as never);
 			if (detail.state !== "completed") this.refusals.push(`${detail.state}: ${detail.reason}`);
+			this.refusals.push(...refusedAnalyses(detail));
 		}
 		for (const index of this.nodes.keys()) await this.ask("job.show", { job }, index, label);
 		await this.#observeModel(job, label);
@@ -171,6 +173,12 @@ export class Run {
 			if (kind.endsWith("/publicPart")) this.facts.add(`${path}.content`, blob);
 		};
 	}
+}
+
+/** A study completes even if it refuses its analyses, whose later sums would then escape the audit. */
+function refusedAnalyses({ answer }: JobDetail): string[] {
+	const { analyses = [] } = (answer ?? {}) as Partial<StudyAnswer>;
+	return analyses.flatMap((analysis) => ("refused" in analysis ? [analysis.refused.reason] : []));
 }
 
 async function untilEnded({ admin }: Node, job: string): Promise<JobDetail> {

@@ -126,6 +126,12 @@ const statement = {
 	hipaaPermission: "de_identified",
 } satisfies FactsOf<"processing.stated">;
 
+const RIGHTS = {
+	gdpr: ["access", "correction", "erasure"],
+	hipaa: ["access", "correction"],
+	ccpa: ["access", "correction", "erasure", "opt_out"],
+} as const;
+
 export const KEPT: readonly Draft[] = [
 	...STARTED,
 	draft("compliance.profile", { name: "A", country: "DE", roles: ["controller"], contact: "office" }),
@@ -169,7 +175,7 @@ export const KEPT: readonly Draft[] = [
 		),
 	),
 	...LAWS.flatMap((law) =>
-		(["access", "correction", "erasure", "opt_out"] as const).map((right) =>
+		RIGHTS[law].map((right) =>
 			draft("request.received", {
 				reference: `${law}-${right}`,
 				law,

@@ -1,5 +1,6 @@
 /** Statistical tests of samples against an exact law on the integers; the suite fails on their p-values, the benchmark prints them. */
 import type { SymmetricLaw } from "../../../scripts/vectors/accounting/moments.ts";
+import { upperGamma } from "../../../src/statistics/gamma.ts";
 
 /** Chance that a correct sampler fails one test: p-values below it are failures. */
 export const FALSE_ALARM_RATE = 1e-6;
@@ -109,46 +110,4 @@ function correlation(samples: ArrayLike<number>, { variance }: SymmetricLaw): Te
 
 function twoSidedNormal(deviate: number): number {
 	return upperGamma(0.5, (deviate * deviate) / 2);
-}
-
-/**
- * The regularized upper incomplete gamma function Q(a, x), to about 1e-12: the survival function of
- * chi-square with 2a degrees of freedom at 2x, and P[Poisson(x) < a]. Series below a + 1, Lentz's
- * continued fraction above (Numerical Recipes, sec. 6.2).
- */
-export function upperGamma(a: number, x: number): number {
-	if (x <= 0) return 1;
-	const scale = Math.exp(a * Math.log(x) - x - logGamma(a));
-	if (x < a + 1) {
-		let term = 1 / a;
-		let sum = term;
-		for (let n = a + 1; term > sum * 1e-17; n++) {
-			term *= x / n;
-			sum += term;
-		}
-		return Math.max(0, 1 - sum * scale);
-	}
-	let b = x + 1 - a;
-	let c = 1e300;
-	let d = 1 / b;
-	let fraction = d;
-	for (let i = 1; i < 100_000; i++) {
-		const an = -i * (i - a);
-		b += 2;
-		d = 1 / (an * d + b || 1e-300);
-		c = b + an / c || 1e-300;
-		const factor = d * c;
-		fraction *= factor;
-		if (Math.abs(factor - 1) < 1e-15) break;
-	}
-	return fraction * scale;
-}
-
-/** Stirling's series after shifting the argument above 20. */
-function logGamma(a: number): number {
-	let shift = 0;
-	let x = a;
-	while (x < 20) shift += Math.log(x++);
-	const series = 1 / (12 * x) - 1 / (360 * x ** 3) + 1 / (1260 * x ** 5) - 1 / (1680 * x ** 7);
-	return (x - 0.5) * Math.log(x) - x + 0.5 * Math.log(2 * Math.PI) + series - shift;
 }

@@ -94,7 +94,7 @@ function Filters({ route, kinds }: { readonly route: Route; readonly kinds: Kind
 				</select>
 			</Field>
 			<Typed label="Dataset" value={given("dataset")} onChange={change("dataset")} />
-			<Typed label="Token" value={given("actor")} onChange={change("actor")} />
+			<Typed label="Person or token" value={given("actor")} onChange={change("actor")} />
 			<Typed label="Up to" type="date" value={given("until")} onChange={change("until")} />
 		</div>
 	);

@@ -67,14 +67,15 @@ export function factRows(facts: object, nameOf: NameOf, path = ""): [string, str
 	});
 }
 
-/** Resolves an actor, which is a token's name or a peer id, to a display name. */
+/** Resolves an actor, which is a person, a token's name or a peer id, to a display name. */
 export function named(text: string, nameOf: NameOf): string {
 	return PEER_ID.test(text) ? nameOf(text) : text;
 }
 
 /** Returns the recipient and size of an outbound entry. */
 export function departureOf(entry: Entry, nameOf: NameOf): { to: string | undefined; size?: string } {
-	const caller = entry.actor && `Token ${entry.actor}`;
+	// A person's actor has a space, and a token's name has none.
+	const caller = entry.actor && (entry.actor.includes(" ") ? entry.actor : `Token ${entry.actor}`);
 	switch (entry.type) {
 		case "messages.sent":
 			return { to: nameOf(entry.facts.peer), size: `≤ ${formatBytes(entry.facts.bytesAtMost)}` };

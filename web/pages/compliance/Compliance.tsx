@@ -2,6 +2,7 @@
  * The Compliance page. `#/compliance/LAW` lists a law's controls, and `#/compliance/LAW/CONTROL` shows one
  * with its evidence.
  */
+
 import {
 	type Column,
 	Download,
@@ -18,6 +19,7 @@ import { formatCount, formatTime, formatWords } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
+import type { ResultOf } from "../../rpc/types.ts";
 import { type Control, ControlDetail, type Law, provisionsOf, Verdict } from "./ControlDetail.tsx";
 
 /** States that need action come first. */
@@ -29,8 +31,13 @@ const STATES: readonly Control["state"][] = [
 	"not_applicable",
 ];
 
-function tally<Item>(items: readonly Item[], counts: (item: Item) => boolean): string | undefined {
-	return items.length === 0 ? undefined : `${items.filter(counts).length} of ${items.length}`;
+/** The result does not count the checks and attestations of an excluded control. */
+function tally<Item>(
+	state: Control["state"],
+	items: readonly Item[],
+	counts: (item: Item) => boolean,
+): string | undefined {
+	return state === "not_applicable" ? undefined : `${items.filter(counts).length} of ${items.length}`;
 }
 
 const COLUMNS: Column<Control>[] = [
@@ -48,13 +55,13 @@ const COLUMNS: Column<Control>[] = [
 	{ title: "State", value: ({ state }) => state, cell: ({ state }) => <Verdict outcome={state} /> },
 	{
 		title: "Passed",
-		cell: ({ checks }) => tally(checks, (one) => one.outcome === "passed"),
+		cell: ({ state, checks }) => tally(state, checks, (one) => one.outcome === "passed"),
 		numeric: true,
 		secondary: true,
 	},
 	{
 		title: "Attested",
-		cell: ({ attestations }) => tally(attestations, (one) => one.standing === "valid"),
+		cell: ({ state, attestations }) => tally(state, attestations, (one) => one.standing === "valid"),
 		numeric: true,
 		secondary: true,
 	},
@@ -62,7 +69,7 @@ const COLUMNS: Column<Control>[] = [
 
 export function Compliance({ path: [name = "gdpr", id] }: Route) {
 	const status = useQuery("compliance.status", {}, { on: ["compliance."] });
-	const { laws = [], integrity, logSize, asOf } = status.data ?? {};
+	const { laws = [], exactJobs = [], integrity, logSize, asOf } = status.data ?? {};
 	const law = laws.find((one) => one.law === name);
 	const tampered = integrity?.verified === false && (
 		<Notice tone="bad">The audit log failed verification: {integrity.problem}</Notice>
@@ -106,7 +113,11 @@ export function Compliance({ path: [name = "gdpr", id] }: Route) {
 				{() => (
 					<>
 						<Tabs label="Laws" tabs={tabs} />
-						{law ? <Controls key={name} law={law} /> : <Empty>There are no controls for this law.</Empty>}
+						{law ? (
+							<Controls key={name} law={law} exactJobs={exactJobs} />
+						) : (
+							<Empty>There are no controls for this law.</Empty>
+						)}
 					</>
 				)}
 			</Loaded>
@@ -114,19 +125,36 @@ export function Compliance({ path: [name = "gdpr", id] }: Route) {
 	);
 }
 
-function Controls({ law: { title, lawStatus, counts, controls } }: { readonly law: Law }) {
+type ExactJobs = NonNullable<ResultOf<"compliance.status">["exactJobs"]>;
+
+function Controls({ law, exactJobs }: { readonly law: Law; readonly exactJobs: ExactJobs }) {
+	const { title, result, lawStatus, counts, controls } = law;
 	const rows = controls.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state));
 	return (
 		<>
 			<div class="stats">
 				{STATES.map((state) => (
-					<Stat key={state} label={formatWords(state)} value={counts[state]} />
+					<Stat
+						key={state}
+						label={formatWords(state)}
+						value={counts[state]}
+						detail={`of ${controls.length} controls`}
+					/>
 				))}
 			</div>
-			<Section title={title}>
+			<Section title={title} description={result}>
 				<Table label="Controls" rows={rows} columns={COLUMNS} rowKey={({ id }) => id} pageSize={50} />
 				<small class="muted">{lawStatus}</small>
 			</Section>
+			{exactJobs.length > 0 && (
+				<Section title="Jobs with exact results">
+					{exactJobs.map(({ job, text }) => (
+						<p key={job}>
+							{text} <a href={href(["jobs", job])}>Open the job</a>
+						</p>
+					))}
+				</Section>
+			)}
 		</>
 	);
 }

@@ -1,6 +1,7 @@
 /** One control: its legal requirement, the node's findings with their evidence, and attestations. */
 
 import { useRef } from "preact/hooks";
+import { actorText } from "../../../src/compliance/actorText.ts";
 import { Confirm, Facts, Field, Section, Sentence, Status, type Tone } from "../../components/index.ts";
 import { formatDate, formatWords } from "../../format.ts";
 import { call } from "../../rpc/call.ts";
@@ -50,7 +51,7 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 						"Applies when": appliesWhen,
 						Note: notes,
 						"Not applicable":
-							exclusion && `${exclusion.reason} (${exclusion.by}, ${formatDate(exclusion.at)})`,
+							exclusion && `${exclusion.reason} (${actorText(exclusion.by)}, ${formatDate(exclusion.at)})`,
 					}}
 				/>
 			</Section>
@@ -59,17 +60,20 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 					title="Checks"
 					description="Automated findings, with the audit log entries that support them."
 				>
-					{checks.map(({ id, outcome, text, finding, entries }) => (
+					{checks.map(({ id, label = id, outcome, text, finding, remedy, entries }) => (
 						<article key={id} class="stack finding">
 							<h3 class="row">
-								{id} <Verdict outcome={outcome} />
+								{label} <Verdict outcome={outcome} />
 							</h3>
 							<p class="muted">
 								<Sentence text={text} />
 							</p>
-							<p>
-								<Sentence text={finding} prose={withNames} />
-							</p>
+							<p>{finding}</p>
+							{remedy && (
+								<p>
+									<strong>To do:</strong> <Sentence text={remedy} />
+								</p>
+							)}
 							{entries.length > 0 && <Evidence ranges={entries} withNames={withNames} />}
 						</article>
 					))}
@@ -103,7 +107,7 @@ function Attested({ attestation }: { readonly attestation: Attestation }) {
 			<Facts
 				facts={{
 					Role: filed?.role ?? role,
-					Filed: filed && `${formatDate(filed.at)} by ${filed.by}, entry ${filed.entry}`,
+					Filed: filed && `${formatDate(filed.at)} by ${actorText(filed.by)}, entry ${filed.entry}`,
 					Expires: filed && formatDate(filed.expiresAt),
 					"Document’s SHA-256": filed && <code>{filed.documentSha256}</code>,
 					Location: filed?.reference,

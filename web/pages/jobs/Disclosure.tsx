@@ -32,9 +32,16 @@ export function DisclosedItems({ disclosure }: Props) {
 					<div key={protection} class={`disclosed ${group[0]?.protection === "exact" ? "exact" : ""}`}>
 						<h3>{sentence(protection)}</h3>
 						<ul>
-							{group.map(({ id, what, to, assumes }) => (
+							{group.map(({ id, what, details, to, assumes }) => (
 								<li key={id}>
 									{sentence(what)}
+									{details && (
+										<ol>
+											{details.map((detail) => (
+												<li key={detail}>{sentence(detail)}</li>
+											))}
+										</ol>
+									)}
 									<small class="muted">
 										To {to}.{assumes.length > 0 && ` Assumes ${assumes.join("; ")}.`}
 									</small>

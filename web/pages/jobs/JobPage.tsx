@@ -1,5 +1,6 @@
 /** The page of one job. */
 
+import { distinctName } from "../../../src/audit/memberNames.ts";
 import {
 	Confirm,
 	Facts,
@@ -20,8 +21,9 @@ import { may } from "../../rpc/session.ts";
 import { Estimate } from "../models/Estimate.tsx";
 import { Disclosure, privacyText } from "./Disclosure.tsx";
 import { Answer, Charts, NoiseNotice, namesIn, RoundTable } from "./History.tsx";
-import { isUnderWay, JobState, techniqueName } from "./JobState.tsx";
+import { isUnderWay, JobState, roundsText, techniqueName } from "./JobState.tsx";
 import { Now } from "./Now.tsx";
+import { Report } from "./Report.tsx";
 import { caveat, evaluatedRounds, headline, type Job, measuresIn } from "./rounds.ts";
 import { labeledFacts, settingsOf } from "./settings.ts";
 import { useJobs } from "./useJobs.ts";
@@ -70,7 +72,7 @@ function Course({ job }: Props) {
 			))}
 			{history.length > 0 && (
 				<div class="stats">
-					<Stat label="Rounds" value={`${formatCount(job.round)} of ${formatCount(job.rounds)}`} />
+					<Stat label="Rounds" value={roundsText(job)} />
 					{measuresIn(rounds).map((measure) => (
 						<Stat
 							key={measure.title}
@@ -83,6 +85,7 @@ function Course({ job }: Props) {
 			)}
 			{isUnderWay(job) && <Now job={job.id} />}
 			{job.presentation?.result && <Answer job={job} result={job.presentation.result} />}
+			{job.state === "completed" && <Report job={job} />}
 			{job.neighbours && (
 				<p class="muted">
 					Gossip training has no global model. Loss and accuracy are computed on this organization's own
@@ -125,6 +128,9 @@ function About({ job }: Props) {
 				</details>
 			</Section>
 			<Section title="Decisions">
+				{(job.submittedBy ?? job.decidedBy) && (
+					<Facts facts={{ "Submitted by": job.submittedBy, "Decided here by": job.decidedBy }} />
+				)}
 				<Table
 					label="Decisions"
 					rows={job.participants}
@@ -132,7 +138,7 @@ function About({ job }: Props) {
 					pageSize={10}
 					sort={{ by: "Organization" }}
 					columns={[
-						{ title: "Organization", value: (one) => one.organization },
+						{ title: "Organization", value: (one) => distinctName(job.participants, one.peer) },
 						{
 							title: "Decision",
 							value: (one) => `${formatState(one.decision)}${one.reason ? `: ${one.reason}` : ""}`,
@@ -177,7 +183,7 @@ function Actions({ job }: Props) {
 					onConfirm={({ reason }) => call("job.abort", { job: id, reason: reason || undefined })}
 				>
 					<p>
-						{job.proposer === self
+						{job.proposer === self || (job.technique === "study" && job.decision === "accepted")
 							? "This permanently ends the job at every organization."
 							: "This organization leaves the job. The others may continue."}{" "}
 						Budget that is already spent is not refunded.

@@ -29,8 +29,16 @@ export function JobState({ state }: Pick<Job, "state">) {
 	return <Status tone={TONES[state]}>{formatState(state)}</Status>;
 }
 
-export function JobProgress({ job }: { readonly job: Pick<Job, "state" | "round" | "rounds"> }) {
-	const text = `${formatCount(job.round)} of ${formatCount(job.rounds)}`;
+type Progress = Pick<Job, "state" | "round" | "rounds" | "finishesEarly">;
+
+/** An upper limit is left out, because it can be many times the number of rounds that the job takes. */
+export function roundsText({ round, rounds, finishesEarly }: Progress): string {
+	return `${formatCount(round)} ${finishesEarly ? "so far" : `of ${formatCount(rounds)}`}`;
+}
+
+export function JobProgress({ job }: { readonly job: Progress }) {
+	const text = roundsText(job);
+	if (job.finishesEarly) return <span>{text}</span>;
 	return (
 		<Meter
 			label="Rounds"

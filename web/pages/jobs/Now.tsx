@@ -1,4 +1,5 @@
 /** A job's live status: who is in the current round, and whom the job is waiting for and why. */
+import { distinctName } from "../../../src/audit/memberNames.ts";
 import { Loaded, Notice, Section, Status, Table } from "../../components/index.ts";
 import { formatDuration, formatState, formatWords } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -38,7 +39,7 @@ export function Now({ job }: { readonly job: string }) {
 								pageSize={10}
 								sort={{ by: "Organization" }}
 								columns={[
-									{ title: "Organization", value: (one) => one.organization },
+									{ title: "Organization", value: (one) => distinctName(now.members, one.peer) },
 									{
 										title: "Status",
 										value: (one) =>

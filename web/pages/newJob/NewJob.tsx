@@ -1,13 +1,11 @@
 /** The New job page: a form that builds a job file, which the node validates as the user types. */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { Code, Download, Empty, Field, Loaded, Page, Section } from "../../components/index.ts";
-import { useQuery } from "../../rpc/hooks.ts";
+import { useQuery, useSettled } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { formOf, type Surroundings, type Typed, withTyped } from "./form.ts";
 import { type FormField, fieldAt } from "./jobFile.ts";
 import { Verdict } from "./Verdict.tsx";
-
-const TYPING_PAUSE_MS = 300;
 
 type OnType = (key: string, text: string) => void;
 
@@ -53,11 +51,7 @@ function useLatest<T>(value: T | undefined): T | undefined {
 
 /** Keeps the last result until a new one arrives. `isCurrent` says whether it applies to this exact file. */
 function useCheck(file: string) {
-	const [settled, setSettled] = useState(file);
-	useEffect(() => {
-		const timer = setTimeout(() => setSettled(file), TYPING_PAUSE_MS);
-		return () => clearTimeout(timer);
-	}, [file]);
+	const settled = useSettled(file);
 	const { data, error } = useQuery("job.check", { file: settled }, { on: ["job.state"] });
 	const found: ResultOf<"job.check"> = useLatest(data) ?? { problems: [] };
 	return { ...found, error, isCurrent: settled === file && data !== undefined };

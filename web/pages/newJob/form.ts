@@ -8,7 +8,7 @@ import type { ResultOf } from "../../rpc/types.ts";
 import { type FormField, jobFile } from "./jobFile.ts";
 
 export interface Surroundings {
-	readonly dataset: Pick<ResultOf<"data.show">, "name" | "rows" | "persons" | "columns" | "records">;
+	readonly dataset: Pick<ResultOf<"data.show">, "name" | "columns" | "records">;
 	/** The names of all registered datasets. */
 	readonly datasets: readonly string[];
 	/** The number of federation members; 1 without a federation. */
@@ -32,7 +32,6 @@ const TECHNIQUES: Typed = {
 };
 /** The queries that count each person once. */
 const ONCE_PER_PERSON = ["persons", "rowsPerPerson"];
-const TRAINING_SHARE = 0.8;
 const BINS = 10;
 
 class Form {
@@ -88,7 +87,7 @@ export function formOf({ dataset, datasets, members }: Surroundings, typed: Type
 	const techniques = members > 1 ? Object.keys(TECHNIQUES) : ["differential_privacy"];
 	const technique = form.choose("technique", "Technique", techniques, (name) => TECHNIQUES[name]!);
 	if (technique === "query") askQuery(form, dataset);
-	else askTraining(form, dataset, technique === "federated_learning" ? members : 1);
+	else askTraining(form, dataset);
 	const fields = form.groups.flatMap((group) => group.fields);
 	return { groups: form.groups, fields, file: jobFile(fields, form.fixed) };
 }
@@ -100,11 +99,9 @@ export function withTyped(typed: Typed, key: string, text: string): Typed {
 	return { ...(key.endsWith(".column") ? others : typed), [key]: text };
 }
 
-function askTraining(form: Form, dataset: Surroundings["dataset"], sites: number): void {
+/** Leaves the optimizer, clipping and sampling to the defaults of an untuned job. */
+function askTraining(form: Form, dataset: Surroundings["dataset"]): void {
 	const { label, features, person } = dataset.records as DatasetSchema;
-	const counted = person === undefined ? "record" : "person";
-	// One person can change the number of rows by any amount, so it must not reach the job file.
-	const size = dataset.persons ?? dataset.rows;
 	const classes = label.kind === "class" ? label.classes.length : 0;
 	const linear = `${classes === 0 ? "linear" : classes === 2 ? "logistic" : "softmax"}_regression`;
 	form.group("Training");
@@ -118,21 +115,12 @@ function askTraining(form: Form, dataset: Surroundings["dataset"], sites: number
 		form.ask("text", "model.name", "Trainer", "", "The name it is registered under on this node.");
 	if (kind === "multilayer_perceptron")
 		form.ask("numbers", "model.hidden", "Hidden layers", 32, "Units per layer, separated by commas.");
-	form.ask("number", "training.rounds", "Rounds", isTrees ? 100 : 30, "All rounds share the job's epsilon.");
 	form.ask(
 		"number",
-		`training.${isTrees ? "learningRate" : "serverLearningRate"}`,
-		"Learning rate",
-		isTrees ? 0.3 : 0.5,
-		"Step size for the global model.",
-	);
-	if (!isTrees) form.ask("number", "training.momentum", "Momentum", 0.9, "At least 0 and less than 1.");
-	form.ask(
-		"number",
-		"training.evaluateEveryRounds",
-		"Evaluate every",
-		isTrees ? 10 : 5,
-		"In rounds. Frequent evaluation is noisier.",
+		"training.rounds",
+		"Rounds",
+		"",
+		"Empty for the default. All rounds share the job's epsilon.",
 	);
 	askPrivacy(form, "privacy", person !== undefined);
 	if (person !== undefined)
@@ -143,33 +131,6 @@ function askTraining(form: Form, dataset: Surroundings["dataset"], sites: number
 			isTrees ? 32 : 8,
 			"At most this many are averaged in a round. More cost time, not privacy.",
 		);
-	form.fixed["privacy.mechanism"] = "distributed_gaussian";
-	if (isTrees) return;
-	form.ask(
-		"number",
-		"privacy.clippingNorm",
-		"Clipping norm",
-		1,
-		`Maximum norm of each ${counted}'s gradient.`,
-	);
-	const rate = form.ask(
-		"number",
-		"privacy.samplingRate",
-		"Sampling rate",
-		0.5,
-		`Fraction of ${counted}s used per round.`,
-	);
-	// Round the count, because every member reads the job file and an administrator's page knows the exact
-	// number of records.
-	const unit = 10 ** Math.max(1, String(size).length - 1);
-	const batch = Math.round(Number(rate) * TRAINING_SHARE * sites * Math.ceil(size / unit) * unit);
-	form.ask(
-		"number",
-		"training.expectedBatch",
-		"Expected batch",
-		batch > 0 ? batch : 1,
-		`Approximate ${counted}s per round across all participants. Visible to every member.`,
-	);
 }
 
 function askPrivacy(form: Form, under: string, hasPerson: boolean): void {

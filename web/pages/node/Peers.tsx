@@ -1,4 +1,5 @@
 /** The Peers page: connections to the other members, and whether a quorum is reachable. */
+import { failureText, groupFailures } from "../../../node/network/diagnosis/failureText.ts";
 import {
 	type Column,
 	Empty,
@@ -23,14 +24,18 @@ type Peer = ResultOf<"peer.list">["peers"][number];
 /** A member that has not connected since startup is known only from the charter. */
 type Link = Partial<Peer> & Pick<Peer, "peer">;
 
-const CHANGES = { on: ["peer.", "federation."] };
-const LIVE = { ...CHANGES, everyMs: 5_000 };
+const LIVE = { on: ["peer.", "federation."], everyMs: 5_000 };
 
 export function Peers() {
-	const federation = useQuery("federation.show", {}, CHANGES);
+	const federation = useQuery("federation.show", {}, LIVE);
+	const { error } = federation;
 	return (
 		<Page title="Peers" description="This node's connections to the other organizations.">
-			{federation.error?.code === "federation.none" ? (
+			{error?.facts.candidacy !== undefined ? (
+				<Notice tone={error.facts.candidacy === "delivered" && !error.facts.failure ? "warning" : "bad"}>
+					<Sentence text={`Not yet a member: ${error.message}`} />
+				</Notice>
+			) : error?.code === "federation.none" ? (
 				<Empty>
 					<Sentence text="This node is not in a federation. Create one with `althing federation create`, or join one with `althing federation join`." />
 				</Empty>
@@ -95,6 +100,7 @@ function Links({ members }: Federation) {
 	const others: Link[] = members.filter(({ self }) => !self);
 	return (
 		<Section title="Connections" description="Traffic is counted since this node started.">
+			<Failures peers={known.data?.peers ?? []} />
 			<Loaded query={known}>
 				{({ peers }) => (
 					<Table
@@ -110,6 +116,19 @@ function Links({ members }: Federation) {
 				)}
 			</Loaded>
 		</Section>
+	);
+}
+
+function Failures({ peers }: { readonly peers: readonly Peer[] }) {
+	const named = peers.map(({ organization, peer, failure }) => ({ name: organization ?? peer, failure }));
+	return (
+		<>
+			{groupFailures(named).map(({ names, failure }) => (
+				<Notice key={names} tone="warning">
+					Cannot reach {names}: {failureText(failure)}. <Sentence text={failure.advice} />
+				</Notice>
+			))}
+		</>
 	);
 }
 
@@ -155,8 +174,19 @@ const COLUMNS: Column<Link>[] = [
 		cell: (link) => formatBytes(link.bytesOut),
 	},
 	{ title: "Last seen", secondary: true, cell: (link) => <Time at={link.lastSeenAt} /> },
-	{ title: "Release", secondary: true, value: (link) => link.software },
+	{ title: "Release", secondary: true, value: (link) => link.software, cell: Release },
 ];
+
+function Release({ software, build, lacks = [], lackedHere = [] }: Link) {
+	return (
+		<>
+			{software}
+			{build && <div>Build {build}</div>}
+			{lacks.length > 0 && <div>Lacks {lacks.join(", ")}</div>}
+			{lackedHere.length > 0 && <div>This node lacks {lackedHere.join(", ")}</div>}
+		</>
+	);
+}
 
 function LinkState({ connected, upgrade }: Link) {
 	if (connected) return <Status tone="good">Connected</Status>;

@@ -37,7 +37,7 @@ export const KINDS: Readonly<Record<Request["kind"], Kind>> = {
 	},
 	charter: {
 		name: "Charter",
-		effect: "It takes effect when enough members have approved.",
+		effect: "It takes effect when enough members have approved. An approval cannot be withdrawn.",
 		reasonHint: "Recorded in the audit log. Other members learn only that you refused.",
 		approve: (requestId) => call("federation.approve", { requestId }),
 		refuse: (requestId, reason) => call("federation.reject", { requestId, reason }),

@@ -19,6 +19,7 @@ import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Disclosure } from "../jobs/Disclosure.tsx";
+import { RuleChanges } from "../rules/RuleChanges.tsx";
 import { Decision, KINDS, type Request } from "./Decision.tsx";
 import { KeyReport } from "./KeyReport.tsx";
 
@@ -71,6 +72,11 @@ function Grounds({ request }: { readonly request: Request }) {
 					{warning}
 				</Notice>
 			))}
+			{request.differences && (
+				<Section title="Changed rules">
+					<RuleChanges differences={request.differences} label="Differences" />
+				</Section>
+			)}
 			<div class="columns">
 				<div class="stack">
 					{disclosure && <Disclosure disclosure={disclosure} />}

@@ -12,13 +12,15 @@ spec:
   policyTypes: [Ingress{{ if $policy.egress }}, Egress{{ end }}]
   # Probes need no rule, because Kubernetes always allows traffic from the pod's host.
   ingress:
+    {{- if not .Values.outboundOnly }}
     - ports:
         {{- range include "althing.peerPorts" . | fromJsonArray }}
-        - port: {{ . }}
+        - port: {{ .pod }}
         {{- end }}
       {{- with $policy.peersFrom }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- end }}
     {{- with $policy.metricsFrom }}
     - ports:
         - port: {{ $.Values.config.health.port }}

@@ -1,3 +1,4 @@
+{{- if not .Values.outboundOnly }}
 apiVersion: v1
 kind: Service
 metadata: {{- include "althing.metadata" . | nindent 2 }}
@@ -14,9 +15,10 @@ spec:
   selector: {{- include "althing.selector" . | nindent 4 }}
   ports:
     {{- range include "althing.peerPorts" . | fromJsonArray }}
-    - { name: peers-{{ . }}, port: {{ . }}, targetPort: peers-{{ . }} }
+    - { name: peers-{{ .service }}, port: {{ .service }}, targetPort: peers-{{ .pod }} }
     {{- end }}
 ---
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:

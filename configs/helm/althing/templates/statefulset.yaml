@@ -50,11 +50,19 @@ spec:
             {{- end }}
           env:
             - { name: ALTHING_DATA_DIR, value: /data/node }
+            {{- if (.Values.proxy).existingSecret }}
+            - name: HTTPS_PROXY
+              valueFrom:
+                secretKeyRef: { name: {{ .Values.proxy.existingSecret | quote }}, key: {{ .Values.proxy.key | default "url" | quote }} }
+            {{- end }}
+            {{- with (.Values.proxy).noProxy }}
+            - { name: NO_PROXY, value: {{ join "," . | quote }} }
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - { name: health, containerPort: {{ .Values.config.health.port }} }
             {{- range include "althing.peerPorts" . | fromJsonArray }}
-            - { name: peers-{{ . }}, containerPort: {{ . }} }
+            - { name: peers-{{ .pod }}, containerPort: {{ .pod }} }
             {{- end }}
           # Allow 30 minutes, because the first start of a new release reads the whole journal.
           startupProbe:
@@ -78,6 +86,13 @@ spec:
             - { name: tmp, mountPath: /tmp }
             - { name: config, mountPath: /etc/althing/config, readOnly: true }
             - { name: passphrase, mountPath: /etc/althing/passphrase, readOnly: true }
+            {{- if (.Values.tls).existingSecret }}
+            # Mounted as a directory, because Kubernetes does not update a subPath.
+            - { name: peer-tls, mountPath: /etc/althing/peer-tls, readOnly: true }
+            {{- end }}
+            {{- if (.Values.certificateAuthorities).existingConfigMap }}
+            - { name: authorities, mountPath: /etc/althing/authorities, readOnly: true }
+            {{- end }}
             {{- range $index, $name := .Values.secrets }}
             - { name: secret-{{ $index }}, mountPath: "/etc/althing/secrets/{{ $name }}", readOnly: true }
             {{- end }}
@@ -94,6 +109,17 @@ spec:
             defaultMode: 288 # 0440
             items:
               - { key: {{ .Values.passphrase.key | quote }}, path: passphrase }
+        {{- with (.Values.tls).existingSecret }}
+        - name: peer-tls
+          secret: { secretName: {{ . | quote }}, defaultMode: 288 }
+        {{- end }}
+        {{- with (.Values.certificateAuthorities).existingConfigMap }}
+        - name: authorities
+          configMap:
+            name: {{ . | quote }}
+            items:
+              - { key: {{ $.Values.certificateAuthorities.key | default "ca.crt" | quote }}, path: ca.crt }
+        {{- end }}
         {{- range $index, $name := .Values.secrets }}
         - name: secret-{{ $index }}
           secret: { secretName: {{ $name | quote }}, defaultMode: 288 }

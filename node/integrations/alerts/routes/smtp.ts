@@ -6,8 +6,8 @@ import { createTransport } from "nodemailer";
 import MailComposer from "nodemailer/lib/mail-composer";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { portOf, type RouteOf } from "../../../config/alerts.ts";
+import { readSecret } from "../../../outbound/secrets.ts";
 import { type Outbound, withConnection } from "../../outbound/connection.ts";
-import { readSecret } from "../../outbound/secrets.ts";
 import { idOf, type Notification, timeOf } from "../notification.ts";
 import type { Transport } from "./transport.ts";
 
@@ -52,12 +52,12 @@ async function submit(route: RouteOf<"smtp">, raw: string, outbound: Outbound): 
 	const port = portOf(route);
 	const auth = login && { user: login.user, pass: await readSecret(outbound.directory, login.passwordFile) };
 	const secure = security === "tls";
-	const { rejected } = await withConnection({ ...route, port }, outbound, (connection, tls) =>
+	const { rejected } = await withConnection({ ...route, port }, outbound, (connection, tlsOptions) =>
 		createTransport({
 			host,
 			port,
 			connection,
-			tls,
+			tls: tlsOptions(),
 			secure,
 			secured: secure,
 			requireTLS: true,

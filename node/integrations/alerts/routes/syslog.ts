@@ -2,9 +2,9 @@
 import { hostname } from "node:os";
 import { finished } from "node:stream/promises";
 import { portOf, type RouteOf } from "../../../config/alerts.ts";
+import { readCertificates, readSecret } from "../../../outbound/secrets.ts";
 import { VERSION } from "../../../version.ts";
 import { type Outbound, withConnection } from "../../outbound/connection.ts";
-import { readCertificates, readSecret } from "../../outbound/secrets.ts";
 import { cloudEventOf, type Notification, timeOf } from "../notification.ts";
 import type { Transport } from "./transport.ts";
 

@@ -1,8 +1,8 @@
 /** The webhook route: a CloudEvent in structured mode, with a Standard Webhooks HMAC signature. */
 import { createHmac } from "node:crypto";
 import type { RouteOf } from "../../../config/alerts.ts";
+import { badFile, readSecret } from "../../../outbound/secrets.ts";
 import { sendHttp } from "../../outbound/http.ts";
-import { badFile, readSecret } from "../../outbound/secrets.ts";
 import { cloudEventOf, idOf } from "../notification.ts";
 import { requireAccepted, type Transport } from "./transport.ts";
 

@@ -35,6 +35,12 @@ export const ALIGNMENT = { name: "alignment" };
 export function aligned(kind: RunKind, site: LocalWork): RunKind {
 	return {
 		...kind,
+		lacks(gone, job) {
+			const { alignment, bringsRecords } = traitsOf(job.spec);
+			// No other organization has their columns.
+			const holders = alignment === undefined ? [] : gone.filter((peer) => bringsRecords?.(peer) ?? true);
+			return holders.length > 0 ? holders : (kind.lacks?.(gone, job) ?? gone);
+		},
 		async open(job, node) {
 			const { alignment, bringsRecords } = traitsOf(job.spec);
 			const isParty = bringsRecords?.(node.self.peer) ?? true;

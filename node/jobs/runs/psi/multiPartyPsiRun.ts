@@ -22,7 +22,7 @@ import {
 } from "../run.ts";
 import { CommonKeys } from "./commonKeys.ts";
 import { type KeySetting, PsiKeys } from "./psiKeys.ts";
-import { onlooker, requireParticipants } from "./psiRun.ts";
+import { comparedAmong, onlooker, requireParticipants } from "./psiRun.ts";
 
 const NAME = "psi_of_many";
 
@@ -40,6 +40,7 @@ export function multiPartyPsiRuns(site: LocalWork): RunKind {
 			const round = { round: 0, attempt: 0, survivors: [site.self], metrics: {} };
 			return { charges: [], rounds: isOver ? [round] : [] };
 		},
+		lacks: comparedAmong,
 		forget: (jobId) => void keys.close(jobId),
 	};
 }
@@ -55,7 +56,7 @@ function comparedIn({ spec, participants, submitter }: StartedJob): {
 } {
 	const { data, results } = spec as PsiJob;
 	requireParticipants([...(data.from ?? []), ...(results.to ?? [])], participants);
-	const compared = participants.filter((peer) => data.from?.includes(peer) ?? true);
+	const compared = comparedAmong(participants, { spec });
 	const recipients = compared.filter((peer) => results.to?.includes(peer) ?? true);
 	if (compared.length < 2 || compared.length > MAX_COMPARED || recipients.length === 0)
 		throw new AlthingError(

@@ -33,6 +33,7 @@ import { comparedBy, reportOutput } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf as jobChannelOf,
+	type Lineup,
 	type Recovered,
 	type Run,
 	type RunKind,
@@ -69,6 +70,7 @@ export function psiRuns(site: LocalWork): RunKind {
 			const round = { round: 0, attempt: attempt ?? 0, survivors: [site.self], metrics: {} };
 			return { charges: keys.finalCharges(jobId), rounds: [round] };
 		},
+		lacks: comparedAmong,
 		forget: (jobId) => void keys.close(jobId),
 	};
 }
@@ -89,12 +91,17 @@ function comparedIn({ spec, participants }: StartedJob): readonly [PeerId, PeerI
 	const { data, results } = spec as PsiJob;
 	const named = [...(data.from ?? []), ...(results.to ?? []), data.publishedBy, results.value?.of];
 	requireParticipants(named, participants);
-	const [first, second, ...others] = participants.filter((peer) => data.from?.includes(peer) ?? true);
+	const [first, second, ...others] = comparedAmong(participants, { spec });
 	if (first !== undefined && second !== undefined && others.length === 0) return [first, second];
 	throw new AlthingError(
 		"job.invalid",
 		`This protocol compares two organizations, but the job has ${participants.length} participants. Name the two in data.from.`,
 	);
+}
+
+/** Returns those of the peers whose records a job compares. The other participants only look on. */
+export function comparedAmong(peers: readonly PeerId[], { spec }: Pick<Lineup, "spec">): PeerId[] {
+	return peers.filter((peer) => (spec as PsiJob).data.from?.includes(peer) ?? true);
 }
 
 /** @throws AlthingError `job.missing_participant` if a named organization is not a participant */

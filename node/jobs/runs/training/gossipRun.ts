@@ -1,6 +1,8 @@
 /** Runs decentralized (gossip) training on this node. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { charterHash } from "../../../../protocols/federation/index.ts";
 import {
@@ -43,6 +45,7 @@ export function gossipRuns(site: LocalWork): RunKind {
 		name: NAME,
 		open: (job, node) => GossipRun.open(job as StartedJob<GossipPlan>, node, work),
 		recover: (jobId, records) => work.recover(jobId, records),
+		lacks: (gone, { participants }) => (participants.length - gone.length < 2 ? gone : []),
 		// Gossip rounds keep nothing in memory.
 		forget: () => {},
 	};
@@ -117,6 +120,12 @@ class GossipRun extends ChannelRun<GossipPlan> {
 	override start(): void {
 		for (const { peer, connected } of this.node.network.peers()) this.connectivity(peer, connected);
 		this.channel.start();
+	}
+
+	/** A round needs one neighbor, and the graph never changes. */
+	lacks(gone: readonly PeerId[]): readonly PeerId[] {
+		const neighbours = this.#neighbours.map(({ peer }) => peer);
+		return neighbours.every((peer) => gone.includes(peer)) ? neighbours : [];
 	}
 
 	wait(): Wait {

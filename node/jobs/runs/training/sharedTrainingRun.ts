@@ -1,7 +1,9 @@
 /** Runs federated training under MPC on this node: participants secret-share their updates. */
+
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
@@ -54,6 +56,8 @@ export function sharedTrainingRuns(site: LocalWork): RunKind {
 		name: NAME,
 		open: (job, node) => SharedTrainingRun.open(job as StartedJob<SharedPlan>, node, work),
 		recover: (jobId, records) => work.recover(jobId, records),
+		// Only the plan knows how many may leave, so the run decides.
+		lacks: () => [],
 		forget: (jobId) => work.forget(jobId),
 	};
 }
@@ -153,6 +157,14 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 	finish(): Promise<boolean> {
 		const { round, state } = this.#machine;
 		return this.#work.personalize(this.job, { round, state, lastRound: this.#lastRound });
+	}
+
+	lacks(gone: readonly PeerId[]): readonly PeerId[] {
+		return this.#machine.lacks(gone);
+	}
+
+	leaveOut(departed: readonly PeerId[]): void {
+		this.channel.step((nowMs) => this.#machine.leaveOut(departed, nowMs));
 	}
 
 	wait(): Wait | undefined {

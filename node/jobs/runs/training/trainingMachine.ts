@@ -61,6 +61,7 @@ export function machineOf(
 		mayHaveJoined,
 		tree: cohortTreeOf(spec, charter, participants.length),
 		rounds: plan.rounds,
+		fixedSet: traitsOf(spec).fixedSet,
 		roundsPerEpoch: buffered ? BUFFERED_ROUNDS_PER_EPOCH : ROUNDS_PER_EPOCH,
 		phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
 		contributionTimeoutMs: contributionMsOf(spec.aggregation),

@@ -6,8 +6,6 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
-import { quorum } from "../../../../protocols/decision/index.ts";
-import { corruptionOf } from "../../../../protocols/federation/index.ts";
 import {
 	blobsNeeded,
 	decodeTrainingMessage,
@@ -34,6 +32,7 @@ import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { ownFailureIn } from "../failures.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
+	awayAmong,
 	channelOf,
 	connectedAmong,
 	type Generation,
@@ -46,6 +45,8 @@ import {
 	type StartedJob,
 	storedFor,
 } from "../run.ts";
+import { failureOf, waitReason } from "./fixedSet.ts";
+import { lackedForCohorts, lackedForRounds, neededForRound } from "./roundMinimum.ts";
 import { trainingEvent } from "./trainingEvents.ts";
 import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
@@ -58,6 +59,7 @@ export function trainingRuns(site: LocalWork): RunKind {
 		name: NAME,
 		open: (job, node) => TrainingRun.open(job as StartedJob<SumPlan>, node, work),
 		recover: (jobId, records, hasCohorts) => work.recover(jobId, records, hasCohorts),
+		lacks: lackedForRounds,
 		forget: (jobId) => work.forget(jobId),
 	};
 }
@@ -115,7 +117,8 @@ class TrainingRun implements Run {
 		this.#machine = machineOf(job, node, initialState, blobs);
 		// An unfinished job from an older version must not keep revealing updates. A finished one is still
 		// served.
-		if (this.round < job.plan.rounds) traitsOf(job.spec).requireSafe?.(job.participants.length);
+		if (this.round < job.plan.rounds && !this.#machine.done)
+			traitsOf(job.spec).requireSafe?.(job.participants.length);
 		this.#channel = this.#open();
 	}
 
@@ -177,11 +180,17 @@ class TrainingRun implements Run {
 		if (this.#machine.done) return undefined;
 		const { charter } = this.#node;
 		const { participants, participation } = this.#plannedFor(this.generation);
+		if (traitsOf(this.#started.spec).fixedSet)
+			return waitReason(charter, awayAmong(participants, this.#node));
 		const connected = connectedAmong(participants, this.#node);
-		const corruption = Math.min(corruptionOf(charter), participants.length);
-		const needed = Math.max(quorum({ members: participants, corruption }), participation.minimumSurvivors);
+		const needed = neededForRound(charter, participants, participation.minimumSurvivors);
 		if (connected >= needed) return undefined;
 		return `${connected} of ${participants.length} participants are connected, and ${needed} are needed; the job resumes automatically`;
+	}
+
+	lacks(gone: readonly PeerId[]): readonly PeerId[] | undefined {
+		const { cohorts } = this.#machine;
+		return cohorts && lackedForCohorts(gone, cohorts);
 	}
 
 	held(hash: string): Uint8Array | undefined {
@@ -200,13 +209,24 @@ class TrainingRun implements Run {
 	}
 
 	view(): RunView {
-		const { iteration: term, coordinator, state } = this.#machine;
-		const answer = state instanceof Uint8Array ? this.#started.plan.answer?.(state) : undefined;
+		const { iteration: term, coordinator } = this.#machine;
+		const answer = this.#answer();
 		return {
 			term,
 			coordinator,
 			...(answer === undefined ? {} : { answer: JSON.parse(JSON.stringify(answer)) as JsonObject }),
 		};
+	}
+
+	#answer(): object | undefined {
+		const { state } = this.#machine;
+		return state instanceof Uint8Array ? this.#started.plan.answer?.(state) : undefined;
+	}
+
+	/** Returns why a job that is done has no result. Only a fixed set cannot do without some of its rounds. */
+	#failure(): AlthingError | undefined {
+		if (!traitsOf(this.#started.spec).fixedSet) return undefined;
+		return failureOf(this.#node.charter, this.#machine, this.#answer() !== undefined);
 	}
 
 	async stop(): Promise<void> {
@@ -365,7 +385,7 @@ class TrainingRun implements Run {
 				for (const hash of output.blobs) await blobs.delete(hash);
 				return;
 			case "done":
-				await onEvent({ kind: "done" });
+				await onEvent({ kind: "done", failure: this.#failure() });
 				return;
 		}
 	}
@@ -401,6 +421,7 @@ class TrainingRun implements Run {
 				survivors,
 				excluded: content.excluded,
 				leftOut: content.leftOut,
+				endsJob: content.finished,
 				metrics: content.metrics,
 				usage,
 				payment: paymentOf(plan, content.round, charges),

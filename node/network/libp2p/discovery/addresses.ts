@@ -6,6 +6,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { whyNotListening } from "../../listenFailure.ts";
 import type { NetworkOptions } from "../options.ts";
+import { isRelayed } from "../wire/circuits.ts";
 
 /** Parses a multiaddr, or returns undefined if the text is invalid. */
 export function parseAddress(text: string): Multiaddr | undefined {
@@ -21,8 +22,11 @@ export function withPeer(address: string, peer: PeerId): string {
 	return address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`;
 }
 
-/** Converts a libp2p startup error to `network.port_taken` or `network.cannot_listen`. */
-export function listenError(error: unknown, listen: readonly string[]): unknown {
+/**
+ * Converts a libp2p startup error to `network.port_taken` or `network.cannot_listen`.
+ * @param flag the option that gave the addresses, if node.yaml did not
+ */
+export function listenError(error: unknown, listen: readonly string[], flag?: string): unknown {
 	const text = String((error as Error).message);
 	const taken = /EADDRINUSE[^\n]*?(\d+)\s*$/m.exec(text);
 	if (taken === null) {
@@ -32,7 +36,7 @@ export function listenError(error: unknown, listen: readonly string[]): unknown 
 		const reason = whyNotListening(code) ?? `${failure}. Choose an address with /tcp/ and a port`;
 		return new AlthingError(
 			"network.cannot_listen",
-			`Cannot listen on ${address}, from network.listen: ${reason}.`,
+			`Cannot listen on ${address}, from ${flag ?? "network.listen"}: ${reason}.`,
 			{ listen, address, reason: code },
 			{ cause: error },
 		);
@@ -40,7 +44,7 @@ export function listenError(error: unknown, listen: readonly string[]): unknown 
 	const port = Number(taken[1]);
 	return new AlthingError(
 		"network.port_taken",
-		`Port ${port} is already in use on this machine; stop the other program, or choose another port under network.listen in node.yaml.`,
+		`Port ${port} is already in use on this machine; stop the other program, or choose another port under ${flag ?? "network.listen in node.yaml"}.`,
 		{ port, listen },
 		{ cause: error },
 	);
@@ -69,20 +73,16 @@ export async function requireListenable(listen: readonly string[]): Promise<void
 /** Returns notes for `doctor` on how a node with these addresses can be reached. */
 export function reachabilityNotes(addresses: readonly string[], options: NetworkOptions): string[] {
 	const notes: string[] = [];
-	const relayed = addresses.some((address) => address.includes("/p2p-circuit"));
-	const direct = addresses.filter((address) => !address.includes("/p2p-circuit"));
-	if (direct.length === 0) notes.push("No listen address: this node can dial others but cannot be dialed.");
+	const direct = addresses.filter((address) => !isRelayed(address));
+	if (addresses.some(isRelayed)) notes.push("Reachable through a relay.");
+	else if (direct.length === 0)
+		notes.push("No listen address: this node can dial others but cannot be dialed.");
 	else if (direct.every((address) => /\/ip4\/127\.|\/ip6\/::1\//.test(address))) {
 		notes.push("Only loopback addresses: other machines cannot dial this node.");
 	} else if (
 		direct.every((address) => /\/ip4\/(127\.|10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.)/.test(address))
 	) {
 		notes.push("Only private addresses: nodes outside this network need port forwarding or a relay.");
-	}
-	if ((options.relay?.use ?? []).length > 0) {
-		notes.push(
-			relayed ? "Reachable through a relay." : "A relay is configured but has not granted a reservation yet.",
-		);
 	}
 	if (options.relay?.serve === true) notes.push("Relays for other members.");
 	return notes;

@@ -1,28 +1,40 @@
 /** Dials a peer's addresses sequentially. */
 import type { Connection } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
-import type { Node } from "../config.ts";
+import type { Node } from "../node.ts";
+import { endpointOf, targetOf } from "../transports/endpoint.ts";
+import { isRelayed } from "../wire/circuits.ts";
+
+interface DialOptions {
+	/** The time per address that is dialed directly. */
+	readonly timeoutMs: number;
+	/** The time per address that may go through a proxy or a relay. */
+	readonly layeredDialMs: number;
+	/** Aborts without trying the remaining addresses. */
+	readonly signal: AbortSignal;
+}
 
 /**
  * Dials one address after another until one answers.
  *
  * libp2p allows ten seconds for all addresses and up to six for each, so two stale addresses that drop
  * packets would make a peer permanently unreachable.
- * @param timeoutMs per address
- * @param signal aborts without trying the remaining addresses
  * @throws AggregateError with the error of each address
  */
 export async function dialInTurn(
 	node: Pick<Node, "dial">,
 	addresses: readonly Multiaddr[],
-	{ timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+	{ timeoutMs, layeredDialMs, signal }: DialOptions,
 ): Promise<{ readonly connection: Connection; readonly address: Multiaddr }> {
 	const errors: unknown[] = [];
 	for (const address of addresses) {
 		if (signal.aborted) break;
+		const endpoint = endpointOf(address);
+		const isLayered =
+			isRelayed(address.toString()) || (endpoint !== undefined && targetOf(endpoint).usesProxy);
 		try {
 			const connection = await node.dial(address, {
-				signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+				signal: AbortSignal.any([signal, AbortSignal.timeout(isLayered ? layeredDialMs : timeoutMs)]),
 			});
 			return { connection, address };
 		} catch (error) {

@@ -3,7 +3,7 @@
  * repeat unchanged information one second after every start, at the cost of a stream and a signed record per
  * peer.
  */
-import type { Node } from "../config.ts";
+import type { Node } from "../node.ts";
 
 type Self = Pick<Node, "getMultiaddrs" | "getProtocols" | "getConnections" | "addEventListener">;
 

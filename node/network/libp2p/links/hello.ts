@@ -2,8 +2,16 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { commonVersion, newestOf, type Spoken } from "../../../../protocols/version.ts";
 import { malformed } from "../wire/frames.ts";
-import type { SpokenVersion } from "./peerVersions.ts";
+
+/** The fields of a hello that describe the node's build. */
+export interface SpokenVersion extends Spoken {
+	/** The name and version of the software, e.g. `althing 0.2.0`. */
+	readonly softwareVersion: string;
+	/** See `buildId`. */
+	readonly build?: string | undefined;
+}
 
 /** The first message that each side of a link sends. */
 export interface Hello extends SpokenVersion {
@@ -20,6 +28,15 @@ const versionSchema = z.object({
 	protocolVersion: z.number().int().nonnegative(),
 	// Displayed verbatim, so restricted to printable ASCII.
 	softwareVersion: z.string().regex(/^[\x20-\x7e]{1,64}$/),
+	newestProtocolVersion: z.number().int().nonnegative().optional(),
+	capabilities: z
+		.array(z.string().regex(/^[a-z0-9-]{1,32}$/))
+		.max(96)
+		.optional(),
+	build: z
+		.string()
+		.regex(/^[0-9a-f]{1,64}$/)
+		.optional(),
 });
 
 const helloSchema = versionSchema.extend({
@@ -41,7 +58,7 @@ export function readHello(bytes: Uint8Array, ours: Hello): Hello {
 	const decoded = decodeOrThrow(bytes);
 	const version = versionSchema.safeParse(decoded);
 	if (!version.success) throw malformed("a hello that cannot be read");
-	if (version.data.protocolVersion !== ours.protocolVersion) throw new VersionMismatch(version.data, ours);
+	if (commonVersion(version.data, ours) === undefined) throw new VersionMismatch(version.data, ours);
 	const hello = helloSchema.safeParse(decoded);
 	if (!hello.success) throw malformed("a hello that cannot be read");
 	if (hello.data.federation !== ours.federation) {
@@ -66,7 +83,7 @@ function decodeOrThrow(bytes: Uint8Array): unknown {
 	}
 }
 
-/** `network.version_mismatch`: the peer speaks another version of the protocols. */
+/** `network.version_mismatch`: the two nodes have no protocol version in common. */
 export class VersionMismatch extends AlthingError {
 	readonly theirs: SpokenVersion;
 
@@ -84,7 +101,12 @@ export function mismatchText(theirs: SpokenVersion, ours: SpokenVersion): string
 	const peerIsOlder = theirs.protocolVersion < ours.protocolVersion;
 	const older = peerIsOlder ? "the peer is older" : "this node is older";
 	const { softwareVersion } = peerIsOlder ? ours : theirs;
-	return `The peer speaks protocol version ${theirs.protocolVersion}, this node version ${ours.protocolVersion}: ${older} and must be upgraded to ${softwareVersion} or later.`;
+	return `The peer speaks protocol ${rangeText(theirs)}, this node ${rangeText(ours)}: ${older} and must be upgraded to ${softwareVersion} or later.`;
+}
+
+function rangeText(spoken: Spoken): string {
+	const [oldest, newest] = [spoken.protocolVersion, newestOf(spoken)];
+	return oldest === newest ? `version ${oldest}` : `versions ${oldest} to ${newest}`;
 }
 
 const refusalSchema = z.object({
@@ -96,10 +118,12 @@ const refusalSchema = z.object({
 });
 
 /** Why a peer refused something; `handler` when its request handler threw. */
-export type Refusal = z.infer<typeof refusalSchema>;
+export type Refusal = Omit<z.infer<typeof refusalSchema>, "speaks"> & {
+	readonly speaks?: SpokenVersion | undefined;
+};
 
 export function encodeRefusal(refusal: Refusal): Uint8Array {
-	return encodeCanonical({ ...refusal, message: refusal.message.slice(0, 500) });
+	return encodeCanonical({ ...refusal, message: refusal.message.slice(0, 500) } as never);
 }
 
 export function readRefusal(bytes: Uint8Array): Refusal {

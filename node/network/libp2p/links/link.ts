@@ -13,6 +13,7 @@ import {
 	type FrameType,
 	MAX_FRAME_BYTES,
 	malformed,
+	UnknownFrame,
 } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
 import type { Heartbeat } from "./heartbeat.ts";
@@ -36,6 +37,8 @@ export interface LinkDeps {
 	readonly nowMs: () => number;
 	/** Monotonic ms of the last byte from the peer, on any stream. */
 	readonly lastSeenMs: () => number | undefined;
+	/** See `Versions.excuses`. */
+	readonly excuses: (peer: PeerId) => boolean;
 	readonly onClose: (link: Link) => void;
 }
 
@@ -86,11 +89,11 @@ export class Link {
 			timeout.addEventListener("abort", onTimeout);
 			const wire = new Wire(stream, MAX_FRAME_BYTES, {
 				onFrame: (bytes) => {
-					const frame = decodeFrame(bytes);
 					if (link !== undefined) {
-						link.#answered(frame);
+						link.#answered(bytes);
 						return;
 					}
+					const frame = decodeFrame(bytes);
 					if (frame.type === FRAME.refused) {
 						fail(refusedLink(readRefusal(frame.body), deps.hello()));
 						return;
@@ -205,7 +208,16 @@ export class Link {
 		await this.#wire.write(frame).catch((error) => this.close(error));
 	});
 
-	#answered(frame: Frame): void {
+	#answered(bytes: Uint8Array): void {
+		let frame: Frame;
+		try {
+			frame = decodeFrame(bytes);
+		} catch (error) {
+			// An answer of an unknown type fails its own request, and leaves the link to the others.
+			if (!(error instanceof UnknownFrame) || !this.#deps.excuses(this.peer)) throw error;
+			this.#pending.get(error.id)?.reject(error);
+			return;
+		}
 		if (frame.type === FRAME.pong) {
 			if (this.#pingSent?.id === frame.id) {
 				this.rttMs = this.#deps.nowMs() - this.#pingSent.atMs;

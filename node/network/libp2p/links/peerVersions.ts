@@ -1,53 +1,98 @@
-/** Tracks the versions of peers and reports which side must upgrade. */
+/** Tracks what each peer speaks, reports which side must upgrade, and excuses the messages of newer peers. */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { PeerState } from "../../port.ts";
-import { upgradeNotes } from "../../upgrades.ts";
+import { commonVersion, isAheadOf, lackedBy, newestOf } from "../../../../protocols/version.ts";
+import type { PeerRelease, Versions } from "../../port.ts";
+import { buildText, upgradeNotes } from "../../upgrades.ts";
+import { TokenBucket } from "../limits/tokenBucket.ts";
 import type { NetworkLog } from "../options.ts";
+import type { SpokenVersion } from "./hello.ts";
 
-/** The version fields that every hello contains. */
-export interface SpokenVersion {
-	readonly protocolVersion: number;
-	/** The name and version of the peer's software, e.g. `althing 0.2.0`. */
-	readonly softwareVersion: string;
+/** An honest member sends only what this node announced, so anything else is rare. Past this rate it is a flood. */
+const EXCUSED_PER_SECOND = 20;
+const EXCUSED_AT_ONCE = 500;
+
+interface Deps {
+	readonly ours: SpokenVersion;
+	readonly log: NetworkLog;
+	readonly nameOf: (peer: PeerId) => string;
+	readonly nowMs: () => number;
 }
 
-/** Records each peer's reported version and determines which side must upgrade. */
-export class PeerVersions {
-	readonly #ours: SpokenVersion;
-	readonly #log: NetworkLog;
-	readonly #nameOf: (peer: PeerId) => string;
-	readonly #said = new Map<PeerId, SpokenVersion>();
+interface Heard {
+	readonly said: SpokenVersion;
+	/** Kept across hellos, so that a new hello does not refill it. */
+	readonly excused: TokenBucket;
+	sentUnread: boolean;
+}
 
-	constructor(ours: SpokenVersion, log: NetworkLog, nameOf: (peer: PeerId) => string) {
-		this.#ours = ours;
-		this.#log = log;
-		this.#nameOf = nameOf;
+export class PeerVersions implements Versions {
+	readonly #deps: Deps;
+	readonly #heard = new Map<PeerId, Heard>();
+
+	constructor(deps: Deps) {
+		this.#deps = deps;
 	}
 
-	/** Records a peer's version, and warns if it is new and incompatible. */
-	heard(peer: PeerId, { protocolVersion, softwareVersion }: SpokenVersion): void {
-		const before = this.#said.get(peer);
-		this.#said.set(peer, { protocolVersion, softwareVersion });
-		if (before?.protocolVersion === protocolVersion && before.softwareVersion === softwareVersion) return;
-		const [note] = upgradeNotes([{ name: this.#nameOf(peer), upgrade: this.of(peer).upgrade }]);
+	get ours(): SpokenVersion {
+		return this.#deps.ours;
+	}
+
+	/** Records a peer's hello, and warns if its release is new and incompatible. */
+	heard(peer: PeerId, said: SpokenVersion): void {
+		const { log, nameOf, nowMs } = this.#deps;
+		const before = this.#heard.get(peer);
+		const isSame = before !== undefined && releaseKey(before.said) === releaseKey(said);
+		const excused = before?.excused ?? new TokenBucket(EXCUSED_PER_SECOND, EXCUSED_AT_ONCE, nowMs());
+		this.#heard.set(peer, { said, excused, sentUnread: isSame && before.sentUnread });
+		if (isSame) return;
+		const [note] = upgradeNotes([{ name: nameOf(peer), upgrade: this.of(peer).upgrade }]);
 		if (note === undefined) return;
-		const facts = { peer, code: "network.version_mismatch", software: softwareVersion, protocolVersion };
-		this.#log.warn(facts, note);
+		const { softwareVersion: software, protocolVersion } = said;
+		log.warn({ peer, code: "network.version_mismatch", software, protocolVersion }, note);
 	}
 
-	of(peer: PeerId): Pick<PeerState, "software" | "upgrade"> {
-		const theirs = this.#said.get(peer);
-		if (theirs === undefined) return {};
-		const software = theirs.softwareVersion;
-		const lead = theirs.protocolVersion - this.#ours.protocolVersion;
-		if (lead === 0) return { software };
+	of(peer: PeerId): PeerRelease {
+		const heard = this.#heard.get(peer);
+		if (heard === undefined) return {};
+		const { ours } = this;
+		const { said, sentUnread } = heard;
+		const { softwareVersion: software, build, capabilities = [] } = said;
+		const named = { software, ...(build !== undefined && { build }), capabilities };
+		const protocolVersion = commonVersion(said, ours);
+		if (protocolVersion === undefined) {
+			const isNewer = newestOf(said) > newestOf(ours);
+			const upgrade = {
+				who: isNewer ? "self" : "peer",
+				to: isNewer ? software : ours.softwareVersion,
+			} as const;
+			return { ...named, upgrade };
+		}
 		return {
-			software,
-			upgrade: lead > 0 ? { who: "self", to: software } : { who: "peer", to: this.#ours.softwareVersion },
+			...named,
+			protocolVersion,
+			lacks: lackedBy(said, ours.capabilities),
+			lackedHere: lackedBy(ours, capabilities),
+			...(sentUnread && { sentUnread }),
 		};
 	}
 
-	forget(peer: PeerId): void {
-		this.#said.delete(peer);
+	excuses(peer: PeerId): boolean {
+		const { log, nameOf, nowMs, ours } = this.#deps;
+		const heard = this.#heard.get(peer);
+		if (heard === undefined || !isAheadOf(heard.said, ours) || !heard.excused.take(1, nowMs())) return false;
+		if (!heard.sentUnread) {
+			const message = `${nameOf(peer)} runs ${buildText(this.of(peer))} and sent a message that this build cannot read. This node must upgrade to read it.`;
+			log.warn({ peer, code: "network.newer_message" }, message);
+		}
+		heard.sentUnread = true;
+		return true;
 	}
+
+	forget(peer: PeerId): void {
+		this.#heard.delete(peer);
+	}
+}
+
+function releaseKey({ protocolVersion, softwareVersion, build }: SpokenVersion): string {
+	return `${protocolVersion} ${softwareVersion} ${build}`;
 }

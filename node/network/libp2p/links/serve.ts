@@ -6,7 +6,7 @@ import type { Connection, Stream } from "@libp2p/interface";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { checkName, checkPacket, type Handlers } from "../../channels.ts";
-import type { Packet } from "../../port.ts";
+import type { Packet, Versions } from "../../port.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
 import type { PayloadReceiver } from "../payloads/payloadReceiver.ts";
@@ -18,6 +18,7 @@ import {
 	MAX_FRAME_BYTES,
 	malformed,
 	readInlinePayload,
+	UnknownFrame,
 } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
 import { DelayedAcknowledgements } from "./acknowledgements.ts";
@@ -36,6 +37,7 @@ export interface ServeDeps {
 	readonly log: NetworkLog;
 	readonly handlers: Handlers;
 	readonly conduct: Conduct;
+	readonly versions: Versions;
 	readonly payloads: PayloadReceiver;
 	readonly classify: (peer: PeerId) => PeerClass;
 	readonly hello: () => Hello;
@@ -43,7 +45,7 @@ export interface ServeDeps {
 	readonly sendPayload: (peer: PeerId, blob: Uint8Array, replyTo: number) => Promise<string>;
 	/** Called after the peer's hello, when it is reachable over this connection. */
 	readonly onHello: (connection: Connection, hello: Hello) => void;
-	/** Called instead if the peer has a different protocol version. */
+	/** Called instead if the peer has no protocol version in common with this node. */
 	readonly onMismatch: (connection: Connection, mismatch: VersionMismatch) => void;
 }
 
@@ -70,7 +72,8 @@ export class ControlServer {
 					return;
 				}
 				if (!this.#deps.conduct.message(peer)) throw malformed("more messages per second than allowed");
-				const frame = this.#decode(peer, bytes);
+				const frame = this.#decode(peer, bytes, wire);
+				if (frame === undefined) return;
 				if (greeted) {
 					this.#serve(peer, peerClass, frame, wire);
 					return;
@@ -96,10 +99,15 @@ export class ControlServer {
 			if (to === undefined || peer === to) delayed.flush();
 	}
 
-	#decode(peer: PeerId, bytes: Uint8Array): Frame {
+	/** Returns undefined for a newer peer's frame of an unknown type, after refusing it. */
+	#decode(peer: PeerId, bytes: Uint8Array, wire: Wire): Frame | undefined {
 		try {
 			return decodeFrame(bytes);
 		} catch (error) {
+			if (error instanceof UnknownFrame && this.#deps.versions.excuses(peer)) {
+				this.#fail(wire, error.id, "network.refused", "this node must upgrade to read frames of that type.");
+				return undefined;
+			}
 			this.#deps.conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
 			throw error;
 		}
@@ -131,10 +139,11 @@ export class ControlServer {
 			const { code, message } = error as AlthingError;
 			if (error instanceof VersionMismatch) {
 				this.#deps.onMismatch(connection, error);
-				const { protocolVersion, softwareVersion } = ours;
+				const { protocolVersion, newestProtocolVersion, softwareVersion, build } = ours;
+				const speaks = { protocolVersion, newestProtocolVersion, softwareVersion, build };
 				// Worded from the peer's point of view, so that both ends name the same side as older.
 				const turned = mismatchText(ours, error.theirs);
-				this.#refuse(wire, { code, message: turned, speaks: { protocolVersion, softwareVersion } });
+				this.#refuse(wire, { code, message: turned, speaks });
 				return false;
 			}
 			this.#deps.log.warn({ peer: connection.remotePeer.toString(), code }, message);
@@ -195,7 +204,8 @@ export class ControlServer {
 		if (packet === undefined) return;
 		const method = this.#deps.handlers.method(frame.name);
 		if (peerClass !== "member" && method?.open !== "candidates") {
-			this.#deps.conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
+			const isNewer = method === undefined && this.#deps.versions.excuses(peer);
+			if (!isNewer) this.#deps.conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
 			this.#fail(wire, frame.id, "network.refused", `only members may call "${frame.name}".`);
 			return;
 		}

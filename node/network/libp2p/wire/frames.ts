@@ -1,6 +1,7 @@
 /** Encoding, decoding and length-prefix framing of control frames. */
 import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { UnreadMessage } from "../../../../protocols/wire.ts";
 import { MAX_MESSAGE_BYTES, type Packet } from "../../port.ts";
 
 /**
@@ -68,17 +69,28 @@ export function encodeFrame(
 	return bytes;
 }
 
-/** Decodes the part of a frame after its length prefix. Throws `network.malformed`. */
+/** A well-formed frame of a type that this build does not know. */
+export class UnknownFrame extends UnreadMessage {
+	readonly id: number;
+
+	constructor(type: number, id: number) {
+		super("network.malformed", `The peer sent a control frame of the unknown type ${type}.`);
+		this.id = id;
+	}
+}
+
+/** Decodes the part of a frame after its length prefix. Throws `network.malformed`, which may be an {@link UnknownFrame}. */
 export function decodeFrame(bytes: Uint8Array): Frame {
 	const fixed = HEADER_BYTES - 4;
 	const [type, nameLength, transferLength] = [bytes[0], bytes[5], bytes[6]];
-	if (type === undefined || nameLength === undefined || transferLength === undefined || !TYPES.has(type)) {
+	if (type === undefined || nameLength === undefined || transferLength === undefined) {
 		throw malformed(`a control frame of ${bytes.length} bytes and type ${type}`);
 	}
 	const bodyAt = fixed + nameLength + transferLength;
 	if (bodyAt > bytes.length) {
 		throw malformed("a control frame whose fields are longer than itself");
 	}
+	if (!TYPES.has(type)) throw new UnknownFrame(type, uint32At(bytes, 1));
 	return {
 		type: type as FrameType,
 		id: uint32At(bytes, 1),

@@ -3,7 +3,6 @@ import { CID } from "multiformats/cid";
 import * as Digest from "multiformats/hashes/digest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { PROTOCOL_VERSION } from "../../../../protocols/version.ts";
 
 /** The names that a federation's nodes use on the wire. Every name is unique to the federation. */
 export interface FederationNames {
@@ -43,7 +42,7 @@ export function federationNames(federationId: string, federationName: string): F
 			RAW,
 			Digest.create(SHA2_256, hashFields("althing/federation", federationName, federationId)),
 		),
-		// Topics include the protocol version. Only the link handshake has to explain a mismatch.
-		topic: (name) => `/althing/${tag}/${PROTOCOL_VERSION}/${name}`,
+		// The 4 stays in later protocol versions, so that mixed builds share topics. A changed announcement gets a new name.
+		topic: (name) => `/althing/${tag}/4/${name}`,
 	};
 }

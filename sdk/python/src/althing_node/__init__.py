@@ -1,9 +1,10 @@
-"""Python client for an Althing node: jobs, privacy budgets, models and events."""
+"""Python client for an Althing node: jobs, studies, privacy budgets, models and events."""
 
-from .connection import AlthingError, AnswerWarning, Node, connect
+from .connection import Node, connect
+from .errors import AlthingError, AnswerWarning, RefusedError
 from .follow import follow
 from .frames import frame
 from .jobs import read_job
 from .models import fetch_weights
 
-__all__ = ["AlthingError", "AnswerWarning", "Node", "connect", "fetch_weights", "follow", "frame", "read_job"]
+__all__ = ["AlthingError", "AnswerWarning", "Node", "RefusedError", "connect", "fetch_weights", "follow", "frame", "read_job"]

@@ -2,63 +2,27 @@
 
 from __future__ import annotations
 
+import getpass
 import http.client
 import json
 import os
 import socket
 import ssl
-import sys
-import warnings
 from pathlib import Path
 from typing import Any, Iterator
 from urllib.parse import quote, urlsplit
 
+from .errors import AlthingError as AlthingError
+from .errors import AnswerWarning as AnswerWarning
+from .errors import warn_about
 from .events import Event, read_events
 from .methods import Methods
+from .study.calls import StudyCalls
 
 # As long as the slowest method of the node may take, and a little more.
 CALL_SECONDS = 150
 # The node says something every 15 s.
 SILENCE_SECONDS = 60
-
-
-class AlthingError(Exception):
-    """The node refused a call or could not be reached.
-
-    `code` is stable across versions. The message says what went wrong and what to do.
-    """
-
-    def __init__(self, message: str, *, code: str, facts: dict[str, Any] | None = None, status: int | None = None):
-        super().__init__(message)
-        self.code = code
-        self.facts = facts or {}
-        self.status = status
-
-
-class AnswerWarning(UserWarning):
-    """A reason why a result may be inaccurate. `code` is stable across versions."""
-
-    def __init__(self, message: str, code: str = ""):
-        super().__init__(message)
-        self.code = code
-
-
-def warn_about(result: Any) -> None:
-    """Issues an `AnswerWarning` for each warning in the `answer` of a job or query."""
-    if not isinstance(result, dict):
-        return
-    # A release of several queries has one list of warnings beside its answers.
-    answer = result if "answers" in result else result.get("answer")
-    for one in answer.get("warnings", []) if isinstance(answer, dict) else []:
-        warnings.warn(AnswerWarning(f"{one['message']} ({one['code']})", one["code"]), stacklevel=_caller_level())
-
-
-def _caller_level() -> int:
-    """The `stacklevel` of the nearest frame outside this package, for a warning that the caller issues."""
-    level, frame = 1, sys._getframe(1)
-    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:
-        level, frame = level + 1, frame.f_back
-    return level
 
 
 class SocketConnection(http.client.HTTPConnection):
@@ -74,7 +38,7 @@ class SocketConnection(http.client.HTTPConnection):
         self.sock.connect(self._path)
 
 
-class Node(Methods):
+class Node(Methods, StudyCalls):
     """A connection to one node. Every RPC method is an attribute: `node.job.submit(spec=...)` calls `job.submit`."""
 
     def __init__(self, where: str, token: str, certificate_authority: str | None = None):
@@ -94,7 +58,7 @@ class Node(Methods):
         Raises:
             AlthingError: the node refused the call, or did not respond (`node.unreachable`).
         """
-        result = json.loads(self._fetch("POST", f"/rpc/v1/{method}", json.dumps(parameters).encode()))
+        result = self._request(method, **parameters)
         warn_about(result)
         return result
 
@@ -111,6 +75,9 @@ class Node(Methods):
         """Downloads a file by the `path` that `model.export` returns."""
         return self._fetch("GET", path)
 
+    def _request(self, method: str, /, **parameters: Any) -> Any:
+        return json.loads(self._fetch("POST", f"/rpc/v1/{method}", json.dumps(parameters).encode()))
+
     def _fetch(self, method: str, path: str, body: bytes | None = None) -> bytes:
         with self._open(method, path, body=body, timeout=CALL_SECONDS) as response:
             return response.read()
@@ -119,6 +86,8 @@ class Node(Methods):
         self, method: str, path: str, *, timeout: float, body: bytes | None = None, after: int | None = None
     ) -> http.client.HTTPResponse:
         headers = {"authorization": f"Bearer {self._token}", "connection": "close"}
+        if user := _current_user():
+            headers["althing-user"] = quote(user, safe="", errors="surrogateescape")
         if body is not None:
             headers["content-type"] = "application/json"
         if after is not None:
@@ -185,6 +154,15 @@ def connect(
     if token is None:
         token = _read_token(Path(given.get("ALTHING_TOKEN_FILE") or folder / "admin.token"))
     return Node(where, token, certificate_authority)
+
+
+def _current_user() -> str | None:
+    """Returns the name that the node records with the data directory's token, as the command line chooses it."""
+    try:
+        return os.environ.get("ALTHING_USER") or os.environ.get("SUDO_USER") or getpass.getuser()
+    except (KeyError, OSError):
+        # A container may run under a user ID that has no name.
+        return None
 
 
 def _read_token(path: Path) -> str:

@@ -5,36 +5,56 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Mapping
 
 from .extras import require
+from .result_rows import result_of, result_rows
 
 if TYPE_CHECKING:
     import pandas
 
+    from .study import Analysis, Study
+
 INTERVALS = ("accuracyInterval", "evaluationLossInterval", "meanErrorInterval")
 
 
-def frame(answer: Mapping[str, Any]) -> pandas.DataFrame:
-    """Returns a result's rows as a data frame: its only list, a job's `history`, or a report's `rows`.
+def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) -> pandas.DataFrame:
+    """Returns a data frame: the result of a statistics job or query, a training job's rounds, or an RPC result's list.
 
-    Times become timestamps. A metric's interval, such as `accuracyInterval`, is also split into `accuracyLow` and
-    `accuracyHigh`. The columns `tooNoisy` and `lossTooNoisy` mark metrics that are mostly noise.
+    In a result, a value with noise is split into columns such as `mean`, `meanStandardError`, `meanLow` and `meanHigh`,
+    and a withheld value is NaN. `attrs` holds the result's other fields. A job without a result gives its rounds.
 
-    >>> frame(node.job.list())                  # one row per job
-    >>> frame(node.job.show(job="3f2a"))        # one row per round
+    In a list, times become timestamps. A metric's interval, such as `accuracyInterval`, is also split into
+    `accuracyLow` and `accuracyHigh`. The columns `tooNoisy` and `lossTooNoisy` mark metrics that are mostly noise.
+
+    >>> frame(node.job.list())                      # one row per job
+    >>> frame(node.job.show(job="3f2a"))            # the result, or one row per round of training
+    >>> frame(node.job.show(job="3f2a"), "history") # one row per round of any job
+
+    Args:
+        key: the list to convert, in place of the default.
 
     Raises:
         ModuleNotFoundError: pandas is not installed.
-        ValueError: the result has no list, or several. Choose one with `pandas.DataFrame(answer["..."])`.
+        ValueError: the RPC result has no such list, or has several and `key` is missing.
     """
     require("notebook", "pandas")
     import pandas
 
+    if not isinstance(answer, Mapping):
+        return answer.frame() if key is None else frame(answer.answer, key)
+    result = result_of(answer) if key is None else None
+    if result is not None:
+        found, rest = result_rows(result, {one["peer"]: one["organization"] for one in answer.get("participants", [])})
+        table = pandas.DataFrame(found)
+        table.attrs.update(rest)
+        return table
     lists = {name: value for name, value in answer.items() if isinstance(value, list) and name != "warnings"}
-    for name in ("history", "rows"):
+    if key is not None and key not in lists:
+        raise ValueError(f"There is no list {key!r}. The lists are: {', '.join(lists) or 'none'}.")
+    for name in ("history", "rows") if key is None else (key,):
         if name in lists:
             lists = {name: lists[name]}
     if len(lists) != 1:
         names = ", ".join(lists) or "none"
-        raise ValueError(f"Expected exactly one list of rows, but found {names}. Choose one with pandas.DataFrame(answer[...]).")
+        raise ValueError(f"Expected exactly one list of rows, but found {names}. Choose one with frame(answer, NAME).")
     rows = pandas.json_normalize(next(iter(lists.values())))
     for name in list(rows.columns):
         if name in INTERVALS:

@@ -115,6 +115,13 @@ class PeerViewUpgrade(TypedDict):
     to: str
 
 
+class PeerViewFailure(TypedDict):
+    step: Literal["address", "dns", "tcp", "proxy", "tls", "websocket", "relay", "handshake", "version"]
+    address: str
+    reason: str
+    advice: str
+
+
 class PeerView(TypedDict):
     peer: str
     organization: NotRequired[str]
@@ -126,7 +133,13 @@ class PeerView(TypedDict):
     bytesIn: int
     bytesOut: int
     software: NotRequired[str]
+    build: NotRequired[str]
+    protocolVersion: NotRequired[int]
+    capabilities: NotRequired[List[str]]
+    lacks: NotRequired[List[str]]
+    lackedHere: NotRequired[List[str]]
     upgrade: NotRequired[PeerViewUpgrade]
+    failure: NotRequired[PeerViewFailure]
 
 
 class PeerListResult(TypedDict):
@@ -138,6 +151,19 @@ class FederationViewMembers(TypedDict):
     organization: str
     connected: bool
     self: bool
+
+
+class RuleChange(TypedDict):
+    key: str
+    before: str
+    after: str
+    risk: NotRequired[str]
+
+
+class PendingRequestReview(TypedDict):
+    differences: List[RuleChange]
+    warnings: List[str]
+    refusal: NotRequired[str]
 
 
 class PendingRequest(TypedDict):
@@ -154,6 +180,7 @@ class PendingRequest(TypedDict):
     approvalsNeeded: int
     declaration: NotRequired[dict[str, Any]]
     changes: NotRequired[List[str]]
+    review: NotRequired[PendingRequestReview]
 
 
 class FederationSignature(TypedDict):
@@ -183,8 +210,9 @@ class FederationInviteResult(TypedDict):
     expiresAt: str
 
 
-class FederationJoinResult(TypedDict):
+class JoinOutcome(TypedDict):
     requestId: str
+    standing: NotRequired[Literal["candidate", "member"]]
 
 
 class FederationPendingResult(TypedDict):
@@ -195,6 +223,32 @@ class CharterFile(TypedDict):
     version: int
     charter: str
     signature: NotRequired[FederationSignature]
+
+
+class RulesFile(TypedDict):
+    charterVersion: int
+    file: str
+
+
+class AmendmentPreview(TypedDict):
+    differences: List[RuleChange]
+    warnings: List[str]
+    refusal: NotRequired[str]
+    charterVersion: int
+    approvalsNeeded: int
+
+
+class ProposedAmendment(TypedDict):
+    differences: List[RuleChange]
+    warnings: List[str]
+    refusal: NotRequired[str]
+    charterVersion: int
+    approvalsNeeded: int
+    requestId: str
+
+
+class FederationLeaveResult(TypedDict):
+    requestId: str
 
 
 class KeyViewKeyHolders(TypedDict):
@@ -264,6 +318,19 @@ class DataAddFormatsValue(TypedDict):
     decimal: NotRequired[Literal["point", "comma"]]
     dateFormat: NotRequired[str]
     missingValues: NotRequired[List[Any] | Any]
+
+
+class DataAddStatement(TypedDict):
+    purpose: NotRequired[str]
+    legalBasis: NotRequired[Literal["consent", "contract", "legal_obligation", "vital_interests", "public_task", "legitimate_interests"]]
+    subjects: NotRequired[List[str]]
+    categories: NotRequired[List[str]]
+    specialCategories: NotRequired[List[str]]
+    specialCondition: NotRequired[Literal["explicit_consent", "employment_or_social_security", "vital_interests", "not_for_profit_body", "made_public", "legal_claims", "substantial_public_interest", "health_care", "public_health", "research"]]
+    retainUntil: NotRequired[str]
+    transfers: NotRequired[str]
+    hipaaPermission: NotRequired[Literal["authorization", "research_waiver", "public_health", "health_care_operations", "limited_data_set", "de_identified"]]
+    sponsor: NotRequired[str]
 
 
 class DatasetDetailColumns(TypedDict):
@@ -427,6 +494,7 @@ class DataOffersResult(TypedDict):
 class JobSubmitResultDisclosureItems(TypedDict):
     id: str
     what: str
+    details: NotRequired[List[str]]
     to: str
     protection: Literal["exact", "differential_privacy", "public_size"]
     protectionText: str
@@ -456,6 +524,7 @@ class JobSubmitResult(TypedDict):
     createdAt: str
     round: int
     rounds: int
+    finishesEarly: NotRequired[Literal[True]]
     reason: NotRequired[str]
     disclosure: NotRequired[JobSubmitResultDisclosure]
     notices: NotRequired[List[str]]
@@ -507,12 +576,15 @@ class JobCheckResultCostBudget(TypedDict):
 class JobCheckResultCost(TypedDict):
     participants: int
     rounds: int
+    finishesEarly: NotRequired[Literal[True]]
     parameters: NotRequired[int]
     messageBytes: float
     promise: NotRequired[JobCheckResultCostPromise]
     disclosure: NotRequired[JobSubmitResultDisclosure]
     derivation: NotRequired[List[JobCheckResultCostDerivation]]
     budget: NotRequired[JobCheckResultCostBudget]
+    ledgerEpsilon: NotRequired[float]
+    declaredSize: NotRequired[int]
 
 
 class JobCheckResult(TypedDict):
@@ -615,6 +687,7 @@ class JobSummary(TypedDict):
     createdAt: str
     round: int
     rounds: int
+    finishesEarly: NotRequired[Literal[True]]
     reason: NotRequired[str]
 
 
@@ -728,6 +801,21 @@ class JobDetailPresentationResultTables(TypedDict):
     rows: List[List[str | float | None | JobDetailPresentationSettingsValue4 | JobDetailPresentationSettingsValue5]]
 
 
+class JobDetailPresentationResultSectionsTables(TypedDict):
+    title: str
+    columns: List[str]
+    rows: List[List[str]]
+    indented: NotRequired[List[int]]
+
+
+class JobDetailPresentationResultSections(TypedDict):
+    title: str
+    warnings: List[JobKeysResultKeysWarnings]
+    summary: List[str]
+    tables: List[JobDetailPresentationResultSectionsTables]
+    notes: List[str]
+
+
 class JobDetailPresentationResult(TypedDict):
     caption: NotRequired[str]
     warnings: NotRequired[List[JobKeysResultKeysWarnings]]
@@ -735,6 +823,8 @@ class JobDetailPresentationResult(TypedDict):
     tables: NotRequired[List[JobDetailPresentationResultTables]]
     summary: NotRequired[List[str]]
     details: NotRequired[List[JobDetailPresentationResultTables]]
+    sections: NotRequired[List[JobDetailPresentationResultSections]]
+    methods: NotRequired[List[str]]
 
 
 class JobDetailPresentation(TypedDict):
@@ -759,7 +849,10 @@ class JobDetail(TypedDict):
     createdAt: str
     round: int
     rounds: int
+    finishesEarly: NotRequired[Literal[True]]
     reason: NotRequired[str]
+    submittedBy: NotRequired[str]
+    decidedBy: NotRequired[str]
     spec: dict[str, Any]
     term: NotRequired[int]
     coordinator: NotRequired[str]
@@ -780,6 +873,23 @@ class JobDetail(TypedDict):
     answer: NotRequired[dict[str, Any]]
     presentation: NotRequired[JobDetailPresentation]
     localMetrics: NotRequired[Literal[True]]
+
+
+class JobFiguresResultFigures(TypedDict):
+    title: str
+    caption: str
+    svg: str
+    section: NotRequired[int]
+
+
+class JobFiguresResult(TypedDict):
+    figures: List[JobFiguresResultFigures]
+
+
+class JobReportResult(TypedDict):
+    name: str
+    mediaType: str
+    base64: str
 
 
 class JobStatusResultNowMembers(TypedDict):
@@ -813,6 +923,7 @@ class JobStatusResult(TypedDict):
     createdAt: str
     round: int
     rounds: int
+    finishesEarly: NotRequired[Literal[True]]
     reason: NotRequired[str]
     now: NotRequired[JobStatusResultNow]
 
@@ -1136,6 +1247,7 @@ class InboxShowResult(TypedDict):
     facts: List[InboxShowResultFacts]
     stated: List[InboxShowResultFacts]
     warnings: List[str]
+    differences: NotRequired[List[RuleChange]]
     disclosure: NotRequired[JobSubmitResultDisclosure]
     refusal: NotRequired[str]
     budget: NotRequired[JobCheckResultCostBudget]
@@ -1658,6 +1770,12 @@ class ComplianceStatusResultOrganization(TypedDict):
     contact: str
 
 
+class ComplianceStatusResultExactJobs(TypedDict):
+    job: str
+    approvedBy: Any
+    text: str
+
+
 class ComplianceStatusResultLawsControlsReferences(TypedDict):
     instrument: str
     provision: str
@@ -1670,6 +1788,8 @@ class ComplianceStatusResultLawsControlsChecks(TypedDict):
     text: str
     outcome: Literal["passed", "failed", "no_evidence"]
     finding: str
+    label: NotRequired[str]
+    remedy: NotRequired[str]
     entries: List[List[int]]
 
 
@@ -1718,6 +1838,7 @@ class ComplianceStatusResultLaws(TypedDict):
     catalogVersion: str
     lawStatus: str
     counts: dict[str, int]
+    result: NotRequired[str]
     controls: List[ComplianceStatusResultLawsControls]
 
 
@@ -1727,6 +1848,7 @@ class ComplianceStatusResult(TypedDict):
     logSize: int
     integrity: ComplianceStatusResultIntegrity1 | ComplianceStatusResultIntegrity2
     organization: NotRequired[ComplianceStatusResultOrganization]
+    exactJobs: NotRequired[List[ComplianceStatusResultExactJobs]]
     laws: List[ComplianceStatusResultLaws]
 
 
@@ -1749,19 +1871,6 @@ class ComplianceReportResult(TypedDict):
     logSize: int
     sha256: str
     base64: str
-
-
-class ProcessingStateStatement(TypedDict):
-    purpose: NotRequired[str]
-    legalBasis: NotRequired[Literal["consent", "contract", "legal_obligation", "vital_interests", "public_task", "legitimate_interests"]]
-    subjects: NotRequired[List[str]]
-    categories: NotRequired[List[str]]
-    specialCategories: NotRequired[List[str]]
-    specialCondition: NotRequired[Literal["explicit_consent", "employment_or_social_security", "vital_interests", "not_for_profit_body", "made_public", "legal_claims", "substantial_public_interest", "health_care", "public_health", "research"]]
-    retainUntil: NotRequired[str]
-    transfers: NotRequired[str]
-    hipaaPermission: NotRequired[Literal["authorization", "research_waiver", "public_health", "health_care_operations", "limited_data_set", "de_identified"]]
-    sponsor: NotRequired[str]
 
 
 class RequestOpenResult(TypedDict):
@@ -1825,6 +1934,7 @@ class ErasureRetrainResultJob(TypedDict):
     createdAt: str
     round: int
     rounds: int
+    finishesEarly: NotRequired[Literal[True]]
     reason: NotRequired[str]
     notices: NotRequired[List[str]]
 
@@ -1924,6 +2034,21 @@ class DashboardLinkResult(TypedDict):
     expiresAt: str
 
 
+class SessionListResultSessions(TypedDict):
+    id: str
+    actor: str
+    identity: str
+    role: Literal["admin", "data_scientist", "privacy_officer", "auditor"]
+    issuer: NotRequired[str]
+    subject: NotRequired[str]
+    openedAt: str
+    expiresAt: str
+
+
+class SessionListResult(TypedDict):
+    sessions: List[SessionListResultSessions]
+
+
 class NodeMethods(Group):
     def status(self) -> NodeStatus:
         """Show this node's identity, version, federation and load.
@@ -1980,13 +2105,13 @@ class FederationMethods(Group):
         """
         return self._call("federation.invite", {"organization": organization, "expiresInHours": expiresInHours})
 
-    def join(self, *, ticket: str, declaration: dict[str, Any] | None = None) -> FederationJoinResult:
+    def join(self, *, ticket: str, declaration: dict[str, Any] | None = None, waitSeconds: int | None = None) -> JoinOutcome:
         """Request to join a federation with an invitation ticket.
 
         Roles: admin.
-        Errors: federation.already_member, federation.bad_ticket, federation.ticket_expired.
+        Errors: federation.already_member, federation.bad_ticket, federation.ticket_expired, federation.unreachable, federation.refused.
         """
-        return self._call("federation.join", {"ticket": ticket, "declaration": declaration})
+        return self._call("federation.join", {"ticket": ticket, "declaration": declaration, "waitSeconds": waitSeconds})
 
     def pending(self) -> FederationPendingResult:
         """List requests that are waiting for members' approval.
@@ -2000,7 +2125,7 @@ class FederationMethods(Group):
         """Approve a pending request on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: federation.request_not_found.
+        Errors: federation.request_not_found, federation.unworkable_rules.
         """
         return self._call("federation.approve", {"requestId": requestId})
 
@@ -2008,7 +2133,7 @@ class FederationMethods(Group):
         """Reject a pending request on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: federation.request_not_found.
+        Errors: federation.request_not_found, federation.already_approved.
         """
         return self._call("federation.reject", {"requestId": requestId, "reason": reason})
 
@@ -2028,7 +2153,31 @@ class FederationMethods(Group):
         """
         return self._call("federation.charter", {"version": version})
 
-    def leave(self) -> FederationJoinResult:
+    def rules(self) -> RulesFile:
+        """Get the rules in force as a YAML file to edit.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: federation.none.
+        """
+        return self._call("federation.rules", {})
+
+    def preview(self, *, rules: dict[str, Any] | str, basedOnVersion: int | None = None) -> AmendmentPreview:
+        """Show how a rules file would change the rules, without proposing it.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: federation.none, federation.bad_rules, federation.rules_changed.
+        """
+        return self._call("federation.preview", {"rules": rules, "basedOnVersion": basedOnVersion})
+
+    def amend(self, *, rules: dict[str, Any] | str, basedOnVersion: int | None = None) -> ProposedAmendment:
+        """Propose and approve an amendment of the rules; it takes effect when a quorum approves.
+
+        Roles: admin.
+        Errors: federation.none, federation.not_member, federation.bad_rules, federation.rules_changed, federation.no_change, federation.unworkable_rules.
+        """
+        return self._call("federation.amend", {"rules": rules, "basedOnVersion": basedOnVersion})
+
+    def leave(self) -> FederationLeaveResult:
         """Leave the federation.
 
         Roles: admin.
@@ -2036,11 +2185,11 @@ class FederationMethods(Group):
         """
         return self._call("federation.leave", {})
 
-    def expel(self, *, peer: str, reason: str) -> FederationJoinResult:
+    def expel(self, *, peer: str, reason: str) -> FederationLeaveResult:
         """Propose expelling a member; this takes effect when a quorum approves.
 
         Roles: admin.
-        Errors: federation.none, federation.not_member, federation.member_not_found.
+        Errors: federation.none, federation.not_member, federation.member_not_found, federation.ambiguous_member.
         """
         return self._call("federation.expel", {"peer": peer, "reason": reason})
 
@@ -2062,7 +2211,7 @@ class KeysMethods(Group):
         """
         return self._call("keys.refresh", {})
 
-    def reshare(self, *, threshold: int | None = None, refreshDays: int | None = None, newKey: bool | None = None) -> FederationJoinResult:
+    def reshare(self, *, threshold: int | None = None, refreshDays: int | None = None, newKey: bool | None = None) -> FederationLeaveResult:
         """Propose a new threshold, refresh period or key; a quorum must approve.
 
         Roles: admin.
@@ -2082,19 +2231,19 @@ class KeysMethods(Group):
         """Approve the recovery of a member's share, by organization name or peer ID.
 
         Roles: admin, privacy_officer.
-        Errors: federation.none, keys.no_repair.
+        Errors: federation.none, federation.ambiguous_member, keys.no_repair.
         """
         return self._call("keys.approve", {"member": member})
 
 
 class DataMethods(Group):
-    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, mapping: dict[str, Any] | None = None) -> DatasetDetail:
+    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None) -> DatasetDetail:
         """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
         Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice.
         """
-        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "mapping": mapping})
+        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "mapping": mapping, "statement": statement})
 
     def list(self) -> DataListResult:
         """List this organization's datasets.
@@ -2149,7 +2298,7 @@ class JobMethods(Group):
         """Sign a job spec and propose it to the federation.
 
         Roles: admin, data_scientist.
-        Errors: job.invalid, job.no_starting_model, trainer.away, trainer.not_found, federation.none.
+        Errors: job.invalid, job.no_starting_model, trainer.away, trainer.not_found, federation.none, federation.ambiguous_member.
         """
         return self._call("job.submit", {"spec": spec})
 
@@ -2164,7 +2313,7 @@ class JobMethods(Group):
         """Report how a job parses this organization's keys; available to admins, and to privacy officers for proposed jobs, and otherwise empty.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
-        Errors: job.not_found, job.invalid.
+        Errors: job.not_found, job.invalid, federation.ambiguous_member.
         """
         return self._call("job.keys", {"job": job, "spec": spec})
 
@@ -2172,7 +2321,7 @@ class JobMethods(Group):
         """Estimate a job's cost under each supported protocol, or forecast a training job's accuracy; nothing is proposed.
 
         Roles: admin, data_scientist.
-        Errors: job.invalid, job.one_protocol, policy.private_stand_in, federation.none.
+        Errors: job.invalid, job.one_protocol, policy.private_stand_in, federation.none, federation.ambiguous_member.
         """
         return self._call("job.plan", {"spec": spec, "records": records, "roundTripMs": roundTripMs, "megabitsPerSecond": megabitsPerSecond, "standIn": standIn, "ceiling": ceiling})
 
@@ -2190,6 +2339,22 @@ class JobMethods(Group):
         Errors: job.not_found.
         """
         return self._call("job.show", {"job": job})
+
+    def figures(self, *, job: str) -> JobFiguresResult:
+        """Draw the figures of a job's result as SVG; a model's curves need the role that may export it.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: job.not_found.
+        """
+        return self._call("job.figures", {"job": job})
+
+    def report(self, *, job: str, format: Literal["html", "pdf", "csv"] | None = None) -> JobReportResult:
+        """Make a completed job's report, with its tables, figures and methods, as HTML, PDF or CSV.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: job.not_found, job.not_finished.
+        """
+        return self._call("job.report", {"job": job, "format": format})
 
     def status(self, *, job: str) -> JobStatusResult:
         """Show who is in a job's current round, who it is waiting for, and why.
@@ -2211,7 +2376,7 @@ class JobMethods(Group):
         """Accept a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: job.not_found, job.decided, job.refused_by_policy.
+        Errors: job.not_found, job.decided, job.refused_by_policy, job.member_gone.
         """
         return self._call("job.approve", {"job": job})
 
@@ -2808,7 +2973,7 @@ class ComplianceMethods(Group):
 
 
 class ProcessingMethods(Group):
-    def state(self, *, dataset: str, statement: ProcessingStateStatement) -> ProcessingStateStatement:
+    def state(self, *, dataset: str, statement: DataAddStatement) -> DataAddStatement:
         """Record a dataset's purpose, legal basis, categories or retention; omitted fields keep their values.
 
         Roles: admin, privacy_officer.
@@ -2816,7 +2981,7 @@ class ProcessingMethods(Group):
         """
         return self._call("processing.state", {"dataset": dataset, "statement": statement})
 
-    def show(self, *, dataset: str) -> ProcessingStateStatement:
+    def show(self, *, dataset: str) -> DataAddStatement:
         """Show a dataset's processing statement.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
@@ -2978,6 +3143,23 @@ class DashboardMethods(Group):
         return self._call("dashboard.link", {"role": role, "origin": origin})
 
 
+class SessionMethods(Group):
+    def list(self) -> SessionListResult:
+        """List open dashboard sessions.
+
+        Roles: admin, auditor.
+        """
+        return self._call("session.list", {})
+
+    def revoke(self, *, id: str) -> SessionListResult:
+        """End a dashboard session by its ID, or all sessions of a token name or a person's ID.
+
+        Roles: admin.
+        Errors: dashboard.session_not_found.
+        """
+        return self._call("session.revoke", {"id": id})
+
+
 class Methods:
     """All methods, by area."""
 
@@ -3006,3 +3188,4 @@ class Methods:
         self.tuning = TuningMethods(call)
         self.token = TokenMethods(call)
         self.dashboard = DashboardMethods(call)
+        self.session = SessionMethods(call)

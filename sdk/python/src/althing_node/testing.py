@@ -179,13 +179,17 @@ def _run_all(commands: Iterable[Sequence[str]]) -> None:
             raise _not_started(said.decode(errors="replace"))
 
 
+# The list that `althing init` writes.
+_TECHNIQUES = ["federated_learning", "query", "differential_privacy", "vertical_learning", "secure_mpc", "study"]
+
+
 def _configure(directory: Path, name: str, more: Mapping[str, Any]) -> None:
     configuration = {
         "network": {"listen": ["/ip4/127.0.0.1/tcp/0"]},
         "health": {"port": 0},
         **more,
         "organization": {"name": name, **more.get("organization", {})},
-        "policy": {"autoApproveJobs": True, "autoApproveMembers": True, **more.get("policy", {})},
+        "policy": {"techniques": _TECHNIQUES, "autoApproveJobs": True, "autoApproveMembers": True, **more.get("policy", {})},
     }
     # JSON is YAML as well.
     (directory / "node.yaml").write_text(json.dumps(configuration, indent=2))

@@ -1,10 +1,5 @@
 # Against a running node, which ALTHING_DATA_DIR names and which has trained a model of the data set tumours.
 
-connected <- function() {
-  skip_if(!nzchar(Sys.getenv("ALTHING_DATA_DIR")), "There is no node.")
-  althing_connect()
-}
-
 test_that("methods are called by name, and refusals told by their code", {
   node <- connected()
   expect_identical(node$call("node.status")$peer, node$node$status()$peer)

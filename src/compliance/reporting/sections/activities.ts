@@ -1,13 +1,7 @@
 /** Report sections for jobs, disclosures, exported models and data subject requests. */
 
 import { EXACT_TEXT, exactStated } from "../../../audit/statedDisclosure.ts";
-import { dayOf } from "../../registers/deadlines.ts";
-import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";
-import { joined } from "../../registers/history.ts";
-import type { JobRecord } from "../../registers/jobs.ts";
-import { counted, entriesText, epsilonText, listText, statedText, words } from "../../registers/wording.ts";
 import {
-	type Block,
 	type Field,
 	fields,
 	heading,
@@ -15,11 +9,20 @@ import {
 	type Section,
 	type Text,
 	table,
-} from "../document/blocks.ts";
+} from "../../../documents/blocks.ts";
+import { actorText, exporterText } from "../../actorText.ts";
+import { dayOf } from "../../registers/deadlines.ts";
+import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";
+import { joined } from "../../registers/history.ts";
+import { type JobRecord, REFUSED_HERE } from "../../registers/jobs.ts";
+import { entriesText, epsilonText, listText, statedText, words } from "../../registers/wording.ts";
+import { counted } from "../../sentences.ts";
 import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
-import { spelled, worded } from "../wording.ts";
+import { noneRecorded, revised, spelled, worded } from "../wording.ts";
 import { gap, NOT_STATED } from "./marks.ts";
+import { shownStatement } from "./statements.ts";
+import { exactParagraph } from "./summary.ts";
 
 const STANDING_TONES = {
 	open: "gap",
@@ -32,7 +35,8 @@ export function jobText({ name, job }: Pick<JobRecord, "name" | "job">): string 
 	return `${name}\n${job.slice(0, 12)}`;
 }
 
-export function jobsSection({ recipe, registers: { jobs, exports } }: Report): Section {
+export function jobsSection({ recipe, assessment, registers: { jobs, exports } }: Report): Section {
+	const { exactJobs = [] } = assessment;
 	return {
 		title: "Jobs",
 		blocks: [
@@ -48,34 +52,50 @@ export function jobsSection({ recipe, registers: { jobs, exports } }: Report): S
 				jobs.map((job) => [
 					jobText(job),
 					job.dataset ?? "–",
-					`${job.proposedBy ?? "–"}${job.decidedBy === null ? "" : `\ndecided by ${job.decidedBy}`}`,
+					revised(recipe, originText, earlierOriginText)(job),
 					`${job.state}\n${daysText(job)}`,
 					privacyText(job),
 					entriesText(job.entries),
 				]),
-				"None recorded.",
+				noneRecorded(recipe),
 			),
+			...(exactJobs.length === 0
+				? []
+				: [heading("Jobs with exact results"), ...exactJobs.map(exactParagraph)]),
 			heading("Exported models"),
 			table(
 				[
 					["Job", 18],
 					["Day", 13],
-					["To access token", 18],
+					[revised(recipe, "Exported by", "To access token"), 18],
 					["Files", 40],
 					["Entries", 11],
 				],
-				exportRows(exports),
-				"None recorded.",
+				exportRows(exports, recipe),
+				noneRecorded(recipe),
 			),
 		],
 	};
+}
+
+/** Who proposed a job, and how this organization decided. A query or tuning run has an actor and no decision. */
+function originText({ technique, proposedBy, decidedBy, isDecidedByPerson, state }: JobRecord): string {
+	const proposer = proposedBy === null ? "–" : technique === null ? actorText(proposedBy) : proposedBy;
+	if (isDecidedByPerson === undefined) return proposer;
+	const isRefused = state === REFUSED_HERE;
+	if (!isDecidedByPerson) return `${proposer}\n${isRefused ? "refused" : "accepted"} automatically`;
+	return `${proposer}\n${isRefused ? "refused" : "approved"} by ${decidedBy === null ? "a person" : actorText(decidedBy)}`;
+}
+
+function earlierOriginText({ proposedBy, decidedBy }: JobRecord): string {
+	return `${proposedBy ?? "–"}${decidedBy === null ? "" : `\ndecided by ${decidedBy}`}`;
 }
 
 /**
  * A model is exported with its card and signature, so one row covers all of its files that a caller exported
  * on one day.
  */
-function exportRows(exports: readonly ModelExport[]): Text[][] {
+function exportRows(exports: readonly ModelExport[], recipe: Recipe): Text[][] {
 	const together = Map.groupBy(exports, ({ job, at, by }) => `${job}/${dayOf(at)}/${by}`);
 	return [...together.values()].map((files) => {
 		const first = files[0]!;
@@ -83,7 +103,7 @@ function exportRows(exports: readonly ModelExport[]): Text[][] {
 		return [
 			jobText(first),
 			dayOf(first.at),
-			first.by ?? "–",
+			first.by === null ? "–" : revised(recipe, exporterText(first.by), first.by),
 			names,
 			entriesText(joined(files.flatMap(({ entries }) => entries))),
 		];
@@ -102,65 +122,13 @@ function privacyText(job: JobRecord): Text {
 	return exactStated(disclosure).length > 0 ? gap(`partly ${EXACT_TEXT}\nthe rest: ${noised}`) : noised;
 }
 
-/** The disclosure statements of the jobs that read records here. No section where the log has none. */
-export function statementsSections({ registers: { jobs } }: Report): Section[] {
-	const used = jobs.filter(({ usedRecords }) => usedRecords);
-	const stated = used.filter(({ disclosure }) => disclosure !== undefined);
-	if (stated.length === 0) return [];
-	// Jobs with the same statement share one table, so that a report of many similar jobs stays short.
-	const alike = Map.groupBy(stated, ({ disclosure }) => JSON.stringify(disclosure));
-	const unstated = used.length - stated.length;
-	const blocks = [
-		paragraph(
-			'Each job\'s disclosure statement, as it was logged with the proposal. "Your" refers to this organization.',
-		),
-		...[...alike.values()].flatMap(statementBlocks),
-		...(unstated === 0
-			? []
-			: [
-					paragraph(
-						`The log has no statement for ${counted(unstated, "other job")}: local queries, tuning, and jobs of earlier releases have none.`,
-					),
-				]),
-	];
-	return [{ title: "What the jobs reveal", blocks }];
-}
-
-/** @param jobs at least one, all with the same statement */
-function statementBlocks(jobs: readonly JobRecord[]): Block[] {
-	const disclosure = jobs[0]!.disclosure!;
-	const { items, status, statusReason, keysQueriedText: keys } = disclosure;
-	return [
-		heading(jobs.length === 1 ? `Job ${jobs[0]!.name}` : `${jobs.length} jobs with the same statement`),
-		fields(
-			["Jobs", jobs.map(({ name, job }) => `${name} (${job.slice(0, 12)})`).join(", ")],
-			["Status", statusReason === undefined ? status : `${status}. ${statusReason}`],
-			...(keys === undefined ? [] : [["Keys", keys] as const]),
-		),
-		table(
-			[
-				["What", 34],
-				["To whom", 18],
-				["Protection", 24],
-				["Assumes", 24],
-			],
-			items.map(({ what, to, protection, protectionText, assumes }) => [
-				what,
-				to,
-				protection === "exact" ? gap(protectionText) : protectionText,
-				assumes.join("; ") || "–",
-			]),
-		),
-	];
-}
-
 function daysText({ firstAt, lastAt }: Pick<JobRecord, "firstAt" | "lastAt">): string {
 	return [...new Set([dayOf(firstAt), dayOf(lastAt)])].join(" to ");
 }
 
 export function disclosuresSection({ recipe, registers: { disclosures } }: Report): Section {
 	const preface = paragraph(
-		"Every job in which something computed from our records went to another organization, however it was protected. An individual's information may or may not have been part of it: the node keeps no list of people. Addresses of recipients, and what became of exported models, have to be added from the organization's own files.",
+		`${revised(recipe, "This section lists every", "Every")} job in which something computed from our records went to another organization, however it was protected. An individual's information may or may not have been part of it: the node keeps no list of people. Addresses of recipients, and what became of exported models, have to be added from the organization's own files.`,
 	);
 	const blocks = disclosures.flatMap((one) => [
 		heading(`Job ${one.name} (${one.job.slice(0, 12)})`),
@@ -175,7 +143,9 @@ export function disclosuresSection({ recipe, registers: { disclosures } }: Repor
 function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
 	const { statement, dataset, releases, recipients, safeguards, exemption, entries } = disclosure;
 	const { purpose, sponsor, hipaaPermission } = statement;
-	const exact = exactStated(disclosure.disclosure).map(({ what }) => what);
+	const exact = exactStated(disclosure.disclosure && shownStatement(recipe, disclosure.disclosure)).map(
+		({ what }) => what,
+	);
 	return [
 		["Dates", daysText(disclosure)],
 		["Recipients", listText(recipients)],

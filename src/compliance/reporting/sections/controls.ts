@@ -1,5 +1,7 @@
 /** Report sections for one law's controls: an overview, and the evidence for each control. */
 
+import { type Block, heading, paragraph, type Section, type Text, table } from "../../../documents/blocks.ts";
+import { actorText } from "../../actorText.ts";
 import {
 	type AttestationResult,
 	type CheckResult,
@@ -8,13 +10,16 @@ import {
 	stateText,
 } from "../../assessment.ts";
 import { dayOf } from "../../registers/deadlines.ts";
-import { actorText, entriesText, listText, words } from "../../registers/wording.ts";
-import { type Block, heading, paragraph, type Section, type Text, table } from "../document/blocks.ts";
+import { entriesText, listText, words } from "../../registers/wording.ts";
+import { WORDING, type Wording } from "../../wordings.ts";
 import type { Recipe } from "../recipe.ts";
-import { worded } from "../wording.ts";
+import { revised, worded, wordingOf } from "../wording.ts";
 import { gap, muted, passed, STATE_TONES } from "./marks.ts";
 
 const OUTCOME_TONES = { passed: "passed", failed: "failed", no_evidence: "unknown" } as const;
+
+const SHARED_CHECKS =
+	"A check can serve several controls. The summary counts it once, and this table counts it for each of them.";
 
 export function overviewSection(
 	{ law, title, catalogVersion, lawStatus, controls }: LawResult,
@@ -32,6 +37,7 @@ export function overviewSection(
 					'The node runs automated checks on its audit log, and people file attestations for what it cannot observe. A control is "checks passed" only if every check passed and every attestation is valid. A check without evidence does not pass.',
 				),
 			),
+			...revised(recipe, [paragraph(SHARED_CHECKS)], []),
 			table(
 				[
 					["Control", 11],
@@ -40,23 +46,25 @@ export function overviewSection(
 					["Attestations valid", 13],
 					["State", 19],
 				],
-				controls.map(({ id, title, checks, attestations, state }) => [
-					id,
-					title,
-					share(checks.map(({ outcome }) => outcome === "passed")),
-					share(attestations.map(({ standing }) => standing === "valid")),
-					{ text: stateText(state), tone: STATE_TONES[state] },
-				]),
+				controls.map(({ id, title, checks, attestations, state }) => {
+					const shares = [
+						share(checks.map(({ outcome }) => outcome === "passed")),
+						share(attestations.map(({ standing }) => standing === "valid")),
+					];
+					// The summary does not count the checks and attestations of an excluded control.
+					const shown = state === "not_applicable" ? revised(recipe, ["–", "–"], shares) : shares;
+					return [id, title, ...shown, { text: stateText(state), tone: STATE_TONES[state] }];
+				}),
 			),
 			paragraph(muted(`${title}, catalog ${catalogVersion}. ${lawStatus}`)),
 		],
 	};
 }
 
-export function evidenceSection({ law, controls }: LawResult): Section {
+export function evidenceSection({ law, controls }: LawResult, recipe: Recipe): Section {
 	return {
 		title: `${law.toUpperCase()} evidence, control by control`,
-		blocks: controls.flatMap(controlBlocks),
+		blocks: controls.flatMap((control) => controlBlocks(control, wordingOf(recipe))),
 	};
 }
 
@@ -66,15 +74,20 @@ export function referencesText({ references }: ControlResult): string {
 		.join("; ");
 }
 
-export function filingText({ role, filed }: AttestationResult): string {
-	if (filed === undefined) return `To be given by: ${words(role)}.`;
+export function filingText({ role, filed }: AttestationResult, wording: Wording): string {
+	const isCurrent = wording === WORDING;
+	if (filed === undefined)
+		return isCurrent ? `This must be attested in the role of ${role}.` : `To be given by: ${words(role)}.`;
 	const document = [filed.reference, `SHA-256 ${filed.documentSha256.slice(0, 16)}…`]
 		.filter(Boolean)
 		.join(", ");
-	return `Filed by ${actorText(filed.by)} as ${words(filed.role)} on ${dayOf(filed.at)}, until ${dayOf(filed.expiresAt)}. Document: ${document}`;
+	const filing = `by ${actorText(filed.by, wording)} as ${words(filed.role)} on ${dayOf(filed.at)}`;
+	return isCurrent
+		? `It was filed ${filing}, with the expiry date ${dayOf(filed.expiresAt)}. The document is on record (${document}).`
+		: `Filed ${filing}, until ${dayOf(filed.expiresAt)}. Document: ${document}`;
 }
 
-function controlBlocks(control: ControlResult): Block[] {
+function controlBlocks(control: ControlResult, wording: Wording): Block[] {
 	const { id, title, state, requirement, appliesWhen, notes, exclusion, checks, attestations } = control;
 	const remarks = [`${referencesText(control)}.`, appliesWhen && `Applies when: ${appliesWhen}.`, notes];
 	return [
@@ -89,10 +102,10 @@ function controlBlocks(control: ControlResult): Block[] {
 						["Found", 34],
 						["Entries", 14],
 					],
-					[...checks.map(checkRow), ...attestations.map(attestationRow)],
+					[...checks.map(checkRow), ...attestations.map((one) => attestationRow(one, wording))],
 				)
 			: paragraph(
-					`Declared not applicable by ${actorText(exclusion.by)} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
+					`${wording === WORDING ? "This control was declared" : "Declared"} not applicable by ${actorText(exclusion.by, wording)} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
 				),
 	];
 }
@@ -101,13 +114,13 @@ function checkRow({ text, outcome, finding, entries }: CheckResult): Text[] {
 	return [text, { text: words(outcome), tone: OUTCOME_TONES[outcome] }, finding, entriesText(entries)];
 }
 
-function attestationRow(attestation: AttestationResult): Text[] {
+function attestationRow(attestation: AttestationResult, wording: Wording): Text[] {
 	const { id, statement, standing, filed } = attestation;
 	const mark = standing === "valid" ? passed : gap;
 	return [
 		`Attestation ${id}: ${statement}`,
 		mark(standing),
-		filingText(attestation),
+		filingText(attestation, wording),
 		`${filed?.entry ?? "none"}`,
 	];
 }

@@ -1,18 +1,5 @@
 /** Report sections for datasets: records of processing, the draft impact assessment and erasures. */
-import { dayOf } from "../../registers/deadlines.ts";
-import type { AffectedJob } from "../../registers/erasure.ts";
-import type { ProcessingRecord } from "../../registers/processing.ts";
-import {
-	actorText,
-	counted,
-	descentText,
-	entriesText,
-	listText,
-	STATEMENT_KEYS,
-	STATEMENT_LABELS,
-	statedText,
-	words,
-} from "../../registers/wording.ts";
+
 import {
 	type Field,
 	fields,
@@ -21,9 +8,25 @@ import {
 	type Section,
 	type Text,
 	table,
-} from "../document/blocks.ts";
+} from "../../../documents/blocks.ts";
+import { actorText } from "../../actorText.ts";
+import { dayOf } from "../../registers/deadlines.ts";
+import type { AffectedJob } from "../../registers/erasure.ts";
+import type { ProcessingRecord } from "../../registers/processing.ts";
+import {
+	descentText,
+	entriesText,
+	listText,
+	STATEMENT_KEYS,
+	STATEMENT_LABELS,
+	statedText,
+	words,
+} from "../../registers/wording.ts";
+import { counted } from "../../sentences.ts";
+import type { Wording } from "../../wordings.ts";
+import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
-import { phrased, spelled } from "../wording.ts";
+import { phrased, revised, spelled, wordingOf } from "../wording.ts";
 import { jobText } from "./activities.ts";
 import { failed, gap, muted, NOT_STATED, passed } from "./marks.ts";
 
@@ -39,18 +42,15 @@ export function processingSection({ recipe, registers, organization, assessment 
 		title: `Records of processing${recipe.laws.includes("gdpr") ? " (GDPR Art. 30)" : ""}`,
 		blocks: registers.processing.flatMap((record) => [
 			heading(`${spelled(recipe, "Dataset")} ${record.dataset}`),
-			fields(responsible, ...statedFields(record), ...observedFields(record)),
+			fields(responsible, ...statedFields(record, wordingOf(recipe)), ...observedFields(record)),
 		]),
 	};
 }
 
-function statedFields({
-	statement,
-	stated,
-	gaps,
-	isPastRetention,
-	earlierPurposes,
-}: ProcessingRecord): Field[] {
+function statedFields(
+	{ statement, stated, gaps, isPastRetention, earlierPurposes }: ProcessingRecord,
+	wording: Wording,
+): Field[] {
 	const shown = STATEMENT_KEYS.flatMap((key): Field[] => {
 		const text = statedText(statement, key);
 		if (text === undefined) return gaps.includes(key) ? [[STATEMENT_LABELS[key], NOT_STATED]] : [];
@@ -62,7 +62,7 @@ function statedFields({
 		];
 	});
 	if (earlierPurposes.length > 0) shown.push(["Earlier purposes", earlierPurposes.join("\n")]);
-	if (stated !== null) shown.push(["Stated", `by ${actorText(stated.by)} on ${dayOf(stated.at)}`]);
+	if (stated !== null) shown.push(["Stated", `by ${actorText(stated.by, wording)} on ${dayOf(stated.at)}`]);
 	return shown;
 }
 
@@ -115,7 +115,15 @@ export function impactSection({ recipe, registers }: Report): Section {
 					open === null ? "–" : gap(open),
 				]),
 			),
-			paragraph(muted(`A draft until the last column is answered. Entries: ${entriesText(entries)}.`)),
+			paragraph(
+				muted(
+					revised(
+						recipe,
+						`This is a draft until the last column is answered. It is based on log entries ${entriesText(entries)}.`,
+						`A draft until the last column is answered. Entries: ${entriesText(entries)}.`,
+					),
+				),
+			),
 		]),
 	};
 }
@@ -126,7 +134,7 @@ export function erasureSection({ recipe, registers }: Report): Section {
 		blocks: registers.erasures.flatMap(({ dataset, orderedAt, by, reference, jobs, entries }) => [
 			heading(`${spelled(recipe, "Dataset")} ${dataset}`),
 			paragraph(
-				`Withdrawn on ${dayOf(orderedAt)} by ${actorText(by)}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. ${phrased(recipe, "Their holders must be notified.", "Their holders have to be told.")}`,
+				`${revised(recipe, "The dataset was withdrawn", "Withdrawn")} on ${dayOf(orderedAt)} by ${actorText(by, wordingOf(recipe))}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. ${phrased(recipe, "Their holders must be notified.", "Their holders have to be told.")}`,
 			),
 			table(
 				[
@@ -138,9 +146,9 @@ export function erasureSection({ recipe, registers }: Report): Section {
 				],
 				jobs.map((job) => [
 					jobText(job),
-					descentText(job),
+					descentText(job, revised(recipe, jobs, [])),
 					`${job.heldBy.length === 0 ? "not recorded" : listText(job.heldBy)}\n${counted(job.exportedFiles, "file")} exported here`,
-					retrainingText(job),
+					retrainingText(job, recipe),
 					entriesText(job.entries),
 				]),
 				"No job had read it.",
@@ -149,9 +157,13 @@ export function erasureSection({ recipe, registers }: Report): Section {
 	};
 }
 
-function retrainingText({ retraining, model }: AffectedJob): Text {
+function retrainingText({ retraining, model }: AffectedJob, recipe: Recipe): Text {
 	if (retraining === null) return model === null ? "no model stored here" : gap("not begun");
 	return (retraining.state === "completed" ? passed : gap)(
-		jobText({ name: retraining.state, job: retraining.job }),
+		revised(
+			recipe,
+			`${retraining.state}\n(job ${retraining.job.slice(0, 12)})`,
+			jobText({ name: retraining.state, job: retraining.job }),
+		),
 	);
 }

@@ -1,6 +1,6 @@
 /** How a report marks what passed, failed or is missing. */
 import type { ControlState } from "../../../audit/declarations/laws.ts";
-import type { Text, Tone } from "../document/blocks.ts";
+import type { Text, Tone } from "../../../documents/blocks.ts";
 
 export const STATE_TONES: Readonly<Record<ControlState, Tone>> = {
 	checks_passed: "passed",

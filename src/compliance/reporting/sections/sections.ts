@@ -1,16 +1,21 @@
 /** Assembles a report's sections into a document, depending on the laws that it covers. */
-import { minuteText } from "../../registers/wording.ts";
-import { type Document, paragraph } from "../document/blocks.ts";
+
+import { type Document, paragraph } from "../../../documents/blocks.ts";
+import { minuteText } from "../../sentences.ts";
 import { type Report, titleOf } from "../report.ts";
-import { disclosuresSection, jobsSection, requestsSection, statementsSections } from "./activities.ts";
+import { noneRecorded, revised } from "../wording.ts";
+import { disclosuresSection, jobsSection, requestsSection } from "./activities.ts";
 import { evidenceSection, overviewSection } from "./controls.ts";
 import { erasureSection, impactSection, processingSection } from "./datasets.ts";
-import { summarySection, verificationSection } from "./summary.ts";
+import { earlierSummarySection } from "./earlierSummary.ts";
+import { statementsSections } from "./statements.ts";
+import { summarySection } from "./summary.ts";
+import { verificationSection } from "./verification.ts";
 
 export function documentOf(report: Report): Document {
 	const { recipe, organization, period, identifier, assessment } = report;
 	const sections = [
-		summarySection(report),
+		revised(recipe, summarySection, earlierSummarySection)(report),
 		...assessment.laws.map((law) => overviewSection(law, recipe)),
 		processingSection(report),
 		jobsSection(report),
@@ -19,7 +24,7 @@ export function documentOf(report: Report): Document {
 		requestsSection(report),
 		erasureSection(report),
 		...(recipe.laws.includes("gdpr") ? [impactSection(report)] : []),
-		...assessment.laws.map(evidenceSection),
+		...assessment.laws.map((law) => evidenceSection(law, recipe)),
 		verificationSection(report),
 	];
 	return {
@@ -29,7 +34,7 @@ export function documentOf(report: Report): Document {
 		identifier,
 		sections: sections.map(({ title, blocks }) => ({
 			title,
-			blocks: blocks.length === 0 ? [paragraph("None recorded.")] : blocks,
+			blocks: blocks.length === 0 ? [paragraph(noneRecorded(recipe))] : blocks,
 		})),
 	};
 }

@@ -1,219 +1,99 @@
-/** A report's first section, the summary, and its last, the verification instructions. */
+/** A report's first section: who and what it covers, the result, and what to do next. */
 
-import { CONTROL_STATES } from "../../../audit/declarations/laws.ts";
-import { SERIES } from "../../../charts/colors.ts";
-import { type LawResult, stateText } from "../../assessment.ts";
-import {
-	budgetText,
-	counted,
-	listText,
-	minuteText,
-	STATEMENT_LABELS,
-	words,
-} from "../../registers/wording.ts";
-import {
-	type Block,
-	type Field,
-	fields,
-	heading,
-	paragraph,
-	type Section,
-	TONES,
-	table,
-} from "../document/blocks.ts";
+import { CONTROL_STATES, type ControlState } from "../../../audit/declarations/laws.ts";
+import { type Block, fields, heading, paragraph, type Section, table } from "../../../documents/blocks.ts";
+import type { ExactJob, LawResult } from "../../assessment.ts";
+import { words } from "../../registers/wording.ts";
+import { counted, minuteText, quoted, series } from "../../sentences.ts";
 import type { Report } from "../report.ts";
-import { phrased, spelled, worded } from "../wording.ts";
+import { budgetChart } from "./budget.ts";
 import { failed, gap, muted, NOT_STATED, STATE_TONES } from "./marks.ts";
+import { nextSteps } from "./nextSteps.ts";
 
-const MAX_BARS = 12;
+/** More would push the next steps off the first page. */
+const MAX_EXACT_JOBS = 2;
+
+/** Under the title "checks passed", a count of controls would seem to contradict the count of checks. */
+const STATE_TITLES: Readonly<Record<ControlState, string>> = {
+	checks_passed: "Fully passed and attested",
+	check_failed: "With a failed check",
+	attestation_missing: "Only attestations missing",
+	too_little_evidence: "With too little evidence",
+	not_applicable: "Not applicable",
+};
 
 export function summarySection(report: Report): Section {
-	const { recipe, organization, period, federation, assessment } = report;
-	const profile = assessment.organization;
+	const { organization, period, federation, assessment } = report;
+	const { organization: profile, laws, exactJobs = [] } = assessment;
+	const who = profile && `${organization} (${profile.country}), ${series(profile.roles.map(words))}`;
 	return {
 		title: "Summary",
 		blocks: [
 			fields(
-				["Organization", profile === undefined ? organization : `${organization} (${profile.country})`],
-				["Legal roles", profile === undefined ? NOT_STATED : listText(profile.roles.map(words))],
+				["Organization", who ?? organization],
 				["Privacy contact", profile?.contact ?? NOT_STATED],
+				["Period", `${minuteText(period.from)} to ${minuteText(period.to)}`],
 				["Federation", federation?.name ?? "none"],
 				["Covers", scopeText(report)],
-				["Period", `${minuteText(period.from)} to ${minuteText(period.to)}`],
 			),
-			paragraph(muted(report.notice)),
-			...assessment.laws.flatMap((law) => [statesChart(law), checksLine(law)]),
-			heading("What needs attention"),
+			heading("Result"),
+			...laws.map(({ law, result }) =>
+				paragraph(laws.length > 1 ? `${law.toUpperCase()}: ${result}` : `${result}`),
+			),
+			...exactBlocks(exactJobs),
+			statesTable(laws),
+			paragraph(muted(`The table counts each control once, under its most serious state. ${report.notice}`)),
+			heading("What to do next"),
 			table(
 				[
-					["Where", 27],
-					["What", 73],
+					["Action", 76],
+					["Concerns", 24],
 				],
-				concerns(report),
-				worded(recipe, "noConcerns", "The node found nothing that needs attention."),
+				nextSteps(report),
+				"The node found nothing that needs action.",
 			),
 			...budgetChart(report),
 		],
 	};
 }
 
-export function verificationSection({ recipe, peer, assessment: { integrity } }: Report): Section {
-	return {
-		title: "How to check this report",
-		blocks: [
-			fields(
-				["Node", peer ?? "unknown"],
-				["Log entries", `0–${recipe.logSize - 1}`],
-				["Root hash (RFC 6962)", recipe.root],
-				["Log verification", integrity.verified ? "passed" : failed(integrity.problem)],
-				["Made by", recipe.software],
-			),
-			paragraph(
-				worded(
-					recipe,
-					"howToVerify",
-					'Ask the organization to export its audit log ("althing audit export"). Then run "althing compliance verify REPORT BUNDLE", which verifies the log\'s signatures, regenerates this report and compares every byte. It needs no node and no network. The numbers under "Entries" are indices in that log.',
-				),
-			),
-			paragraph(
-				worded(
-					recipe,
-					"whatVerifyingShows",
-					"Verification shows that the report matches the log, and that the log was not changed after it was signed. It cannot show that attestations are true, or what happened outside the node.",
-				),
-			),
-		],
-	};
-}
-
-function scopeText({ recipe, registers }: Report): string {
-	const { scope } = recipe;
+function scopeText({ recipe: { scope }, registers: { jobs, processing }, federation }: Report): string {
+	const federationName = federation?.id === scope.federation ? federation?.name : scope.federation;
 	const parts = [
-		scope.job && ["job", ...registers.jobs.map(({ name }) => name), scope.job].join(" "),
-		scope.account && `privacy account ${scope.account}`,
-		scope.federation && `jobs of federation ${scope.federation}`,
-	];
-	const what = parts.filter(Boolean).join("; ") || "everything at this node";
-	return `${what}: ${counted(registers.processing.length, spelled(recipe, "dataset"))}, ${counted(registers.jobs.length, "job")}`;
+		scope.job && `job ${jobs[0] === undefined ? scope.job : quoted(jobs[0].name)}`,
+		scope.account && `privacy account ${quoted(scope.account)}`,
+		federationName && `the jobs of federation ${quoted(federationName)}`,
+	].filter((part) => part !== undefined && part !== "");
+	const what = parts.length === 0 ? "Everything at this node" : `Only ${parts.join(", within ")}`;
+	const readers = jobs.filter(({ usedRecords }) => usedRecords).length;
+	const reading = readers === jobs.length ? "" : `, of which ${readers || "none"} read records here`;
+	return `${what}: ${counted(processing.length, "dataset")} and ${counted(jobs.length, "job")}${reading}.`;
 }
 
-function statesChart({ law, counts, controls }: LawResult): Block {
-	return {
-		kind: "bars",
-		title: `${law.toUpperCase()}: ${counted(controls.length, "control")} by state`,
-		bars: CONTROL_STATES.map((state) => ({
-			label: stateText(state),
-			share: counts[state] / controls.length,
-			text: `${counts[state]}`,
-			color: TONES[STATE_TONES[state]].ink,
-		})),
-	};
-}
-
-/**
- * Summarizes the individual checks. Otherwise, having no control in the state "checks passed" would suggest
- * that no check passed.
- */
-function checksLine({ controls }: LawResult): Block {
-	const checks = controls.flatMap((control) => (control.state === "not_applicable" ? [] : control.checks));
-	const outcomes = [...new Map(checks.map(({ id, outcome }) => [id, outcome])).values()];
-	const count = (wanted: string) => outcomes.filter((outcome) => outcome === wanted).length;
-	return paragraph(
-		`They rest on ${counted(outcomes.length, "automated check")}: ${count("passed")} passed, ${count("failed")} failed, ${count("no_evidence")} without evidence.`,
+function statesTable(laws: readonly LawResult[]): Block {
+	return table(
+		[["Controls", 20], ...CONTROL_STATES.map((state) => [STATE_TITLES[state], 16] as const)],
+		laws.map(({ law, counts, controls }) => [
+			`${controls.length} ${law.toUpperCase()} controls`,
+			...CONTROL_STATES.map((state) =>
+				counts[state] === 0 ? "0" : { text: `${counts[state]}`, tone: STATE_TONES[state] },
+			),
+		]),
 	);
 }
 
-const UNITS_NOTE =
-	'A bar marked "per person" bounds what they reveal about all rows of one person instead. A bar "in mixed units" adds charges per person to charges in another unit, and is not a guarantee per person.';
-
-function budgetChart({ recipe, registers }: Report): Block[] {
-	const bars = registers.processing.flatMap(({ dataset, budget }) => {
-		if (budget === null) return [];
-		const { epsilonSpent, epsilonLimit } = budget;
-		const text = budgetText(budget);
-		return [{ label: dataset, share: Math.min(1, epsilonSpent / epsilonLimit), text, color: SERIES[0] }];
-	});
-	if (bars.length === 0) return [];
-	const which = bars.length > MAX_BARS ? `the ${MAX_BARS} most used datasets` : "each dataset";
+/** Jobs without approval come first. */
+function exactBlocks(exactJobs: readonly ExactJob[]): Block[] {
+	const sorted = exactJobs.toSorted((a, b) => Number(a.approvedBy !== null) - Number(b.approvedBy !== null));
+	const more = sorted.length - MAX_EXACT_JOBS;
 	return [
-		{
-			kind: "bars",
-			title: `Privacy budget of ${spelled(recipe, which)}, at the last charge`,
-			bars: bars.sort((a, b) => b.share - a.share).slice(0, MAX_BARS),
-		},
-		paragraph(
-			muted(
-				worded(
-					recipe,
-					"epsilon",
-					"Epsilon bounds what all differentially private results together reveal about one record. Smaller is more private. The bars include all jobs, even those outside this report. A privacy accountant composes them, so they are not the sum of the jobs' epsilons.",
-				),
-			),
-		),
-		...(registers.processing.some(({ budget }) => budget?.unit) ? [paragraph(muted(UNITS_NOTE))] : []),
+		...sorted.slice(0, MAX_EXACT_JOBS).map(exactParagraph),
+		...(more > 0
+			? [paragraph(`The section "Jobs" lists ${counted(more, "more job")} with exact results.`)]
+			: []),
 	];
 }
 
-/** Failures first, then what is missing. */
-function concerns({ recipe, assessment, registers, isOlderThanLog }: Report): Field[] {
-	const failures: Field[] = [];
-	const gaps: Field[] = [];
-	const controls = assessment.laws
-		.flatMap((law) => law.controls)
-		.filter(({ state }) => state !== "not_applicable");
-	if (!assessment.integrity.verified)
-		failures.push(["Audit log", failed(`It does not verify: ${assessment.integrity.problem}`)]);
-	const findings = controls.flatMap(({ id, title, checks }) =>
-		checks.flatMap(({ outcome, finding }) =>
-			outcome === "failed" ? [{ control: `${id} ${title}`, finding }] : [],
-		),
-	);
-	for (const [finding, where] of Map.groupBy(findings, (one) => one.finding))
-		failures.push([listText([...new Set(where.map(({ control }) => control))], 3), failed(finding)]);
-	for (const { reference, standing, dueOn } of registers.requests)
-		if (standing === "overdue")
-			failures.push([`Request ${reference}`, failed(`Overdue: the answer was due on ${dueOn}.`)]);
-	for (const record of registers.processing) {
-		const where = `${spelled(recipe, "Dataset")} ${record.dataset}`;
-		if (record.isPastRetention)
-			failures.push([
-				where,
-				failed(`Still registered after its retention date, ${record.statement.retainUntil}.`),
-			]);
-		if (record.jobsWithoutPurpose > 0)
-			gaps.push([
-				where,
-				gap(`Read by ${counted(record.jobsWithoutPurpose, "job")} before a purpose was stated.`),
-			]);
-		if (record.gaps.length > 0)
-			gaps.push([where, gap(`Not stated: ${listText(record.gaps.map((key) => STATEMENT_LABELS[key]))}.`)]);
-	}
-	for (const { dataset, jobs } of registers.erasures) {
-		const models = jobs.filter(({ model }) => model !== null);
-		const retrained = models.filter(({ retraining }) => retraining?.state === "completed");
-		const text = `${retrained.length} of ${counted(models.length, "model")} retrained. The node deletes no old model.`;
-		if (models.length > 0) gaps.push([`Erasure of ${dataset}`, gap(text)]);
-	}
-	const wanted = controls
-		.flatMap(({ attestations }) => attestations)
-		.filter(({ standing }) => standing !== "valid");
-	const roles = [...Map.groupBy(wanted, ({ role }) => role)].map(
-		([role, { length }]) => `${words(role)} (${length})`,
-	);
-	if (wanted.length > 0)
-		gaps.push(["Attestations", gap(`${wanted.length} to be filed, by: ${listText(roles)}.`)]);
-	const unseen = controls.filter(({ state }) => state === "too_little_evidence").map(({ id }) => id);
-	if (unseen.length > 0) gaps.push(["Evidence", gap(`Too little for ${listText(unseen, 12)}.`)]);
-	if (isOlderThanLog)
-		gaps.push([
-			"Audit log",
-			gap(
-				phrased(
-					recipe,
-					"Activity from before the log began is not covered.",
-					"The node is older than its log. What it did before is not covered.",
-				),
-			),
-		]);
-	return [...failures, ...gaps];
+export function exactParagraph({ approvedBy, text }: ExactJob): Block {
+	return paragraph(approvedBy === null ? failed(text) : gap(text));
 }

@@ -4,8 +4,8 @@
  * each pair.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { normalQuantileOfLogTail, normalTail, normalTails } from "../../../statistics/normal.ts";
 import type { MechanismEvent } from "../events.ts";
-import { normalQuantileOfLogTail, normalTail, normalTails } from "../numerics/normal.ts";
 
 /** The masses of the continuous part below and above a loss, each with full relative precision. */
 export interface Tails {

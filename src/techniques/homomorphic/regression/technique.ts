@@ -9,6 +9,7 @@ import { ciphertextBytes } from "../../../../crypto/homomorphic/coefficientRing.
 import { productLayout } from "../../../../crypto/homomorphic/maskedProducts.ts";
 import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { howToAmend } from "../../../jobs/charterRule.ts";
 import { choicesIn } from "../../../jobs/keys/columnChoices.ts";
 import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
 import { hashedParticipation } from "../../../jobs/participation.ts";
@@ -106,7 +107,7 @@ function requireNoneCorrupt(corruption: number): void {
 	if (corruption === 0) return;
 	throw new AlthingError(
 		"job.too_many_corrupt",
-		`The charter assumes up to ${corruption} corrupt members, but encrypted regression is secure against semi-honest parties only. Use technique vertical_learning, or create a federation of only these two organizations.`,
+		`The charter assumes up to ${corruption} corrupt members, but encrypted regression is secure against semi-honest parties only. Use technique vertical_learning, or create a federation of only these two organizations. ${howToAmend("assumedCorruptFraction")}`,
 		{ corruption, threshold: 0 },
 	);
 }

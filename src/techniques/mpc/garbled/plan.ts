@@ -4,6 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { booleanCircuitHash } from "../../../../crypto/mpc/circuits/circuit.ts";
 import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
 import { scheduleOf } from "../../../../crypto/mpc/circuits/schedule.ts";
+import { howToAmend } from "../../../jobs/charterRule.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import { choiceOf, type JobWithProgram } from "../countedRows.ts";
 import type { ProgramChoice } from "../program.ts";
@@ -52,7 +53,7 @@ export function planGarbled(spec: GarbledJob, { participants, corruption }: Part
 	if (corruption > threshold)
 		throw new AlthingError(
 			"job.too_many_corrupt",
-			`The charter assumes up to ${corruption} corrupt members, but a garbled circuit among ${participants} parties tolerates ${threshold}.${participants === 2 ? " Let a third organization take part; it needs no records." : ""}`,
+			`The charter assumes up to ${corruption} corrupt members, but a garbled circuit among ${participants} parties tolerates ${threshold}.${participants === 2 ? " Let a third organization take part; it needs no records." : ""} ${howToAmend("assumedCorruptFraction")}`,
 			{ corruption, threshold },
 		);
 	const written = writtenCircuit(spec, participants);

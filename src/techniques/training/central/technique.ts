@@ -13,6 +13,7 @@ import { described } from "../../../jobs/keys/describedRecords.ts";
 import type { Specification } from "../../../jobs/specification.ts";
 import type { Technique } from "../../../jobs/technique.ts";
 import { jobSpecSchema } from "../job/jobSchema.ts";
+import { withUntunedSettings } from "../job/untunedJob.ts";
 import { training } from "../technique.ts";
 
 const NAME = "differential_privacy";
@@ -30,7 +31,7 @@ export interface Federated extends Specification, Partial<Record<(typeof OF_OTHE
 /** The default robustness is not filled in, because there are no other participants. */
 export const centralTraining = centralForm(
 	{ ...training, resolved: described },
-	jobSpecSchema.extend({ technique: z.literal(NAME) }),
+	withUntunedSettings(jobSpecSchema.extend({ technique: z.literal(NAME) })),
 );
 
 /**

@@ -50,6 +50,20 @@ export function withRobustness<Spec extends JobSpec>(spec: Spec): Spec {
 	return spec.robustness !== undefined || robustness === undefined ? spec : { ...spec, robustness };
 }
 
+/** Above this server momentum, adding the default client momentum makes all but the smallest steps unstable. */
+const MAX_SECOND_MOMENTUM = 0.5;
+
+/** Returns a new job whose default robustness leaves momentum to the server optimizer, if that has its own. */
+export function withSingleMomentum<Spec extends JobSpec>(spec: Spec): Spec {
+	const { optimizer, momentum } = spec.training;
+	const isDoubled =
+		spec.robustness === undefined &&
+		robustnessOf(spec) === OF_GRADIENTS &&
+		optimizer === "sgd" &&
+		momentum > MAX_SECOND_MOMENTUM;
+	return isDoubled ? { ...spec, robustness: OF_LOCAL_STEPS } : spec;
+}
+
 /** Returns why a job supports no robustness mode but `none`; undefined if it supports its mode. */
 function unbounded({
 	training,

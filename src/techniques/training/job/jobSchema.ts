@@ -3,9 +3,9 @@ import { z } from "zod";
 import {
 	cohortSize,
 	jobDescription,
-	jobName,
 	minimumSurvivors,
 	phaseTimeoutMs,
+	trainingName,
 } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import { selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
@@ -15,6 +15,7 @@ import { modelChoiceSchema } from "./modelChoice.ts";
 import { personalizationSchema } from "./personalizationChoice.ts";
 import { privacySchema } from "./privacyChoice.ts";
 import { trainingSchema } from "./trainingChoice.ts";
+import { withUntunedSettings } from "./untunedJob.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -42,15 +43,20 @@ const aggregationSchema = z.strictObject({
 		),
 });
 
+export const federatedLearning = z
+	.literal("federated_learning")
+	.default("federated_learning")
+	.describe("Trains one model on records that several organizations hold with the same columns.");
+
 export const jobSpecSchema = z.strictObject({
-	name: jobName,
-	technique: z
-		.literal("federated_learning")
-		.describe("Trains one model on records that several organizations hold with the same columns."),
+	name: trainingName,
+	technique: federatedLearning,
 	description: jobDescription,
 	data: describedData.describe("The dataset to train on."),
 	model: modelChoiceSchema.describe("The model to train."),
-	training: trainingSchema.describe("The algorithm and its hyperparameters."),
+	training: trainingSchema
+		.prefault({})
+		.describe("The algorithm and its hyperparameters. Settings that you leave out are chosen for you."),
 	privacy: privacySchema.describe("The differential privacy mechanism and its budget."),
 	personalization: personalizationSchema
 		.optional()
@@ -69,9 +75,12 @@ export const jobSpecSchema = z.strictObject({
 	robustness: robustnessSchema
 		.optional()
 		.describe(
-			"The defense against Byzantine participants. The default is `norm_bound`, with `clientMomentum` 0.9 for `fedsgd` and 0 for local steps, buffered rounds and compression. With `distributed_gaussian` the default is `none`.",
+			"The defense against Byzantine participants. The default is `norm_bound`, with `clientMomentum` 0.9 for `fedsgd` and 0 for local steps, buffered rounds, compression and `sgd` with a `training.momentum` above 0.5. With `distributed_gaussian` the default is `none`.",
 		),
 });
+
+/** Reads a job file, which may leave its settings to the defaults. */
+export const jobFileSchema = withUntunedSettings(jobSpecSchema);
 
 /** A job as submitted. */
 export type JobSpec = z.infer<typeof jobSpecSchema>;

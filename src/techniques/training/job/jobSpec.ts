@@ -10,12 +10,13 @@ import type { DatasetSchema } from "../../../data/schema.ts";
 import { described } from "../../../jobs/keys/describedRecords.ts";
 import { selectionContradiction } from "../../../jobs/keys/selectionChoice.ts";
 import { checkSpecification, readSpecification } from "../../../jobs/specification.ts";
-import { robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
+import { clientMomentumOf, robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
+import { automaticContradiction } from "./automaticChoice.ts";
 import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
 import { compressionContradiction } from "./compressionChoice.ts";
 import { robustnessGap, robustnessOf, sharedContradiction, withRobustness } from "./defaultRobustness.ts";
 import { gossipContradiction } from "./gossipChoice.ts";
-import { type JobSpec, jobSpecSchema } from "./jobSchema.ts";
+import { type JobSpec, jobFileSchema } from "./jobSchema.ts";
 import { personalizationContradiction } from "./personalizationChoice.ts";
 import { contradiction } from "./privacyChoice.ts";
 import { withoutRetiredOptions } from "./retiredOptions.ts";
@@ -32,7 +33,7 @@ export type ResolvedJobSpec = JobSpec & { data: { description: DatasetSchema } }
  * @throws AlthingError `job.invalid_file` naming file, line, column, key and what is allowed, `job.invalid`
  */
 export function parseJobSpec(text: string, file: string): JobSpec {
-	return validated(readSpecification(text, file, jobSpecSchema), file);
+	return validated(readSpecification(text, file, jobFileSchema), file);
 }
 
 /**
@@ -50,7 +51,7 @@ export function checkJobSpec(value: unknown): JobSpec {
  * @throws AlthingError `job.invalid`
  */
 function checkSignedJobSpec(value: unknown): JobSpec {
-	return validated(checkSpecification(value, jobSpecSchema), "job");
+	return validated(checkSpecification(value, jobFileSchema), "job");
 }
 
 /**
@@ -69,6 +70,7 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 		gossipContradiction(spec) ??
 		trainingContradiction(training) ??
 		statisticsContradiction(spec) ??
+		automaticContradiction(spec, privacy.mechanism === "none" ? clientMomentumOf({ robustness }) : 0) ??
 		scheduleContradiction(spec) ??
 		contributionTimeContradiction(spec) ??
 		cohortTreeContradiction({ ...spec, robustness }) ??

@@ -19,12 +19,16 @@ import {
 	tensorsSchema,
 } from "../../../learning/model.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
+import { impliedImage, impliedSequence } from "./inputShape.ts";
 
 const activation = z.enum(["relu", "tanh", "sigmoid"]);
 const size = z.int().min(1).max(MODEL_LIMITS.inputs);
 const imageShape = z
 	.tuple([size, size, size])
-	.describe("The height, width and channels of a record's features in row-major order, such as [28, 28, 1].");
+	.optional()
+	.describe(
+		"The height, width and channels of a record's features in row-major order, such as [28, 28, 1]. If all features have the same bounds and fill a square with 1 or 3 channels, that is the default.",
+	);
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/, "a hash, 64 hexadecimal digits");
 const start = z
@@ -58,6 +62,7 @@ const networks = [
 			.array(z.int().min(1).max(4096))
 			.min(1)
 			.max(8)
+			.default([32])
 			.describe("The number of units in each hidden layer."),
 		activation: activation.default("tanh").describe("The activation function of the hidden layers."),
 		start,
@@ -87,7 +92,10 @@ const networks = [
 		kind: z.literal("recurrent").describe("One recurrent layer, then one dense layer on its last state."),
 		inputShape: z
 			.tuple([size, size])
-			.describe("The time steps and features per step of a record, such as [20, 3]."),
+			.optional()
+			.describe(
+				"The time steps and features per step of a record, such as [20, 3]. If all features have the same bounds, the default is the rows of a square image, or else one feature per step.",
+			),
 		cell: z.enum(["simple", "gru", "lstm"]).default("gru").describe("The kind of recurrent cell."),
 		units: z.int().min(1).max(1024).default(32).describe("The size of the recurrent state."),
 		start,
@@ -220,27 +228,31 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 			return multilayerPerceptron(inputs, hidden, classes, activation, "multiclass");
 		}
 		default:
-			return fitting(choice, outputs, inputs, refuse);
+			return fitting(choice, outputs, description, refuse);
 	}
 }
 
 function fitting(
 	choice: Extract<ModelChoice, { inputShape?: unknown }>,
 	outputs: number,
-	inputs: number,
+	schema: DatasetSchema,
 	refuse: (why: string) => never,
 ): Model {
+	const unknown = (shape: string): never =>
+		refuse(`its schema implies no shape of a record. Set model.inputShape to ${shape}.`);
+	const image = () => impliedImage(schema) ?? unknown("[height, width, channels]");
+	const sequence = () => impliedSequence(schema) ?? unknown("[steps, features]");
 	try {
 		switch (choice.kind) {
 			case "convolutional":
-				return convolutionalNetwork(choice.inputShape, outputs, choice);
+				return convolutionalNetwork(choice.inputShape ?? image(), outputs, choice);
 			case "compact_convolutional":
-				return compactTanhNetwork(choice.inputShape, outputs);
+				return compactTanhNetwork(choice.inputShape ?? image(), outputs);
 			case "recurrent":
-				return recurrentNetwork(choice.inputShape, choice.cell, choice.units, outputs);
+				return recurrentNetwork(choice.inputShape ?? sequence(), choice.cell, choice.units, outputs);
 			case "layers":
 				return parseModel({
-					inputs,
+					inputs: inputCount(schema),
 					inputShape: choice.inputShape,
 					layers: [...choice.layers, { kind: "dense", units: outputs, useBias: true }],
 					task: outputs === 1 ? "regression" : "multiclass",

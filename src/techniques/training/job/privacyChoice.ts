@@ -18,6 +18,7 @@ const delta = z
 	.number()
 	.positive()
 	.max(1e-2)
+	.default(1e-6)
 	.describe("The delta of the guarantee. Keep it well below 1 / the number of protected units.");
 const norm = z.number().positive().max(1e6);
 const samplingRate = z.number().positive().max(1);
@@ -27,6 +28,9 @@ const samplingRate = z.number().positive().max(1);
  * grow in proportion. A power of two needs no padding.
  */
 export const DEFAULT_ROWS_PER_PERSON = 8;
+
+/** Smaller batches are noisier, and larger ones cost time and gain little. */
+export const DEFAULT_SAMPLING_RATE = 0.2;
 
 const personKeys = {
 	rowsPerPerson: unitKeys.rowsPerPerson.describe(
@@ -38,6 +42,7 @@ const personKeys = {
 const distributedGaussianSchema = z.strictObject({
 	mechanism: z
 		.literal("distributed_gaussian")
+		.default("distributed_gaussian")
 		.describe(
 			"Distributed differential privacy: each participant adds a share of the noise under secure aggregation, so no party sees the sum without noise.",
 		),
@@ -84,7 +89,7 @@ const distributedGaussianSchema = z.strictObject({
 	samplingRate: samplingRate
 		.optional()
 		.describe(
-			"The probability that each record (or person) is sampled in a round. Not allowed with `unit: client` or correlated noise.",
+			`The probability that each record (or person) is sampled in a round; ${DEFAULT_SAMPLING_RATE} by default, unless the job states \`training.expectedBatch\`. Not allowed with \`unit: client\` or correlated noise.`,
 		),
 	noiseSchedule: z
 		.enum(["constant", "linear", "geometric", "adaptive"])
@@ -244,11 +249,9 @@ function recordContradiction(privacy: SharedNoise, training: TrainingKeys): stri
 	const { unit } = privacy;
 	if (training.algorithm !== "fedsgd")
 		return `${unit === "person" ? "Person" : "Record"}-level distributed_gaussian clips each ${unit}'s gradient, so it needs training.algorithm fedsgd. For local epochs, use site_gaussian or privacy.unit client.`;
-	if (training.expectedBatch === undefined)
-		return `training.expectedBatch is required with distributed_gaussian. Set it to a public estimate of samplingRate x all ${unit}s.`;
 	if (privacy.correlation === "none")
 		return privacy.samplingRate === undefined
-			? `privacy.samplingRate is required with distributed_gaussian. Set it to the probability that a ${unit} is sampled in a round.`
+			? `privacy.samplingRate is required with training.expectedBatch. Set it to the probability that a ${unit} is sampled in a round.`
 			: adaptiveContradiction(privacy, training);
 	if (privacy.samplingRate !== undefined)
 		return "privacy.samplingRate cannot be combined with privacy.correlation, which uses each record once every minimumSeparation rounds and claims no amplification by sampling.";

@@ -13,7 +13,14 @@ export const trainingSchema = z.strictObject({
 		.describe(
 			"`fedsgd` sums one gradient per round. `fedavg` averages updates after local epochs. For non-IID data, `fedprox` adds a proximal term, `scaffold` uses control variates, and `fednova` normalizes by the number of local steps (at most 4,096 per round). With `privacy.unit: client`, `fednova` does not rescale, so set `serverLearningRate` to about the number of local steps; `scaffold` accumulates noise and needs hundreds of organizations.",
 		),
-	rounds: z.int().min(1).max(100_000).describe("The number of training rounds."),
+	rounds: z
+		.int()
+		.min(1)
+		.max(100_000)
+		.default(100)
+		.describe(
+			"The number of training rounds; 200 by default for a perceptron with the `automatic` optimizer.",
+		),
 	records: z
 		.enum(["train", "all"])
 		.optional()
@@ -27,10 +34,10 @@ export const trainingSchema = z.strictObject({
 		.default(1)
 		.describe("The learning rate of the server optimizer, which updates the global model."),
 	optimizer: z
-		.enum(["sgd", "adam", "yogi", "adagrad", "append"])
+		.enum(["sgd", "adam", "yogi", "adagrad", "append", "automatic"])
 		.default("sgd")
 		.describe(
-			"The server optimizer. With `fedavg` these give FedAvg (FedAvgM with `momentum`), FedAdam, FedYogi and FedAdagrad; the adaptive ones usually need `serverLearningRate` near 0.03 and `optimizerEpsilon` near 1e-3. `append`, for trainers whose last tensor is a matrix, stores each sum in its next row and ignores `serverLearningRate` and `momentum`.",
+			"The server optimizer. `automatic` spends 18 rounds on standardizing the columns, and derives the learning rate and clipping norm, which `serverLearningRate` and `privacy.clippingNorm` then multiply. It is the default for regressions and perceptrons in a job that sets no optimizer keys and leaves out `rounds` or a needed `expectedBatch`. With `fedavg` these give FedAvg (FedAvgM with `momentum`), FedAdam, FedYogi and FedAdagrad; the adaptive ones usually need `serverLearningRate` near 0.03 and `optimizerEpsilon` near 1e-3. `append`, for trainers whose last tensor is a matrix, stores each sum in its next row and ignores `serverLearningRate` and `momentum`.",
 		),
 	momentum: z
 		.number()
@@ -91,7 +98,7 @@ export const trainingSchema = z.strictObject({
 		.max(1e9)
 		.optional()
 		.describe(
-			"For `fedsgd` with privacy, the public number that the summed gradients are divided by. Use about `samplingRate` x the records (or persons) of one round's contributors. It must exceed what any one participant samples, judged by its public size; a larger participant sits out.",
+			"For `fedsgd` with privacy, the public number that the summed gradients are divided by. Use about `samplingRate` x the records (or persons) of one round's contributors. It must exceed what any one participant samples, judged by its public size; a larger participant sits out. By default, it follows from the public sizes that the participants declare.",
 		),
 	evaluateEveryRounds: z
 		.int()
@@ -134,7 +141,10 @@ export function trainingContradiction(training: TrainingChoice): string | undefi
 	const { algorithm, optimizer, secondMomentDecay, optimizerEpsilon } = training;
 	if (training.schedule === "gossip" && training.finalEvaluationShare !== undefined)
 		return "training.finalEvaluationShare needs a global model, and training.schedule gossip has none. Remove it.";
-	if (optimizer === "sgd" && (secondMomentDecay ?? optimizerEpsilon) !== undefined)
+	if (
+		(optimizer === "sgd" || optimizer === "automatic") &&
+		(secondMomentDecay ?? optimizerEpsilon) !== undefined
+	)
 		return "training.secondMomentDecay and optimizerEpsilon require training.optimizer adam, yogi or adagrad.";
 	if (optimizer === "adagrad" && secondMomentDecay !== undefined)
 		return "training.secondMomentDecay requires training.optimizer adam or yogi, because adagrad has no decay.";
@@ -176,7 +186,7 @@ export function optimizerOf({
 	>;
 }): OptimizerSettings {
 	const { serverLearningRate: learningRate, momentum, optimizer: rule } = training;
-	if (rule === "sgd" || rule === "append") return { learningRate, momentum };
+	if (rule === "sgd" || rule === "append" || rule === "automatic") return { learningRate, momentum };
 	const { secondMomentDecay = 0.999, optimizerEpsilon: epsilon = 1e-8 } = training;
 	return { learningRate, momentum, adaptive: { rule, secondMomentDecay, epsilon } };
 }

@@ -15,6 +15,7 @@ import { type FillWords, systemWords } from "../../../privacy/samplers/randomWor
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
 import { forEachBlock, valuesOf, whole } from "../../../privacy/values.ts";
+import { isMeasuring } from "../automatic/automaticState.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { localStepNoise } from "../plan/noise/localNoisePlan.ts";
@@ -291,16 +292,16 @@ export class LocalTrainer {
 			return { participations, history: next, ...rest, update: valuesOf(values) };
 		}
 		const { unsent, weights, own: after, ...sent } = await this.#siteUpdate(site, round, state);
-		const { update, weight, ...rest } = robustUpdate(
-			this.#spec,
-			state,
-			{ ...sent, weight: weights[0]! },
-			momentum,
-		);
+		const {
+			update,
+			weight,
+			momentum: next,
+		} = robustUpdate(this.#spec, state, { ...sent, weight: weights[0]! }, momentum);
 		weights[0] = weight;
 		return {
 			...INDEPENDENT,
-			...rest,
+			// Statistics must not be averaged with later ones, or with gradients.
+			...(next === undefined || isMeasuring(state.automatic) ? {} : { momentum: next }),
 			update,
 			weights,
 			own: after,

@@ -5,6 +5,8 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { CHOSEN_PERSON_BYTES } from "../../../data/batches/personBatches.ts";
 import type { StepSampling } from "../../../data/batches/streamedPass.ts";
+import { exactSamplingRate } from "../automatic/automaticRound.ts";
+import { isAutomatic } from "../job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { personBounds } from "../job/privacyChoice.ts";
 import { maxSampleSize } from "../plan/recordReach.ts";
@@ -32,10 +34,12 @@ export type StreamedWork =
 /**
  * Returns how a job's rounds are fed from a stream, or a string that says why they cannot be.
  * @param localSteps DP-SGD steps per round from the plan; 1 if there are none
+ * @param trainingRows the local training records, which set the automatic optimizer's sampling rate without noise
  */
 export function streamedWork(
 	{ training, privacy, personalization }: Pick<ResolvedJobSpec, "training" | "privacy" | "personalization">,
 	localSteps = 1,
+	trainingRows = 0,
 ): StreamedWork | string {
 	if (personalization !== undefined)
 		return "its personal models train repeatedly on all records, which must be in memory. Remove personalization";
@@ -48,6 +52,12 @@ export function streamedWork(
 			stepsPerRound: localSteps,
 		};
 	if (training.algorithm !== "fedsgd") return { kind: "epochs" };
+	if (privacy.mechanism === "none" && isAutomatic({ training }))
+		return {
+			...batches,
+			sampling: { kind: "poisson", rate: exactSamplingRate(trainingRows) },
+			stepsPerRound: 1,
+		};
 	if (privacy.mechanism === "none" || privacy.unit === "client") return { kind: "gradient" };
 	if (privacy.correlation === "none")
 		return {

@@ -11,9 +11,11 @@ import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import { addGaussianOnGrid } from "../../../privacy/mechanisms/gaussian.ts";
 import type { GaussianSampler } from "../../../privacy/samplers/tableGaussian.ts";
 import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
+import { automaticSum, exactSamplingRate } from "../automatic/automaticRound.ts";
 import { type PrivacyChoice, personBounds, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import { boundedWeightOf } from "../plan/boundedWeight.ts";
+import { expectedBatchOf } from "../plan/declaredBatch.ts";
 import { fitsPublicBatch, maxSampleSize } from "../plan/recordReach.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { MAX_STEPS } from "../plan/updateLayout.ts";
@@ -71,14 +73,17 @@ export async function recordUpdate(
 	slots: Uint32Array | undefined,
 ): Promise<Values> {
 	const { spec, plan, trainer, compression, streamed } = site;
-	requireRoom(fitsPublicBatch(spec, trainingExamples(site)));
+	requireRoom(fitsPublicBatch(spec, trainingExamples(site), plan));
 	const norm = state.clippingNorm ?? privacy.clippingNorm;
 	const batch = streamed?.batches[0] ?? batchOf(site, chosenIn(site, privacy, round, slots));
-	const clipping = clippingOf(privacy.clipping, plan.model, norm);
-	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
+	const { model, columns } = plan;
 	// A keyed hash spreads records as evenly as random sampling. The rounding error is bounded only up to this
 	// size.
-	requireRoom(examples <= maxSampleSize(spec.training.expectedBatch ?? 0));
+	requireRoom(personCount(batch) <= maxSampleSize(expectedBatchOf(spec, plan)));
+	if (columns !== undefined)
+		return valuesOf(await automaticSum({ spec, model, columns }, trainer, state.automatic!, batch));
+	const clipping = clippingOf(privacy.clipping, model, norm);
+	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
 	// Selecting coordinates cannot lengthen a clipped gradient.
 	const sent = reduced(compression, valuesOf(sum));
 	if (state.clippingNorm === undefined) return sent;
@@ -223,7 +228,8 @@ export async function unprotectedUpdate(
 	const claimed = Math.min(rows, largest) / largest;
 	// Under a norm bound, the weight is applied together with the bound (robustUpdate.ts).
 	const share = weighsAlike(spec) ? 1 : claimed;
-	const { direction, cluster, steps, keep } = await runLocalSteps(site, round, state, own, plainSteps(site));
+	const { direction, cluster, steps, keep } =
+		(await automaticMean(site, state)) ?? (await runLocalSteps(site, round, state, own, plainSteps(site)));
 	const { sent, ...rest } = split(site, direction);
 	const factor = shrinkage(sent, boundOf(spec, state));
 	// Control variates are an unweighted mean over the participants.
@@ -233,6 +239,21 @@ export async function unprotectedUpdate(
 	weights[cluster] = weight;
 	if (layout.steps !== undefined) weights[layout.steps] = (weight * steps) / MAX_STEPS;
 	return { update, weights, own: keep(factor), ...rest };
+}
+
+/** Returns the automatic optimizer's mean over a sample, as the outcome of one local step; undefined with another optimizer. */
+async function automaticMean(site: RoundContext, { automatic }: GlobalState) {
+	const { spec, plan, train, trainer, streamed, own } = site;
+	const { model, columns } = plan;
+	if (columns === undefined) return undefined;
+	const batch = streamed?.batches[0] ?? batchOf(site, sampleExamples(train, exactSamplingRate(train.rows)));
+	const sum = await automaticSum({ spec, model, columns }, trainer, automatic!, batch);
+	return {
+		direction: scaled(valuesOf(sum), 1 / Math.max(1, batch.rows)),
+		cluster: 0,
+		steps: 1,
+		keep: () => own,
+	};
 }
 
 /**

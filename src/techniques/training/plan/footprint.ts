@@ -63,7 +63,8 @@ export function trainingFootprint(
 	// An attached trainer holds its rows itself.
 	const rowsEach = (spec.model.kind !== "trainer" && personBounds(spec.privacy)?.rowsPerPerson) || 1;
 	return (
-		rows * (model.inputs + 1) * FLOAT32 +
+		// The automatic optimizer copies a batch, which may be all records, and standardizes it.
+		(plan.columns === undefined ? 1 : 3) * rows * (model.inputs + 1) * FLOAT32 +
 		largestStep +
 		own +
 		momenta +
@@ -100,6 +101,8 @@ function besideParameters(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	const moments = (momentum > 0 ? 1 : 0) + (adaptive === undefined ? 0 : 1);
 	const { correlation, shared, layout, whole } = plan;
 	const values =
+		// Two float32 copies of the weights, the whitening and the moments.
+		(plan.columns === undefined ? 0 : shared.count + plan.columns.matrixLength + whole.length) +
 		(spec.training.algorithm === "scaffold" ? shared.count : 0) +
 		(KEEPING_THE_MEAN.has(spec.robustness?.mode) ? whole.length : 0) +
 		(correlation === undefined ? 0 : participationReach(correlation).releases * layout.update);

@@ -14,8 +14,10 @@ import {
 	correlationStrategy,
 	participationReach,
 } from "../../../privacy/correlatedNoise/strategy.ts";
+import { columnsOfSchema } from "../automatic/columns.ts";
 import { FINAL_RING } from "../evaluation/finalEvaluation.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
+import { isAutomatic } from "../job/automaticChoice.ts";
 import { jobSpecHash, type ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
@@ -26,6 +28,7 @@ import { sharedChoiceOf, validatesInputs } from "../robustness/robustnessChoice.
 import { type AllocationState, levelIn } from "./adaptiveNoise.ts";
 import { boundedWeightOf } from "./boundedWeight.ts";
 import { hashedCompression, planCompression } from "./compressionPlan.ts";
+import { declaredBatchOf } from "./declaredBatch.ts";
 import { planReports } from "./lossReports.ts";
 import { planLocalNoise } from "./noise/localNoisePlan.ts";
 import { withRoomForBound } from "./noise/sharedNoiseBound.ts";
@@ -49,7 +52,7 @@ export function modelOf(spec: ResolvedJobSpec): Model {
  *   `privacy.unreachable_target`: the specification cannot be run with these participants.
  */
 export function planTraining(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
-	const key = `${toHex(jobSpecHash(spec))}/${who.participants}/${who.corruption}/${knownShares(who)}/${who.minimumSurvivors}/${who.cohorts ?? 1}`;
+	const key = `${toHex(jobSpecHash(spec))}/${who.participants}/${who.corruption}/${knownShares(who)}/${who.minimumSurvivors}/${who.cohorts ?? 1}/${who.largestSize}`;
 	const known = recentPlans.get(key);
 	if (known !== undefined) return known;
 	const plan = newPlan(spec, who);
@@ -66,7 +69,8 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const model = modelOf(spec);
 	const { privacy, training } = spec;
 	const shared = sharedParametersOf(model, spec.personalization);
-	const whole = updateLayoutOf(spec, shared.count);
+	const columns = isAutomatic(spec) ? columnsOfSchema(spec.data.description) : undefined;
+	const whole = updateLayoutOf(spec, shared.count, columns);
 	const compression =
 		spec.compression === undefined ? undefined : planCompression(spec.compression, whole.length);
 	const count = "clipping" in privacy && privacy.clipping === "adaptive" ? 1 : 0;
@@ -87,6 +91,8 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 		correlation: privacy.mechanism === "distributed_gaussian" ? correlationOf(privacy, update) : undefined,
 		evaluations: Math.ceil(training.rounds / training.evaluateEveryRounds),
 		report: planReports(spec),
+		...(columns && { columns }),
+		...declaredBatchOf(spec, who),
 	};
 	requireValidatable(spec, who);
 	requireReputable(spec, who);

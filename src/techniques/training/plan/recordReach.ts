@@ -3,6 +3,7 @@
 import { ROTATION_ERROR } from "../../../learning/compression/rotation.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
 import { recordRate } from "../job/privacyChoice.ts";
+import { expectedBatchOf, type PlannedBatch } from "./declaredBatch.ts";
 
 /**
  * Bounds the relative error of a chunk's float32 sum: half a unit in the last place, times the rows in a
@@ -49,8 +50,9 @@ export function sampleTailOver(sites: number): number {
  * requires.
  * @param examples its training records or, with `unit: person`, persons
  */
-export function fitsPublicBatch({ privacy, training }: JobSpec, examples: number): boolean {
+export function fitsPublicBatch(spec: JobSpec, examples: number, plan: PlannedBatch = {}): boolean {
+	const { privacy, training } = spec;
 	if (privacy.mechanism === "none" || privacy.unit === "client") return true;
-	const batch = privacy.mechanism === "site_gaussian" ? training.localBatch : (training.expectedBatch ?? 0);
+	const batch = privacy.mechanism === "site_gaussian" ? training.localBatch : expectedBatchOf(spec, plan);
 	return examples * recordRate(privacy) <= batch;
 }

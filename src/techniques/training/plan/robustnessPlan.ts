@@ -4,6 +4,7 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
+import { howToAmend } from "../../../jobs/charterRule.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireChoiceFits } from "../robustness/robustAggregate.ts";
@@ -68,7 +69,7 @@ export function requireReputable(
 		);
 	if (participants - attackers < minimumSurvivors)
 		refuse(
-			`may leave ${participants - attackers} of ${participants} participants, fewer than the ${minimumSurvivors} that a sum needs. Lower aggregation.minimumSurvivors or the charter's minimumSurvivorFraction.`,
+			`may leave ${participants - attackers} of ${participants} participants, fewer than the ${minimumSurvivors} that a sum needs. Lower aggregation.minimumSurvivors or the charter's fraction. ${howToAmend("minimumSurvivorFraction")}`,
 		);
 }
 

@@ -1,7 +1,9 @@
 /** Plans robust aggregation under MPC (`robustness.mode: secret_sharing`): its limits, circuits and cost. */
+
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { howToAmend } from "../../../jobs/charterRule.ts";
 import type { JobPlan } from "../../../jobs/jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
 import type { Participation } from "../../../jobs/participation.ts";
@@ -135,7 +137,7 @@ export function planSharedRounds(
 	const corrupt = Math.max(attackers, corruption);
 	if (2 * corrupt >= sites)
 		refuse(
-			`hides updates from ${Math.ceil(sites / 2) - 1} of ${sites} participants, but the federation's charter assumes that ${corrupt} may be corrupt. Add participants.`,
+			`hides updates from ${Math.ceil(sites / 2) - 1} of ${sites} participants, but the federation's charter assumes that ${corrupt} may be corrupt. Add participants. ${howToAmend("assumedCorruptFraction")}`,
 		);
 	if (sites > MAX_PARTICIPANTS[rule])
 		refuse(

@@ -3,12 +3,14 @@ import type { Participation } from "../../../jobs/participation.ts";
 import type { Model } from "../../../learning/model.ts";
 import type { CorrelationStrategy } from "../../../privacy/correlatedNoise/strategy.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
+import type { Columns } from "../automatic/columns.ts";
 import type { EvaluationBudget } from "../evaluation/evaluationBudget.ts";
 import { type FinalEvaluationPlan, planFinalEvaluation } from "../evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
 import { type CompressionPlan, coordinatesPerMetric, type MetricPlan } from "./compressionPlan.ts";
+import type { PlannedBatch } from "./declaredBatch.ts";
 import type { ReportPlan } from "./lossReports.ts";
 import type { SharedRounds } from "./sharedRounds.ts";
 import type { UpdateLayout } from "./updateLayout.ts";
@@ -50,8 +52,10 @@ export interface RoundNoise {
 	readonly metricUnit: number;
 }
 
-export interface TrainingPlan {
+export interface TrainingPlan extends PlannedBatch {
 	readonly model: Model;
+	/** Present with the automatic optimizer. */
+	readonly columns?: Columns;
 	/** The size of one model. A clustered job has several. */
 	readonly parameterCount: number;
 	/** The parameters that are aggregated. */
@@ -106,6 +110,8 @@ export interface PlanOutline
 	extends Pick<
 		TrainingPlan,
 		| "model"
+		| "columns"
+		| "declaredBatch"
 		| "parameterCount"
 		| "shared"
 		| "participants"

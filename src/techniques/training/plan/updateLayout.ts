@@ -1,5 +1,6 @@
 /** The layout of an update before compression, and the units of its parts. */
 
+import { automaticLength, type Columns } from "../automatic/columns.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
 import { clustersOf } from "../job/personalizationChoice.ts";
 import type { TrainingChoice } from "../job/trainingChoice.ts";
@@ -20,8 +21,13 @@ export interface UpdateLayout {
 	readonly steps?: number;
 }
 
-/** @param shared the number of shared parameters in one model */
-export function updateLayoutOf(spec: JobSpec, shared: number): UpdateLayout {
+/**
+ * @param shared the number of shared parameters in one model
+ * @param columns present for the automatic optimizer, whose statistics may be longer than a gradient
+ */
+export function updateLayoutOf(spec: JobSpec, shared: number, columns?: Columns): UpdateLayout {
+	if (columns !== undefined)
+		return { shared, clusters: 1, length: automaticLength(columns, shared), weights: 1 };
 	const { privacy, training, personalization } = spec;
 	const clusters = clustersOf(personalization);
 	const scaffold = training.algorithm === "scaffold";

@@ -8,13 +8,7 @@ import { joined, sizeOf, writtenInto } from "../../../../crypto/encoding/bytePar
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import {
-	float32AsBytes,
-	float32InBytes,
-	float64FromBytes,
-	float64ToBytes,
-} from "../../../learning/littleEndian.ts";
+import { float32AsBytes, float32InBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
 import { initialParameters } from "../../../learning/model.ts";
 import {
 	decodeOptimizerState,
@@ -23,6 +17,13 @@ import {
 	optimizerStateParts,
 } from "../../../learning/optimizer.ts";
 import type { DecoderState } from "../../../privacy/correlatedNoise/decoder.ts";
+import {
+	type AutomaticState,
+	automaticStateSchema,
+	finiteVector,
+	initialAutomaticState,
+	storedAutomaticState,
+} from "../automatic/automaticState.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import {
@@ -37,6 +38,8 @@ import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
 
 export interface GlobalState {
+	/** With the automatic optimizer, what it has measured, and the weights that it trains. */
+	readonly automatic?: AutomaticState;
 	/** With `reputation`, each participant's score, in the job's order. */
 	readonly reputations?: Float64Array;
 	/** With `reputation`, the long-term deviation of each score, in the same order. */
@@ -100,6 +103,7 @@ export function initialState(
 		...("clipping" in privacy && privacy.clipping === "adaptive"
 			? { clippingNorm: privacy.clippingNorm }
 			: {}),
+		...(plan.columns && { automatic: initialAutomaticState(plan.model, plan.columns, base) }),
 		...initialNormBound(spec),
 		...(plan.correlation === undefined ? {} : { decoder: [] }),
 		...(plan.allocation === undefined ? {} : { allocation: initialAllocation(plan.allocation) }),
@@ -151,7 +155,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 	const { controlVariate, clusterLosses, normBound, lastAggregate, reputations, standings } = state;
 	const byMode =
 		reputations ?? lastAggregate ?? clippingNorm ?? decoder ?? allocation ?? normBound ?? compression;
-	const extended = (byMode ?? controlVariate ?? clusterLosses) !== undefined;
+	const extended = (byMode ?? controlVariate ?? clusterLosses ?? state.automatic) !== undefined;
 	const optimizerParts = optimizerStateParts(optimizer);
 	const rest = encodeCanonical({
 		...(clippingNorm === undefined ? {} : { clippingNorm }),
@@ -164,14 +168,13 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(reputations === undefined ? {} : { reputations: float64ToBytes(reputations) }),
 		...(standings === undefined ? {} : { standings: float64ToBytes(standings) }),
 		...(compression === undefined ? {} : { compression }),
+		...(state.automatic && { automatic: storedAutomaticState(state.automatic) }),
 	});
 	const header = Uint32Array.of(extended ? EXTENDED_MAGIC : PLAIN_MAGIC, parameters.length);
 	const plain = [words(header), float32AsBytes(parameters)];
 	if (!extended) return [...plain, ...optimizerParts];
 	return [...plain, words([sizeOf(optimizerParts)]), ...optimizerParts, rest];
 }
-
-const finiteVector = z.instanceof(Uint8Array).transform(float64FromBytes).refine(allFinite);
 
 const restSchema = z.strictObject({
 	clippingNorm: z.number().positive().optional(),
@@ -184,6 +187,7 @@ const restSchema = z.strictObject({
 	reputations: finiteVector.optional(),
 	standings: finiteVector.optional(),
 	compression: compressionStateSchema.optional(),
+	automatic: automaticStateSchema.optional(),
 });
 
 /**
@@ -223,6 +227,7 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				...(reputations === undefined ? {} : { reputations }),
 				...(standings === undefined ? {} : { standings }),
 				...(rest.data.compression === undefined ? {} : { compression: rest.data.compression }),
+				...(rest.data.automatic && { automatic: rest.data.automatic }),
 			};
 		}
 		default:

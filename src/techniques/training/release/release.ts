@@ -9,6 +9,7 @@ import { applyGradient } from "../../../learning/optimizer.ts";
 import { decodeRound } from "../../../privacy/correlatedNoise/decoder.ts";
 import { decodedValues } from "../../../privacy/fixedPoint.ts";
 import { part, type Values, valueAt, valuesOf, whole } from "../../../privacy/values.ts";
+import { afterAutomaticRound } from "../automatic/automaticRound.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
@@ -18,6 +19,7 @@ import { appendsSums } from "../job/statisticsChoice.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { allocationAfter } from "../plan/adaptiveNoise.ts";
 import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
+import { expectedBatchOf } from "../plan/declaredBatch.ts";
 import { noiseLevelOf } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
@@ -32,15 +34,21 @@ import { normBoundAfter, siteNormBound } from "./robustUpdate.ts";
 import { type RoundCompression, roundCompression } from "./roundCompression.ts";
 import { keptOfShared } from "./sharedUpdate.ts";
 
-export function applyRelease(
-	input: OpenedSum & {
-		readonly spec: ResolvedJobSpec;
-		readonly plan: TrainingPlan;
-		readonly state: GlobalState;
-		/** Whether the next state may overwrite the vectors of `state`. */
-		readonly inPlace?: boolean;
-	},
-): { state: GlobalState; metrics: RoundMetrics; leftOut?: readonly number[] } {
+interface Release extends OpenedSum {
+	readonly spec: ResolvedJobSpec;
+	readonly plan: TrainingPlan;
+	readonly state: GlobalState;
+	/** Whether the next state may overwrite the vectors of `state`. */
+	readonly inPlace?: boolean;
+}
+
+type Stepped = Pick<GlobalState, "parameters" | "optimizer" | "clusterLosses" | "automatic">;
+
+export function applyRelease(input: Release): {
+	state: GlobalState;
+	metrics: RoundMetrics;
+	leftOut?: readonly number[];
+} {
 	const { spec, plan, state, round, sum, survivors, inPlace } = input;
 	requireNoRetiredOptions(spec);
 	const { metrics: figures, weights } = takeMetrics(plan, sum);
@@ -62,13 +70,15 @@ export function applyRelease(
 	const aggregate = input.aggregate ?? robust?.mean;
 	const means = aggregate === undefined ? meansOf(plan, estimate, units) : valuesOf(aggregate);
 	const restored = compression?.restore(whole(means));
-	const clippingNorm = clippingNormAfter(spec, plan, state, estimate, publicDivisor(spec, survivors));
+	const clippingNorm = clippingNormAfter(spec, plan, state, estimate, publicDivisor(spec, plan, survivors));
 	const controlVariate = controlVariateAfter(spec, plan, state, estimate);
 	const reputation = reputationAfter(spec, state, () => whole(means), input.alignments, round);
 	const update = restored === undefined ? means : valuesOf(restored);
-	const { parameters, optimizer, clusterLosses } = appendsSums(spec)
-		? { ...state, parameters: withAppendedSum(spec, plan, state.parameters, estimate) }
-		: stateAfter(spec, plan, phase, state, update, inPlace);
+	const { parameters, optimizer, clusterLosses, automatic }: Stepped =
+		automaticStep(input, estimate, units[0]!) ??
+		(appendsSums(spec)
+			? { ...state, parameters: withAppendedSum(spec, plan, state.parameters, estimate) }
+			: stateAfter(spec, plan, phase, state, update, inPlace));
 	const { rounds } = spec.training;
 	const noise = plan.noise[noiseLevelOf(plan, round, rounds, state)]!;
 	const { metrics, loss } = curvePoint(spec, plan, noise, { round, figures, survivors });
@@ -79,6 +89,7 @@ export function applyRelease(
 			...(clippingNorm === undefined ? {} : { clippingNorm }),
 			...(controlVariate === undefined ? {} : { controlVariate }),
 			...(clusterLosses === undefined ? {} : { clusterLosses }),
+			...(automatic === undefined ? {} : { automatic }),
 			...decoded,
 			...normBoundAfter(spec, plan, state, input.norms),
 			...robust?.kept,
@@ -92,6 +103,24 @@ export function applyRelease(
 		metrics,
 		...(robust === undefined ? {} : { leftOut: robust.leftOut }),
 	};
+}
+
+/**
+ * Returns the step of the automatic optimizer; undefined if the job has another.
+ * @param unit turns a sum without noise into a mean
+ */
+function automaticStep(
+	{ spec, plan, state, round, survivors }: Release,
+	estimate: Values,
+	unit: number,
+): Stepped | undefined {
+	const { model, columns, noise, encoding } = plan;
+	const { parameters, optimizer, automatic } = state;
+	if (columns === undefined || automatic === undefined) return undefined;
+	const sigma = (noise[0]!.parameterSigma * Math.sqrt(survivors)) / encoding.scale;
+	const sums = whole(part(estimate, 0, plan.whole.length));
+	const total = { values: sigma === 0 ? sums.map((value) => value * unit) : sums, sigma, survivors };
+	return afterAutomaticRound({ spec, model, columns }, { parameters, optimizer, automatic }, total, round);
 }
 
 /** Decodes the sum to real units. Compression and correlated noise need the whole vector in memory. */
@@ -112,20 +141,25 @@ function releasedValues(
 }
 
 /** Returns the expected batch size or the number of survivors. The divisor never depends on records. */
-function publicDivisor({ privacy, training }: ResolvedJobSpec, survivors: number): number {
+function publicDivisor(
+	{ privacy, training }: ResolvedJobSpec,
+	plan: TrainingPlan,
+	survivors: number,
+): number {
 	const perRecord = privacy.mechanism === "distributed_gaussian" && privacy.unit !== "client";
-	return perRecord ? (training.expectedBatch ?? 1) : survivors;
+	return perRecord ? expectedBatchOf({ training }, plan) : survivors;
 }
 
 /** Returns, for each global model, the factor that turns its sum of updates into a mean. */
 function unitsOf(
 	spec: ResolvedJobSpec,
-	{ whole }: TrainingPlan,
+	plan: TrainingPlan,
 	phase: ClusterPhase,
 	state: GlobalState,
 	sums: { readonly weights: Float64Array; readonly survivors: number; readonly bounded: number },
 ): number[] {
 	const { privacy, aggregation } = spec;
+	const { whole } = plan;
 	const { clippingNorm = 1 } = state;
 	const { weights, survivors } = sums;
 	if (boundedWeightOf(spec) !== undefined)
@@ -135,7 +169,7 @@ function unitsOf(
 			// Cluster sizes would have to be noised and charged, so they are assumed to be equal.
 			const parted = phase === "parting" || phase === "apart" ? whole.clusters : 1;
 			// Adaptive clipping sums gradients in units of the norm of their round.
-			return (clippingNorm / publicDivisor(spec, survivors)) * parted;
+			return (clippingNorm / publicDivisor(spec, plan, survivors)) * parted;
 		}
 		const weight = weights[cluster]!;
 		// No participant had records or chose this model, so the sum is zero too.
@@ -168,7 +202,7 @@ function stateAfter(
 	state: GlobalState,
 	means: Values,
 	inPlace: boolean | undefined,
-): Pick<GlobalState, "parameters" | "optimizer" | "clusterLosses"> {
+): Stepped {
 	if (phase === "measured") {
 		const losses = whole(part(means, 0, plan.whole.clusters));
 		return { ...state, clusterLosses: Array.from(losses, (value) => value / LOSS_UNIT) };

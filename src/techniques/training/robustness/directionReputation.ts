@@ -14,7 +14,8 @@
  * because attackers may control the early aggregate and could get honest participants excluded for good.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { ascending, dot, medianOf, norm } from "./vectors.ts";
+import { dot } from "../../../statistics/matrices.ts";
+import { ascending, medianOf, norm } from "./vectors.ts";
 
 /** The decay of a moving average over about ten rounds. */
 const DECAY = 0.9;

@@ -1,5 +1,7 @@
 /** Trust scores from a small root dataset that is known to be clean (FLTrust: Cao et al. 2021). */
-import { dot, norm, requireVectors, type Vectors } from "./vectors.ts";
+
+import { dot } from "../../../statistics/matrices.ts";
+import { norm, requireVectors, type Vectors } from "./vectors.ts";
 
 /**
  * Scales each vector to the root update's norm and weights it by their cosine similarity, or by 0 if that is

@@ -37,12 +37,6 @@ export function norm(vector: Float64Array): number {
 	return Math.sqrt(squaredNorm(vector));
 }
 
-export function dot(one: Float64Array, other: Float64Array): number {
-	let sum = 0;
-	for (let i = 0; i < one.length; i++) sum += one[i]! * other[i]!;
-	return sum;
-}
-
 export function squaredDistance(one: Float64Array, other: Float64Array): number {
 	let sum = 0;
 	for (let i = 0; i < one.length; i++) {

@@ -1,5 +1,7 @@
 /** The number of contributors to a job's sums, and the minimum for a sum to be safe to reveal. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
+import { howToAmend } from "../../../jobs/charterRule.ts";
 import type { SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 
 /** The tolerance for products such as 10 * 1.1, which are integers apart from floating-point error. */
@@ -61,7 +63,7 @@ export function requireSafeCohort(cohort: {
 	if (contributors < needed) {
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`A round has ${contributors} contributions, but a sum needs at least ${needed} to hide each one if ${corruption} members are corrupt. Either ask for ${needed} or more (selection.size or strata, training.bufferSize), or add participants.`,
+			`A round has ${contributors} contributions, but a sum needs at least ${needed} to hide each one if ${corruption} members are corrupt. Either ask for ${needed} or more (selection.size or strata, training.bufferSize), or add participants.${corruption > 0 ? ` ${howToAmend("assumedCorruptFraction")}` : ""}`,
 			{ ...cohort, needed },
 		);
 	}

@@ -1,6 +1,7 @@
 /** Renders a model's importances and curves as SVG files, with notes on how to read them. */
 import { bottomAxis, SMALL_PRINT } from "../../../charts/axes.ts";
 import { MUTED, SERIES } from "../../../charts/colors.ts";
+import { FIGURE_WIDTH_PX, type Figure, pagedFigures, pagesOf } from "../../../charts/figure.ts";
 import { type Interval, linearScale, numberText, numberTicks } from "../../../charts/scales.ts";
 import { element, rectangle, svgDocument, text } from "../../../charts/svg.ts";
 import type { Captions } from "./captions.ts";
@@ -11,6 +12,10 @@ export const IMPORTANCES_FILE = "importances.svg";
 const MAX_BARS = 30;
 const PAGE = { columns: 3, panels: 12, most: 10 };
 const MARGIN_PX = 24;
+/** A report's pages are narrower than the exported images. */
+const REPORT = { columns: 2, panels: 6, effects: 60 };
+const DENSITY_NOTE =
+	"Grey bars and percentages show where the training records lie. Where they are few, an effect is uncertain.";
 
 /** Returns the file names of the pages of curves. */
 export function curveFiles(effects: readonly Effect[]): string[] {
@@ -28,6 +33,39 @@ export function picturesOf(effects: readonly Effect[], captions: Captions): Map<
 		[IMPORTANCES_FILE, importancesSvg(effects, captions)],
 		...curveFiles(effects).map((name, page) => [name, curvesSvg(effects, page, captions)] as const),
 	]);
+}
+
+/**
+ * Returns the importances and the curves as the figures of a report.
+ * @param effects in descending order of importance
+ */
+export function figuresOf(effects: readonly Effect[], captions: Captions): Figure[] {
+	if (effects.length === 0) return [];
+	const shown = effects.slice(0, REPORT.effects);
+	const title = `What each column adds to ${captions.score}`;
+	const pages = pagesOf(shown, REPORT.panels).map((page) => {
+		const height = Math.ceil(page.length / REPORT.columns) * PANEL.heightPx;
+		return svgDocument(title, FIGURE_WIDTH_PX, height, panelGrid(page, captions, REPORT.columns, 0));
+	});
+	const notes = [
+		...readingNotes(captions),
+		DENSITY_NOTE,
+		...(captions.outputs.length > SERIES.length
+			? [`A panel shows the ${SERIES.length} classes that it moves most.`]
+			: []),
+		...(shown.length < effects.length
+			? [`These are the ${shown.length} most important of ${effects.length} effects.`]
+			: []),
+	];
+	const importances = importancesSvg(effects, captions);
+	return [
+		{
+			title: "Importance of each column",
+			caption: "Longer bars move the prediction more.",
+			svg: importances,
+		},
+		...pagedFigures(title, notes.join(" "), pages),
+	];
 }
 
 /** Returns notes on how to interpret an effect. */
@@ -74,17 +112,21 @@ function curvesSvg(effects: readonly Effect[], page: number, captions: Captions)
 			: "";
 	const head = heading(title, width, [
 		...readingNotes(captions),
-		"Grey bars and percentages show where the training records lie. Where they are few, an effect is uncertain.",
+		DENSITY_NOTE,
 		`Effects ${first + 1} to ${first + shown.length} of ${effects.length}, by importance${classes}.`,
 	]);
-	const range = rangeOf(shown, captions);
-	const panels = shown.map((effect, i) => {
-		const x = MARGIN_PX + (i % PAGE.columns) * PANEL.widthPx;
-		const y = head.heightPx + Math.floor(i / PAGE.columns) * PANEL.heightPx;
-		return element("g", { transform: `translate(${x} ${y})` }, panelOf(effect, captions, range));
-	});
+	const panels = panelGrid(shown, captions, PAGE.columns, head.heightPx);
 	const height = head.heightPx + Math.ceil(shown.length / PAGE.columns) * PANEL.heightPx;
 	return svgDocument(title, width, height, [...head.elements, ...panels]);
+}
+
+function panelGrid(effects: readonly Effect[], captions: Captions, columns: number, topPx: number): string[] {
+	const range = rangeOf(effects, captions);
+	return effects.map((effect, i) => {
+		const x = MARGIN_PX + (i % columns) * PANEL.widthPx;
+		const y = topPx + Math.floor(i / columns) * PANEL.heightPx;
+		return element("g", { transform: `translate(${x} ${y})` }, panelOf(effect, captions, range));
+	});
 }
 
 /** Returns a common scale for a page, so that small effects look small. */

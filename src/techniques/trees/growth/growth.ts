@@ -26,6 +26,8 @@ const DROWNED_BELOW = 0.5;
  * The approximate weight of a record once the model fits. Splits are judged by weights, and leaves by counts.
  */
 const RECORD_WEIGHT = 0.2;
+/** Lengthens the steps under an assumed curvature, which does not shrink as the model fits. */
+const GRADIENT_STEP = 3.3;
 
 export function growthStep(table: Table, shape: Shape, state: TreeState): Step {
 	const sums = growthSums(table, shape, state);
@@ -95,16 +97,15 @@ function finished({ table, shape, sums: { grown, units }, sum, deviation }: Open
 	const { outputs } = table;
 	const read = (start: number, unit: number) =>
 		Array.from(sum.subarray(start, start + outputs), (value) => value / unit);
-	const summed = mapLeaves(
-		grown,
-		({ start }): LeafSums => ({
-			residual: read(start, units.residual),
-			curvature: read(start + outputs, units.curvature),
-			records: sum[start + 2 * outputs]! / units.records,
-		}),
-	);
+	const summed = mapLeaves(grown, ({ start }): LeafSums => {
+		const records = sum[start + 2 * outputs]! / units.records;
+		const curvature = shape.assumesCurvature
+			? new Array<number>(outputs).fill(records / outputs)
+			: read(start + outputs, units.curvature);
+		return { residual: read(start, units.residual), curvature, records };
+	});
 	return withValues(summed, {
-		stepSize,
+		stepSize: shape.assumesCurvature ? GRADIENT_STEP * stepSize : stepSize,
 		regularization: REGULARIZATION + (LEAF_DAMPING * deviation) / units.residual,
 		fewestRecords: Math.max(shape.minimumLeafRecords, (DROWNED_BELOW * deviation) / units.residual),
 	});

@@ -45,6 +45,14 @@ export interface GrowthSums extends Omit<Step, "next"> {
 
 /** How a round's budget is divided between the leaves and the split histograms. The shares add up to 1. */
 const SHARES = { residual: 0.425, curvature: 0.05, records: 0.025, splitResidual: 0.425, splitWeight: 0.075 };
+/** With many classes, noise makes the splits almost random at any share, so the leaves get most of it. */
+const SHARES_WITHOUT_CURVATURE = {
+	residual: 0.88,
+	curvature: 0,
+	records: 0.025,
+	splitResidual: 0.08,
+	splitWeight: 0.015,
+};
 
 export function growthSums(table: Table, shape: Shape, state: TreeState): GrowthSums {
 	const { outputs, spec, hasNoise } = table;
@@ -52,12 +60,13 @@ export function growthSums(table: Table, shape: Shape, state: TreeState): Growth
 	const clippingNorm = spec.privacy.mechanism === "none" ? 1 : spec.privacy.clippingNorm;
 	// A record is in one leaf, and in one cell of each column drawn for one bud of each growing tree.
 	const cellsOfRecord = hasNoise ? growing.length * shape.columnsPerSplit : 1;
+	const shares = shape.assumesCurvature ? SHARES_WITHOUT_CURVATURE : SHARES;
 	const units = {
-		residual: Math.sqrt(SHARES.residual) / clippingNorm,
-		curvature: Math.sqrt(SHARES.curvature),
-		records: onGrid(Math.sqrt(SHARES.records)),
-		splitResidual: Math.sqrt(SHARES.splitResidual / cellsOfRecord) / clippingNorm,
-		splitWeight: Math.sqrt(SHARES.splitWeight / cellsOfRecord),
+		residual: Math.sqrt(shares.residual) / clippingNorm,
+		curvature: Math.sqrt(shares.curvature),
+		records: onGrid(Math.sqrt(shares.records)),
+		splitResidual: Math.sqrt(shares.splitResidual / cellsOfRecord) / clippingNorm,
+		splitWeight: Math.sqrt(shares.splitWeight / cellsOfRecord),
 	};
 	const inCell = new Float64Array(outputs + 1);
 	return {

@@ -14,6 +14,8 @@ export interface Shape {
 	/** The maximum number of edges of an ordered column that a split tries. */
 	readonly cuts: number;
 	readonly minimumLeafRecords: number;
+	/** Whether leaves assume a curvature instead of measuring one for each class, which noise would drown. */
+	readonly assumesCurvature: boolean;
 }
 
 /**
@@ -22,6 +24,10 @@ export interface Shape {
  */
 const CUTS_WITH_NOISE = 3;
 const COLUMNS_WITH_NOISE = 8;
+/** Fewer columns leave each histogram more of the budget. Chosen on the development tables of `npm run bench -- untuned`. */
+const AUTOMATIC_COLUMNS = 3;
+/** With fewer classes, measured curvatures and splits are worth their budget. */
+const MANY_CLASSES = 10;
 const DEPTH_BY_LEAF = 10;
 
 /** One tree serves all classes, and needs more leaves for many of them. */
@@ -31,11 +37,14 @@ function defaultSize({ hasNoise, task }: Table): { depth: number; leaves: number
 }
 
 export function shapeOf(table: Table, model: BoostedTrees): Shape {
-	const { columns, hasNoise } = table;
+	const { columns, hasNoise, outputs } = table;
+	const isAutomatic = hasNoise && model.growth === "automatic";
+	const assumesCurvature = isAutomatic && outputs >= MANY_CLASSES;
+	const automaticColumns = assumesCurvature ? 1 : AUTOMATIC_COLUMNS;
+	const columnsWithNoise = isAutomatic ? automaticColumns : COLUMNS_WITH_NOISE;
 	const size = (model.depth ?? model.leaves) === undefined ? defaultSize(table) : model;
 	const { depth = DEPTH_BY_LEAF, leaves: most = 1 << depth } = size;
-	const { columnsPerSplit = hasNoise ? COLUMNS_WITH_NOISE : Math.ceil(2 * Math.sqrt(columns.length)) } =
-		model;
+	const { columnsPerSplit = hasNoise ? columnsWithNoise : Math.ceil(2 * Math.sqrt(columns.length)) } = model;
 	const stages: number[] = [];
 	let leaves = 1;
 	while (stages.length < depth && leaves < most) {
@@ -49,6 +58,7 @@ export function shapeOf(table: Table, model: BoostedTrees): Shape {
 		columnsPerSplit: Math.min(columnsPerSplit, columns.length),
 		cuts: hasNoise ? CUTS_WITH_NOISE : Infinity,
 		minimumLeafRecords: model.minimumLeafRecords,
+		assumesCurvature,
 	};
 }
 

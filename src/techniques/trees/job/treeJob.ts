@@ -7,9 +7,9 @@ import type { DatasetSchema } from "../../../data/schema.ts";
 import {
 	cohortSize,
 	jobDescription,
-	jobName,
 	minimumSurvivors,
 	phaseTimeoutMs,
+	trainingName,
 } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import {
@@ -19,10 +19,12 @@ import {
 	sitesPerPerson,
 	unitContradiction,
 } from "../../../jobs/keys/privacyUnit.ts";
+import { recordCap } from "../../../jobs/keys/recordCap.ts";
 import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
+import type { Participation } from "../../../jobs/participation.ts";
 import { finalEvaluationShare } from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
-import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
+import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
 
 export { TREE_KINDS } from "../../../learning/treeKinds.ts";
@@ -31,6 +33,10 @@ const MAX_BINS = 256;
 const MAX_PAIRS = 64;
 /** A person's rows share one record's weight, so more rows cost time but hardly any noise. */
 const DEFAULT_ROWS_PER_PERSON = 32;
+const USUAL_CAP = 100_000;
+const MAX_RECORDS_PER_SITE = 1e9;
+/** The value of `data.maximumRecordsPerSite` that leaves the cap to the sizes that participants declare. */
+export const DECLARED_CAP = "declared";
 
 const bins = z
 	.strictObject({
@@ -103,6 +109,12 @@ const modelSchema = z.discriminatedUnion("kind", [
 			.describe(
 				"The number of columns sampled for each split. Defaults to 8 with noise, and otherwise to twice the square root of the number of columns.",
 			),
+		growth: z
+			.enum(["fixed", "automatic"])
+			.optional()
+			.describe(
+				"With noise, `automatic` samples 3 columns for each split. For ten classes or more it samples 1, spends most of the budget on the leaves, and takes gradient steps instead of Newton steps. It is the default of a job with noise that leaves out `privacy.mechanism` or `privacy.delta`, and `fixed` is that of any other.",
+			),
 		minimumLeafRecords: z
 			.int()
 			.min(1)
@@ -123,13 +135,15 @@ const samplingRate = z
 	.describe("The probability that a record, or a person with `unit: person`, is sampled for a round.");
 const noised = {
 	epsilon: z.number().min(0.01).max(100).describe("The epsilon of the differential privacy guarantee."),
-	delta: z.number().positive().max(1e-2).describe("The delta of the guarantee, such as 1e-6."),
+	delta: z.number().positive().max(1e-2).default(1e-6).describe("The delta of the guarantee."),
 	clippingNorm: z
 		.number()
 		.min(0.05)
 		.max(10)
 		.default(0.5)
-		.describe("The L2 bound on one record's residual. A completely wrong class has a residual of 1."),
+		.describe(
+			"The L2 bound on one record's residual. A completely wrong class has a residual of 1. For `boosted_trees`, the default is 0.25 if the job leaves out `mechanism` or `delta`.",
+		),
 	samplingRate,
 	rowsPerPerson: rowsPerPerson.describe(
 		`With \`unit: person\`, the maximum number of a person's rows in a round, drawn anew at random; ${DEFAULT_ROWS_PER_PERSON} by default.`,
@@ -141,6 +155,7 @@ const privacySchema = z.discriminatedUnion("mechanism", [
 	z.strictObject({
 		mechanism: z
 			.literal("distributed_gaussian")
+			.default("distributed_gaussian")
 			.describe(
 				"Distributed differential privacy: each participant adds a share of the noise under secure aggregation.",
 			),
@@ -162,17 +177,15 @@ const privacySchema = z.discriminatedUnion("mechanism", [
 ]);
 
 export const treeJobSchema = z.strictObject({
-	name: jobName,
-	technique: z.literal("federated_learning"),
+	name: trainingName,
+	technique: federatedLearning,
 	description: jobDescription,
 	data: describedData.extend({
 		maximumRecordsPerSite: z
-			.int()
-			.min(100)
-			.max(1e9)
-			.default(100_000)
+			.union([z.int().min(100).max(MAX_RECORDS_PER_SITE), z.literal(DECLARED_CAP)])
+			.default(USUAL_CAP)
 			.describe(
-				"A public upper bound on each organization's training records, or persons with `privacy.unit: person`. It determines the integer scale of the sums.",
+				"A public upper bound on each organization's training records, or persons with `privacy.unit: person`. It determines the integer scale of the sums. `declared` uses the largest public size among the participants, and is the default of a job with noise that leaves out `privacy.mechanism` or `privacy.delta`.",
 			),
 	}),
 	model: modelSchema,
@@ -212,6 +225,13 @@ export const treeJobSchema = z.strictObject({
 
 export type TreeJob = z.infer<typeof treeJobSchema>;
 export type ResolvedTreeJob = TreeJob & { data: { description: DatasetSchema } };
+
+/** Returns the most training records or persons at one participant; without `who`, the most in any federation. */
+export function treeRecordCap({ data }: TreeJob, who?: Participation): number {
+	const { maximumRecordsPerSite: cap } = data;
+	if (cap !== DECLARED_CAP) return cap;
+	return who === undefined ? MAX_RECORDS_PER_SITE : recordCap(undefined, who, USUAL_CAP);
+}
 
 /** Returns the limits on a person's contribution, if the person is the unit of privacy. */
 export function treePersonBounds({ privacy }: TreeJob): PersonBounds | undefined {

@@ -11,6 +11,7 @@ import type { Evaluation } from "../../../learning/trainer.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import { binned } from "../bins/binnedRecords.ts";
 import type { Table } from "../job/table.ts";
+import { treeRecordCap } from "../job/treeJob.ts";
 import { addScores, applyLink } from "../model/treeModel.ts";
 import { type Example, gridFor, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
 import { decodeTree, type TreeState } from "../state/treeState.ts";
@@ -46,7 +47,7 @@ export class Examples {
 		const { labels } = this.#records;
 		const { centre, spread } = state.output;
 		const [residual, curvature] = [new Float64Array(outputs), new Float64Array(outputs)];
-		const grid = gridFor(person?.rowsPerPerson ?? 1, spec.data.maximumRecordsPerSite);
+		const grid = gridFor(person?.rowsPerPerson ?? 1, treeRecordCap(spec));
 		const example: Example = {
 			bins: this.#bins,
 			offset: 0,

@@ -24,7 +24,7 @@ import {
 	releasesPerPerson,
 	sitesOf,
 } from "../../../privacy/planning/severalSites.ts";
-import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
+import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
 import { divideEvaluationBudget, isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import {
 	type FinalEvaluationPlan,
@@ -40,7 +40,7 @@ import {
 } from "../../training/plan/lossReports.ts";
 import { maxSampleSize } from "../../training/plan/recordReach.ts";
 import { tableOf } from "../job/table.ts";
-import type { ResolvedTreeJob } from "../job/treeJob.ts";
+import { type ResolvedTreeJob, treeRecordCap } from "../job/treeJob.ts";
 import { evaluates, largestStep } from "../rounds/schedule.ts";
 import type { StepSize } from "../state/step.ts";
 
@@ -82,7 +82,7 @@ const ROUNDING_MARGIN = 1 + 2 ** -4;
 
 /** @throws AlthingError `job.model_mismatch`, `job.invalid`, `privacy.no_headroom`, `privacy.no_honest_noise` */
 export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
-	const records = spec.data.maximumRecordsPerSite;
+	const records = treeRecordCap(spec, who);
 	const sampled = Math.min(records, maxSampleSize(records * spec.privacy.samplingRate));
 	const report = planReports(spec);
 	const [ofStep, ofEvaluation] = multipliersOf(spec);
@@ -153,7 +153,7 @@ function planPart(
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`The noisy sums of ${participants} participants with up to ${spec.data.maximumRecordsPerSite} records each do not fit ${MODULUS_BITS} bits. Lower data.maximumRecordsPerSite, or raise privacy.epsilon.`,
+		`The noisy sums of ${participants} participants with up to ${treeRecordCap(spec, who)} records each do not fit ${MODULUS_BITS} bits. Lower data.maximumRecordsPerSite, or raise privacy.epsilon.`,
 		{ participants },
 	);
 }
@@ -164,13 +164,7 @@ function requireRoomInDelta(spec: ResolvedTreeJob, plan: TreePlan, who: Particip
 	if (privacy.mechanism === "none") return;
 	// For a person at several participants, a round's step and its evaluation are charged to the same budget.
 	const charges = training.rounds * (sitesOf(privacy) > 1 ? 2 : 1);
-	const slack = charges * slackOfRound(privacy, plan, who, MAX_SAMPLER_DISTANCE);
-	if (slack <= DELTA_RESERVE * privacy.delta) return;
-	throw new AlthingError(
-		"job.invalid",
-		`At epsilon ${privacy.epsilon}, a delta of ${privacy.delta} cannot be guaranteed. The noise sampler's error alone is ${slack.toPrecision(2)}, and may use only a hundredth of delta. Lower privacy.epsilon or raise privacy.delta.`,
-		{ slack },
-	);
+	requireSlackFits(privacy, charges * slackOfRound(privacy, plan, who, MAX_SAMPLER_DISTANCE));
 }
 
 function slackOfRound(

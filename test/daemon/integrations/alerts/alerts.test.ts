@@ -91,7 +91,7 @@ it.skipIf(isSkipped)("tells every route of a spent budget, over two kills", { ti
 	});
 	const { laws } = await node.call("compliance.status", { laws: ["gdpr"] });
 	const check = laws[0]?.controls.flatMap(({ checks }) => checks).find(({ id }) => id === "alerts.tested");
-	expect(check?.finding).toBe("Fails for anonymous: its test failed (egress.unreachable).");
+	expect(check?.finding).toBe("Alert route “anonymous” failed its last test.");
 	const log = JSON.stringify(await node.call("audit.entries", { from: 0, limit: 1000 }));
 	expect(log).toContain(`smtp+starttls://127.0.0.1:${mail.route.port}`);
 	const { code, stderr } = await node.stop();

@@ -6,6 +6,7 @@ import type { ModelDetail } from "../../../../node/api/jobs/models.ts";
 import { mlflowConfig } from "../../../../node/config/mlflow.ts";
 import type { IntegrationParts } from "../../../../node/integrations/integration.ts";
 import { MlflowTracking } from "../../../../node/integrations/mlflow/tracking.ts";
+import { Connector } from "../../../../node/outbound/connector.ts";
 import { EventHub } from "../../../../node/rpc/events.ts";
 import { catalog } from "../../../../src/data/catalog.ts";
 
@@ -67,6 +68,7 @@ export class ScriptedNode {
 		};
 		const parts = {
 			directory: this.#directory,
+			connector: new Connector(),
 			signal: stopping.signal,
 			log: { warn() {} },
 			rpcAs: () => rpc,

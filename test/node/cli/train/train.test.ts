@@ -72,6 +72,20 @@ it.each([
 	});
 });
 
+it.each<[string, string, Partial<TrainOptions>]>([
+	["measures the schema", "train.charge", {}],
+	["counts the records", "query.ask", { bounds: ["age=0,110"], categories: ["y=no,yes"] }],
+])("logs the purpose before it %s", TEST, async (_, firstUse, flags) => {
+	const stated: unknown[] = [];
+	const answers: Answers = {
+		"processing.state": ({ statement }) => void stated.push(statement),
+		[firstUse]: failing("train.used"),
+	};
+	const training = trainWith(answers, undefined, { ...flags, purpose: "Research" });
+	await expect(training).rejects.toMatchObject({ code: "train.used" });
+	expect(stated).toEqual([{ purpose: "Research" }]);
+});
+
 it("reads a file with a given schema in passes where it does not fit the memory limit", TEST, async () => {
 	let isStreamed = false;
 	const answers: Answers = {
@@ -108,8 +122,11 @@ it(
 			where: ["age:30..60"],
 		};
 		await expect(trainWith(answers, undefined, flags)).rejects.toMatchObject({ code: "job.reached" });
-		// The noisy count is 3,000. The whole file would get 500 rounds.
-		expect(submitted).toMatchObject({ data: { where: "age between 30 and 60" }, training: { rounds: 120 } });
+		// The noisy count is 3,000. The whole file would get a sampling rate of 0.13.
+		expect(submitted).toMatchObject({
+			data: { where: "age between 30 and 60" },
+			privacy: { samplingRate: 0.2 },
+		});
 	},
 );
 

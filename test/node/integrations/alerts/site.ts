@@ -6,6 +6,7 @@ import { onTestFinished, vi } from "vitest";
 import type { LocalRpc } from "../../../../node/api/localRpc.ts";
 import { alertsConfig } from "../../../../node/config/alerts.ts";
 import { Alerts } from "../../../../node/integrations/alerts/alerts.ts";
+import { Connector } from "../../../../node/outbound/connector.ts";
 import type { MethodName } from "../../../../node/rpc/methods/index.ts";
 import { openStore } from "../../../../node/store/index.ts";
 import type { NewEntry } from "../../../../src/audit/entry.ts";
@@ -45,7 +46,7 @@ export function spent(epsilonSpent: number, changes = {}): Answers {
 	return { "budget.tree": { accounts: [{ ...account, ...changes }] } };
 }
 
-export async function openSite(routes: object[] = [], earlier: NewEntry[] = []) {
+export async function openSite(routes: object[] = [], earlier: NewEntry[] = [], connector = new Connector()) {
 	vi.useFakeTimers({ toFake: ["Date", "performance"], now: new Date("2030-03-01T01:00:00Z") });
 	const directory = await mkdtemp(join(tmpdir(), "althing-alerts-"));
 	await writeFile(join(directory, "secret"), `${SECRET}\n`, { mode: 0o600 });
@@ -56,6 +57,7 @@ export async function openSite(routes: object[] = [], earlier: NewEntry[] = []) 
 	const open = (configured: object[]) =>
 		Alerts.open(alertsConfig.parse({ routes: configured }).routes, {
 			directory,
+			connector,
 			store,
 			signal: stopping.signal,
 			rpcAs: () => ({ call }) as unknown as LocalRpc,

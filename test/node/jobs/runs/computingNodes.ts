@@ -58,6 +58,9 @@ export class ComputingNodes {
 	readonly nodes: Node[] = [];
 	readonly fatal: unknown[] = [];
 	readonly #charter: Charter;
+	/** Added to the nodes' clocks. */
+	skippedMs = 0;
+	#current: Charter | undefined;
 	readonly #world = new SimulatedWorld({ clock: realClock, seed: 1 });
 	readonly #registries: Datasets[] = [];
 	#directory = "";
@@ -149,6 +152,7 @@ export class ComputingNodes {
 			charter: this.#charter,
 			directory: this.#directory,
 			technique,
+			nowMs: () => performance.now() + this.skippedMs,
 			datasets: {
 				get,
 				forAdmission: get,
@@ -174,7 +178,13 @@ export class ComputingNodes {
 			const records = new Map<string, Uint8Array[]>();
 			for await (const { kind, body } of store.journal.replay())
 				records.set(kind, [...(records.get(kind) ?? []), body]);
-			return Jobs.open({ ...options, datasets, records, policy: inForce });
+			return Jobs.open({
+				...options,
+				charter: () => this.#current ?? this.#charter,
+				datasets,
+				records,
+				policy: inForce,
+			});
 		};
 		this.nodes.push({ jobs: await open(), open, store, budgets, network: options.network, policy: inForce });
 	}
@@ -185,6 +195,17 @@ export class ComputingNodes {
 		await node.jobs.stop();
 		whileStopped();
 		this.nodes[place] = { ...node, jobs: await node.open() };
+	}
+
+	/** Puts a charter in force that lacks a member, and cuts its links. Running nodes need `charterChanged`. */
+	expel(place: number): void {
+		const { peer } = this.keys[place]!;
+		const members = this.#charter.members.filter((one) => one.peer !== peer);
+		this.#current = { ...this.#charter, version: this.#charter.version + 1, members };
+		this.#world.partition(
+			[peer],
+			members.map((one) => one.peer),
+		);
 	}
 
 	/** At the first node. */

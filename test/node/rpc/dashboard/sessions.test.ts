@@ -33,6 +33,19 @@ describe("dashboard sessions", () => {
 		expect(() => sessions.createLink(ANN, role)).toThrow("may not open the dashboard");
 	});
 
+	it("of people who sign in need no token, and are limited to 1000", { tags: "slow" }, async () => {
+		isLive = false;
+		const enter = (n: number) =>
+			sessions.signIn({ caller: { ...ANN, tokenId: `sso:${n}` }, issuer: "i", subject: `${n}` });
+		const outcomes = await Promise.allSettled(Array.from({ length: 1001 }, (_, n) => enter(n)));
+		expect(outcomes.filter(({ status }) => status === "rejected")).toMatchObject([
+			{ reason: { code: "dashboard.too_many_sessions" } },
+		]);
+		expect(sessions.list()).toHaveLength(1000);
+		minutes = 15;
+		expect(sessions.find(await enter(0))).toBeDefined();
+	});
+
 	it("come of a link for five minutes", async () => {
 		const [early, late] = [link(), link()];
 		minutes = 4.9;

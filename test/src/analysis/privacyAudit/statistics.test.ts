@@ -12,12 +12,8 @@ import {
 	oneRunGaussianEpsilonLower,
 	refutesTradeoff,
 } from "../../../../src/analysis/privacyAudit/oneRunTradeoff.ts";
-import {
-	epsilonOfMu,
-	gaussianMu,
-	normalCdf,
-	normalQuantile,
-} from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
+import { epsilonOfMu, gaussianMu } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
+import { normalCdf, normalQuantile } from "../../../../src/statistics/normal.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../../sampleSize.ts";
 import { vectors } from "../../privacy/vectors.ts";

@@ -87,7 +87,7 @@ describe("records of processing and disclosures", () => {
 		);
 		const { impact } = await registers([added("heart"), ...bare, ...trained("noised", "heart")]);
 		expect(impact[0]?.items.map(({ finding }) => finding)).toContain(
-			"Differential privacy in 1 of 2 jobs. No epsilon bounds what these reveal: bare.",
+			"Differential privacy was used in 1 of 2 jobs. No epsilon bounds what is revealed by “bare”.",
 		);
 	});
 

@@ -1,14 +1,18 @@
 /** Disclosure statements in compliance reports. */
+
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { readFonts } from "../../../../node/compliance/reporting/fonts.ts";
+import { readFonts } from "../../../../node/workers/pdfFonts.ts";
 import { shippedJobs } from "../../../../scripts/disclosureTables.ts";
 import { LAWS } from "../../../../src/audit/declarations/laws.ts";
 import { encodeEntry, type FactsOf, type NewEntry } from "../../../../src/audit/entry.ts";
+import { fullText } from "../../../../src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
-import { recipeIn, WORDING } from "../../../../src/compliance/reporting/recipe.ts";
+import { type Recipe, recipeIn } from "../../../../src/compliance/reporting/recipe.ts";
 import { render } from "../../../../src/compliance/reporting/render.ts";
 import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
+import { shownStatement } from "../../../../src/compliance/reporting/sections/statements.ts";
+import { WORDING } from "../../../../src/compliance/wordings.ts";
 import { added, logOf, trained } from "./story.ts";
 
 const JOBS = shippedJobs();
@@ -60,7 +64,8 @@ describe("a report's wording", () => {
 		[undefined, "No data set stayed registered", "No dataset stayed registered"],
 		[undefined, "nobody has stated retainUntil", "retainUntil not stated"],
 		[WORDING, "No dataset stayed registered", "Data set"],
-		[WORDING, "retainUntil not stated", "nobody has stated"],
+		[2, "retainUntil not stated", "nobody has stated"],
+		[WORDING, "lacks a statement of its retention date", "retainUntil"],
 		[WORDING, "guarantees differential privacy", "promises differential privacy"],
 	] as const)("follows version %s of its recipe", async (wording, present, absent) => {
 		const file = await fileOf(entries, wording === undefined ? {} : { wording });
@@ -74,6 +79,8 @@ describe("a report's wording", () => {
 	it.each([
 		[2, "html", "f9eb9819f45d3786"],
 		[2, "json", "783685768d72932d"],
+		[3, "html", "3e4590709bc6a6eb"],
+		[3, "json", "c60460a06627165e"],
 	] as const)("is frozen in version %s, as %s", async (wording, format, hash) => {
 		const file = await fileOf(entries, { format, wording });
 		expect(createHash("sha256").update(file).digest("hex").slice(0, 16)).toBe(hash);
@@ -86,12 +93,12 @@ describe("a report's wording", () => {
 		const name = "dataset or data set";
 		const html = (await fileOf([added(name)], wording === undefined ? {} : { wording })).toString();
 		expect(html).toContain(`${label} ${name}`);
-		expect(html).toContain(`${name}: `);
+		expect(html).toContain(wording === undefined ? `${name}: ` : `“${name}” lacks`);
 		expect(html).not.toMatch(/dataset or dataset|data set or data set/);
 	});
 
 	it("cannot be a version that this release does not know", async () => {
-		await expect(fileOf(entries, { wording: 3 as never })).rejects.toThrow("wording");
+		await expect(fileOf(entries, { wording: 4 as never })).rejects.toThrow("wording");
 	});
 });
 
@@ -104,15 +111,15 @@ describe("a report of a log with statements", () => {
 	];
 
 	it("says what a job with an epsilon reveals exactly, and to whom", async () => {
-		const html = (await fileOf(entries, { format: "html" })).toString();
+		const html = (await fileOf(entries, { format: "html", wording: WORDING })).toString();
 		for (const text of [
 			"What the jobs reveal",
 			"partly exact, no differential privacy",
 			"which of your records all other participants with data also hold",
 			"up to 1,000,000 keys",
 			"The log has no statement for 1 other job",
-			"Epsilon does not cover what these reveal exactly: joined.",
-			"it also has exact disclosures",
+			"Epsilon does not cover the exact results of “joined”.",
+			"reveals some exact results besides those with differential privacy",
 		])
 			expect(html).toContain(text);
 		expect(html).not.toContain("<Ward B>");
@@ -122,6 +129,21 @@ describe("a report of a log with statements", () => {
 		const html = (await fileOf(noised, { format: "html" })).toString();
 		expect(html).toContain("What the jobs reveal");
 		expect(html).not.toMatch(/exact, no differential privacy|exact disclosures|Revealed exactly/);
+	});
+
+	it("shows no key of a job file, for any shipped job", { tags: "slow" }, () => {
+		const recipe = { wording: WORDING } as Recipe;
+		const texts = JOBS.map(({ name }) => shownStatement(recipe, statementOf(name))).flatMap(
+			({ statusReason = "", items }) => [
+				statusReason,
+				...items.flatMap((item) => [fullText(item), item.to, item.protectionText, ...item.assumes]),
+			],
+		);
+		expect(texts).toContainEqual(expect.stringContaining("Robustness mode “norm bound”"));
+		// Columns keep their names.
+		expect(texts).toContainEqual(expect.stringContaining("area_mean"));
+		const keys = /[a-z]_[a-z]|[a-z][A-Z]|[a-z]{2}\.[a-z]| f /;
+		expect(texts.filter((text) => keys.test(text.replace(/\w+_(mean|pressure)/g, "")))).toEqual([]);
 	});
 
 	it("lists exact items in the table of jobs", async () => {

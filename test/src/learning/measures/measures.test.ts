@@ -10,7 +10,7 @@ import { type Estimated, estimated, gap } from "../../../../src/learning/measure
 import { Tally } from "../../../../src/learning/measures/tally.ts";
 import type { Measures } from "../../../../src/learning/measures/testMetrics.ts";
 import { type TestMetrics, testMetricsOf } from "../../../../src/learning/measures/testMetrics.ts";
-import { normalQuantile } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
+import { normalQuantile } from "../../../../src/statistics/normal.ts";
 
 const reference: {
 	cases: (Predictions & { measures: Record<keyof Measures, number> })[];

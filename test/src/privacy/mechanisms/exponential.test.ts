@@ -6,7 +6,8 @@ import {
 } from "../../../../src/privacy/mechanisms/exponentialWeights.ts";
 import { ExactSelection } from "../../../../src/privacy/mechanisms/selection.ts";
 import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { FALSE_ALARM_RATE, upperGamma } from "../goodnessOfFit.ts";
+import { upperGamma } from "../../../../src/statistics/gamma.ts";
+import { FALSE_ALARM_RATE } from "../goodnessOfFit.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 import { exponentialLaw } from "./exponentialLaw.ts";
 import { worstRatio } from "./worstRatio.ts";

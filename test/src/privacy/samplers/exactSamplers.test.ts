@@ -10,7 +10,8 @@ import { sampleExactGaussian } from "../../../../src/privacy/samplers/exactGauss
 import { poisson } from "../../../../src/privacy/samplers/poisson.ts";
 import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
 import { exactFraction } from "../../../../src/privacy/samplers/rational.ts";
-import { FALSE_ALARM_RATE, testSamples, upperGamma } from "../goodnessOfFit.ts";
+import { upperGamma } from "../../../../src/statistics/gamma.ts";
+import { FALSE_ALARM_RATE, testSamples } from "../goodnessOfFit.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 import { vectors } from "../vectors.ts";
 

@@ -10,7 +10,8 @@ import {
 	tableGaussian,
 } from "../../../../src/privacy/samplers/tableGaussian.ts";
 import { wasmNoise } from "../../../../src/privacy/samplers/wasmNoise.ts";
-import { FALSE_ALARM_RATE, testSamples, upperGamma } from "../goodnessOfFit.ts";
+import { upperGamma } from "../../../../src/statistics/gamma.ts";
+import { FALSE_ALARM_RATE, testSamples } from "../goodnessOfFit.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 
 /** Values that the kernel makes at once. */

@@ -6,7 +6,7 @@
  * to a thousandth. Below about a thousand records, their steps reveal d and n.
  */
 import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { normalTail } from "../../../../privacy/accounting/numerics/normal.ts";
+import { normalTail } from "../../../../statistics/normal.ts";
 import { countInputs } from "../../arithmetic/bounds.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import type { Opened, Program } from "../../program.ts";

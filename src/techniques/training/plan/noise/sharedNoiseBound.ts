@@ -8,6 +8,7 @@ import { isModulusBits } from "../../../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { clipsExamples } from "../../job/privacyChoice.ts";
+import { expectedBatchOf } from "../declaredBatch.ts";
 import { maxSampleSize } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 
@@ -32,10 +33,11 @@ export const PROOF_TAIL = 1e-13;
 /** Returns the bound in integer units. */
 export function sharedNoiseBound(
 	{ privacy, training }: Pick<ResolvedJobSpec, "privacy" | "training">,
-	{ encoding, layout, noise }: Pick<TrainingPlan, "encoding" | "layout" | "noise">,
+	plan: Pick<TrainingPlan, "encoding" | "layout" | "noise" | "declaredBatch">,
 ): number {
+	const { encoding, layout, noise } = plan;
 	// One participant may hold all of a round's records.
-	const units = clipsExamples(privacy) ? maxSampleSize(training.expectedBatch ?? 0) : 1;
+	const units = clipsExamples(privacy) ? maxSampleSize(expectedBatchOf({ training }, plan)) : 1;
 	const deviation = Math.max(...noise.map(({ parameterSigma }) => parameterSigma));
 	const root = Math.sqrt(layout.update);
 	return CERTAINTY * (units * encoding.sensitivity + root + deviation * (root + SHARE_TAIL));

@@ -28,8 +28,9 @@ import { levelOf, type ScheduledLevel, scheduledLevels } from "../../job/noiseSc
 import type { SharedNoise } from "../../job/privacyChoice.ts";
 import { planAllocation } from "../adaptiveNoise.ts";
 import { rangeOfCoordinates } from "../compressionPlan.ts";
+import { expectedBatchOf } from "../declaredBatch.ts";
 import { SHARED_EVALUATION } from "../lossReports.ts";
-import { reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
+import { maxSampleSize, reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "../trainingPlan.ts";
 
@@ -58,7 +59,7 @@ export function planSharedNoise(
 			? allocatedLevels(privacy, allocation!.multipliers, outline)
 			: scheduledNoise(privacy, scheduledLevels({ kind, ratio }, training.rounds), outline, training);
 	const multipliers = levels.map(({ noiseMultiplier }) => noiseMultiplier);
-	const batch = privacy.unit === "client" ? who.participants : (training.expectedBatch ?? 1);
+	const batch = privacy.unit === "client" ? who.participants : expectedBatchOf({ training }, outline);
 	const withinUnit = privacy.clipping === "adaptive" ? unitOfCount(Math.min(...multipliers), batch) : 0;
 	if (outline.compression !== undefined) requireRoomInDelta(privacy.delta, training.rounds);
 	const reach = reachOf(privacy, outline, batch, withinUnit);
@@ -272,7 +273,7 @@ function clientLevels(
  */
 function reachOf(
 	privacy: SharedNoise,
-	{ correlation, compression }: Pick<PlanOutline, "correlation" | "compression">,
+	{ correlation, compression, columns }: Pick<PlanOutline, "correlation" | "compression" | "columns">,
 	batch: number,
 	withinUnit: number,
 ): Pick<EncodingRequest, "clippingNorm" | "perSiteBound" | "roundings"> {
@@ -281,7 +282,8 @@ function reachOf(
 		privacy.clipping === "adaptive" ? Math.sqrt(1 + (withinUnit * withinUnit) / 4) : privacy.clippingNorm;
 	// A whole update is clipped in double precision, so the error in its norm is below float32 rounding.
 	if (privacy.unit === "client") return { clippingNorm: norm * (1 + 2 ** -24), perSiteBound: 1 };
-	const perSiteBound = Math.max(MIN_LOCAL_BATCH, batch / 2);
+	// Unlike gradients, the automatic optimizer's statistics do not cancel.
+	const perSiteBound = columns === undefined ? Math.max(MIN_LOCAL_BATCH, batch / 2) : maxSampleSize(batch);
 	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true);
 	if (correlation === undefined) return { clippingNorm, perSiteBound };
 	const { columnNorm, rowSum, releases } = participationReach(correlation);

@@ -73,16 +73,13 @@ describe("job files", () => {
 		expect(() =>
 			parseJobSpec(GOOD.replace("rounds: 10", "rounds: 10\n  algorithm: fedavg"), "job.yaml"),
 		).toThrowError(/use site_gaussian/);
-		expect(() => parseJobSpec(GOOD.replace("  expectedBatch: 500\n", ""), "job.yaml")).toThrowError(
-			/expectedBatch is required/,
-		);
 		expect(() =>
 			parseJobSpec(GOOD.replace("distributed_gaussian", "site_gaussian"), "job.yaml"),
 		).toThrowError(/needs training.algorithm fedavg/);
 	});
 
 	it("from elsewhere than a file are checked alike", () => {
-		expect(() => checkJobSpec({ name: "x" })).toThrowError(/technique/);
+		expect(() => checkJobSpec({ name: "x" })).toThrowError(/model: is missing/);
 		expect(() =>
 			resolveJobSpec(checkJobSpec({ ...parseJobSpec(GOOD, "f"), data: { set: "unknown-set" } })),
 		).toThrowError(/is not built in/);

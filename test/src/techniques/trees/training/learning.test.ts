@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
+import { FeatureEncoder } from "../../../../../src/data/features/featureEncoder.ts";
+import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { withValues } from "../../../../../src/techniques/trees/growth/leaves.ts";
 import { tableOf } from "../../../../../src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "../../../../../src/techniques/trees/job/treeJob.ts";
@@ -51,6 +53,29 @@ function relabelled(
 		records: { ...records, labels, labelNames: classes },
 	};
 }
+
+it("learns many classes under an assumed curvature", { tags: "slow" }, () => {
+	const random = seededRandomForTests(1);
+	const classes = Array.from({ length: 16 }, (_, k) => `c${k}`);
+	const description = datasetSchemaShape.parse({
+		name: "corners",
+		label: { kind: "class", column: "corner", classes },
+		features: { count: 4, bounds: [0, 1], scale: "unit" },
+	});
+	const features = Float32Array.from({ length: 4 * 4000 }, random);
+	const labels = Float32Array.from({ length: 4000 }, (_, row) =>
+		features.subarray(4 * row, 4 * row + 4).reduce((corner, value) => 2 * corner + Math.round(value), 0),
+	);
+	const { inputs: columns } = new FeatureEncoder(description.features);
+	const records = { features, labels, rows: 4000, columns, labelNames: classes };
+	const keys = { privacy: { ...PRIVATE, epsilon: 1 }, training: { rounds: 30 } };
+	const { model, heldOut } = trained(
+		{ description, records },
+		{ kind: "boosted_trees", growth: "automatic" },
+		keys,
+	);
+	expect(accuracyOf(model, heldOut)).toBeGreaterThan(0.8);
+});
 
 describe.each(TREE_KINDS)("%s", (kind) => {
 	it.each([

@@ -10,7 +10,7 @@ import { METRIC_COUNT, planTrees } from "../../../../../src/techniques/trees/rou
 import { applySum, Contributor } from "../../../../../src/techniques/trees/rounds/treeRound.ts";
 import { sumOf, sumOfSquares } from "../../../../../src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
-import { dealt } from "../../../../../testnet/simulate/generatedTables.ts";
+import { type DescribedTable, dealt } from "../../../../../testnet/simulate/generatedTables.ts";
 import { planJob } from "../../../catalog/jobPlan.ts";
 import { BEACON, PRIVATE, tablesOfEachTask, treeJob, WHO } from "./treeJobs.ts";
 
@@ -23,16 +23,21 @@ const first = (records: Dataset, rows: number) =>
 		Int32Array.from({ length: rows }, (_, row) => row),
 	);
 
-describe.each(TREE_KINDS)("%s", (kind) => {
-	it.each(Object.entries(TABLES))(
+const label = { kind: "class" as const, column: "class", classes: [..."abcdefghij"] };
+const tenClasses = { ...TABLES.multiclass, description: { ...TABLES.multiclass.description, label } };
+
+describe.each<[object, Record<string, DescribedTable>]>([
+	...TREE_KINDS.map((kind): [object, typeof TABLES] => [{ kind }, TABLES]),
+	[{ kind: "boosted_trees", growth: "automatic" }, { tenClasses }],
+])("%j", (model, tables) => {
+	it.each(Object.entries(tables))(
 		"%s: in every round a record moves a site's integers by the sensitivity at most",
 		{ tags: "slow" },
 		(_, records) => {
-			const spec = treeJob(
-				records.description,
-				{ kind },
-				{ privacy: { ...PRIVATE, epsilon: 8 }, training: { rounds: 20 } },
-			);
+			const spec = treeJob(records.description, model, {
+				privacy: { ...PRIVATE, epsilon: 8 },
+				training: { rounds: 20 },
+			});
 			const [table, plan] = [tableOf(spec), planTrees(spec, WHO)];
 			const contributor = new Contributor(table, plan);
 			const [all] = dealt(records, 1).sites;

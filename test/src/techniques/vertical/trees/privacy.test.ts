@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { normalTail } from "../../../../../src/privacy/accounting/numerics/normal.ts";
 import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
 import { effectiveNoiseMultiplier } from "../../../../../src/privacy/integerNoise.ts";
 import { RandomWords } from "../../../../../src/privacy/samplers/randomWords.ts";
+import { normalTail } from "../../../../../src/statistics/normal.ts";
 import {
 	GAIN_SENSITIVITY,
 	gradientsOf,

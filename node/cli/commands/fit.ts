@@ -1,0 +1,179 @@
+/** `althing fit`: fits one regression model across the federation, as a study with one analysis. */
+
+import { type Command, Option } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
+import { unitText } from "../../../src/privacy/budget/unitText.ts";
+import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import type { JobCheck } from "../../api/jobs/jobStatus.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
+import {
+	parseDelta,
+	parseInteger,
+	parseNonNegative,
+	parsePositive,
+	repeated,
+	sitesPerPersonOption,
+} from "../common/arguments.ts";
+import { exitCodes } from "../common/exitCodes.ts";
+import type { Output } from "../common/output.ts";
+import type { Bind, Outcome, Session } from "../common/session.ts";
+import { printable, shortId } from "../common/text.ts";
+import { schemaProblems } from "../data/offerText.ts";
+import { registeredSchema } from "../data/registeredSchema.ts";
+import { answeredJob } from "../jobs/answeredJob.ts";
+import { DERIVE_OPTION } from "../jobs/derivationArguments.ts";
+import type { FitOptions } from "../jobs/fitArguments.ts";
+import { jobCheckText } from "../jobs/jobCheckText.ts";
+import { resultText } from "../jobs/resultText.ts";
+
+const EXAMPLES = `
+The default family is cox for Surv(time, event), binomial for an outcome with two values or a column with the
+bounds 0 and 1, and otherwise gaussian. Without --epsilon, the fit is exact and has no differential privacy.
+If the check warns that the noise will hide the intervals, nothing is submitted or spent without --force.
+The exit code is 6 if a policy, a member or a disclosure guard refuses the fit, or if it has no estimate.
+
+Examples:
+  althing fit "died ~ age + sex" --data admissions
+  althing fit "Surv(months, died) ~ arm + age" --data admissions --where "age >= 18" --reference arm=control
+  althing fit "visits ~ age + offset(log(years))" --data admissions --family poisson --epsilon 2 --check`;
+
+interface Options extends FitOptions {
+	readonly check?: boolean;
+	readonly force?: boolean;
+	readonly wait: boolean;
+	readonly timeout?: number;
+}
+
+export function registerFit(program: Command, bind: Bind): void {
+	bind<Options>(
+		program
+			.command("fit")
+			.description("fit a linear, logistic, Poisson or Cox model across the federation")
+			.argument("<formula>", "the model in R's notation, in quotes")
+			.requiredOption("--data <set>", "dataset to analyze")
+			.addOption(
+				new Option("--family <family>", "kind of model (default: from the outcome's schema)").choices([
+					"gaussian",
+					"binomial",
+					"poisson",
+					"cox",
+				]),
+			)
+			.option(
+				"--where <condition>",
+				"SQL condition that selects the rows; repeat to require several",
+				repeated,
+			)
+			.option(...DERIVE_OPTION, repeated)
+			.option("--weights <column>", "column of weights")
+			.addOption(
+				new Option("--errors <kind>", "standard errors; robust ones are clustered by person, if any").choices(
+					["model", "robust"],
+				),
+			)
+			.option("--reference <column=level>", "reference level of a factor; repeat for each", repeated)
+			.option("--ridge <penalty>", "ridge penalty on the standardized coefficients", parseNonNegative)
+			.option("--horizon <time>", "end of follow-up in a survival model", parsePositive)
+			.option("--epsilon <epsilon>", "fit with differential privacy, and spend this epsilon", parsePositive)
+			.option("--delta <delta>", "delta to spend (default: 1e-6)", parseDelta)
+			.option(
+				"--rows-per-person <count>",
+				"weight each person's rows down to this many in total (default: 1)",
+				parseInteger,
+			)
+			.addOption(sitesPerPersonOption())
+			.option("--name <name>", "name of the job", "fit")
+			.option("--check", "show what the fit would reveal and cost, without submitting it")
+			.option("--force", "submit a private fit even if its intervals will probably be withheld")
+			.addOption(new Option("--no-wait", "submit the job and exit").conflicts(["timeout", "check"]))
+			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive)
+			.addHelpText("after", EXAMPLES),
+		(session, [formula = ""], options) => runFit(session, formula, options),
+	);
+}
+
+async function runFit(session: Session, formula: string, options: Options): Promise<Outcome> {
+	const { out } = session;
+	const client = await session.client();
+	const { fitSpecOf } = await import("../jobs/fitArguments.ts");
+	const schema = await registeredSchema(client, options.data);
+	const spec = fitSpecOf(formula, options, schema?.person !== undefined);
+	const found = await client.call("job.check", { file: JSON.stringify(spec) });
+	const check = withWarnings(found, out);
+	if (options.check) {
+		out.result(check, () => jobCheckText(check, out));
+		return check.problems.length === 0 ? exitCodes.ok : exitCodes.refused;
+	}
+	if (check.problems.length > 0) throw refusalOf(check);
+	if (options.epsilon !== undefined && found.notices?.length && !options.force)
+		throw new AlthingError(
+			"job.not_submitted",
+			"The check warns about this fit, so nothing was proposed or spent. To spend the budget anyway, add --force.",
+			{ notices: found.notices },
+		);
+	const { id } = await client.call("job.submit", { spec });
+	const proposed = await client.call("job.show", { job: id });
+	const about = {
+		job: id,
+		family: familyOf(proposed),
+		exact: options.epsilon === undefined,
+		notices: check.notices,
+	};
+	out.note(choicesText(proposed, options));
+	if (!options.wait) {
+		const { state, now } = await client.call("job.status", { job: id });
+		const lines = [
+			`Proposed as job ${id}.`,
+			now?.message ?? [],
+			`See its result with: althing job show ${id}`,
+		];
+		out.result({ ...about, state, now }, () => lines.flat().map(printable).join("\n"));
+		return exitCodes.ok;
+	}
+	const detail = await answeredJob(session, id, options.timeout);
+	if (detail === undefined) return exitCodes.interrupted;
+	const answer = detail.answer as unknown as StudyAnswer;
+	const { notices: earlier = [] } = check;
+	const later = (detail.notices ?? []).filter((notice) => !earlier.includes(notice));
+	for (const notice of later) out.note(`warning: ${printable(notice)}`);
+	out.result({ ...about, notices: [...earlier, ...later], answer }, () => fitText(detail, out));
+	return answer.analyses.some((one) => "refused" in one) ? exitCodes.refused : exitCodes.ok;
+}
+
+/** Adds the warnings about the members' schemas, and prints all warnings. */
+function withWarnings(check: JobCheck, out: Output): JobCheck {
+	const notices = [...(check.notices ?? []), ...schemaProblems(check.schemas).map(({ message }) => message)];
+	for (const notice of notices) out.note(`warning: ${printable(notice)}`);
+	return { ...check, notices };
+}
+
+function refusalOf({ problems }: JobCheck): AlthingError {
+	const lines = problems.map(({ key, message }) =>
+		key?.startsWith("analyses") === false && !message.includes(key) ? `${key}: ${message}` : message,
+	);
+	return new AlthingError(problems[0]!.code, [...lines, "Nothing was proposed or spent."].join("\n"), {
+		problems,
+	});
+}
+
+function familyOf({ spec }: JobDetail): string {
+	const [{ kind, family }] = spec.analyses as [{ kind: string; family?: string }];
+	return family ?? kind;
+}
+
+function choicesText(job: JobDetail, { family }: Options): string {
+	const chosen = family === undefined ? ", chosen from the outcome. Change it with --family" : "";
+	const hint = job.promise === undefined ? " For a private fit, add --epsilon." : "";
+	return `Family: ${familyOf(job)}${chosen}.\n${privacyText(job)}${hint}`;
+}
+
+function privacyText({ promise }: JobDetail): string {
+	return promise === undefined
+		? "The fit is exact, without differential privacy."
+		: `The fit is differentially private: epsilon ${promise.epsilon}, delta ${promise.delta} ${unitText(promise)}.`;
+}
+
+function fitText(job: JobDetail, out: Output): string {
+	const result = resultText({ ...job.presentation?.result, methods: [] }, out);
+	return `${result}\n\n${privacyText(job)} For the methods and what was revealed, run: althing job report ${shortId(job.id)}`;
+}

@@ -1,0 +1,84 @@
+/** Converts the options of `althing fit` into a study with one analysis. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { parseFormula } from "../../../src/techniques/study/formula/parse.ts";
+import { isCall } from "../../../src/techniques/study/formula/syntax.ts";
+import type { JsonObject } from "../../api/common.ts";
+import { type CohortOptions, cohortKeysOf } from "./derivationArguments.ts";
+import { type BoundOptions, unitKeysOf } from "./queryArguments.ts";
+
+export interface FitOptions extends CohortOptions, BoundOptions {
+	readonly data: string;
+	readonly name: string;
+	readonly family?: string;
+	readonly weights?: string;
+	readonly errors?: string;
+	readonly reference?: readonly string[];
+	readonly ridge?: number;
+	readonly horizon?: number;
+	readonly epsilon?: number;
+	readonly delta?: number;
+}
+
+/**
+ * Builds the job. The node checks it, and chooses a GLM's family if the options name none.
+ * @throws AlthingError `usage.invalid`; `job.invalid` for a malformed formula
+ */
+export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boolean): JsonObject {
+	return {
+		name: options.name,
+		technique: "study",
+		data: { set: options.data, ...cohortKeysOf(options) },
+		privacy: privacyOf(options, hasPerson),
+		analyses: [analysisOf(formula, options)],
+	};
+}
+
+function analysisOf(formula: string, options: FitOptions): JsonObject {
+	const { family, weights, errors, reference, ridge, horizon } = options;
+	const isCox = family === undefined ? isCall(parseFormula(formula).response, "Surv") : family === "cox";
+	if (horizon !== undefined && !isCox)
+		throw badOption("--horizon", "requires a survival model, such as Surv(months, died) ~ age");
+	const model = isCox ? { kind: "cox" } : { kind: "glm", family };
+	return given({
+		...model,
+		formula,
+		weights,
+		errors,
+		reference: reference && levelsOf(reference),
+		ridge,
+		horizon,
+	});
+}
+
+function privacyOf(options: FitOptions, hasPerson: boolean): JsonObject {
+	const { epsilon, delta, rowsPerPerson, sitesPerPerson } = options;
+	if (epsilon !== undefined)
+		return given({ mechanism: "distributed_gaussian", epsilon, delta, ...unitKeysOf(options, hasPerson) });
+	// A user who passes one of these must not mistake an exact fit for a private one.
+	if ((delta ?? rowsPerPerson ?? sitesPerPerson) === undefined) return { mechanism: "none" };
+	throw new AlthingError(
+		"usage.invalid",
+		"--delta, --rows-per-person and --sites-per-person require --epsilon. Without it, the fit is exact.",
+	);
+}
+
+/** Parses `column=level`. A level may contain `=`, as `>=65` does. */
+function levelsOf(references: readonly string[]): Record<string, string> {
+	const levels = new Map<string, string>();
+	for (const text of references) {
+		const [, column, level] = /^\s*([^=]*[^=\s])\s*=\s*(.*\S)\s*$/s.exec(text) ?? [];
+		if (column === undefined || level === undefined)
+			throw badOption("--reference", `must be column=level, not "${text}"`);
+		if (levels.has(column)) throw badOption("--reference", `names "${column}" twice. Choose one level`);
+		levels.set(column, level);
+	}
+	return Object.fromEntries(levels);
+}
+
+function given(keys: object): JsonObject {
+	return Object.fromEntries(Object.entries(keys).filter(([, value]) => value !== undefined));
+}
+
+function badOption(option: string, problem: string): AlthingError {
+	return new AlthingError("usage.invalid", `${option} ${problem}.`, { option });
+}

@@ -1,0 +1,66 @@
+/** Follows the job of `althing train` to its end, and reports whom it waits for. */
+import { setTimeout } from "node:timers/promises";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { JobStatus } from "../../../api/jobs/jobStatus.ts";
+import type { JobDetail } from "../../../api/jobs/jobs.ts";
+import { printable } from "../../common/text.ts";
+import { isPassing } from "../../jobs/watch.ts";
+import type { Run } from "../run.ts";
+
+const POLL_MS = 250;
+/** The steps that can last until a person acts. The steps of a round change too quickly to report. */
+const LONG_STEPS = ["approval", "queue", "quorum"];
+
+type Follower = Pick<Run, "client" | "out" | "spent">;
+
+/**
+ * Resolves when the job has completed. Only a federation's job outlasts a wait or a restart of the node.
+ * @throws AlthingError `train.failed` or `train.rejected` with the reasons; an `AbortError` once `signal` aborts
+ */
+export async function completed(run: Follower, job: string, signal?: AbortSignal): Promise<void> {
+	const { client, out } = run;
+	let [reported, said, isShared] = [0, "", false];
+	const say = (text = said) => {
+		if (text !== said) out.note(printable(text));
+		said = text;
+	};
+	for (; ; await setTimeout(POLL_MS, undefined, { signal })) {
+		const status = await client.call("job.status", { job }).catch((error: unknown) => {
+			if (!isShared || !isPassing(error)) throw error;
+			say("Lost the connection to the node; trying again ...");
+		});
+		if (status === undefined) continue;
+		const { state, round, rounds, singleOrganization } = status;
+		isShared = !singleOrganization;
+		if (round - reported >= rounds / 10) {
+			say(`trained ${round} of ${rounds} rounds`);
+			reported = round;
+		}
+		if (state === "completed") return;
+		if (["failed", "aborted", "rejected"].includes(state) || (state === "waiting" && !isShared))
+			throw await failure(run, job, status);
+		say(waitOf(status));
+	}
+}
+
+function waitOf({ state, reason, now }: JobStatus): string | undefined {
+	if (now !== undefined && LONG_STEPS.includes(now.step)) return now.message;
+	return state === "waiting" ? `The job is waiting: ${reason}` : undefined;
+}
+
+async function failure({ client, spent }: Follower, job: string, status: JobStatus): Promise<AlthingError> {
+	const { state, reason = "see the node's log", singleOrganization } = status;
+	const { rows } = await client.call("budget.report", { job });
+	if (rows.length === 0) spent.training = 0;
+	const summary = `The training is ${state}: ${reason.replace(/\.$/, "")}.`;
+	if (singleOrganization || state !== "rejected") return new AlthingError("train.failed", summary, { job });
+	const refusals = refusalsIn(await client.call("job.show", { job }));
+	return new AlthingError("train.rejected", [summary, ...refusals].join("\n"), { job });
+}
+
+/** Returns a sentence for each member that refused a job. */
+export function refusalsIn({ participants }: Pick<JobDetail, "participants">): string[] {
+	return participants
+		.filter(({ decision }) => decision === "rejected")
+		.map(({ organization, reason = "" }) => `${organization} refused the job${reason && `: ${reason}`}`);
+}

@@ -1,0 +1,61 @@
+/** Formats the result of `althing train` for a terminal. */
+import {
+	accuracyText,
+	errorText,
+	TOO_NOISY,
+} from "../../../../src/techniques/training/evaluation/metricText.ts";
+import { bytesText, figure, printable, shortId, table } from "../../common/text.ts";
+import type { Trained } from "./trainedModel.ts";
+
+/** @param notProtected the facts that were released without noise */
+export function reportText(trained: Trained, notProtected: string): string {
+	const { files, epsilon, delta, budget, dataset, job, warnings, unit } = trained;
+	const { description, size, training } = epsilon;
+	const costs = [
+		...(description === 0 ? [] : [["schema", figure(description)]]),
+		...(size === 0 ? [] : [[`counting ${unit}s`, figure(size)]]),
+		["training", figure(training)],
+		["total, at most", figure(description + size + training)],
+	];
+	return [
+		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
+		"",
+		...settingsLines(trained),
+		`On the test set, with noise (95 % interval): ${qualityText(trained)}.`,
+		...warnings.map((warning) => `warning: ${printable(warning)}`),
+		"",
+		table(["PRIVACY COST", "EPSILON"], costs, ""),
+		"",
+		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)}.`,
+		...(budget.unit === "mixed"
+			? ["That total includes charges per record, so it is not a guarantee per person."]
+			: []),
+		`Not protected: ${notProtected}.`,
+		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
+	].join("\n");
+}
+
+function settingsLines(trained: Trained): string[] {
+	const { model, participants, unit, rowsPerPerson, sitesPerPerson, cohort } = trained;
+	const lines = [
+		model && `model: ${model.kind}`,
+		participants && `participants: ${participants.join(", ")}`,
+		...(cohort?.facts ?? []).map(({ label, value }) => `${label}: ${value}`),
+		cohort?.size !== undefined && `size, with noise: ${cohort.size} ${unit}s`,
+		rowsPerPerson !== undefined &&
+			`unit of privacy: person; a round uses at most ${rowsPerPerson} of a person's rows, and metrics count each person once`,
+		sitesPerPerson !== undefined &&
+			`assumed: no person has rows at more than ${sitesPerPerson} of the participants (--sites-per-person)`,
+	].flatMap((line) => (line ? printable(line) : []));
+	return lines.length === 0 ? [] : [...lines, ""];
+}
+
+function qualityText(trained: Trained): string {
+	const { accuracy, majorityAccuracy, meanError, tooNoisy, unit } = trained;
+	if (tooNoisy) return `${TOO_NOISY}; more ${unit}s or a larger epsilon would help`;
+	if (meanError !== undefined) return `mean error ${errorText(trained)}`;
+	if (accuracy === undefined) return "not evaluated";
+	const majority =
+		majorityAccuracy === undefined ? "" : `; majority class: ${Math.round(100 * majorityAccuracy)} %`;
+	return `accuracy ${accuracyText(trained)}${majority}`;
+}

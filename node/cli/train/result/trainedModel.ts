@@ -1,0 +1,75 @@
+/** The result of `althing train`, and the export of its model. */
+import { resolve } from "node:path";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { DerivationFact } from "../../../../src/data/derivation/derivationText.ts";
+import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
+import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
+import type { RpcClient } from "../../../rpc/client.ts";
+import { shortId } from "../../common/text.ts";
+import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
+import type { ExportOptions } from "../options.ts";
+import type { Run } from "../run.ts";
+
+/** A completed job's model. The metrics are the final model's, on the test set, with noise. */
+interface ExportedModel extends ShownMetrics {
+	readonly job: string;
+	readonly dataset: string;
+	readonly files: readonly WrittenFile[];
+	/** The ledger's total epsilon for these records, and its limit. */
+	readonly budget: {
+		readonly spent: number;
+		readonly limit: number;
+		readonly unit?: AccountUnit | undefined;
+	};
+}
+
+/** The result of a run. */
+export interface Trained extends ExportedModel {
+	/** For a registered dataset: the kind of model, and why it was chosen. */
+	readonly model?: { readonly kind: string; readonly reason: string } | undefined;
+	/** In a federation, the organizations that accepted the job. */
+	readonly participants?: readonly string[] | undefined;
+	/** The unit of privacy. With `person`, the metrics count each person once. */
+	readonly unit: "record" | "person";
+	/** With the unit `person`, the most rows of a person that a round uses. */
+	readonly rowsPerPerson?: number | undefined;
+	/** In a federation with the unit `person`, the number of participants at which the guarantee covers a person. */
+	readonly sitesPerPerson?: number | undefined;
+	/** With a cohort flag: the cohort, label and features in words and, for a file, its noisy size. */
+	readonly cohort?: { readonly size?: number; readonly facts: readonly DerivationFact[] } | undefined;
+	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
+	readonly epsilon: Readonly<Run["spent"]>;
+	readonly delta: number;
+	/** The noisy fraction of records in the most frequent class. */
+	readonly majorityAccuracy?: number | undefined;
+	/** About two standard errors of the difference between the two accuracies. */
+	readonly accuracyMargin?: number | undefined;
+	/** Warnings for the operator. They may contain exact counts. */
+	readonly warnings: readonly string[];
+}
+
+/**
+ * Writes a completed job's model and card, and returns them with the test metrics.
+ * @throws AlthingError `train.not_exported`
+ */
+export async function exported(
+	client: RpcClient,
+	{ job, dataset }: Pick<ExportedModel, "job" | "dataset">,
+	{ format, output, force: replace }: ExportOptions,
+): Promise<ExportedModel> {
+	const request = { job, format, directory: resolve(output), replace, personal: false };
+	const files = await exportModel(client, request).catch((error: unknown) => {
+		const why = error instanceof Error ? error.message : String(error);
+		throw new AlthingError(
+			"train.not_exported",
+			`The model is trained, but was not written: ${why} Export it with \`althing model export ${shortId(job)}\`.`,
+			{ job },
+			{ cause: error },
+		);
+	});
+	const shown = await client.call("model.show", { job });
+	const { accuracy, accuracyInterval, meanError, meanErrorInterval, tooNoisy } = shown;
+	const [account] = (await client.call("budget.show", { dataset })).budgets;
+	const budget = { spent: account?.epsilonSpent ?? 0, limit: account?.epsilon ?? 0, unit: account?.unit };
+	return { job, dataset, files, budget, accuracy, accuracyInterval, meanError, meanErrorInterval, tooNoisy };
+}

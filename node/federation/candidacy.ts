@@ -1,0 +1,134 @@
+/** Tracks how far this node's request to join has come. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { AlthingError } from "../../crypto/error.ts";
+import { parseTicket } from "../../protocols/federation/index.ts";
+import { failureText } from "../network/diagnosis/failureText.ts";
+import { TURNED_AWAY } from "../network/diagnosis/findings.ts";
+import type { LinkFailure, PeerState } from "../network/port.ts";
+
+/** The state of a request to join, in words for the operator. */
+interface CandidacyReport {
+	readonly state: "undelivered" | "delivered" | "refused" | "expired";
+	/** A clause. */
+	readonly detail: string;
+	/** Sentences. */
+	readonly remedy: string;
+	/** Why no member is connected, if that is known. */
+	readonly failure?: LinkFailure | undefined;
+}
+
+const RETRIED = "The node keeps the request and retries, also after a restart.";
+const NEW_TICKET = "ask for a new ticket, and run `althing federation join`.";
+const ERROR_CODES = {
+	undelivered: "federation.unreachable",
+	refused: "federation.refused",
+	expired: "federation.ticket_expired",
+};
+
+export class Candidacy {
+	readonly ticket: string;
+	readonly #expiresAt: string;
+	readonly #peers: () => readonly PeerState[];
+	readonly #answered = Promise.withResolvers<void>();
+	#isDelivered = false;
+	/** The reason that a member gave, which is untrusted text. */
+	#refusal: string | undefined;
+
+	/** @param peers returns the members that the ticket names */
+	constructor(ticket: string, peers: () => readonly PeerState[]) {
+		this.ticket = ticket;
+		this.#expiresAt = parseTicket(ticket).expiresAt;
+		this.#peers = peers;
+	}
+
+	/** Records that a member answered the request, and returns whether that is news. */
+	delivered(): boolean {
+		const isNews = !this.#isDelivered;
+		this.#isDelivered = true;
+		this.#answered.resolve();
+		return isNews;
+	}
+
+	refused(refusal: string): void {
+		this.#refusal = refusal;
+		this.#answered.resolve();
+	}
+
+	get isRefused(): boolean {
+		return this.#refusal !== undefined;
+	}
+
+	/** Whether another request may take this one's place. Members must not admit a request that was dropped. */
+	get isReplaceable(): boolean {
+		const { state } = this.report();
+		return state === "undelivered" ? !this.#isLinked : state !== "delivered";
+	}
+
+	get #isLinked(): boolean {
+		return this.#peers().some(({ connected }) => connected);
+	}
+
+	/**
+	 * Resolves once a member has the request.
+	 * @throws AlthingError `federation.unreachable` after `waitMs`, `federation.refused` or `federation.ticket_expired`
+	 */
+	async requireDelivery(waitMs: number): Promise<void> {
+		await Promise.race([this.#answered.promise, sleep(waitMs, undefined, { ref: false })]);
+		const { state } = this.report();
+		if (state !== "delivered") throw this.error(ERROR_CODES[state]);
+	}
+
+	/** Returns the report as an error, with the facts `candidacy` and `failure`. */
+	error(code: string): AlthingError {
+		const { state, detail, remedy, failure } = this.report();
+		return new AlthingError(code, `${detail}. ${remedy}`, { candidacy: state, ...(failure && { failure }) });
+	}
+
+	report(): CandidacyReport {
+		if (this.#refusal !== undefined)
+			return refusal(
+				`a member refused this node's request to join, and answered ${JSON.stringify(this.#refusal)}`,
+			);
+		const failure = this.#isLinked
+			? undefined
+			: this.#peers().find((peer) => peer.failure !== undefined)?.failure;
+		// Members drop a request without notice once its ticket is used or has expired.
+		if (this.#isDelivered && failure?.reason === TURNED_AWAY.reason)
+			return refusal(
+				"the members have dropped this node's request to join, because its ticket has expired or another node has used it",
+			);
+		// A member that is linked reports the expiry itself, by its own clock.
+		if (!this.#isLinked && Date.parse(this.#expiresAt) < Date.now()) return this.#expiry(failure);
+		if (!this.#isDelivered) {
+			const why = failure === undefined ? "none has answered yet" : failureText(failure);
+			const remedy = failure === undefined ? RETRIED : `${failure.advice} ${RETRIED}`;
+			return {
+				state: "undelivered",
+				detail: `no member has this node's request to join: ${why}`,
+				remedy,
+				failure,
+			};
+		}
+		const detail = "this node has asked to join a federation and is waiting for its members' approval";
+		if (failure === undefined)
+			return { state: "delivered", detail, remedy: "Members approve with `althing federation approve`." };
+		const lost = `${detail}, but has lost its connection to them: ${failureText(failure)}`;
+		return { state: "delivered", detail: lost, remedy: failure.advice, failure };
+	}
+
+	#expiry(failure: LinkFailure | undefined): CandidacyReport {
+		const detail = `this node's ticket expired at ${this.#expiresAt}, and no member is connected`;
+		const remedy = `Unless the members approved the request before then, ${NEW_TICKET}`;
+		if (failure === undefined) return { state: "expired", detail, remedy };
+		return {
+			state: "expired",
+			detail: `${detail}: ${failureText(failure)}`,
+			remedy: `${failure.advice} ${remedy}`,
+			failure,
+		};
+	}
+}
+
+function refusal(detail: string): CandidacyReport {
+	return { state: "refused", detail, remedy: `To try again, ${NEW_TICKET}` };
+}

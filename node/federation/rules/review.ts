@@ -1,0 +1,114 @@
+/** Describes an amendment for its proposer and approvers. Each node derives the review from its own charter. */
+import { quorum } from "../../../protocols/decision/index.ts";
+import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
+import { thresholdOf } from "../../../protocols/threshold/plan.ts";
+import type { AmendmentReview, RuleChange } from "../../api/federation/membership.ts";
+import { RULES, type RuleValue, valueInForce } from "./ruleTable.ts";
+
+const THRESHOLD = "thresholdKey.threshold";
+
+/** @param autoApproveJobs whether this node accepts jobs without a person */
+export function reviewAmendment(before: Charter, rules: Rules, autoApproveJobs: boolean): AmendmentReview {
+	const after = { ...before, rules };
+	const differences = [...RULES.keys()].flatMap((key) => differenceIn(key, before, after) ?? []);
+	const [flawsBefore, flawsAfter] = [flawsOf(before), flawsOf(after)];
+	// A young federation has flaws that only more members cure. They must not block every amendment.
+	const newFlaw = [...flawsAfter].find(([key]) => !flawsBefore.has(key))?.[1];
+	const refusal = newFlaw ?? keyRefusal(before, after);
+	const loosensJobs = differences.some(({ key, risk }) => risk && !key.startsWith("thresholdKey."));
+	const warnings = [
+		...[...flawsAfter.values()].filter((flaw) => flaw !== refusal),
+		...consequencesOf(before, after),
+		autoApproveJobs &&
+			loosensJobs &&
+			"This node has policy.autoApproveJobs, so it will accept the newly allowed jobs that fit its policy. Review the policy first, especially policy.exactDisclosures.",
+	].filter((warning) => typeof warning === "string");
+	return { differences, warnings, ...(refusal === undefined ? {} : { refusal }) };
+}
+
+/** Returns why the charter's members cannot have this threshold, if they cannot. */
+export function thresholdFlaw(charter: Charter, threshold: number) {
+	const members = charter.members.length;
+	const corruption = corruptionOf(charter);
+	const [least, most] = [Math.max(2, corruption + 1), members - corruption];
+	if (threshold >= least && threshold <= most) return undefined;
+	const message = `with ${members} members, of which ${corruption} may be corrupt, the threshold must be between ${least} and ${most}. A lower threshold would let the corrupt members use the key, and a higher one would let them block its use`;
+	return { message, facts: { members, corruption, least, most } };
+}
+
+function differenceIn(key: string, before: Charter, after: Charter): RuleChange | undefined {
+	const [old, fresh] = [shownValue(key, before), shownValue(key, after)];
+	if (old.text === fresh.text) return undefined;
+	const risk =
+		RULES.get(key)?.risk(old.value as never, fresh.value as never) ?? pinningRisk(key, before, after);
+	return { key, before: old.text, after: fresh.text, ...(risk === undefined ? {} : { risk }) };
+}
+
+/** The threshold also depends on f, so its row shows the number in effect. Lists are sets. */
+function shownValue(key: string, charter: Charter): { value: RuleValue; text: string } {
+	const value = valueInForce(charter.rules, key);
+	if (value === undefined || (key === THRESHOLD && value !== thresholdOf(charter))) {
+		const inEffect = thresholdOf(charter);
+		return { value: inEffect, text: `${value ?? "default"} (${inEffect} in effect)` };
+	}
+	const text = typeof value === "object" ? `[${[...new Set(value)].sort().join(", ")}]` : String(value);
+	return { value, text };
+}
+
+/** A threshold can stay the same today and still be lower than it would have become. */
+function pinningRisk(key: string, before: Charter, after: Charter): string | undefined {
+	const stated = ({ rules }: Charter) => rules.thresholdKey?.threshold ?? Number.POSITIVE_INFINITY;
+	const isPinned = stated(after) < stated(before) && thresholdOf(after) <= thresholdOf(before);
+	return key === THRESHOLD && isPinned ? "The threshold can stay lower as members join." : undefined;
+}
+
+/** Returns, by rule, why no job could run. */
+function flawsOf({ members, rules }: Charter): Map<string, string> {
+	const flaws = new Map<string, string>();
+	const { minimumCohort, privacyFloor } = rules;
+	if (minimumCohort > members.length) {
+		const flaw = `No job can start: minimumCohort is ${minimumCohort}, but the federation has ${members.length} ${members.length === 1 ? "member" : "members"}.`;
+		flaws.set("minimumCohort", flaw);
+	}
+	if (privacyFloor.techniques.every((one) => one === "none" && privacyFloor.requireDifferentialPrivacy))
+		flaws.set(
+			"techniques",
+			"No job can start: privacyFloor.techniques has no mechanism that the floor allows.",
+		);
+	return flaws;
+}
+
+function keyRefusal(before: Charter, after: Charter): string | undefined {
+	if (generationOf(after) < generationOf(before))
+		return `thresholdKey.generation cannot go below ${generationOf(before)}, because a replaced key cannot return.`;
+	const threshold = after.rules.thresholdKey?.threshold;
+	if (threshold === undefined || threshold === before.rules.thresholdKey?.threshold) return undefined;
+	const flaw = thresholdFlaw(after, threshold);
+	return flaw && `${THRESHOLD} cannot be ${threshold}: ${flaw.message}.`;
+}
+
+function consequencesOf(before: Charter, after: Charter): (string | false)[] {
+	const members = after.members.length;
+	const [oldQuorum, newQuorum] = [quorum(electorateOf(before)), quorum(electorateOf(after))];
+	const [oldCorruption, corruption] = [corruptionOf(before), corruptionOf(after)];
+	const { requireDifferentialPrivacy, techniques } = after.rules.privacyFloor;
+	return [
+		corruption !== oldCorruption &&
+			`The federation will tolerate ${corruption} corrupt of ${members} members instead of ${oldCorruption}. Later decisions need ${newQuorum} approvals${newQuorum === oldQuorum ? "" : ` instead of ${oldQuorum}`}.`,
+		corruption > oldCorruption &&
+			members - corruption < newQuorum &&
+			"The members that may be corrupt could block every later decision, including the reversal of this one.",
+		corruption > 0 &&
+			oldCorruption === 0 &&
+			"Protocols that resist only semi-honest members will be refused.",
+		generationOf(after) > generationOf(before) &&
+			"The federation gets a new key. Files encrypted to the old key can never be decrypted.",
+		requireDifferentialPrivacy === techniques.includes("none") &&
+			"Jobs without differential privacy are refused, because only one of their two rules allows them. privacyFloor.allowExactResults sets both.",
+	];
+}
+
+function generationOf({ rules }: Charter): number {
+	return rules.thresholdKey?.generation ?? 1;
+}

@@ -1,0 +1,73 @@
+/** Every rule of a charter, with the direction in which a change weakens privacy or security. */
+import { EXACT_DISCLOSURE_RULES, type Rules } from "../../../protocols/federation/charter/rules.ts";
+import { DEFAULT_REFRESH_DAYS } from "../../../protocols/threshold/plan.ts";
+
+export type RuleValue = number | boolean | string | readonly string[];
+
+interface Rule {
+	/** What the rule means if the charter does not state it. */
+	readonly unstated?: RuleValue;
+	/** Returns what becomes possible, if the new value is weaker than the old one. */
+	readonly risk: (before: never, after: never) => string | undefined;
+}
+
+const ifLower = (risk: string) => (before: number, after: number) => (after < before ? risk : undefined);
+const ifHigher = (risk: string) => (before: number, after: number) => (after > before ? risk : undefined);
+
+/** @param order the values from most lenient to strictest */
+function ifLooser<Value>(order: readonly Value[], risk: string) {
+	return (before: Value, after: Value) => ifLower(risk)(order.indexOf(before), order.indexOf(after));
+}
+
+function addedMechanisms(before: readonly string[], after: readonly string[]): string | undefined {
+	const added = after.filter((mechanism) => !before.includes(mechanism));
+	return added.length === 0 ? undefined : `Jobs can use privacy.mechanism ${added.join(" or ")}.`;
+}
+
+/** By dotted path, in the order of a rules file. */
+export const RULES: ReadonlyMap<string, Rule> = new Map(
+	Object.entries<Rule>({
+		assumedCorruptFraction: { risk: ifLower("Fewer members may be enough to break the protocols.") },
+		minimumCohort: { risk: ifLower("Jobs can start with fewer participants, who hide each other less.") },
+		minimumSurvivorFraction: { risk: ifLower("A revealed sum can have fewer contributions.") },
+		"privacyFloor.maximumEpsilon": { risk: ifHigher("One job can reveal more about each record.") },
+		"privacyFloor.maximumDelta": { risk: ifHigher("A job's epsilon can fail with a higher probability.") },
+		"privacyFloor.techniques": { risk: addedMechanisms },
+		"privacyFloor.requireDifferentialPrivacy": {
+			risk: ifLooser([false, true], "Jobs can release exact results, which can reveal single records."),
+		},
+		"privacyFloor.exactDisclosures": {
+			unstated: "allow",
+			risk: ifLooser(EXACT_DISCLOSURE_RULES, "Jobs with an exact disclosure face fewer checks."),
+		},
+		"privacyFloor.privacyUnit": {
+			unstated: "record",
+			risk: ifLooser(["record", "person"], "Jobs can protect single records instead of persons."),
+		},
+		"privacyFloor.minimumSitesPerPerson": {
+			unstated: 1,
+			risk: ifLower("Persons with records at several organizations can get less protection."),
+		},
+		"dataRequirements.minimumRecords": { risk: ifLower("Jobs can use smaller datasets and cohorts.") },
+		"thresholdKey.threshold": { risk: ifLower("Fewer members can sign and decrypt for the federation.") },
+		"thresholdKey.refreshDays": {
+			unstated: DEFAULT_REFRESH_DAYS,
+			risk: ifHigher("A stolen key share stays useful for longer."),
+		},
+		"thresholdKey.generation": { unstated: 1, risk: () => undefined },
+	}),
+);
+
+/** Returns the value that the rules state for a dotted path. */
+export function statedValue(rules: Rules, key: string): RuleValue | undefined {
+	const [outer = "", inner] = key.split(".");
+	const value = (rules as Record<string, unknown>)[outer];
+	return (inner === undefined ? value : (value as Record<string, unknown> | undefined)?.[inner]) as
+		| RuleValue
+		| undefined;
+}
+
+/** Returns the value in force. It is undefined only for a threshold that follows the number of members. */
+export function valueInForce(rules: Rules, key: string): RuleValue | undefined {
+	return statedValue(rules, key) ?? RULES.get(key)?.unstated;
+}

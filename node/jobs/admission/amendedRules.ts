@@ -1,0 +1,54 @@
+/**
+ * Applies amendments to jobs that were proposed before them. A job keeps the charter version of its proposal, so
+ * looser rules never reach it, and stricter rules reach it only through these checks.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { AlthingError } from "../../../crypto/error.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { floorViolation } from "./charterFloor.ts";
+
+/** Rules that determine a job's agreement and plan, which cannot change afterward. */
+const PLANNED_RULES = ["assumedCorruptFraction", "minimumCohort", "minimumSurvivorFraction"] as const;
+
+interface ProposedJob {
+	readonly spec: ResolvedSpecification;
+	/** The version that the job was proposed under. */
+	readonly charter: Charter;
+}
+
+/** Returns why the privacy floor in force refuses a job, if the floor has changed since its proposal. */
+export function refusalByAmendedFloor(
+	{ spec, charter }: ProposedJob,
+	current: Charter,
+): AlthingError | undefined {
+	const { privacyFloor } = current.rules;
+	if (isDeepStrictEqual(privacyFloor, charter.rules.privacyFloor)) return undefined;
+	return floorViolation(spec, privacyFloor);
+}
+
+/**
+ * Checks a job that this organization has not accepted yet. Without this check, a submitter could evade an amendment
+ * by naming the version before it.
+ * @throws AlthingError `job.below_privacy_floor`, `job.rules_changed`
+ */
+export function requireAmendedRules(job: ProposedJob, current: Charter): void {
+	const refusal = refusalByAmendedFloor(job, current);
+	if (refusal !== undefined) throw refusal;
+	const raised = raisedRule(job, current);
+	if (raised === undefined) return;
+	throw new AlthingError(
+		"job.rules_changed",
+		`the job was proposed before an amendment raised the charter's ${raised}. Submit it again`,
+		{ rule: raised },
+	);
+}
+
+function raisedRule({ spec, charter: { rules: own } }: ProposedJob, { rules }: Charter): string | undefined {
+	// The cohort of an exact job is counted only after approval, under the job's own version (minimumCohort.ts).
+	const isExact = traitsOf(spec).promise === undefined;
+	if (isExact && rules.dataRequirements.minimumRecords > own.dataRequirements.minimumRecords)
+		return "dataRequirements.minimumRecords";
+	return PLANNED_RULES.find((key) => rules[key] > own[key]);
+}

@@ -1,0 +1,194 @@
+/** Arranges a finished job's presentation and figures as a document, without knowing its technique. */
+import { distinctName } from "../../../src/audit/memberNames.ts";
+import { disclosureOf } from "../../../src/catalog/techniques.ts";
+import type { Figure } from "../../../src/charts/figure.ts";
+import {
+	type Block,
+	type Document,
+	type Field,
+	fields,
+	paragraph,
+	type Section,
+} from "../../../src/documents/blocks.ts";
+import { fittedTables } from "../../../src/documents/columnWidths.ts";
+import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
+import { dataSentences, disclosureParagraph, listText } from "../../../src/jobs/results/methods.ts";
+import {
+	type Cell,
+	capitalized,
+	cellText,
+	inWords,
+	type LabeledValue,
+	type PrintedTable,
+	type ResultSection,
+	type ResultTable,
+} from "../../../src/jobs/results/presentation.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
+import { metricsText } from "../../../src/techniques/training/evaluation/metricText.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { SOFTWARE } from "../../version.ts";
+
+/** Longer tables and lists would make hundreds of pages. The report says that it cut them, and the CSV has them whole. */
+const [MAX_ROWS, MAX_LISTED] = [1000, 200];
+
+/** A resolved job is plain data, so its JSON form is the job. */
+export function specOf({ spec }: JobDetail): Specification {
+	return spec as unknown as Specification;
+}
+
+export function namesIn({ participants }: JobDetail): (peer: string) => string {
+	const names = new Map(participants.map(({ peer }) => [peer, distinctName(participants, peer)]));
+	return (peer) => names.get(peer) ?? peer;
+}
+
+export function jobDocument(job: JobDetail, figures: readonly Figure[]): Document {
+	const at = (job.finalEvaluation ?? job.history.at(-1))?.finishedAt ?? job.createdAt;
+	const ordered = figures.toSorted((a, b) => (a.section ?? -1) - (b.section ?? -1));
+	const figuresOf = (section: number | undefined): Block[] =>
+		ordered.flatMap(({ title, caption, svg, section: own }, index) =>
+			own === section ? [{ kind: "figure", title: `Figure ${index + 1}. ${title}.`, caption, svg }] : [],
+		);
+	const { sections = [], methods = generalMethods(job) } = job.presentation?.result ?? {};
+	const general = [...resultBlocks(job), ...figuresOf(undefined)];
+	const none = sections.length === 0 ? [paragraph("This organization received no result to show.")] : [];
+	return {
+		title: job.name,
+		subtitle: `${capitalized(techniqueName(job))}, dataset ${job.dataset}, ${at.slice(0, 10)}`,
+		at,
+		identifier: `althing-job-${job.id}`,
+		isPaper: true,
+		sections: [
+			{ title: "Overview", blocks: [fields(...overviewOf(job))] },
+			{ title: "Result", blocks: general.length === 0 ? none : general },
+			...sections.map((section, index) => sectionOf(section, figuresOf(index))),
+			{ title: "Methods", blocks: methods.map(paragraph) },
+			// A technique's own methods may only summarize the statement.
+			{
+				title: "Disclosure statement",
+				blocks: job.presentation?.result?.methods ? statementBlocks(job) : [],
+			},
+		].filter(({ blocks }) => blocks.length > 0),
+	};
+}
+
+function statementBlocks({ disclosure }: JobDetail): Block[] {
+	return (disclosure?.items ?? []).map(({ what, to, protectionText, assumes }) => {
+		const assumed = assumes.length === 0 ? "" : ` This assumes ${assumes.join("; ")}.`;
+		return paragraph(`Revealed to ${to} (${protectionText}): ${what}.${assumed}`);
+	});
+}
+
+function techniqueName({ technique, techniqueTitle }: JobDetail): string {
+	return techniqueTitle ?? inWords(technique);
+}
+
+/** An organization can approve a job and then contribute to no round. Gossip rounds list only this node's neighbors. */
+function contributorsOf({ history, participants, localMetrics }: JobDetail): string[] {
+	const summed = new Set(localMetrics ? [] : history.flatMap(({ survivors }) => survivors));
+	return participants
+		.filter(({ peer, decision }) => (summed.size > 0 ? summed.has(peer) : decision === "accepted"))
+		.map(({ organization }) => organization)
+		.sort();
+}
+
+function overviewOf(job: JobDetail): Field[] {
+	const { derivation = [], settings = [], result } = job.presentation ?? {};
+	const { description } = job.spec;
+	const guarantee = new Set(
+		job.disclosure?.items.flatMap((item) => (item.protection === "public_size" ? [] : [item.protectionText])),
+	);
+	// Sections state their own settings and columns.
+	const stated = result?.sections
+		? derivation.filter(({ label }) => label !== "features" && label !== "label")
+		: [...derivation, ...settings];
+	return [
+		...(typeof description === "string" ? [["Purpose", description] as const] : []),
+		["Organizations", listText(contributorsOf(job))],
+		["Proposed by", namesIn(job)(job.proposer)],
+		...labeled(stated).filter(([, value]) => value !== ""),
+		["Privacy", [...guarantee].join("\n") || "Nothing that depends on records was revealed."],
+		["Job", job.id],
+		["Report made with", SOFTWARE],
+	];
+}
+
+function labeled(values: readonly LabeledValue[]): Field[] {
+	return values.map(({ label, value }) => [capitalized(label), valueText(value)]);
+}
+
+function valueText(cell: Cell): string {
+	if (typeof cell !== "object" || cell === null || !("list" in cell) || cell.list.length <= MAX_LISTED)
+		return cellText(cell) ?? "–";
+	return `${cell.list.length} entries, in the CSV report`;
+}
+
+function resultBlocks(job: JobDetail): Block[] {
+	const {
+		caption,
+		sections,
+		warnings = [],
+		summary = [],
+		values = [],
+		tables = [],
+		details = [],
+	} = job.presentation?.result ?? {};
+	const measured = [...job.history, ...(job.finalEvaluation ? [job.finalEvaluation] : [])].findLast(
+		metricsText,
+	);
+	const trained: Field[] = [
+		...(job.parameters === undefined ? [] : [["Parameters", job.parameters.toLocaleString("en")] as const]),
+		...(job.model === undefined ? [] : [["Rounds", String(job.round)] as const]),
+		...(measured ? [[`Test metrics after ${measured.round} rounds`, metricsText(measured)!] as const] : []),
+	];
+	const facts = [...labeled(values), ...trained];
+	return [
+		...warnings.map(warningBlock),
+		...[...(caption === undefined || sections ? [] : [caption]), ...summary].map(paragraph),
+		...(facts.length === 0 ? [] : [fields(...facts)]),
+		...[...tables, ...details].flatMap((table) => tableBlocks(printed(table, job))),
+	];
+}
+
+function printed({ title = "result", columns, rows }: ResultTable, job: JobDetail): PrintedTable {
+	const nameOf = namesIn(job);
+	const cut =
+		rows.length > MAX_ROWS ? ` (the first ${MAX_ROWS} of ${rows.length} rows; the CSV report has all)` : "";
+	return {
+		title: capitalized(title) + cut,
+		columns: columns.map((column) => capitalized(column || "statistic")),
+		rows: rows.slice(0, MAX_ROWS).map((row) => row.map((cell) => nameOf(valueText(cell)))),
+	};
+}
+
+function tableBlocks(table: PrintedTable): Block[] {
+	// A group's size goes under its name.
+	const columns = table.columns.map((title) => title.replace(/ (?=\(n [=≈] [\d,]+\)$)/, "\n"));
+	return fittedTables({ kind: "results", ...table, columns });
+}
+
+function warningBlock({ message }: AnswerWarning): Block {
+	return paragraph({ text: `Warning: ${message}`, tone: "gap" });
+}
+
+function sectionOf(
+	{ title, warnings, summary, tables, notes }: ResultSection,
+	figures: readonly Block[],
+): Section {
+	const noted = notes.length === 0 ? [] : [paragraph({ text: notes.join(" "), tone: "muted" })];
+	const lead = [paragraph(summary.join(" ")), ...warnings.map(warningBlock)];
+	return { title, blocks: [...lead, ...figures, ...tables.flatMap(tableBlocks), ...noted] };
+}
+
+function generalMethods(job: JobDetail): string[] {
+	const { method, settings = [], derivation = [] } = job.presentation ?? {};
+	const stated = settings
+		.filter(({ value }) => valueText(value) !== "")
+		.map(({ label, value }) => `${label}: ${valueText(value)}`)
+		.join("; ");
+	const technique = [techniqueName(job), method].filter(Boolean).join(", ");
+	const computed = [
+		...dataSentences(specOf(job).data.set, contributorsOf(job).length, derivation),
+		`The technique was ${technique}${stated === "" ? "" : ` (${stated})`}.`,
+	];
+	return [computed.join(" "), disclosureParagraph(disclosureOf(specOf(job)), namesIn(job))];
+}

@@ -1,0 +1,86 @@
+/** Makes a job's figures and report from what `job.show` returns, so that they reveal nothing more about its result. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import type { Figure } from "../../../src/charts/figure.ts";
+import { csvLine } from "../../../src/csv.ts";
+import type { Document } from "../../../src/documents/blocks.ts";
+import { htmlOf } from "../../../src/documents/html.ts";
+import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JobReportService } from "../../api/jobs/jobReports.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { createWorkerPool } from "../../workers/workerPool.ts";
+import { fieldRows } from "./fieldRows.ts";
+import { jobDocument, namesIn, specOf } from "./jobDocument.ts";
+import { learningFigures } from "./learning.ts";
+
+const MEDIA_TYPES = { html: "text/html", pdf: "application/pdf", csv: "text/csv" };
+const THREAD_MEMORY_MIB = 1024;
+/** A model's curves are the model, so they are for the roles that may export it. */
+const MODEL_ROLES = ["admin", "data_scientist"];
+
+export class JobReports implements JobReportService {
+	readonly #modelFigures: (model: string) => Promise<Figure[]>;
+	#lastPdf: Promise<unknown> = Promise.resolve();
+
+	constructor(modelFigures: (model: string) => Promise<Figure[]>) {
+		this.#modelFigures = modelFigures;
+	}
+
+	async figures(job: JobDetail, { caller }: CallContext): Promise<Figure[]> {
+		const own = (await reportingOf(job))?.figures() ?? [];
+		if (job.model === undefined || !MODEL_ROLES.includes(caller.role)) return own;
+		return [...own, ...(await this.#modelFigures(job.model))];
+	}
+
+	async file(job: JobDetail, format: JobReportFormat, context: CallContext) {
+		if (job.state !== "completed")
+			throw new AlthingError(
+				"job.not_finished",
+				`Only a completed job has a report, and the state of this one is ${job.state}. See \`althing job status\`.`,
+				{ job: job.id, state: job.state },
+			);
+		const content = Buffer.from(await this.#content(job, format, context));
+		const name = `${job.name.replace(/[^\w.-]/g, "-")}-${job.id.slice(0, 8)}.${format}`;
+		return { name, mediaType: MEDIA_TYPES[format], base64: content.toString("base64") };
+	}
+
+	async #content(job: JobDetail, format: JobReportFormat, context: CallContext): Promise<Uint8Array> {
+		if (format === "csv") {
+			const rows = (await reportingOf(job))?.tidyRows() ?? fieldRows(job);
+			return Buffer.from(rows.map((row) => `${csvLine(row)}\r\n`).join(""));
+		}
+		const document = jobDocument(job, [...learningFigures(job), ...(await this.figures(job, context))]);
+		if (format === "html") return Buffer.from(htmlOf(document));
+		const made = this.#lastPdf.then(() => pdfInThread(document, context.signal));
+		this.#lastPdf = Promise.allSettled([made]).then(() => undefined);
+		return made;
+	}
+}
+
+/** Returns what the job's technique adds to a report, if it adds anything and the job has an answer. */
+async function reportingOf(job: JobDetail) {
+	const { answer } = job;
+	const spec = specOf(job);
+	const reporting = answer && (await techniqueOf(spec).reporting?.());
+	if (answer === undefined || reporting === undefined) return undefined;
+	const outcome = { answer, nameOf: namesIn(job) };
+	return {
+		figures: () => reporting.figures(spec, outcome),
+		tidyRows: () => reporting.tidyRows(spec, outcome),
+	};
+}
+
+async function pdfInThread(document: Document, signal: AbortSignal): Promise<Uint8Array> {
+	const script = new URL("./pdfWorker.ts", import.meta.url);
+	const pool = createWorkerPool<Document, Uint8Array>({
+		script,
+		threads: 1,
+		maximumMemoryMiB: THREAD_MEMORY_MIB,
+	});
+	try {
+		return await pool.run(document, { signal });
+	} finally {
+		await pool.stop();
+	}
+}

@@ -1,0 +1,45 @@
+/** The metrics of a job that trains a model, round by round. */
+import type { Figure } from "../../../src/charts/figure.ts";
+import { learningCurve } from "../../../src/charts/learningCurve.ts";
+import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
+import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
+
+export const METRICS = [
+	{ key: "accuracy", interval: "accuracyInterval", title: "Test accuracy" },
+	{ key: "meanError", interval: "meanErrorInterval", title: "Mean absolute test error" },
+	{ key: "evaluationLoss", interval: "evaluationLossInterval", title: "Test loss" },
+	{ key: "trainingLoss", interval: undefined, title: "Training loss" },
+] as const;
+
+/** Returns a metric's values, without those that are mostly noise. A round measures the model that it starts with. */
+export function measurementsOf(
+	{ history, finalEvaluation }: JobDetail,
+	{ key, interval }: (typeof METRICS)[number],
+) {
+	const rounds: RoundView[] = [...history, ...(finalEvaluation ? [finalEvaluation] : [])].map(informative);
+	return rounds.flatMap((one) => {
+		const value = one[key];
+		return value === undefined ? [] : [{ rounds: one.round, value, interval: interval && one[interval] }];
+	});
+}
+
+export function learningFigures(job: JobDetail): Figure[] {
+	const noise =
+		job.promise === undefined
+			? ""
+			: " Values are noisy, and a band is their 95% interval. Rounds without a usable measurement are left out.";
+	const caption = job.localMetrics
+		? "Measured on this organization's own records, without noise."
+		: `Measured over the participating organizations.${noise}`;
+	return METRICS.flatMap((metric) => {
+		const measurements = measurementsOf(job, metric);
+		if (measurements.length < 2) return [];
+		return [
+			{
+				title: `Learning curve: ${metric.title.toLowerCase()}`,
+				caption,
+				svg: learningCurve(metric.title, measurements),
+			},
+		];
+	});
+}

@@ -1,0 +1,53 @@
+/** Explains whom a job with a fixed set of participants leaves out, why it waits, or why it has no result. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { Charter } from "../../../../protocols/federation/index.ts";
+import type { TrainingJob } from "../../../../protocols/training/index.ts";
+import { organizationOf } from "../jobEvents.ts";
+
+/** Names the members that a started job runs without. Empty if all take part. */
+export function leftOutNotices(charter: Charter, participants: readonly PeerId[] | undefined): string[] {
+	const others = charter.members
+		.map(({ peer }) => peer)
+		.filter((peer) => participants?.includes(peer) === false);
+	if (others.length === 0) return [];
+	return [
+		`The job started without ${namesOf(charter, others)}, which refused or did not answer. To require all members, submit it with aggregation.minimumSurvivors: ${charter.members.length}.`,
+	];
+}
+
+/** @param away the participants that are not connected */
+export function waitReason(charter: Charter, away: readonly PeerId[]): string | undefined {
+	if (away.length === 0) return undefined;
+	return `every sum needs all participants, and the job resumes automatically with ${namesOf(charter, away)}`;
+}
+
+/**
+ * Returns the error of a job that is done, or undefined if it has its result.
+ * @param hasAnswer whether the final state holds the job's answer
+ */
+export function failureOf(
+	charter: Charter,
+	{ breakdown, lastRound, round }: Pick<TrainingJob, "breakdown" | "lastRound" | "round">,
+	hasAnswer: boolean,
+): AlthingError | undefined {
+	if (breakdown === "excluded")
+		return new AlthingError(
+			"job.participant_excluded",
+			`${namesOf(charter, lastRound?.excluded ?? [])} provably violated the protocol in round ${round}. A sum over the other participants would reveal its contribution, so the job has ended. Find the cause before you submit the job again.`,
+		);
+	if (breakdown === "noised_sum_lost")
+		return new AlthingError(
+			"job.sum_lost",
+			`The sum of round ${round} could not be unmasked. Its privacy budget is spent, and repeating it would exceed the job's epsilon. Submit the job again.`,
+		);
+	if (hasAnswer || lastRound?.finished) return undefined;
+	return new AlthingError(
+		"job.out_of_rounds",
+		`The job has no result after its ${round} rounds, because too many of them were void. Check the participants' disks and connections, and submit the job again.`,
+	);
+}
+
+function namesOf(charter: Charter, peers: readonly PeerId[]): string {
+	return peers.map((peer) => organizationOf(charter, peer)).join(", ");
+}

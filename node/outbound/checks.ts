@@ -1,0 +1,49 @@
+/** The checks of `althing doctor` for the proxy and the node's own certificate. */
+import type { DoctorReport } from "../api/operations/node.ts";
+import type { Connector } from "./connector.ts";
+import type { ServerCertificate } from "./serverCertificate.ts";
+
+type Check = DoctorReport["checks"][number];
+
+const WARNING_MS = 21 * 86_400_000;
+const REMEDY = "replace the files in network.webSocket.tls; no restart is needed";
+
+export function proxyChecks({ proxy, ignoredVariable }: Connector): Check[] {
+	const name = "proxy";
+	const route =
+		proxy === undefined
+			? "all connections are direct"
+			: `${proxy} is set for HTTPS, secure WebSockets and peers on port 443, except for hosts in NO_PROXY`;
+	if (ignoredVariable === undefined) return proxy === undefined ? [] : [{ name, state: "ok", detail: route }];
+	const remedy =
+		proxy === undefined
+			? "to use the proxy, set HTTPS_PROXY and restart the node"
+			: "https_proxy takes precedence, so unset one of the two and restart the node";
+	return [{ name, state: "warning", detail: `${ignoredVariable} is ignored: ${route}`, remedy }];
+}
+
+/** Warns 21 days before expiry, or in the last quarter of a shorter life, because ACME clients renew before then. */
+export async function certificateChecks(certificate: ServerCertificate | undefined): Promise<Check[]> {
+	if (certificate === undefined) return [];
+	const name = "certificate";
+	const problem = await certificate.recheck();
+	const { validFromDate, validToDate } = certificate.leaf;
+	const leftMs = validToDate.getTime() - Date.now();
+	const until = validToDate.toISOString();
+	if (leftMs < 0) {
+		const detail = `the certificate in use expired at ${until}, so peers refuse it${problem ? `. ${problem}` : ""}`;
+		return [{ name, state: "failed", detail, remedy: REMEDY }];
+	}
+	if (problem !== undefined) {
+		const detail = `${problem} The previous certificate is in use until ${until}, and a restart would fail`;
+		return [{ name, state: "warning", detail, remedy: REMEDY }];
+	}
+	if (leftMs < Math.min(WARNING_MS, (validToDate.getTime() - validFromDate.getTime()) / 4))
+		return [{ name, state: "warning", detail: `expires soon, at ${until}`, remedy: REMEDY }];
+	if (!certificate.isAdvertised) {
+		const detail = "the node advertises no secure WebSocket address that the certificate covers";
+		const remedy = "add /dns4/NAME/tcp/443/wss to network.announce, with a name in the certificate";
+		return [{ name, state: "warning", detail, remedy }];
+	}
+	return [{ name, state: "ok", detail: `valid until ${until}` }];
+}

@@ -1,0 +1,45 @@
+/** Packs the package, and installs and runs it as a user would. Each step throws on failure. */
+import assert from "node:assert/strict";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { run } from "../containers/programs.ts";
+
+/** The Node.js that started npm. `npm run` puts the package's own on the path, which users do not have. */
+const USERS_NODE = process.env.npm_node_execpath ?? process.execPath;
+
+function npm(args: readonly string[], cwd: string): Promise<string> {
+	const script = process.env.npm_execpath;
+	return script?.endsWith("npm-cli.js") ? run(USERS_NODE, [script, ...args], cwd) : run("npm", args, cwd);
+}
+
+/** @returns the path of the tarball, which is alone in the new folder */
+export async function pack(folder: string): Promise<string> {
+	await mkdir(folder);
+	await npm(["pack", "--loglevel=warn", "--pack-destination", folder], join(import.meta.dirname, "../.."));
+	const [tarball] = await readdir(folder);
+	return join(folder, tarball!);
+}
+
+/** Installs into a new folder, and fails where npm would warn about the version of Node.js. */
+export async function install(tarball: string, folder: string): Promise<void> {
+	await mkdir(folder);
+	await writeFile(join(folder, "package.json"), '{ "private": true }');
+	await npm(["install", "--engine-strict", "--prefer-offline", "--no-audit", "--no-fund", tarball], folder);
+}
+
+/** Trains a model on three nodes. */
+export async function train(folder: string): Promise<void> {
+	const command = join(folder, "node_modules/.bin/althing");
+	await run(USERS_NODE, [command, "testnet", "--nodes", "3", "--rounds", "3"], folder);
+}
+
+/** Checks that the Python and R packages have the files from which they are installed. */
+export async function checkSdks(folder: string): Promise<void> {
+	const shipped = await readdir(join(folder, "node_modules/althing/sdk"), { recursive: true });
+	const sdk = join(import.meta.dirname, "../../sdk");
+	const sources = await readdir(sdk, { recursive: true });
+	const needed =
+		/^python\/(LICENSE|README\.md|pyproject\.toml|src\/.*\.(py|typed))$|^r\/(DESCRIPTION|NAMESPACE|R\/|man\/)/;
+	const missing = sources.filter((path) => needed.test(path) && !shipped.includes(path));
+	assert.deepEqual(missing, [], "files of the Python and R packages that are not shipped");
+}

@@ -1,0 +1,63 @@
+"""Errors, and the warnings in a result."""
+
+from __future__ import annotations
+
+import re
+import sys
+import warnings
+from typing import Any
+
+# Other organizations choose names and levels, and a terminal obeys control characters.
+CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]")
+
+
+def printable(text: str) -> str:
+    return CONTROLS.sub("\ufffd", text)
+
+
+class AlthingError(Exception):
+    """The node refused a call or could not be reached.
+
+    `code` is stable across versions. The message says what went wrong and what to do.
+    """
+
+    def __init__(self, message: str, *, code: str, facts: dict[str, Any] | None = None, status: int | None = None):
+        super().__init__(message)
+        self.code = code
+        self.facts = facts or {}
+        self.status = status
+
+
+class RefusedError(AlthingError):
+    """A policy, a member or a disclosure guard refused a study or one of its analyses, or a fit has no estimate."""
+
+
+class AnswerWarning(UserWarning):
+    """A reason why a result may be inaccurate. `code` is stable across versions."""
+
+    def __init__(self, message: str, code: str = ""):
+        super().__init__(message)
+        self.code = code
+
+
+def warn_about(result: Any) -> None:
+    """Issues an `AnswerWarning` for each warning in the `answer` of a job or query."""
+    if not isinstance(result, dict):
+        return
+    # A release of several queries has one list of warnings beside its answers.
+    answer = result if "answers" in result else result.get("answer")
+    for one in answer.get("warnings", []) if isinstance(answer, dict) else []:
+        warn(one["message"], one["code"])
+
+
+def warn(message: str, code: str) -> None:
+    """Issues an `AnswerWarning` at the user's call."""
+    warnings.warn(AnswerWarning(printable(f"{message} ({code})"), code), stacklevel=_caller_level())
+
+
+def _caller_level() -> int:
+    """The `stacklevel` of the nearest frame outside this package, for a warning that the caller issues."""
+    level, frame = 1, sys._getframe(1)
+    while frame.f_back is not None and str(frame.f_globals.get("__package__")).partition(".")[0] == __package__:
+        level, frame = level + 1, frame.f_back
+    return level

@@ -1,0 +1,228 @@
+"""The methods of `Node` that check, submit and wait for a study."""
+
+from __future__ import annotations
+
+import json
+import math
+import sys
+import time
+from abc import ABC, abstractmethod
+from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence, TypedDict
+
+from ..errors import AlthingError, RefusedError, printable, warn, warn_about
+from ..events import PATIENCE_SECONDS
+from ..follow import ENDED
+from .fits import CoxFit, GlmFit
+from .study import Study
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+POLL_SECONDS = 0.5
+# Members that approve automatically answer sooner, so they are not named.
+QUIET_SECONDS = 2
+RESTARTING = ("node.unreachable", "rpc.stopping", "rpc.rate_limited")
+PRIVACY_KEYS = {"epsilon": "epsilon", "delta": "delta", "rows_per_person": "rowsPerPerson", "sites_per_person": "sitesPerPerson"}
+
+
+class StudyOptions(TypedDict, total=False):
+    """The options of `glm`, `coxph` and `study`. None is the same as leaving one out.
+
+    Attributes:
+        where: an SQL condition that selects the rows.
+        derive: derived columns, as under `data.derive` in a job file.
+        epsilon: makes the study differentially private. Without it, the results are exact.
+        rows_per_person: the largest total weight of one person's rows. The default is 1.
+        sites_per_person: the most organizations that hold rows of one person. The default is 1.
+        force: submits a private study even if `job.check` warns that the noise will hide its results.
+        name: the job's name.
+        timeout: how long to wait, in seconds. The job continues afterward. By default, there is no limit.
+    """
+
+    where: str | None
+    derive: Sequence[Mapping[str, Any]] | None
+    epsilon: float | None
+    delta: float | None
+    rows_per_person: int | None
+    sites_per_person: int | None
+    force: bool | None
+    name: str | None
+    timeout: float | None
+
+
+class StudyCalls(ABC):
+    @abstractmethod
+    def _request(self, method: str, /, **parameters: Any) -> Any:
+        """Calls an RPC method without issuing its result's warnings."""
+
+    def glm(
+        self,
+        formula: str,
+        data: str,
+        family: Literal["gaussian", "binomial", "poisson"] | None = None,
+        *,
+        weights: str | None = None,
+        offset: str | None = None,
+        errors: Literal["model", "robust"] | None = None,
+        reference: Mapping[str, str | float] | None = None,
+        ridge: float | None = None,
+        **options: Unpack[StudyOptions],
+    ) -> GlmFit:
+        """Fits a generalized linear model across the federation. It waits, warns and raises as `study` does.
+
+        Args:
+            formula: in R's notation, such as `died ~ age + sex`.
+            family: by default, the node chooses `binomial` or `gaussian` from the outcome's schema.
+            reference: the reference level of a factor, by column.
+        """
+        keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
+        return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
+
+    def coxph(
+        self,
+        formula: str,
+        data: str,
+        *,
+        weights: str | None = None,
+        errors: Literal["model", "robust"] | None = None,
+        reference: Mapping[str, str | float] | None = None,
+        ridge: float | None = None,
+        baseline: Literal["per_site", "common"] | None = None,
+        step: float | None = None,
+        horizon: float | None = None,
+        **options: Unpack[StudyOptions],
+    ) -> CoxFit:
+        """Fits Cox's model across the federation. It waits, warns and raises as `study` does.
+
+        Args:
+            formula: such as `Surv(months, died) ~ arm + age`.
+            baseline: each organization has its own baseline hazard, unless this is `common`, which needs `step`.
+            horizon: the end of follow-up, in the unit of the time.
+        """
+        keys = _given(weights=weights, errors=errors, reference=reference, ridge=ridge, baseline=baseline, step=step, horizon=horizon)
+        return self._fit({"kind": "cox", "formula": formula, **keys}, data, options)
+
+    def study(self, analyses: Sequence[Mapping[str, Any]], data: str, **options: Unpack[StudyOptions]) -> Study:
+        """Submits several analyses as one job, and waits for its results.
+
+        Each warning is issued as an `AnswerWarning`. If the job waits for approval, a line on stderr says for whose.
+
+        Args:
+            analyses: as under `analyses` in a job file.
+            data: the name under which the organizations registered the dataset.
+
+        Raises:
+            RefusedError: a policy, a budget or the members refused the job.
+            AlthingError: the job is invalid or ended without results, `job.watch_timeout`, or `job.not_submitted` if
+                the check warns about a private study and `force` is not set.
+        """
+        return self.results(self._submit(analyses, data, options), timeout=options.get("timeout"))
+
+    def results(self, job: str, *, timeout: float | None = None) -> Study:
+        """Returns the results of a study by its job ID, and waits for them if necessary. This spends no budget.
+
+        Raises:
+            AlthingError: as `study` does, and `job.not_found` or `job.not_a_study`.
+        """
+        detail = self._finished(job, timeout)
+        warn_about(detail)
+        return Study(self._request, detail)
+
+    def _fit(self, analysis: Mapping[str, Any], data: str, options: StudyOptions) -> Any:
+        detail = self._finished(self._submit([analysis], data, options), options.get("timeout"))
+        # A refusal is raised here, before it would also be issued as a warning.
+        fit = Study(self._request, detail)[0]
+        warn_about(detail)
+        return fit
+
+    def _submit(self, analyses: Sequence[Mapping[str, Any]], data: str, options: StudyOptions) -> str:
+        unknown = sorted(options.keys() - StudyOptions.__annotations__.keys())
+        if unknown:
+            raise TypeError(f"Unknown option {unknown[0]!r}. The options are {', '.join(StudyOptions.__annotations__)}.")
+        if not isinstance(data, str):
+            raise TypeError("`data` must be the name of a registered dataset. The records stay at their organizations.")
+        spec = {
+            "name": options.get("name") or "study",
+            "technique": "study",
+            "data": _given(set=data, where=options.get("where"), derive=options.get("derive")),
+            "privacy": self._privacy(data, options),
+            "analyses": analyses,
+        }
+        check = self._request("job.check", file=json.dumps(spec, allow_nan=False, ensure_ascii=False))
+        if check["problems"]:
+            raise _refusal(check["problems"])
+        notices = check.get("notices", [])
+        if notices and options.get("epsilon") is not None and not options.get("force"):
+            advice = "Nothing was proposed or spent. To spend the budget anyway, pass force=True."
+            raise AlthingError("\n".join([*map(printable, notices), advice]), code="job.not_submitted", facts={"notices": notices})
+        for notice in notices:
+            warn(notice, "job.notice")
+        return self._request("job.submit", spec=spec)["id"]
+
+    def _privacy(self, data: str, options: Mapping[str, Any]) -> dict[str, Any]:
+        keys = _given(**{key: options.get(option) for option, key in PRIVACY_KEYS.items()})
+        if not keys:
+            return {"mechanism": "none"}
+        # A caller who passes one of the others must not mistake exact results for private ones.
+        if "epsilon" not in keys:
+            raise ValueError("delta, rows_per_person and sites_per_person require epsilon. Without it, the results are exact.")
+        is_bounded = "rowsPerPerson" in keys or "sitesPerPerson" in keys
+        is_by_person = is_bounded or "person" in self._request("data.show", name=data)["records"]
+        return {"mechanism": "distributed_gaussian", **keys, **({"unit": "person"} if is_by_person else {})}
+
+    def _finished(self, job: str, timeout: float | None) -> Any:
+        status = self._request("job.status", job=job)
+        job = status["id"]
+        if status["technique"] != "study":
+            message = f"Job {job} is not a study. Get its result with frame(node.job.show(job=...))."
+            raise AlthingError(message, code="job.not_a_study", facts={"job": job})
+        try:
+            self._wait(status, math.inf if timeout is None else timeout)
+        except KeyboardInterrupt:
+            print(f"The job continues. Get its results with node.results({job!r}).", file=sys.stderr)
+            raise
+        detail = self._request("job.show", job=job)
+        if "answer" in detail:
+            return detail
+        state = detail["state"]
+        message = printable(f"Job {job} ended as {state} without results: {detail.get('reason', 'no reason was given')}")
+        if state == "rejected":
+            raise RefusedError(message, code="policy.query_refused", facts={"job": job, "state": state})
+        raise AlthingError(message, code="query.not_answered", facts={"job": job, "state": state})
+
+    def _wait(self, status: Any, timeout: float) -> None:
+        """Polls the status, because no event says whom a job is waiting for. It outlasts a restart of the node."""
+        job, shown = status["id"], None
+        started = reached = time.monotonic()
+        while status["state"] not in ENDED:
+            waited = time.monotonic() - started
+            message = status.get("now", {}).get("message") if status["state"] != "running" else None
+            if message not in (None, shown) and waited >= min(QUIET_SECONDS, timeout):
+                print(printable(f"Job {job}: {message}"), file=sys.stderr, flush=True)
+                shown = message
+            if waited >= timeout:
+                message = f"Job {job} did not end within {timeout} s. Get its results later with node.results({job!r})."
+                raise AlthingError(message, code="job.watch_timeout", facts={"job": job})
+            time.sleep(POLL_SECONDS)
+            try:
+                status, reached = self._request("job.status", job=job), time.monotonic()
+            except AlthingError as error:
+                if error.code not in RESTARTING or time.monotonic() - reached > PATIENCE_SECONDS:
+                    error.facts["job"] = job
+                    raise
+
+
+def _given(**keys: Any) -> dict[str, Any]:
+    return {key: value for key, value in keys.items() if value is not None}
+
+
+def _refusal(problems: Sequence[Mapping[str, Any]]) -> AlthingError:
+    code = problems[0]["code"]
+    lines = [printable(_problem_text(one["message"], one.get("key", ""))) for one in problems]
+    error = RefusedError if code.startswith(("policy.", "budget.")) else AlthingError
+    return error("\n".join([*lines, "Nothing was proposed or spent."]), code=code, facts={"problems": problems})
+
+
+def _problem_text(message: str, key: str) -> str:
+    # A message about an analysis names it already.
+    return message if key in message or message.startswith("analyses[") else f"{key}: {message}"

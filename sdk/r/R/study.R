@@ -1,0 +1,182 @@
+#' Run a study on the records of all organizations
+#'
+#' Submits several analyses as one job, waits for the other organizations to approve it, and returns the results. Their
+#' nodes compute the sums, so they need no R process. The study uses all records, including the test set.
+#'
+#' The node checks the job first. Its warnings, such as too few records for an interval, have the class `job.notice`, and
+#' stop a private study before anything is spent: see `force`. Interrupting the wait does not stop the job:
+#' `study_result` returns to it.
+#'
+#' @param node A node, from [althing_connect()].
+#' @param analyses A list of [analyses][study_analyses]. Its names name the results.
+#' @param data The name under which every organization registered its dataset.
+#' @param where The cohort, in the syntax of job files, such as `"age >= 18"`.
+#' @param epsilon The privacy budget of the whole study. With `NULL` or `Inf` the results are exact, without
+#'   differential privacy, which the charter and policies must allow. If the schema names a person, epsilon protects all
+#'   rows of a person.
+#' @param delta With `epsilon`: the delta of the guarantee. The default is the option `althing.delta`, or 1e-6.
+#' @param rows_per_person,sites_per_person With `epsilon` and a schema that names a person: the total weight of one
+#'   person's rows, and the number of organizations that may hold them. The defaults are the options
+#'   `althing.rows_per_person` and `althing.sites_per_person`, or 1.
+#' @param name The job's name.
+#' @param check Whether only to check the job. The result is then that of `node$job$check()`, whose `cost` has the
+#'   disclosure statement.
+#' @param force Whether to submit a private study that the check warns about. Otherwise an interactive session asks, and
+#'   any other raises an error of class `job.not_submitted`.
+#' @param wait Whether to wait for the results. Otherwise the result is the job's id.
+#' @param job A study's id. It may have been submitted from anywhere.
+#' @return A list of class `althing_study`, with [one result][study_fit] for each analysis. An analysis without a name is
+#'   named by its kind. `as.data.frame` and `glance` give a row for each analysis, and `tidy` the coefficients of all fits.
+#'
+#'   An analysis that a disclosure guard refused raises a warning, and using its result is an error. Warnings and errors
+#'   have their code as a class. A job that ends without results is an error of class `job.rejected`, `job.aborted` or
+#'   `job.failed`.
+#' @examples
+#' \dontrun{
+#' study <- althing_study(node, data = "admissions", where = "age >= 18", list(
+#'   baseline = table_one_analysis(~ age + sex + stage | arm),
+#'   odds = glm_analysis(died ~ age + sex + stage, binomial),
+#'   ipw = propensity_analysis(arm ~ age + stage),
+#'   hazards = cox_analysis(Surv(months, died) ~ arm, weights = "ipw")
+#' ))
+#' summary(study$odds)
+#' }
+#' @export
+althing_study <- function(node, analyses, data, where = NULL, epsilon = getOption("althing.epsilon"), delta = NULL,
+                          rows_per_person = NULL, sites_per_person = NULL, name = "r-study", check = FALSE,
+                          force = FALSE, wait = TRUE) {
+  if (!is_text(data)) stop(invalid("`data` must be the name of a registered dataset, such as \"admissions\"."))
+  if (!is.null(where) && !is_text(where)) stop(invalid("`where` must be one text, such as \"age >= 18\"."))
+  bounds <- given(delta = delta, rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person)
+  spec <- structure(class = c("althing_study_job", "list"), list(
+    name = name, technique = "study", data = given(set = data, where = where),
+    privacy = study_privacy(node, data, epsilon, bounds), analyses = named_analyses(analyses)
+  ))
+  checked <- checked_study(node, spec)
+  if (check) return(checked)
+  isDoubtful <- spec$privacy$mechanism != "none" && length(checked$notices) > 0 && !force
+  if (isDoubtful && !(interactive() && isTRUE(utils::askYesNo("Spend the budget anyway?", default = FALSE)))) {
+    stop(refusal("Nothing was proposed or spent. To spend the budget anyway, pass `force = TRUE`.", "job.not_submitted"))
+  }
+  id <- node$job$submit(spec = spec)$id
+  message("Submitted study ", id, ". ", promise_text(checked$cost$promise))
+  if (wait) study_result(node, id) else id
+}
+
+#' @rdname althing_study
+#' @export
+study_result <- function(node, job) {
+  shown <- NULL
+  show <- function(detail) {
+    if (!identical(detail$spec$technique, "study")) stop(refusal(paste("Job", job, "is not a study."), "job.not_a_study"))
+    if (detail$state %in% c(ENDED, shown)) return()
+    message(if (detail$state == "proposed") approval_text(detail$id) else state_text(detail))
+    shown <<- detail$state
+  }
+  # study_of() raises these warnings under the names that the analyses have in R.
+  detail <- suppressWarnings(until_ended(node, job, show), classes = "althing_warning")
+  if (detail$state == "completed") return(study_of(detail))
+  stop(refusal(
+    paste0("The study has no results. ", state_text(detail)), paste0("job.", detail$state), list(job = detail$id)
+  ))
+}
+
+#' Fit one model on the records of all organizations
+#'
+#' Each function runs a [study][althing_study] with one analysis. The other organizations approve it at their nodes, and
+#' need no R process. To get several analyses under one approval and one epsilon, use [althing_study()].
+#'
+#' @inheritParams althing_study
+#' @inheritParams study_analyses
+#' @param ... `where`, `epsilon` and the other arguments of [althing_study()].
+#' @return A [fit][study_fit], [survival curves or Table 1][study_tables]. If a disclosure guard refuses the analysis,
+#'   the error's class is the refusal's code.
+#' @examples
+#' \dontrun{
+#' fit <- study_glm(node, died ~ age + sex, "admissions", binomial, where = "age >= 18")
+#' broom::tidy(fit, conf.int = TRUE, exponentiate = TRUE)
+#' study_coxph(node, Surv(months, died) ~ arm + age, "admissions", epsilon = 2)
+#' }
+#' @export
+study_glm <- function(node, formula, data, family = stats::gaussian(), weights = NULL, offset = NULL, errors = NULL,
+                      ridge = NULL, reference = NULL, ...) {
+  single_result(node, glm_analysis(formula, family, weights, offset, errors, ridge, reference), data, ...)
+}
+
+#' @rdname study_glm
+#' @export
+study_coxph <- function(node, formula, data, weights = NULL, errors = NULL, ridge = NULL, reference = NULL,
+                        baseline = NULL, step = NULL, horizon = NULL, ...) {
+  single_result(node, cox_analysis(formula, weights, errors, ridge, reference, baseline, step, horizon), data, ...)
+}
+
+#' @rdname study_glm
+#' @export
+study_kaplan_meier <- function(node, formula, data, step = NULL, horizon = NULL, ...) {
+  single_result(node, kaplan_meier_analysis(formula, step, horizon), data, ...)
+}
+
+#' @rdname study_glm
+#' @export
+study_table_one <- function(node, formula, data, ...) single_result(node, table_one_analysis(formula), data, ...)
+
+single_result <- function(node, analysis, data, ...) {
+  study <- suppressWarnings(althing_study(node, list(analysis), data, ...), classes = "althing_refusal_warning")
+  if (!inherits(study, "althing_study")) return(study)
+  if (inherits(study[[1]], "althing_refused")) raise_refusal(study[[1]])
+  study[[1]]
+}
+
+named_analyses <- function(analyses) {
+  isAnalysis <- function(one) is.list(one) && is_text(one[["kind"]])
+  if (!is.list(analyses) || length(analyses) == 0 || !all(vapply(analyses, isAnalysis, NA))) {
+    stop(invalid("`analyses` must be a list of analyses, such as list(odds = glm_analysis(died ~ age, binomial))."))
+  }
+  named <- function(one, name) if (nzchar(name)) utils::modifyList(one, list(name = name)) else one
+  unname(Map(named, analyses, names(analyses) %||% ""))
+}
+
+# bounds: those of delta, rowsPerPerson and sitesPerPerson that the caller gave.
+study_privacy <- function(node, data, epsilon, bounds) {
+  if (is.null(epsilon) || identical(epsilon, Inf)) {
+    # Whoever passes one of these must not mistake an exact study for a private one.
+    if (length(bounds) > 0) stop(invalid("`delta`, `rows_per_person` and `sites_per_person` require `epsilon`."))
+    return(list(mechanism = "none"))
+  }
+  if (!is.numeric(epsilon) || !isTRUE(epsilon > 0)) stop(invalid("`epsilon` must be a positive number, or NULL for exact results."))
+  described <- tryCatch(node$data$show(name = data), data.not_found = function(error) NULL)
+  utils::modifyList(c(list(mechanism = "distributed_gaussian"), promise_of(list(described = described), epsilon)), bounds)
+}
+
+# Returns the result of job.check, after raising its warnings and problems.
+checked_study <- function(node, spec) {
+  checked <- node$job$check(file = json_of(spec, isLossless = TRUE))
+  # R would otherwise hold the warnings back until the study has ended.
+  before <- options(warn = max(1, getOption("warn")))
+  on.exit(options(before))
+  for (notice in checked$notices) warning(caution(notice, "job.notice"))
+  if (length(checked$problems) == 0) return(checked)
+  lines <- vapply(checked$problems, function(one) {
+    isNamed <- is.null(one$key) || startsWith(one$key, "analyses") || grepl(one$key, one$message, fixed = TRUE)
+    if (isNamed) one$message else paste0(one$key, ": ", one$message)
+  }, "")
+  stop(refusal(
+    paste(c(lines, "Nothing was proposed or spent."), collapse = "\n"), checked$problems[[1]]$code,
+    list(problems = checked$problems)
+  ))
+}
+
+approval_text <- function(id) {
+  paste0(
+    "Waiting for approvals. Where a policy needs a person, they run `althing job approve ", id, "`.\n",
+    "You can interrupt, and return with study_result(node, \"", id, "\")."
+  )
+}
+
+promise_text <- function(promise) {
+  if (is.null(promise)) return("The results are exact, without differential privacy.")
+  paste0(
+    "The results are differentially private, with epsilon ", format(promise$epsilon), " and delta ", format(promise$delta),
+    " per ", promise[["unit"]] %||% "record", " for the whole study. All values include noise, also the counts."
+  )
+}

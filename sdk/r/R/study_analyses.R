@@ -1,0 +1,166 @@
+#' The analyses of a study
+#'
+#' Each function describes one analysis for [althing_study()]. The nodes evaluate the formula, so it can name only the
+#' dataset's columns, and no variable or function of the R session.
+#'
+#' @param formula A formula, or its text.
+#'
+#'   * `glm_analysis`: as for [stats::glm()], such as `died ~ age + sex * stage + site()`.
+#'   * `cox_analysis`: `Surv(months, died) ~ arm + age + strata(stage)`.
+#'   * `kaplan_meier_analysis`: `Surv(months, died) ~ arm`, or `~ 1` on the right for one curve.
+#'   * `table_one_analysis`: `~ age + sex`, or by group `~ age + sex | arm` or `arm ~ age + sex`.
+#'   * `propensity_analysis`: the treatment and its confounders, such as `treated ~ age + stage`.
+#' @param family `gaussian`, `binomial` or `poisson` with its default link, as a name, a function or a family object.
+#'   With `NULL`, the node chooses between the first two from the outcome's schema.
+#' @param weights The name of a column or of an earlier propensity analysis, as `"w"` or `~ w`.
+#' @param offset An expression of columns, such as `~ log(years)`.
+#' @param errors `"model"` or `"robust"` standard errors. Robust errors are clustered by person if the schema names one.
+#'   They are the default with persons or propensity weights.
+#' @param ridge The ridge penalty on the standardized coefficients.
+#' @param reference Reference levels by column, such as `c(stage = "II")`.
+#' @param baseline `"per_site"`, the default, gives each organization its own baseline hazard. `"common"` needs `step`.
+#' @param step Times are rounded up to multiples of this. A larger step reveals less.
+#' @param horizon The end of follow-up. Records that last longer are censored there.
+#' @param estimand `"ate"`, the default, `"att"` or `"overlap"`.
+#' @param stabilized Whether each weight is multiplied by the share of its treatment group.
+#' @return A list with the keys that the analysis has in a job file. A bad argument is an error of class `job.invalid`.
+#' @name study_analyses
+NULL
+
+STUDY_LINKS <- c(gaussian = "identity", binomial = "logit", poisson = "log")
+
+#' @rdname study_analyses
+#' @export
+glm_analysis <- function(formula, family = stats::gaussian(), weights = NULL, offset = NULL, errors = NULL, ridge = NULL,
+                         reference = NULL) {
+  given(
+    kind = "glm", family = family_name(family), formula = formula_text(formula), weights = weights_name(weights),
+    offset = offset_text(offset), errors = errors, ridge = ridge, reference = reference_levels(reference)
+  )
+}
+
+#' @rdname study_analyses
+#' @export
+cox_analysis <- function(formula, weights = NULL, errors = NULL, ridge = NULL, reference = NULL, baseline = NULL,
+                         step = NULL, horizon = NULL) {
+  given(
+    kind = "cox", formula = formula_text(formula), weights = weights_name(weights), errors = errors, ridge = ridge,
+    reference = reference_levels(reference), baseline = baseline, step = step, horizon = horizon
+  )
+}
+
+#' @rdname study_analyses
+#' @export
+kaplan_meier_analysis <- function(formula, step = NULL, horizon = NULL) {
+  advice <- "Write the formula with plain columns, as in Surv(months, died) ~ arm or Surv(months, died) ~ 1."
+  sides <- sides_of(formula)
+  if (!is_call(sides$left, "Surv")) stop(invalid(advice))
+  response <- tryCatch(match.call(function(time, event) NULL, sides$left), error = function(error) stop(invalid(advice)))
+  given(
+    kind = "kaplan_meier", time = column_name(response$time, advice), event = column_name(response$event, advice),
+    by = if (!identical(sides$right, 1)) column_name(sides$right, advice), step = step, horizon = horizon
+  )
+}
+
+#' @rdname study_analyses
+#' @export
+table_one_analysis <- function(formula) {
+  advice <- "Write the formula with plain columns, as in ~ age + sex or ~ age + sex | arm."
+  sides <- sides_of(formula)
+  if (is.null(sides$left) && is_call(sides$right, "|")) sides <- list(left = sides$right[[3]], right = sides$right[[2]])
+  columns <- function(sum) if (is_call(sum, "+")) unlist(lapply(as.list(sum)[-1], columns)) else column_name(sum, advice)
+  given(kind = "table_one", by = if (!is.null(sides$left)) column_name(sides$left, advice), columns = I(columns(sides$right)))
+}
+
+#' @rdname study_analyses
+#' @export
+propensity_analysis <- function(formula, estimand = NULL, stabilized = NULL, reference = NULL) {
+  given(
+    kind = "propensity", formula = formula_text(formula), estimand = estimand, stabilized = stabilized,
+    reference = reference_levels(reference)
+  )
+}
+
+given <- function(...) Filter(Negate(is.null), list(...))
+invalid <- function(...) refusal(paste0(...), "job.invalid")
+is_text <- function(value) is.character(value) && length(value) == 1 && !is.na(value)
+is_call <- function(expression, name) is.call(expression) && identical(expression[[1]], as.name(name))
+is_one_sided <- function(value) inherits(value, "formula") && length(value) == 2
+
+family_name <- function(family) {
+  if (is.null(family)) return(NULL)
+  if (is.function(family)) family <- family()
+  name <- if (inherits(family, "family")) family$family else family
+  if (!is_text(name) || !name %in% names(STUDY_LINKS)) {
+    stop(invalid(
+      "A study fits the families gaussian, binomial and poisson. For overdispersion, add errors = \"robust\". ",
+      "For other families, see glm_model()."
+    ))
+  }
+  if (is.list(family) && family$link != STUDY_LINKS[[name]]) {
+    stop(invalid(
+      "A study fits the ", name, " family with the ", STUDY_LINKS[[name]], " link, not the ", family$link,
+      " link. For other links, see glm_model()."
+    ))
+  }
+  name
+}
+
+# `left` is NULL for a one-sided formula.
+sides_of <- function(formula) {
+  parsed <- if (is_text(formula)) tryCatch(str2lang(formula), error = function(error) NULL) else formula
+  if (!is_call(parsed, "~")) stop(invalid("`formula` must be a formula, such as died ~ age."))
+  parts <- lapply(as.list(unclass(parsed))[-1], without_survival)
+  list(left = if (length(parts) == 2) parts[[1]], right = parts[[length(parts)]])
+}
+
+# Turns survival::Surv into Surv, because the node knows no packages.
+without_survival <- function(expression) {
+  if (!is.call(expression)) return(expression)
+  if (is_call(expression, "::") && identical(expression[[2]], quote(survival))) return(expression[[3]])
+  as.call(lapply(expression, without_survival))
+}
+
+# deparse() breaks long expressions into lines, and rounds numbers to 15 digits. 17 are used only if that changes one,
+# because they turn 0.1 into 0.10000000000000001.
+expression_text <- function(expression) {
+  text_with <- function(control) {
+    paste(trimws(deparse(expression, width.cutoff = 500, backtick = TRUE, control = control)), collapse = " ")
+  }
+  short <- text_with(NULL)
+  long <- text_with("digits17")
+  if (identical(str2lang(short), str2lang(long))) short else long
+}
+
+formula_text <- function(formula) {
+  if (is_text(formula)) return(formula)
+  sides <- sides_of(formula)
+  if (is.null(sides$left)) stop(invalid("The formula needs an outcome on its left side, as in died ~ age."))
+  paste(expression_text(sides$left), "~", expression_text(sides$right))
+}
+
+column_name <- function(expression, advice) {
+  if (!is.name(expression) || identical(expression, quote(.))) stop(invalid(advice))
+  as.character(expression)
+}
+
+# A vector would be this session's records, which must not go into a job that every member reads.
+weights_name <- function(weights) {
+  if (is.null(weights) || is_text(weights)) return(weights)
+  column_name(if (is_one_sided(weights)) weights[[2]], "`weights` must name a column or a propensity analysis, as in \"w\" or ~ w.")
+}
+
+offset_text <- function(offset) {
+  if (is.null(offset) || is_text(offset)) return(offset)
+  if (!is_one_sided(offset)) stop(invalid("`offset` must be an expression of columns, as in ~ log(years)."))
+  expression_text(offset[[2]])
+}
+
+reference_levels <- function(reference) {
+  if (length(reference) == 0) return(NULL)
+  columns <- names(reference)
+  if (is.null(columns) || !all(nzchar(columns)) || anyDuplicated(columns)) {
+    stop(invalid("`reference` must name each column once, as in c(stage = \"II\")."))
+  }
+  as.list(reference)
+}

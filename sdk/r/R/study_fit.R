@@ -1,0 +1,176 @@
+#' Coefficients, intervals and measures of a study's fit
+#'
+#' A GLM, a Cox model and a propensity model answer [print()], [summary()], [coef()], [vcov()], [confint()], [nobs()],
+#' [logLik()], [AIC()] and [as.data.frame()], and `tidy()` and `glance()` of the packages broom and generics. For curves
+#' and Table 1, see [study_tables].
+#'
+#' Intervals are Wald intervals, unlike the profile intervals of `confint()` on a `glm`. They use Student's t where the
+#' node's p-values do. In a private fit they include the noise, and a value that the data cannot support is `NA`:
+#' `withheld` says why. A private survival fit is piecewise exponential.
+#'
+#' @param object,x From [study_glm()] or [study_coxph()], or an element of [althing_study()].
+#' @param parm The names or positions of coefficients. The default is all.
+#' @param level,conf.level The confidence level.
+#' @param conf.int Whether to add `conf.low` and `conf.high`.
+#' @param exponentiate Whether estimates and intervals are odds, rate or hazard ratios. As in broom, `std.error` stays on
+#'   the log scale.
+#' @param ... Not used.
+#' @return `tidy` has a row for each term, and `as.data.frame` adds the intervals and `withheld`. `glance` has one row, with
+#'   `NA` for what the node does not report. `logLik` and `AIC` are errors of class `study.no_likelihood` for a fit that
+#'   has none, such as a private fit. As in the package survival, `nobs` of a Cox model is the number of events.
+#'
+#'   A propensity model also has the data frames `balance` and `groups`.
+#' @name study_fit
+#' @importFrom stats coef confint logLik nobs vcov
+NULL
+
+FIT_TITLES <- c(
+  gaussian = "Linear regression", binomial = "Logistic regression", poisson = "Poisson regression",
+  propensity = "Propensity model", stratified = "Cox model, stratified by organization",
+  common_baseline = "Cox model with a common baseline", piecewise_exponential = "Piecewise exponential model"
+)
+
+study_fit_of <- function(answer, spec) {
+  rows <- frame_of(answer$coefficients, c(term = "term", withheld = "withheld"), c(estimate = "estimate"))
+  covariance <- unlist(lapply(answer$covariance, function(row) lapply(row, `%||%`, NA_real_)))
+  fit <- list(
+    coefficients = stats::setNames(rows$estimate, rows$term),
+    vcov = matrix(as.numeric(covariance), nrow(rows), byrow = TRUE, dimnames = list(rows$term, rows$term)),
+    withheld = stats::setNames(rows$withheld, rows$term),
+    # Of Student's t, which at infinity is the normal distribution.
+    df = answer[["degreesOfFreedom"]] %||% Inf,
+    references = frame_of(answer$references, c(column = "column", level = "level")),
+    penalized = isTRUE(spec[["ridge"]] > 0)
+  )
+  if (answer$kind == "propensity") {
+    fit$balance <- frame_of(answer$balance, c(term = "term"), c(before = "before", after = "after"))
+    fit$groups <- frame_of(answer$groups, c(group = "group"), c(records = "records", effective = "effectiveRecords"))
+  }
+  copied <- c(
+    "formula", "family", "method", "errors", "ratio", "estimand", "events", "concordance", "tests", "dispersion", "deviance",
+    "nullDeviance", "logLikelihood"
+  )
+  c(fit, answer[intersect(copied, names(answer))])
+}
+
+#' @rdname study_fit
+#' @export
+vcov.althing_fit <- function(object, ...) object$vcov
+
+#' @rdname study_fit
+#' @export
+confint.althing_fit <- function(object, parm, level = 0.95, ...) {
+  if (!is.numeric(level) || !isTRUE(level > 0 & level < 1)) stop("The confidence level must be between 0 and 1.", call. = FALSE)
+  tails <- c(1 - level, 1 + level) / 2
+  ends <- object$coefficients + sqrt(diag(object$vcov)) %o% stats::qt(tails, object$df)
+  dimnames(ends) <- list(names(object$coefficients), paste(format(100 * tails, trim = TRUE, scientific = FALSE, digits = 3), "%"))
+  if (missing(parm)) ends else ends[parm, , drop = FALSE]
+}
+
+#' @rdname study_fit
+#' @export
+nobs.althing_fit <- function(object, ...) if (object$kind == "cox") object$events else object$records
+
+#' @rdname study_fit
+#' @export
+logLik.althing_fit <- function(object, ...) {
+  if (!has_likelihood(object)) {
+    stop(refusal(
+      "This fit has no log likelihood. Private fits, ridge fits, quasi-likelihood fits and GLMs with propensity weights have none.",
+      "study.no_likelihood"
+    ))
+  }
+  parameters <- length(object$coefficients) + identical(object$family, "gaussian")
+  structure(object$logLikelihood, df = parameters, nobs = nobs(object), class = "logLik")
+}
+
+# With a penalty, the number of coefficients is not the degrees of freedom that AIC() needs.
+has_likelihood <- function(fit) !is.null(fit$logLikelihood) && !fit$penalized
+
+#' @rdname study_fit
+#' @exportS3Method generics::tidy
+tidy.althing_fit <- function(x, conf.int = FALSE, conf.level = 0.95, exponentiate = FALSE, ...) {
+  table <- unname(wald_table(x$coefficients, x$vcov, x$df))
+  scale <- if (exponentiate) exp else identity
+  rows <- data.frame(
+    term = names(x$coefficients), estimate = scale(table[, 1]), std.error = table[, 2], statistic = table[, 3],
+    p.value = table[, 4]
+  )
+  if (conf.int) rows[c("conf.low", "conf.high")] <- as.data.frame(scale(confint(x, level = conf.level)))
+  rows
+}
+
+#' @rdname study_fit
+#' @exportS3Method generics::glance
+glance.althing_fit <- function(x, ...) {
+  measures <- if (x$kind == "cox") {
+    c(n = "records", nevent = "events", concordance = "concordance")
+  } else {
+    c(null.deviance = "nullDeviance", deviance = "deviance", dispersion = "dispersion")
+  }
+  criterion <- function(of) if (has_likelihood(x)) as.numeric(of(logLik(x))) else NA_real_
+  cbind(
+    frame_of(list(x), numbers = measures),
+    logLik = criterion(identity), AIC = criterion(stats::AIC), BIC = criterion(stats::BIC), nobs = nobs(x),
+    dropped = x$dropped, epsilon = number_in(x$promise, "epsilon")
+  )
+}
+
+#' @rdname study_fit
+#' @export
+as.data.frame.althing_fit <- function(x, ..., conf.level = 0.95, exponentiate = FALSE) {
+  cbind(tidy.althing_fit(x, TRUE, conf.level, exponentiate), withheld = unname(x$withheld))
+}
+
+#' @rdname study_fit
+#' @export
+summary.althing_fit <- function(object, conf.level = 0.95, ...) {
+  ratios <- if (!is.null(object$ratio)) exp(cbind(object$coefficients, confint(object, level = conf.level)))
+  if (!is.null(ratios)) colnames(ratios)[1] <- paste(object$ratio, "ratio")
+  table <- wald_table(object$coefficients, object$vcov, object$df)
+  structure(list(fit = object, coefficients = table, ratios = ratios), class = "summary.althing_fit")
+}
+
+#' @export
+print.althing_fit <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
+  print_title(x)
+  print(format(x$coefficients, digits = digits), quote = FALSE)
+  print_footer(x, withheld_notes(x))
+  invisible(x)
+}
+
+#' @export
+print.summary.althing_fit <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
+  fit <- x$fit
+  print_title(fit)
+  stats::printCoefmat(x$coefficients, digits = digits, ...)
+  for (table in Filter(Negate(is.null), list(x$ratios, fit$balance, fit$groups))) {
+    cat("\n")
+    print(table, digits = digits)
+  }
+  print_footer(fit, c(measure_notes(fit, digits), withheld_notes(fit)))
+  invisible(x)
+}
+
+print_title <- function(fit) {
+  cat(FIT_TITLES[[fit$family %||% fit$method %||% fit$kind]], ": ", printable(fit$formula), "\n\n", sep = "")
+}
+
+withheld_notes <- function(fit) {
+  reasons <- fit$withheld[!is.na(fit$withheld)]
+  sprintf("No interval for %s: %s", names(reasons), reasons)
+}
+
+measure_notes <- function(fit, digits) {
+  measures <- unlist(list(
+    events = fit$events, concordance = fit$concordance, `residual deviance` = fit$deviance, `null deviance` = fit$nullDeviance,
+    dispersion = if (identical(fit$family, "gaussian")) fit$dispersion, AIC = if (has_likelihood(fit)) stats::AIC(fit)
+  ))
+  texts <- paste(names(measures), vapply(measures, format, "", digits = max(5L, digits + 1L)))
+  errors <- c(model = "model-based", robust = "robust", clustered = "clustered by person")[[fit$errors]]
+  c(
+    paste0(paste(c(paste("Standard errors are", errors), texts), collapse = "; "), "."),
+    if (nrow(fit$references) > 0) paste0("Reference levels: ", toString(paste(fit$references$column, "=", fit$references$level)), "."),
+    vapply(fit$tests, test_text, "", digits)
+  )
+}

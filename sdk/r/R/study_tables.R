@@ -1,0 +1,161 @@
+#' Survival curves and Table 1 of a study
+#'
+#' Both answer [print()], [summary()], [nobs()] and [as.data.frame()], and `tidy()` and `glance()` of the packages broom
+#' and generics. A value that the node withholds, or that the data cannot support, is `NA`.
+#'
+#' @param object,x From [study_kaplan_meier()] or [study_table_one()], or an element of [althing_study()].
+#' @param conf.level The node computes these intervals at 0.95, so any other level is an error.
+#' @param ... Not used.
+#' @return For curves, `as.data.frame` and `tidy` have a row for each group and time, with broom's columns for `survfit`.
+#'   `groups` has each group's median, and `glance` the log-rank test.
+#'
+#'   For Table 1, they have a row for each column, group and level. The group is `NA` in the rows for all records. In a
+#'   private study, `conf.low` and `conf.high` are the interval of the mean or proportion.
+#' @name study_tables
+NULL
+
+INTERVAL_FIELDS <- c(conf.low = "lower", conf.high = "upper")
+
+kaplan_meier_of <- function(answer) {
+  points <- lapply(answer$curves, function(curve) {
+    fields <- c(time = "time", n.risk = "atRisk", n.event = "events", n.censor = "censored", estimate = "estimate")
+    cbind(frame_of(curve$points, numbers = c(fields, INTERVAL_FIELDS)), strata = rep(curve$group, length(curve$points)))
+  })
+  groups <- cbind(
+    frame_of(answer$curves, c(strata = "group"), c(records = "records", events = "events")),
+    frame_of(lapply(answer$curves, `[[`, "median"), numbers = c(median = "estimate", INTERVAL_FIELDS))
+  )
+  list(
+    formula = paste0("Surv(", answer[["time"]], ", ", answer[["event"]], ") ~ ", answer[["by"]] %||% 1),
+    step = answer$step, points = stacked(points), groups = groups, test = answer[["logRank"]]
+  )
+}
+
+require_node_level <- function(level) {
+  if (!isTRUE(all.equal(level, 0.95))) stop("The node computes these intervals at the level 0.95 only.", call. = FALSE)
+}
+
+#' @rdname study_tables
+#' @export
+as.data.frame.althing_kaplan_meier <- function(x, ...) x$points
+
+#' @rdname study_tables
+#' @exportS3Method generics::tidy
+tidy.althing_kaplan_meier <- function(x, conf.level = 0.95, ...) {
+  require_node_level(conf.level)
+  x$points
+}
+
+#' @rdname study_tables
+#' @exportS3Method generics::glance
+glance.althing_kaplan_meier <- function(x, ...) {
+  cbind(
+    nobs = x$records, events = sum(x$groups$events), dropped = x$dropped,
+    frame_of(list(x$test), numbers = c(statistic = "statistic", df = "degreesOfFreedom", p.value = "pValue")),
+    epsilon = number_in(x$promise, "epsilon")
+  )
+}
+
+#' @rdname study_tables
+#' @export
+summary.althing_kaplan_meier <- function(object, ...) {
+  if (...length() > 0) stop("summary() of these curves takes no options. Select rows of as.data.frame().", call. = FALSE)
+  structure(object, class = unique(c("summary.althing_kaplan_meier", class(object))))
+}
+
+#' @export
+print.althing_kaplan_meier <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
+  cat("Kaplan-Meier curves: ", printable(x$formula), "\n\n", sep = "")
+  if (inherits(x, "summary.althing_kaplan_meier")) {
+    print(x$points[x$points$n.event != 0, ], digits = digits, row.names = FALSE)
+    cat("\n")
+  }
+  print(x$groups, digits = digits, row.names = FALSE)
+  grid <- if (is.null(x$promise)) "Times are rounded up to multiples of " else "The counts are for intervals of "
+  print_footer(x, c(paste0(grid, x$step, "."), if (!is.null(x$test)) test_text(x$test, digits)))
+  invisible(x)
+}
+
+table_one_of <- function(answer) {
+  groups <- frame_of(answer$groups, c(group = "group"), c(records = "records"))
+  list(by = answer[["by"]], groups = groups, rows = stacked(lapply(answer$rows, column_rows, groups$group)))
+}
+
+# The rows of one column: for all records, then for each group. A withheld column has one row.
+column_rows <- function(row, groups) {
+  summaries <- c(list(row[["overall"]]), unclass(row[["groups"]]))
+  cbind(
+    column = row$column, kind = row$kind, stacked(Map(summary_rows, summaries, c(NA, groups)[seq_along(summaries)])),
+    smd = number_in(row, "standardizedDifference"), test = text_in(row[["test"]], "name"),
+    p.value = number_in(row[["test"]], "pValue"), withheld = text_in(row, "reason")
+  )
+}
+
+summary_rows <- function(summary, group) {
+  parts <- if (length(summary[["levels"]]) > 0) summary[["levels"]] else list(summary)
+  ends <- vapply(parts, function(one) as.numeric(one[["interval"]] %||% one[["meanInterval"]] %||% c(NA, NA)), numeric(2))
+  fields <- c(
+    count = "count", proportion = "proportion", mean = "mean", sd = "standardDeviation", q1 = "lowerQuartile",
+    median = "median", q3 = "upperQuartile"
+  )
+  cbind(
+    group = as.character(group), frame_of(parts, c(level = "level"), fields), conf.low = ends[1, ], conf.high = ends[2, ],
+    missing = number_in(summary, "missing")
+  )
+}
+
+#' @rdname study_tables
+#' @export
+as.data.frame.althing_table_one <- function(x, ...) x$rows
+
+#' @rdname study_tables
+#' @exportS3Method generics::tidy
+tidy.althing_table_one <- function(x, conf.level = 0.95, ...) {
+  require_node_level(conf.level)
+  x$rows
+}
+
+#' @rdname study_tables
+#' @exportS3Method generics::glance
+glance.althing_table_one <- function(x, ...) {
+  data.frame(nobs = x$records, dropped = x$dropped, groups = nrow(x$groups), epsilon = number_in(x$promise, "epsilon"))
+}
+
+#' @rdname study_tables
+#' @export
+summary.althing_table_one <- function(object, ...) object
+
+#' @export
+print.althing_table_one <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
+  cat("Table 1", if (!is.null(x$by)) c(" by ", printable(x$by)), "\n\n", sep = "")
+  isWithheld <- x$rows$kind == "withheld"
+  shown <- x$rows[!isWithheld, ]
+  blocks <- lapply(split(shown, factor(shown$column, unique(shown$column))), column_lines, c(NA, x$groups$group), digits)
+  lines <- do.call(rbind, c(list(n = c(whole(round(c(x$records, x$groups$records))), "", "")), unname(blocks)))
+  colnames(lines) <- c("Overall", x$groups$group, "SMD", "p")
+  print(lines[, if (is.null(x$by)) 1 else TRUE, drop = FALSE], quote = FALSE, right = TRUE)
+  print_footer(x, sprintf("%s is withheld: %s", x$rows$column[isWithheld], x$rows$withheld[isWithheld]))
+  invisible(x)
+}
+
+# The printed lines of one column: a matrix with a column for each group, the standardized difference and the p-value.
+column_lines <- function(rows, groups, digits) {
+  hasMissing <- any(round(rows$missing) > 0, na.rm = TRUE)
+  cells <- do.call(cbind, lapply(groups, function(group) {
+    part <- rows[rows$group %in% group, ]
+    c(summary_cells(part, digits), missing = if (hasMissing) whole(round(part$missing[1])))
+  }))
+  rownames(cells) <- paste0(rows$column[1], ": ", rownames(cells))
+  on_first <- function(value, text) c(if (is.na(value)) "" else text, character(nrow(cells) - 1))
+  cbind(cells, on_first(rows$smd[1], sprintf("%.3f", rows$smd[1])), on_first(rows$p.value[1], format.pval(rows$p.value[1], 2, 0.001)))
+}
+
+summary_cells <- function(part, digits) {
+  if (part$kind[1] == "category") return(stats::setNames(sprintf("%.0f (%.1f%%)", part$count, 100 * part$proportion), part$level))
+  number <- function(value) format(value, digits = digits)
+  place <- if (part$kind == "date") function(days) format(as.Date(round(days), origin = "1970-01-01")) else number
+  c(
+    `mean (SD)` = sprintf("%s (%s)", place(part$mean), number(part$sd)),
+    `median [Q1, Q3]` = sprintf("%s [%s, %s]", place(part$median), place(part$q1), place(part$q3))
+  )
+}

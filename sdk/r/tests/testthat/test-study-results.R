@@ -1,0 +1,79 @@
+study <- stored_study("exact")
+noisy <- stored_study("noisy")
+women <- transform(infert, age = replace(age, 1:12, NA), induced = factor(induced))
+known <- list(odds = glm(case ~ age + induced, binomial, women, epsilon = 1e-14), linear = lm(age ~ parity, women))
+
+test_that("a fit answers as glm() and lm() do", {
+  for (name in names(known)) {
+    for (method in c(coef, vcov, nobs, AIC, BIC, function(fit) coef(summary(fit)))) {
+      expect_equal(method(study[[name]]), method(known[[name]]), tolerance = 1e-6)
+    }
+  }
+  expect_equal(confint(study$odds, "age", 0.8), confint.default(known$odds, "age", 0.8), tolerance = 1e-6)
+  expect_equal(confint(study$linear, level = 0.999), confint(known$linear, level = 0.999), tolerance = 1e-6)
+  expect_error(confint(study$odds, level = 95), "between 0 and 1")
+  # By coxph() with strata for the organizations.
+  expect_equal(unname(c(coef(study$cox), sqrt(vcov(study$cox)))), c(0.276738545, 0.087918178), tolerance = 1e-6)
+  expect_equal(c(AIC(study$cox), BIC(study$cox), nobs(study$cox)), c(570.655603, 573.074444, 83), tolerance = 1e-8)
+  expect_error(AIC(study$cox_1), class = "study.no_likelihood")
+})
+
+test_that("estimates keep all digits, and intervals and p-values are the node's", {
+  for (index in c(1, 2, 4, 7)) {
+    sent <- as.data.frame(stored_job("exact")$answer$analyses[[index]]$coefficients)
+    rows <- as.data.frame(study[[index]])
+    expect_identical(rows$estimate, sent$estimate)
+    expect_equal(unname(rows[3:7]), unname(sent[c("standardError", "statistic", "pValue", "lower", "upper")]), tolerance = 1e-10)
+  }
+})
+
+test_that("what a private fit withholds is NA, with the reason", {
+  rows <- as.data.frame(noisy$odds)
+  expect_true(all(is.na(c(vcov(noisy$odds), confint(noisy$odds), rows$std.error, rows$p.value))))
+  expect_identical(dim(vcov(noisy$odds)), c(4L, 4L))
+  expect_false(anyNA(rows$withheld))
+  expect_output(print(summary(noisy)), "No interval for age: .*epsilon 1 ")
+  expect_error(logLik(noisy$odds), class = "study.no_likelihood")
+})
+
+test_that("curves and Table 1 become data frames", {
+  points <- as.data.frame(study$kaplan_meier)
+  expect_equal(points$estimate, ave(1 - points$n.event / points$n.risk, points$strata, FUN = cumprod))
+  # By survfit().
+  expect_equal(study$kaplan_meier$groups[c("median", "conf.high")], data.frame(median = c(80, 80, 100), conf.high = NA_real_))
+  expect_error(summary(study$kaplan_meier, times = 40), "no options")
+  rows <- split(as.data.frame(study$table_one), ~column)
+  expect_identical(rows$age$group, c(NA, "0", "1"))
+  expect_equal(rows$age$mean, unname(c(mean(women$age, na.rm = TRUE), tapply(women$age, women$case, mean, na.rm = TRUE))))
+  expect_equal(rows$induced$count, unname(c(table(women$induced), table(women$induced, women$case))))
+  expect_match(rows$first$withheld, "1 to 9")
+  expect_identical(rows$first$count, NA_real_)
+})
+
+test_that("a study prints every analysis", {
+  expect_output(print(study), "12 dropped.*induced: 1 +68 \\(27.4%\\).*first is withheld.*log-rank test: 1.126 on 2.*was refused")
+  expect_output(print(summary(study)), "odds ratio.*t value.*hazard ratio.*n.risk.*before +after")
+  expect_identical(as.data.frame(study)$refused, c(rep(NA, 7), "study.disclosive"))
+})
+
+test_that("tidy() and glance() are registered when generics is loaded", {
+  skip_if_not_installed("generics")
+  # Outside the package's namespace, only registered methods are found.
+  outside <- function(generic) function(...) do.call(generic, list(...), envir = globalenv())
+  tidy <- outside(generics::tidy)
+  glance <- outside(generics::glance)
+  expect_named(tidy(study$odds), c("term", "estimate", "std.error", "statistic", "p.value"))
+  rows <- tidy(study$odds, conf.int = TRUE, conf.level = 0.9, exponentiate = TRUE)
+  ratios <- exp(cbind(coef(known$odds), confint.default(known$odds, level = 0.9)))
+  expect_equal(unname(as.matrix(rows[c("estimate", "conf.low", "conf.high")])), unname(ratios), tolerance = 1e-6)
+  expect_identical(rows$std.error, tidy(study$odds)$std.error)
+  expect_equal(glance(study$odds)$null.deviance, known$odds$null.deviance, tolerance = 1e-6)
+  expect_identical(glance(noisy$odds)[c("AIC", "epsilon")], data.frame(AIC = NA_real_, epsilon = 1))
+  expect_equal(glance(study$cox)$nevent, 83)
+  # By survdiff().
+  expect_equal(glance(study$kaplan_meier)$statistic, 1.125834728)
+  expect_equal(glance(study$table_one)$groups, 2)
+  expect_identical(unique(tidy(study)$analysis), c("odds", "linear", "cox", "cox_1", "ipw"))
+  expect_error(tidy(study$kaplan_meier, conf.level = 0.9), "0.95 only")
+  expect_error(tidy(study$rare), class = "study.disclosive")
+})

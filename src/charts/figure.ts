@@ -1,0 +1,88 @@
+/** A chart with its caption, and the parts that the charts of a report share. Lengths are in pixels. */
+import { INK } from "./colors.ts";
+import type { Scale, Tick } from "./scales.ts";
+import { type Attributes, type Box, element, line, text } from "./svg.ts";
+
+export interface Figure {
+	readonly title: string;
+	/** Sentences on how to read it. */
+	readonly caption: string;
+	/** A document from svg.ts. */
+	readonly svg: string;
+	/** The index of the result's section that it belongs to. */
+	readonly section?: number | undefined;
+}
+
+export type Point = readonly [x: number, y: number];
+
+/** At the width of an A4 page's text, {@link LABEL} is about 8 points. */
+export const FIGURE_WIDTH_PX = 720;
+export const LABEL = { sizePx: 12 } as const;
+export const FLUSH_RIGHT = { ...LABEL, anchor: "end" } as const;
+export const CENTERED = { ...LABEL, anchor: "middle" } as const;
+/** The height of {@link horizontalAxis}. */
+export const AXIS_PX = 44;
+
+/** Draws the lower edge of a plot with ticks, their labels and a title. */
+export function horizontalAxis(plot: Box, scale: Scale, ticks: readonly Tick[], title: string): string[] {
+	const y = plot.y + plot.height;
+	return [
+		segment([plot.x, y], [plot.x + plot.width, y]),
+		...ticks.flatMap(({ value, label }) => [
+			segment([scale(value), y], [scale(value), y + 4]),
+			text(scale(value), y + 17, label, { ...CENTERED, sizePx: 11 }),
+		]),
+		text(plot.x + plot.width / 2, y + 36, title, { ...CENTERED, widthPx: plot.width }),
+	];
+}
+
+/** Draws the left edge of a plot with ticks, their labels and a title. */
+export function verticalAxis(plot: Box, scale: Scale, ticks: readonly Tick[], title: string): string[] {
+	const { x, y, height } = plot;
+	return [
+		segment([x, y], [x, y + height]),
+		...ticks.flatMap(({ value, label }) => [
+			segment([x - 4, scale(value)], [x, scale(value)]),
+			text(x - 7, scale(value) + 4, label, { ...FLUSH_RIGHT, sizePx: 11 }),
+		]),
+		text(x - 48, y + height / 2, title, { ...CENTERED, widthPx: height, turnDegrees: 90 }),
+	];
+}
+
+export function segment(from: Point, to: Point, color: string = INK, widthPx = 1): string {
+	return line([from, to], color, widthPx);
+}
+
+export function dashed(from: Point, to: Point, stroke: string): string {
+	const points = pointsText([from, to]);
+	return element("polyline", { points, fill: "none", stroke, "stroke-width": 1, "stroke-dasharray": "4 3" });
+}
+
+export function polygon(points: readonly Point[], attributes: Attributes): string {
+	return element("polygon", { points: pointsText(points), ...attributes });
+}
+
+/** Shades the area between two lines, both from left to right. */
+export function band(upper: readonly Point[], lower: readonly Point[], fill: string): string[] {
+	return upper.length < 2 ? [] : [polygon([...upper, ...lower.toReversed()], { fill, "fill-opacity": 0.15 })];
+}
+
+/** Splits items into pages of at most `most`, as even as possible. */
+export function pagesOf<Item>(items: readonly Item[], most: number): Item[][] {
+	const length = Math.ceil(items.length / most);
+	const size = Math.ceil(items.length / length);
+	return Array.from({ length }, (_, page) => items.slice(page * size, (page + 1) * size));
+}
+
+/** Returns one figure for each page, numbered in the title if there are several. */
+export function pagedFigures(title: string, caption: string, pages: readonly string[]): Figure[] {
+	return pages.map((svg, at) => ({
+		title: pages.length === 1 ? title : `${title}, part ${at + 1} of ${pages.length}`,
+		caption,
+		svg,
+	}));
+}
+
+function pointsText(points: readonly Point[]): string {
+	return points.map((point) => point.map((lengthPx) => Number(lengthPx.toFixed(1))).join()).join(" ");
+}

@@ -1,0 +1,140 @@
+/** Forest plots: one row for each estimate, with its interval drawn and written out. */
+import { GRID, INK, MUTED, SERIES } from "./colors.ts";
+import {
+	AXIS_PX,
+	dashed,
+	FIGURE_WIDTH_PX,
+	FLUSH_RIGHT,
+	horizontalAxis,
+	LABEL,
+	pagesOf,
+	polygon,
+	segment,
+} from "./figure.ts";
+import { type Interval, linearScale, numberText, numberTicks, type Scale, type Tick } from "./scales.ts";
+import { element, rectangle, svgDocument, text } from "./svg.ts";
+
+export interface ForestRow {
+	readonly label: string;
+	/** A heading has only a label, and the rows under it are indented. */
+	readonly role: "heading" | "reference" | "level" | "single";
+	/** For ratios, the logarithms, which cannot overflow. */
+	readonly estimate?: number | undefined;
+	readonly interval?: Interval | undefined;
+	readonly effectText?: string;
+	readonly pText?: string;
+}
+
+export interface Forest {
+	/** Such as `Odds ratio`. */
+	readonly effect: string;
+	readonly isRatio: boolean;
+	readonly rows: readonly ForestRow[];
+}
+
+const ROWS_PER_PAGE = 40;
+const ROW_PX = 21;
+const [LEFT_PX, RIGHT_PX] = [200, 480];
+const [EDGE_PX, EFFECT_PX, HEAD_PX] = [6, 496, 28];
+const MAX_LOG_RATIO = Math.log(1e4);
+const COLOR = SERIES[0];
+
+/** Returns one SVG document for each page of rows. All pages have the same axis. */
+export function forestPlots({ effect, isRatio, rows }: Forest): string[] {
+	const range = rangeOf(rows, isRatio);
+	const x = linearScale(range, [LEFT_PX, RIGHT_PX]);
+	const ticks = isRatio ? ratioTicks(range) : numberTicks(range);
+	const bold = { ...LABEL, isBold: true };
+	return pagesOf(rows, ROWS_PER_PAGE).map((page) => {
+		const plot = { x: LEFT_PX, y: HEAD_PX, width: RIGHT_PX - LEFT_PX, height: page.length * ROW_PX + 6 };
+		const bottom = plot.y + plot.height;
+		const middleOf = (at: number) => plot.y + 3 + (at + 0.5) * ROW_PX;
+		const stripe = (at: number) => ({
+			x: 0,
+			y: middleOf(at) - ROW_PX / 2,
+			width: FIGURE_WIDTH_PX,
+			height: ROW_PX,
+		});
+		return svgDocument(`Forest plot: ${effect} with 95% interval`, FIGURE_WIDTH_PX, bottom + AXIS_PX, [
+			...page.flatMap((_, at) =>
+				at % 2 ? [element("rect", { ...stripe(at), fill: GRID, "fill-opacity": 0.5 })] : [],
+			),
+			text(EDGE_PX, 19, "Variable", bold),
+			text(EFFECT_PX, 19, `${effect} (95% CI)`, bold),
+			text(FIGURE_WIDTH_PX - EDGE_PX, 19, "p", { ...bold, anchor: "end" }),
+			segment([0, HEAD_PX], [FIGURE_WIDTH_PX, HEAD_PX]),
+			dashed([x(0), plot.y], [x(0), bottom], MUTED),
+			...page.flatMap((row, at) => [...rowTexts(row, middleOf(at) + 4), ...rowMarks(row, x, middleOf(at))]),
+			...horizontalAxis(plot, x, ticks, isRatio ? `${effect} (log scale)` : effect),
+		]);
+	});
+}
+
+/** Covers no effect and every estimate that has an interval. One huge interval does not squeeze the others. */
+function rangeOf(rows: readonly ForestRow[], isRatio: boolean): Interval {
+	const intervals = rows.flatMap(({ interval }) => (interval ? [interval] : []));
+	const trusted = intervals.length === 0 ? rows : rows.filter(({ interval }) => interval);
+	const estimates = [0, ...trusted.map(({ estimate = 0 }) => estimate)];
+	const [least, largest] = [Math.min(...estimates), Math.max(...estimates)];
+	const widths = intervals.map(([low, high]) => high - low).sort((a, b) => a - b);
+	const reach = Math.max(largest - least, 2 * (widths[(widths.length - 1) >> 1] ?? 0), isRatio ? 1 : 0);
+	const low = Math.max(least - reach, Math.min(least, ...intervals.map(([end]) => end)));
+	const high = Math.min(largest + reach, Math.max(largest, ...intervals.map(([, end]) => end)));
+	const room = 0.07 * (high - low) || 1;
+	const limit = isRatio ? MAX_LOG_RATIO : Number.POSITIVE_INFINITY;
+	const margin = Math.min(room, 0.1 * limit);
+	return [Math.max(-limit, low - margin), Math.min(limit, high + margin)];
+}
+
+/** @param range and the ticks' values are logarithms */
+function ratioTicks(range: Interval): Tick[] {
+	const [low, high] = [Math.exp(range[0]), Math.exp(range[1])];
+	const factors = high / low > 200 ? [1] : [1, 2, 5];
+	const powers = Array.from({ length: 9 }, (_, at) => 10 ** (at - 4));
+	const every = high / low > 1e5 ? 2 : 1;
+	const round = powers
+		.filter((_, at) => at % every === 0)
+		.flatMap((power) => factors.map((factor) => factor * power));
+	const ratios = high / low < 5 ? numberTicks([low, high]).map(({ value }) => value) : round;
+	return ratios
+		.filter((ratio) => ratio >= low && ratio <= high)
+		.map((ratio) => ({ value: Math.log(ratio), label: numberText(ratio, 12) }));
+}
+
+function rowTexts({ label, role, effectText, pText }: ForestRow, y: number): string[] {
+	const indent = EDGE_PX + (role === "level" || role === "reference" ? 14 : 0);
+	const color = role === "reference" ? MUTED : INK;
+	return [
+		text(indent, y, label, { ...LABEL, widthPx: LEFT_PX - indent - 4 }),
+		...(effectText
+			? [text(EFFECT_PX, y, effectText, { sizePx: effectText.length > 27 ? 9.5 : 12, color, widthPx: 196 })]
+			: []),
+		...(pText ? [text(FIGURE_WIDTH_PX - EDGE_PX, y, pText, FLUSH_RIGHT)] : []),
+	];
+}
+
+function rowMarks({ role, estimate, interval }: ForestRow, x: Scale, y: number): string[] {
+	if (role === "reference") return [element("circle", { cx: x(0), cy: y, r: 2.5, fill: MUTED })];
+	if (estimate === undefined) return [];
+	const [from, to] = (interval ?? [estimate, estimate]).map(x) as [number, number];
+	const inside = (at: number) => Math.min(RIGHT_PX, Math.max(LEFT_PX, at));
+	const arrow = (tip: number, back: number) =>
+		polygon(
+			[
+				[tip, y],
+				[tip + back, y - 3.5],
+				[tip + back, y + 3.5],
+			],
+			{ fill: COLOR },
+		);
+	const square = { x: x(estimate) - 3.5, y: y - 3.5, width: 7, height: 7 };
+	const mark = interval
+		? rectangle(square, COLOR)
+		: element("rect", { ...square, fill: "none", stroke: COLOR });
+	return [
+		segment([inside(from), y], [inside(to), y], COLOR, 1.5),
+		...(from < LEFT_PX ? [arrow(LEFT_PX - 1, 8)] : []),
+		...(to > RIGHT_PX ? [arrow(RIGHT_PX + 1, -8)] : []),
+		...(inside(x(estimate)) === x(estimate) ? [mark] : []),
+	];
+}

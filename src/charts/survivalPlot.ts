@@ -1,0 +1,133 @@
+/** Survival curves with bands and censor marks, above a table of the numbers at risk. */
+import { MUTED, SERIES } from "./colors.ts";
+import {
+	AXIS_PX,
+	band,
+	CENTERED,
+	FIGURE_WIDTH_PX,
+	FLUSH_RIGHT,
+	horizontalAxis,
+	LABEL,
+	type Point,
+	pagesOf,
+	segment,
+	verticalAxis,
+} from "./figure.ts";
+import { linearScale, numberTicks, type Scale, type Tick } from "./scales.ts";
+import { element, line, svgDocument, text, textWidthPx } from "./svg.ts";
+
+interface CurvePoint {
+	readonly time: number;
+	readonly estimate: number | null;
+	readonly lower: number | null;
+	readonly upper: number | null;
+	readonly censored: number;
+}
+
+interface Curve {
+	readonly label: string;
+	/** In ascending order of time. */
+	readonly points: readonly CurvePoint[];
+	/** One for each tick. */
+	readonly atRisk: readonly string[];
+}
+
+export interface SurvivalChart {
+	readonly timeTitle: string;
+	readonly lastTime: number;
+	readonly ticks: readonly Tick[];
+	readonly curves: readonly Curve[];
+	/** Otherwise the curves are known only at their points, which straight lines join, and have no censor marks. */
+	readonly hasSteps: boolean;
+	/** Such as the result of a test. */
+	readonly note?: string | undefined;
+}
+
+/** More curves hide each other. The last two colors are from the Okabe-Ito palette too, or neutral. */
+const COLORS = [...SERIES, "#e69f00", MUTED];
+const ROW_PX = 18;
+const PLOT_HEIGHT_PX = 300;
+/** Finer steps cannot be seen, even in print. */
+const RESOLUTION_PX = 0.5;
+const START: CurvePoint = { time: 0, estimate: 1, lower: 1, upper: 1, censored: 0 };
+
+/** Returns one SVG document for every six curves, all with the same axes. */
+export function survivalPlots(chart: SurvivalChart): string[] {
+	const labelPx = Math.min(
+		170,
+		Math.max(...chart.curves.map(({ label }) => textWidthPx(label, LABEL.sizePx))),
+	);
+	return pagesOf(chart.curves, COLORS.length).map((curves) => pageOf({ ...chart, curves }, labelPx));
+}
+
+function pageOf(
+	{ timeTitle, lastTime, ticks, curves, hasSteps, note }: SurvivalChart,
+	labelPx: number,
+): string {
+	const left = Math.max(80, labelPx + 50);
+	const plot = { x: left, y: 12, width: FIGURE_WIDTH_PX - left - 24, height: PLOT_HEIGHT_PX };
+	const bottom = plot.y + plot.height;
+	const x = linearScale([0, lastTime || 1], [plot.x, plot.x + plot.width]);
+	const y = linearScale([0, 1], [bottom, plot.y]);
+	const shapes = curves.map((curve) => shapesOf(curve, x, y, hasSteps));
+	const tableTop = bottom + AXIS_PX + 8;
+	const riskRows = curves.flatMap(({ label, atRisk }, at) => {
+		const baseline = tableTop + (at + 1) * ROW_PX;
+		return [
+			segment([2, baseline - 4], [18, baseline - 4], COLORS[at], 3),
+			text(23, baseline, label, { ...LABEL, widthPx: labelPx + 1 }),
+			...ticks.map(({ value }, column) =>
+				text(x(value), baseline, atRisk[column]!, { ...CENTERED, sizePx: 11 }),
+			),
+		];
+	});
+	// Curves that stay high leave the lower left corner free, and any others the upper right one.
+	const isHigh = curves.every(
+		({ points }) => (points.findLast(({ time }) => time <= lastTime / 3)?.estimate ?? 1) > 0.3,
+	);
+	const noted = (words: string) =>
+		isHigh
+			? text(plot.x + 12, bottom - 12, words, LABEL)
+			: text(plot.x + plot.width, plot.y + 12, words, FLUSH_RIGHT);
+	const title = `Survival curves of ${curves.map(({ label }) => label).join(", ")}`;
+	return svgDocument(title, FIGURE_WIDTH_PX, tableTop + curves.length * ROW_PX + 8, [
+		...shapes.flatMap(({ upper, lower }, at) => band(upper, lower, COLORS[at]!)),
+		...shapes.flatMap(({ estimate, censored }, at) => [
+			line(estimate, COLORS[at]!, 1.7),
+			...censorMarks(censored, COLORS[at]!),
+		]),
+		...verticalAxis(plot, (percent) => y(percent / 100), numberTicks([0, 100], 5), "Survival (%)"),
+		...horizontalAxis(plot, x, ticks, timeTitle),
+		...(note === undefined ? [] : [noted(note)]),
+		text(2, tableTop, "Number at risk", { ...LABEL, isBold: true }),
+		...riskRows,
+	]);
+}
+
+/** Keeps the last point within each step of the resolution, so that the size does not grow with the records. */
+function shapesOf({ points }: Curve, x: Scale, y: Scale, hasSteps: boolean) {
+	const slot = (point: CurvePoint | undefined) => point && Math.round(x(point.time) / RESOLUTION_PX);
+	const kept = [START, ...points.filter((point, at) => slot(point) !== slot(points[at + 1]))];
+	const trace = (key: "estimate" | "lower" | "upper") =>
+		kept.flatMap((point, at): Point[] => {
+			const levels = [hasSteps ? kept[at - 1]?.[key] : null, point[key]];
+			return [...new Set(levels)].flatMap((level) =>
+				typeof level === "number" ? [[x(point.time), y(level)] as const] : [],
+			);
+		});
+	const marked = hasSteps ? points.filter(({ censored }) => censored > 0) : [];
+	const byPixel = new Map(
+		marked.map(({ time, estimate }) => [Math.round(x(time) / 2), [x(time), y(estimate ?? 0)] as const]),
+	);
+	return {
+		estimate: trace("estimate"),
+		lower: trace("lower"),
+		upper: trace("upper"),
+		censored: [...byPixel.values()],
+	};
+}
+
+function censorMarks(points: readonly Point[], stroke: string): string[] {
+	const d = points.map(([x, y]) => `M${x.toFixed(1)} ${(y - 3.5).toFixed(1)}v7`).join("");
+	return d === "" ? [] : [element("path", { d, fill: "none", stroke, "stroke-width": 0.8 })];
+}

@@ -1,0 +1,46 @@
+/** The chart of privacy budgets in a report's summary. */
+
+import { SERIES } from "../../../charts/colors.ts";
+import { type Block, paragraph } from "../../../documents/blocks.ts";
+import { budgetText } from "../../registers/wording.ts";
+import type { Report } from "../report.ts";
+import { revised, spelled, worded } from "../wording.ts";
+import { muted } from "./marks.ts";
+
+const MAX_BARS = 12;
+const EPSILON_NOTE =
+	"Epsilon bounds what all differentially private results together reveal about one record. Smaller is more private. It does not limit exact results. The bars include all jobs, even those outside this report. A budget has its own accounting method, so a bar is not the sum of the jobs' epsilons, and can exceed the epsilon of a dataset's only job.";
+const UNITS_NOTE =
+	'A bar marked "per person" bounds what they reveal about all rows of one person instead. A bar "in mixed units" adds charges per person to charges in another unit, and is not a guarantee per person.';
+
+export function budgetChart({ recipe, registers }: Report): Block[] {
+	const bars = registers.processing.flatMap(({ dataset, budget }) => {
+		if (budget === null) return [];
+		const { epsilonSpent, epsilonLimit } = budget;
+		const text = budgetText(budget);
+		return [{ label: dataset, share: Math.min(1, epsilonSpent / epsilonLimit), text, color: SERIES[0] }];
+	});
+	if (bars.length === 0) return [];
+	const which = bars.length > MAX_BARS ? `the ${MAX_BARS} most used datasets` : "each dataset";
+	return [
+		{
+			kind: "bars",
+			title: `Privacy budget of ${spelled(recipe, which)}, at the last charge`,
+			bars: bars.sort((a, b) => b.share - a.share).slice(0, MAX_BARS),
+		},
+		paragraph(
+			muted(
+				revised(
+					recipe,
+					EPSILON_NOTE,
+					worded(
+						recipe,
+						"epsilon",
+						"Epsilon bounds what all differentially private results together reveal about one record. Smaller is more private. The bars include all jobs, even those outside this report. A privacy accountant composes them, so they are not the sum of the jobs' epsilons.",
+					),
+				),
+			),
+		),
+		...(registers.processing.some(({ budget }) => budget?.unit) ? [paragraph(muted(UNITS_NOTE))] : []),
+	];
+}

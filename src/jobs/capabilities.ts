@@ -1,0 +1,29 @@
+/**
+ * The features of jobs that some builds of the current protocol version lack. Their names go on the wire, so they never
+ * change. A job that needs one must have a key or value that those builds refuse, or they would run it differently.
+ */
+
+interface JobFeature {
+	/** Completes "The job uses ...". */
+	readonly what: string;
+	/** How a job file avoids the feature, if it can. */
+	readonly avoid?: string;
+}
+
+export const JOB_CAPABILITIES = {
+	studies: { what: "the technique `study`" },
+	"automatic-optimizer": { what: "the automatic optimizer", avoid: "set another training.optimizer" },
+	"declared-batch": { what: "a batch size from declared sizes", avoid: "set training.expectedBatch" },
+	"implied-input-shape": { what: "an input shape from the schema", avoid: "set model.inputShape" },
+	"untuned-trees": {
+		what: "model.growth or a declared record cap",
+		avoid: "set privacy.mechanism and privacy.delta, and leave out model.growth and `declared`",
+	},
+} as const satisfies Record<string, JobFeature>;
+
+export type JobCapability = keyof typeof JOB_CAPABILITIES;
+
+/** Returns the capabilities whose condition holds. */
+export function capabilitiesWhere(conditions: Partial<Record<JobCapability, boolean>>): JobCapability[] {
+	return (Object.keys(conditions) as JobCapability[]).filter((name) => conditions[name]);
+}

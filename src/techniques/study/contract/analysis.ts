@@ -1,0 +1,67 @@
+/**
+ * An analysis is a generator: it yields a request for a sum, receives the total, and finally returns its result. It must
+ * be a deterministic function of the job and the totals, because each node rebuilds it from the certified totals.
+ */
+import type { StudyTable } from "./table.ts";
+
+export type Steps<Sum, Result> = Generator<Sum, Result, Float64Array>;
+
+/** A sum without noise. */
+export interface ExactSum {
+	/** Identifies the step, so that nodes that disagree about it never add their vectors. */
+	readonly name: string;
+	readonly length: number;
+	/**
+	 * The expected bound on one participant's values, for all coordinates or for each. The resolution is about
+	 * span × participants / 2^31. If a value exceeds it, the sum is repeated with a wider span. `counts` are
+	 * non-negative integers, and their total is exact.
+	 */
+	readonly span: "counts" | number | Float64Array;
+	/**
+	 * Refines the resolution to span × participants / 2^46, for values that cancel between participants. The sum then
+	 * takes twice its `length` of the analysis's `maxLength`. It does not apply to counts.
+	 */
+	readonly precise?: boolean;
+	/** Is called before the total is returned, if the span had to be multiplied by `factor`. */
+	widened?(factor: number): void;
+	/** Returns this participant's `length` values. */
+	local(table: StudyTable): Float64Array;
+}
+
+/** A sum with Gaussian noise. Each unit's vector is clipped to `bound` before it is added. */
+export interface NoisedSum {
+	readonly name: string;
+	readonly length: number;
+	/** The L2 bound on one unit's vector. */
+	readonly bound: number;
+	/**
+	 * Returns a function that writes the vector of the unit with the rows from `start` up to `end` into `vector`, which
+	 * holds zeros. The vector must depend on those rows and on public values only.
+	 */
+	local(table: StudyTable): (start: number, end: number, vector: Float64Array) => void;
+}
+
+/** Returns one weight per row, or NaN for a row that has none. */
+export type RowWeights = (table: StudyTable) => Float64Array;
+
+export interface ExactAnalysis<Result> {
+	/** The maximum number of sums, not counting repetitions with a wider span. */
+	readonly maxSums: number;
+	readonly maxLength: number;
+	/**
+	 * @param weights the inverse-probability weights that the analysis names, if any
+	 * @throws AlthingError with a `study.` code to refuse this analysis only, such as when a disclosure guard fails
+	 */
+	steps(weights?: RowWeights): Steps<ExactSum, Result>;
+}
+
+export interface PrivateAnalysis<Result> {
+	/** Each sum's share of the analysis's mu², in Gaussian differential privacy. They are fixed and add up to 1. */
+	readonly shares: readonly number[];
+	readonly maxLength: number;
+	/**
+	 * @param mu the noise of sum i has the standard deviation `bound / (mu * sqrt(shares[i]))` in each coordinate
+	 * @throws AlthingError as {@link ExactAnalysis.steps}
+	 */
+	steps(mu: number): Steps<NoisedSum, Result>;
+}

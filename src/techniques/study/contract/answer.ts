@@ -1,0 +1,191 @@
+/** A study's answer, as `job.show` returns it. Intervals are at 95 %, and values are on the columns' own scale. */
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+
+export interface StudyAnswer {
+	/** In the order of the job file. */
+	readonly analyses: readonly AnalysisAnswer[];
+	/** The number of organizations in every sum. */
+	readonly organizations: number;
+	/** The number of secure aggregation rounds. */
+	readonly rounds: number;
+	/** The warnings and refusals of all analyses. Absent if there are none. */
+	readonly warnings?: readonly AnswerWarning[];
+}
+
+export type AnalysisResult = TableOne | GlmFit | CoxFit | KaplanMeier | Propensity;
+export type AnalysisAnswer = (AnalysisResult | Refusal) & { readonly name?: string };
+
+/** An analysis that a disclosure guard stopped, or that has no finite estimate. */
+export interface Refusal {
+	readonly kind: AnalysisResult["kind"];
+	readonly refused: { readonly code: string; readonly reason: string };
+}
+
+interface Counted {
+	/** The number of rows used. Like every count, it is noisy in a differentially private study. */
+	readonly records: number;
+	/** The number of rows dropped for missing values. */
+	readonly dropped: number;
+	readonly persons?: number;
+	readonly warnings: readonly AnswerWarning[];
+}
+
+/** `null` means that the data cannot support the value. */
+export interface Estimate {
+	readonly estimate: number | null;
+	readonly lower: number | null;
+	readonly upper: number | null;
+}
+
+export interface Coefficient extends Estimate {
+	/** As R names it, such as `(Intercept)`, `stageII` or `age:armB`. */
+	readonly term: string;
+	readonly standardError: number | null;
+	/** The estimate divided by its standard error. */
+	readonly statistic: number | null;
+	readonly pValue: number | null;
+	/** The exponential of the estimate and its interval, if the fit has a `ratio`. */
+	readonly ratio?: Estimate;
+	/** Why the coefficient has no interval. */
+	readonly withheld?: string;
+}
+
+export interface HypothesisTest {
+	/** Such as "Welch's t-test", "chi-squared" or "log-rank". */
+	readonly name: string;
+	readonly statistic: number;
+	readonly degreesOfFreedom: readonly number[];
+	readonly pValue: number;
+}
+
+export interface Fit extends Counted {
+	readonly formula: string;
+	/** The intercept first, then in the formula's order, with interactions after main effects. */
+	readonly coefficients: readonly Coefficient[];
+	/** In the order of the coefficients. It includes the privacy noise. */
+	readonly covariance: readonly (readonly (number | null)[])[];
+	readonly errors: "model" | "robust" | "clustered";
+	/** Present if intervals and p-values use Student's t instead of the normal distribution. */
+	readonly degreesOfFreedom?: number;
+	readonly ratio?: "odds" | "rate" | "hazard";
+	/** The reference level of each factor. */
+	readonly references: readonly { readonly column: string; readonly level: string }[];
+	readonly logLikelihood?: number;
+}
+
+export interface GlmFit extends Fit {
+	readonly kind: "glm";
+	readonly family: "gaussian" | "binomial" | "poisson";
+	/** The level of a two-level outcome that counts as 1. */
+	readonly eventLevel?: string;
+	readonly dispersion?: number;
+	readonly deviance?: number;
+	readonly nullDeviance?: number;
+	readonly aic?: number;
+}
+
+export interface CoxFit extends Fit {
+	readonly kind: "cox";
+	/** A differentially private study fits a piecewise exponential model instead of Cox's partial likelihood. */
+	readonly method: "stratified" | "common_baseline" | "piecewise_exponential";
+	readonly events: number;
+	/** The level of the event column that counts as an event. */
+	readonly eventLevel?: string;
+	/** Harrell's C, over pairs within a stratum. A common baseline has none. */
+	readonly concordance?: number;
+	readonly tests?: readonly HypothesisTest[];
+}
+
+export interface SurvivalPoint extends Estimate {
+	readonly time: number;
+	/** The number at risk just before `time`. */
+	readonly atRisk: number;
+	readonly events: number;
+	readonly censored: number;
+}
+
+export interface SurvivalCurve {
+	/** A level of `by`, or `all`. */
+	readonly group: string;
+	readonly records: number;
+	readonly events: number;
+	readonly points: readonly SurvivalPoint[];
+	readonly median: Estimate;
+}
+
+export interface KaplanMeier extends Counted {
+	readonly kind: "kaplan_meier";
+	readonly time: string;
+	readonly event: string;
+	/** The level of the event column that counts as an event. */
+	readonly eventLevel?: string;
+	readonly by?: string;
+	/** The width of the grid's intervals, in the unit of `time`. */
+	readonly step: number;
+	readonly curves: readonly SurvivalCurve[];
+	readonly logRank?: HypothesisTest;
+}
+
+/** A numeric column within one group. */
+export interface NumberSummary {
+	readonly count: number;
+	readonly missing: number;
+	readonly mean: number | null;
+	readonly standardDeviation: number | null;
+	readonly lowerQuartile: number | null;
+	readonly median: number | null;
+	readonly upperQuartile: number | null;
+	/** In a differentially private study, the mean's interval, which includes the noise. */
+	readonly meanInterval?: readonly [number, number];
+}
+
+/** A categorical or yes-no column within one group. Proportions are of the values that are not missing. */
+export interface LevelSummary {
+	readonly count: number;
+	readonly missing: number;
+	readonly levels: readonly {
+		readonly level: string;
+		readonly count: number;
+		readonly proportion: number | null;
+		/** In a differentially private study, the proportion's interval, which includes the noise. */
+		readonly interval?: readonly [number, number];
+	}[];
+}
+
+interface Summarized<Kind, Summary> {
+	readonly column: string;
+	readonly kind: Kind;
+	readonly overall: Summary;
+	/** In the order of the table's groups. */
+	readonly groups: readonly Summary[];
+	/** The absolute standardized mean difference, averaged over all pairs of groups. */
+	readonly standardizedDifference?: number;
+	readonly test?: HypothesisTest;
+}
+
+export type TableOneRow =
+	| Summarized<"number" | "date", NumberSummary>
+	| Summarized<"category", LevelSummary>
+	| { readonly column: string; readonly kind: "withheld"; readonly reason: string };
+
+export interface TableOne extends Counted {
+	readonly kind: "table_one";
+	readonly by?: string;
+	/** Empty without `by`. */
+	readonly groups: readonly { readonly group: string; readonly records: number }[];
+	readonly rows: readonly TableOneRow[];
+}
+
+export interface Propensity extends Fit {
+	readonly kind: "propensity";
+	readonly estimand: "ate" | "att" | "overlap";
+	/** The control group, then the treated one. */
+	readonly groups: readonly {
+		readonly group: string;
+		readonly records: number;
+		/** Kish's effective sample size under the weights. */
+		readonly effectiveRecords: number;
+	}[];
+	/** Standardized mean differences, treated minus control, before and after weighting. */
+	readonly balance: readonly { readonly term: string; readonly before: number; readonly after: number }[];
+}

@@ -1,0 +1,38 @@
+/** The columns of a study: what every participant knows about them, and one participant's values. */
+
+/** A feature or the label, as the public schema describes it. */
+export type StudyColumn = { readonly name: string } & (
+	| {
+			/** A date counts days since 1970-01-01. */
+			readonly kind: "number" | "date";
+			readonly bounds: readonly [number, number];
+			readonly unit?: string | undefined;
+	  }
+	| { readonly kind: "yes-no" }
+	| { readonly kind: "category"; readonly levels: readonly string[] }
+);
+
+/** One participant's cohort, with the training and test sets together. It may have no rows. */
+export interface StudyTable {
+	readonly rows: number;
+	/**
+	 * Returns one value per row: a number within the column's bounds, 0 or 1, or the index of a level. NaN is a missing
+	 * value or an unlisted category.
+	 */
+	values(column: string): Float64Array;
+	/** Returns how many of a column's values were outside its bounds, or were unlisted categories. */
+	outside(column: string): number;
+	/** Unit u has the rows from `unitStarts[u]` up to `unitStarts[u + 1]`. A unit is a person if the schema names one, and otherwise a row. */
+	readonly unitStarts: Uint32Array;
+	/** This participant's index in `StudySetting.organizations`. */
+	readonly organization: number;
+}
+
+/** The public facts from which every participant derives the same analyses. */
+export interface StudySetting {
+	readonly columns: readonly StudyColumn[];
+	/** Whether the schema names a person. */
+	readonly hasPersons: boolean;
+	/** The participants' peer ids, in the same order at every node. */
+	readonly organizations: readonly string[];
+}

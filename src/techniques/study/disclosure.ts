@@ -1,0 +1,99 @@
+/** The disclosure statement of a study. */
+import {
+	aggregated,
+	assuming,
+	DECLARED_SIZE,
+	PUBLIC_SIZE,
+	statementOf,
+} from "../../jobs/commonDisclosures.ts";
+import type { DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
+import { listText } from "../../jobs/results/methods.ts";
+import type { AnalysisSpec } from "./contract/kind.ts";
+import { kindOf } from "./job/analyses.ts";
+import { analysisText } from "./job/analysisText.ts";
+import type { ResolvedStudyJob } from "./job/studyJob.ts";
+import { usesSite } from "./kinds/fitDisclosures.ts";
+
+/** Later sums depend on earlier totals, which any participant can shift at will. */
+const NO_FALSE_TOTALS =
+	"no modified node: it can falsify totals to pass the disclosure guards, and aim later sums at single records";
+const OWN_METHODS =
+	"The private estimators of a study are our own design and have had no independent review.";
+const OWN_ENCODING =
+	"An exact study encodes its sums in a way of our own that has had no independent review, and no node can verify the totals.";
+
+const INDIRECT = [
+	"the pooled counts that the disclosure guards test, however small, even if a guard then refuses the analysis",
+	"every sum over the other participants, by subtracting one's own part. The disclosure guards test pooled counts only, so such a sum can cover a single organization or record",
+	"the values of a few records, if two analyses cover nearly the same ones, as when one of them drops a record with a missing value; and an organization's own totals, if only its records have some level. The disclosure guards test neither",
+	"for each sum, whether another participant's values exceeded its range, and from its repetitions the order of magnitude of the largest",
+];
+
+type Numbered = readonly [index: number, spec: AnalysisSpec];
+
+export function studyDisclosure({ privacy, analyses }: ResolvedStudyJob): Disclosure {
+	const item = (id: string, what: string, details: readonly string[]): DisclosedItem => ({
+		...aggregated(id, what, privacy),
+		details,
+	});
+	const listed = analyses.map((spec) => `${analysisText(spec)}${spec.name ? `; name: ${spec.name}` : ""}`);
+	const count = analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`;
+	if (privacy.mechanism !== "none") {
+		const what = `noisy sums over the participants for ${count}, and the results that follow from them`;
+		return statementOf([item("aggregate", what, listed), DECLARED_SIZE], [OWN_METHODS]);
+	}
+	const families = [...Map.groupBy(analyses.entries(), ([, spec]) => familyOf(spec))];
+	const rounds = "the number of rounds, which shows how fast the fits converge or whether one is refused";
+	return statementOf(
+		[
+			item("aggregate", `sums over the participants for ${count}, which can reveal single records`, listed),
+			...families.map(([family, members]) =>
+				assuming(item(`${family}_sums`, HEADLINES[family](members), factsOf(members)), NO_FALSE_TOTALS),
+			),
+			item(
+				"indirect",
+				"small counts, the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record",
+				INDIRECT,
+			),
+			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },
+			PUBLIC_SIZE,
+		],
+		[OWN_ENCODING],
+	);
+}
+
+/** All models share an item, because they share most of what they reveal. */
+function familyOf({ kind }: AnalysisSpec): keyof typeof HEADLINES {
+	return kind === "table_one" || kind === "kaplan_meier" ? kind : "model";
+}
+
+/** Each admits the worst of its details, because a paper's methods quote only these. */
+const HEADLINES = {
+	table_one: () => "for Table 1, counts, means, variances, and the values at and near the quartiles",
+	kaplan_meier: () => "for the survival curves, every record's time on the grid, event status and group",
+	model: (members: readonly Numbered[]) => {
+		const models = members.map(([, spec]) => spec as AnalysisSpec & { formula: string; baseline?: string });
+		return [
+			"for each model, counts of levels and sums of products of its terms at every step, which reveal more than the coefficients, possibly one organization's totals or a single record's values",
+			...(models.some(({ formula }) => usesSite(formula))
+				? ["with site(), each organization's own totals"]
+				: []),
+			...(models.some(({ baseline }) => baseline === "common")
+				? ["with a common baseline, counts and sums of the terms in each time interval"]
+				: []),
+		].join("; ");
+	},
+};
+
+/** States each fact once, and names its analyses unless it holds for all of these. */
+function factsOf(members: readonly Numbered[]): string[] {
+	const all = members.flatMap(([index, spec]) =>
+		kindOf(spec)
+			.reveals(spec)
+			.map((fact) => ({ fact, number: String(index + 1) })),
+	);
+	return [...Map.groupBy(all, ({ fact }) => fact)].map(([fact, uses]) => {
+		if (uses.length === members.length) return fact;
+		return `in ${uses.length === 1 ? "analysis" : "analyses"} ${listText(uses.map(({ number }) => number))}: ${fact}`;
+	});
+}

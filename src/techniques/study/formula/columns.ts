@@ -1,0 +1,116 @@
+/** Finds a study's columns by name, and views them as outcomes or groups. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { wordsOf } from "../../../data/features/featureColumns.ts";
+import { caseless, normalText } from "../../../data/features/text.ts";
+import { nearest } from "../../../yaml/nearest.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
+
+/** The most levels of a factor or a grouping, as in DataSHIELD. */
+export const MAX_LEVELS = 40;
+const MAX_LISTED_NAMES = 12;
+/** The levels that name an event or a treatment, besides the words for yes, and those that name its absence. */
+const EVENT = /^(dead|death|deceased|died|event|case|treated|treatment)$/;
+const NO_EVENT = /^(false|none|alive|censored|control|placebo|untreated|(no|non|not)([ _-].*)?)$/;
+
+export interface Grouping {
+	readonly name: string;
+	readonly levels: readonly string[];
+	/** Returns the index of each row's level, or NaN. */
+	values(table: StudyTable): Float64Array;
+}
+
+/** The second level is the event. */
+export interface Binary extends Grouping {
+	readonly levels: readonly [string, string];
+}
+
+/** Returns a sentence that helps to correct a name that is not among the known ones. */
+export function choicesFor(name: string, known: readonly string[]): string {
+	const closest = nearest(name, known);
+	if (closest !== undefined) return `Did you mean "${closest}"?`;
+	const more = known.length > MAX_LISTED_NAMES ? ` and ${known.length - MAX_LISTED_NAMES} more` : "";
+	return `Choose from ${known.slice(0, MAX_LISTED_NAMES).join(", ")}${more}.`;
+}
+
+export function findColumn({ columns }: StudySetting, name: string): StudyColumn | undefined {
+	return (
+		columns.find((column) => column.name === name) ??
+		columns.find((column) => normalText(column.name) === normalText(name))
+	);
+}
+
+/** @throws AlthingError `job.invalid` if the schema has no such column */
+export function columnOf(setting: StudySetting, name: string): StudyColumn {
+	const column = findColumn(setting, name);
+	if (column !== undefined) return column;
+	const known = setting.columns.map((one) => one.name);
+	throw new AlthingError("job.invalid", `The schema has no column "${name}". ${choicesFor(name, known)}`);
+}
+
+/**
+ * Views a column as groups: a category's levels, `no` and `yes`, or the integers within a number's bounds. A number
+ * that is not an integer is missing.
+ * @throws AlthingError `job.invalid` for a date, or for more than {@link MAX_LEVELS} levels
+ */
+export function groupingOf(column: StudyColumn): Grouping {
+	const { name } = column;
+	const values = (table: StudyTable) => table.values(name);
+	if (column.kind === "yes-no") return { name, levels: ["no", "yes"], values };
+	if (column.kind === "category") {
+		if (column.levels.length <= MAX_LEVELS) return { name, levels: column.levels, values };
+		throw new AlthingError(
+			"job.invalid",
+			`"${name}" has ${column.levels.length} levels, and the limit is ${MAX_LEVELS}. Merge levels in a derived column.`,
+		);
+	}
+	const first = Math.ceil(column.bounds[0]);
+	const count = Math.floor(column.bounds[1]) - first + 1;
+	if (column.kind === "date" || !(count >= 1 && count <= MAX_LEVELS))
+		throw new AlthingError(
+			"job.invalid",
+			`"${name}" cannot form groups: it must be a category, a yes-no column, or a number whose bounds span at most ${MAX_LEVELS} integers. Group its values in a derived column.`,
+		);
+	return {
+		name,
+		levels: Array.from({ length: count }, (_, index) => String(first + index)),
+		values: (table) => values(table).map((value) => (Number.isInteger(value) ? value - first : Number.NaN)),
+	};
+}
+
+/**
+ * Views a column as 0 and 1. Of a category's two levels, the event is the second unless the first reads more like one.
+ * A number must have the bounds 0 and 1, or 1 and 2 as in R's `Surv`.
+ * @throws AlthingError `job.invalid` if the column can have other values
+ */
+export function binaryOf(column: StudyColumn): Binary {
+	const { name } = column;
+	if (!hasTwoValues(column))
+		throw new AlthingError(
+			"job.invalid",
+			`"${name}" must have two values: a yes-no column, a category with two levels, or a number with the bounds 0 and 1. Compare it with a value, in the formula or in a derived column.`,
+		);
+	const { levels, values } = groupingOf(column);
+	const [first, second] = levels as [string, string];
+	if (!isFirstTheEvent(name, first, second)) return { name, levels: [first, second], values };
+	return { name, levels: [second, first], values: (table) => values(table).map((level) => 1 - level) };
+}
+
+function hasTwoValues(column: StudyColumn): boolean {
+	if (column.kind === "yes-no") return true;
+	if (column.kind === "category") return column.levels.length === 2;
+	const [low, high] = column.bounds;
+	return column.kind === "number" && (low === 0 || low === 1) && high === low + 1;
+}
+
+/** Of two numbers, the greater is the event, so 1 is not read as yes next to 2. */
+function isFirstTheEvent(column: string, first: string, second: string): boolean {
+	const difference = Number(first) - Number(second);
+	return Number.isNaN(difference) ? eventRank(column, first) > eventRank(column, second) : difference > 0;
+}
+
+function eventRank(column: string, level: string): number {
+	const word = caseless(level);
+	if (word === caseless(column)) return 2;
+	if (wordsOf({}).yes.includes(word) || EVENT.test(word)) return 1;
+	return NO_EVENT.test(word) ? -1 : 0;
+}

@@ -1,0 +1,124 @@
+/** Turns an R formula into a design. docs/reference/formulas.md has the language. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { RowWeights } from "../contract/analysis.ts";
+import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { combinations, type Part, productsOf } from "./contrasts.ts";
+import { frameOf } from "./frame.ts";
+import { productBounds } from "./intervals.ts";
+import { type Model, modelOf } from "./model.ts";
+import type { Computed } from "./response.ts";
+import type { Bounds, Design, DesignOptions, DesignTerm, Frame } from "./types.ts";
+import { type Factor, type Variable, withLevels } from "./variables.ts";
+
+/**
+ * Returns the design of a formula. It depends on public facts only.
+ * @throws AlthingError `job.invalid` for a formula or an option that is malformed, unsupported or past a limit
+ */
+export function designOf(formula: string, setting: StudySetting, options: DesignOptions = {}): Design {
+	return designFrom(modelOf(formula, setting, options));
+}
+
+function designFrom(model: Model): Design {
+	const { formula, response, time, offset, weights, columns } = model;
+	const products = productsOf(model);
+	const factors = model.variables.filter((variable) => "levels" in variable);
+	const strata = model.strata.map(({ name, levels }) => levels.map((level) => `${name}=${level}`));
+	return {
+		formula,
+		terms: products.map((parts) => termOf(parts, model.variables, factors)),
+		hasIntercept: products[0]!.length === 0,
+		response: described(response),
+		...(time && { time: described(time) }),
+		...(offset && { offset: described(offset) }),
+		...(weights && { weights: described(weights) }),
+		factors: factors.map(({ name, levels }) => ({ name, levels })),
+		references: factors
+			.filter((factor) => hasReference(model.variables.indexOf(factor), products))
+			.map(({ name, column, levels }) => ({ column: column?.name ?? name, level: levels[0]! })),
+		strata: strata.length === 0 ? [] : combinations(strata).map((names) => names.join(", ")),
+		usesSite: [...factors, ...model.strata].some(({ isSite }) => isSite),
+		columns,
+		frame: cached((table, rowWeights) => frameOf(model, products, table, rowWeights)),
+		withoutEmptyLevels(counts) {
+			const variables = model.variables.map((variable) =>
+				"levels" in variable ? occupied(variable, counts[factors.indexOf(variable)]!) : variable,
+			);
+			const isSame = variables.every((variable, index) => variable === model.variables[index]);
+			return isSame ? this : designFrom({ ...model, variables });
+		},
+	};
+}
+
+function described<Described>({
+	values: _,
+	...rest
+}: Computed<Described>): Omit<Computed<Described>, "values"> {
+	return rest;
+}
+
+/** A factor has no reference if every term has a column for each of its levels. */
+function hasReference(variable: number, products: readonly (readonly Part[])[]): boolean {
+	const countOf = (level: number) =>
+		products.flat().filter((part) => part.variable === variable && part.level === level).length;
+	return countOf(0) < countOf(1);
+}
+
+function termOf(
+	parts: readonly Part[],
+	variables: readonly Variable[],
+	factors: readonly Variable[],
+): DesignTerm {
+	const pieces = parts.map(({ variable, level }) => pieceOf(variables[variable]!, level ?? 0, factors));
+	return {
+		name: parts.length === 0 ? "(Intercept)" : pieces.map(({ name }) => name).join(":"),
+		bounds: pieces.reduce<Bounds>((product, { bounds }) => productBounds(product, bounds), [1, 1]),
+		isIndicator: parts.length > 0 && pieces.every(({ isIndicator }) => isIndicator),
+		levels: pieces.flatMap(({ levels }) => levels),
+		columns: [...new Set(pieces.flatMap(({ columns }) => columns))],
+	};
+}
+
+function pieceOf(variable: Variable, level: number, factors: readonly Variable[]): DesignTerm {
+	const { name, columns } = variable;
+	if ("levels" in variable) {
+		const levels = [{ factor: factors.indexOf(variable), level }];
+		return { name: name + variable.levels[level], bounds: [0, 1], isIndicator: true, levels, columns };
+	}
+	const { bounds, type } = variable;
+	return {
+		name,
+		bounds,
+		isIndicator: type !== "real" && bounds[0] >= 0 && bounds[1] <= 1,
+		levels: [],
+		columns,
+	};
+}
+
+function occupied(factor: Variable & Factor, counts: ArrayLike<number>): Variable {
+	const kept = [...factor.levels.keys()].filter((level) => counts[level]! > 0);
+	if (kept.length === factor.levels.length) return factor;
+	if (kept.length < 2)
+		throw new AlthingError(
+			"study.empty_level",
+			`${factor.name} has fewer than two levels among the complete rows. Remove it from the formula.`,
+		);
+	if (factor.isChosen && kept[0] !== 0)
+		throw new AlthingError(
+			"study.empty_level",
+			`No complete row has the reference level "${factor.levels[0]}" of ${factor.name}. Choose another one.`,
+		);
+	return withLevels(factor, kept);
+}
+
+function cached(compute: Design["frame"]): Design["frame"] {
+	const frames = new WeakMap<StudyTable, { weights: RowWeights | undefined; frame: Frame }[]>();
+	return (table, weights) => {
+		const known = frames.get(table) ?? [];
+		const frame = known.find((one) => one.weights === weights)?.frame;
+		if (frame !== undefined) return frame;
+		// Keeping two bounds the memory, even for a caller that passes a new function each time.
+		const computed = { weights, frame: compute(table, weights) };
+		frames.set(table, [computed, ...known.slice(0, 1)]);
+		return computed.frame;
+	};
+}

@@ -1,0 +1,134 @@
+/** Resolves a formula and its options against the public schema. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { columnOf, findColumn } from "./columns.ts";
+import { columnAt, combined, type Numeric, numericColumn, numericOf } from "./numbers.ts";
+import { parseExpression, parseFormula } from "./parse.ts";
+import { type Computed, type Outcome, outcomeOf } from "./response.ts";
+import { argumentsOf, invalid, isCall, type Syntax, textOf } from "./syntax.ts";
+import { expand } from "./terms.ts";
+import type { DesignOptions, Quantity } from "./types.ts";
+import { columnsIn, type Factor, factorOf, type Variable, variableOf, withReferences } from "./variables.ts";
+
+/** Combinations of the levels in `strata()`. */
+export const MAX_STRATA = 1000;
+
+export interface Model extends Outcome {
+	readonly formula: string;
+	/** The variables of the terms. */
+	readonly variables: readonly Variable[];
+	/** The indices of each term's variables, in R's order. */
+	readonly terms: readonly (readonly number[])[];
+	/** A survival model's baseline hazard counts as an intercept. */
+	readonly hasIntercept: boolean;
+	readonly offset?: Computed<Quantity>;
+	readonly weights?: Computed<Quantity>;
+	readonly strata: readonly Factor[];
+	/** Variables that `-` removed. As in R, their missing values still drop rows. */
+	readonly removed: readonly Pick<Numeric, "values">[];
+	readonly columns: readonly string[];
+}
+
+/** @throws AlthingError `job.invalid` */
+export function modelOf(formula: string, setting: StudySetting, options: DesignOptions): Model {
+	const { response, predictors } = parseFormula(formula);
+	const outcome = outcomeOf(response, setting, options);
+	const outcomeColumns = columnsIn(response, setting);
+	if (outcomeColumns.length === 0) throw invalid(response, "The response must name a column.");
+	const others = setting.columns.map(({ name }) => name).filter((name) => !outcomeColumns.includes(name));
+	const expansion = expand(predictors, others);
+	const written = expansion.terms.map((term) => term.map((index) => expansion.variables[index]!));
+	for (const term of written) checkTerm(term, response, options);
+	const terms = written.filter(([first]) => !isCall(first!, "offset", "strata"));
+	const [present, inTerms] = [new Set(written.flat()), new Set(terms.flat())];
+	const used = expansion.variables.filter((node) => inTerms.has(node));
+	const offsets = offsetsOf([...present], setting, options);
+	const weights = options.weights === undefined ? undefined : weightsOf(options.weights, setting);
+	const variables = used.map((node) => predictorOf(node, setting));
+	const removed = expansion.variables
+		.filter((node) => !present.has(node))
+		.map((node) => removedOf(node, setting));
+	const strata = strataOf([...present], setting);
+	const offset = offsets.length === 0 ? undefined : totalOf(offsets, setting);
+	const columns = [response, ...expansion.variables, ...offsets].flatMap((node) => columnsIn(node, setting));
+	return {
+		formula,
+		...outcome,
+		variables: withReferences(variables, setting, options.reference),
+		terms: terms.map((term) => term.map((node) => used.indexOf(node))),
+		hasIntercept: expansion.hasIntercept || outcome.time !== undefined,
+		...(offset && { offset }),
+		...(weights && { weights }),
+		strata,
+		removed,
+		columns: [...new Set(weights ? [...columns, weights.name] : columns)],
+	};
+}
+
+function checkTerm(term: readonly Syntax[], response: Syntax, { survival }: DesignOptions): void {
+	for (const node of term) {
+		if (isCall(node, "strata") && !survival)
+			throw invalid(node, "strata() belongs in a cox analysis. Write the column as a term instead.");
+		if (isCall(node, "offset", "strata") && term.length > 1)
+			throw invalid(node, `${node.name}() cannot be part of an interaction. Add it as a term of its own.`);
+		if (textOf(node) === textOf(response))
+			throw invalid(node, "The response cannot be a term too. Remove it.");
+	}
+}
+
+function predictorOf(node: Syntax, setting: StudySetting): Variable {
+	const variable = variableOf(node, setting);
+	if ("levels" in variable && variable.levels.length < 2)
+		throw invalid(node, `${variable.name} has fewer than two levels. Remove it.`);
+	return variable;
+}
+
+/** A removed category may have any number of levels. */
+function removedOf(node: Syntax, setting: StudySetting): Pick<Numeric, "values"> {
+	if (node.kind !== "name") return variableOf(node, setting);
+	const { name } = columnAt(node, setting);
+	return { values: (table) => table.values(name) };
+}
+
+function offsetsOf(variables: readonly Syntax[], setting: StudySetting, { offset }: DesignOptions): Syntax[] {
+	const written = variables.flatMap((node) =>
+		isCall(node, "offset") ? argumentsOf(node, ["object"], "Write offset(x).") : [],
+	);
+	if (offset === undefined) return written;
+	if (findColumn(setting, offset) === undefined) return [...written, parseExpression(offset, "offset")];
+	return [...written, { key: "offset", position: 1, kind: "name", name: offset }];
+}
+
+function totalOf(offsets: readonly Syntax[], setting: StudySetting): Computed<Quantity> {
+	const parts = offsets.map((node) => numericOf(node, setting));
+	const { bounds, values } = parts.reduce((sum, part) => combined("+", sum, part));
+	return { name: offsets.map(textOf).join(" + "), bounds, values };
+}
+
+function weightsOf(name: string, setting: StudySetting): Computed<Quantity> {
+	const column = columnOf(setting, name);
+	const numeric = column.kind === "category" || column.kind === "date" ? undefined : numericColumn(column);
+	if (numeric === undefined || numeric.bounds[0] < 0)
+		throw new AlthingError(
+			"job.invalid",
+			`"${name}" cannot hold weights. Name a number column whose lower bound is 0 or more.`,
+		);
+	return { name: column.name, bounds: numeric.bounds, values: numeric.values };
+}
+
+function strataOf(variables: readonly Syntax[], setting: StudySetting): Factor[] {
+	const strata: Factor[] = [];
+	let combinations = 1;
+	for (const call of variables.filter((node) => isCall(node, "strata"))) {
+		if (call.args.length === 0 || call.args.some(({ name }) => name !== undefined))
+			throw invalid(call, "strata() takes columns only, as in strata(stage, sex).");
+		for (const { value } of call.args) {
+			const factor = factorOf(value, setting);
+			combinations *= factor.levels.length;
+			if (combinations > MAX_STRATA)
+				throw invalid(value, `This makes more than ${MAX_STRATA} strata. Stratify by fewer columns.`);
+			strata.push(factor);
+		}
+	}
+	return strata;
+}

@@ -1,0 +1,194 @@
+/** Compiles a formula's arithmetic and comparisons, with R's rules for missing values, which are NaN. */
+
+import { wordsOf } from "../../../data/features/featureColumns.ts";
+import { normalText } from "../../../data/features/text.ts";
+import { exp, log, log1p, log2, log10, pow } from "../../../statistics/elementary.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
+import { unsupported } from "./advice.ts";
+import { choicesFor, columnOf, findColumn } from "./columns.ts";
+import {
+	absoluteBounds,
+	differenceBounds,
+	increasingBounds,
+	powerBounds,
+	productBounds,
+	quotientBounds,
+	sumBounds,
+} from "./intervals.ts";
+import { argumentsOf, invalid, isCall, located, type Syntax, type SyntaxOf, textOf } from "./syntax.ts";
+import type { Bounds } from "./types.ts";
+
+export interface Numeric {
+	readonly bounds: Bounds;
+	/** A `logical` value is 0 or 1 in arithmetic, and a factor as a term. */
+	readonly type: "real" | "integer" | "logical";
+	/** Returns one value per row, which depends on that row alone. */
+	values(table: StudyTable): Float64Array;
+}
+
+type Operation = (a: number, b: number) => number;
+
+const ARITHMETIC = new Map<string, readonly [Operation, (a: Bounds, b: Bounds) => Bounds]>([
+	["+", [(a, b) => a + b, sumBounds]],
+	["-", [(a, b) => a - b, differenceBounds]],
+	["*", [(a, b) => a * b, productBounds]],
+	["/", [(a, b) => a / b, quotientBounds]],
+	["^", [pow, powerBounds]],
+]);
+
+function test(holds: (a: number, b: number) => boolean): Operation {
+	return (a, b) => (Number.isNaN(a) || Number.isNaN(b) ? Number.NaN : Number(holds(a, b)));
+}
+
+const LOGIC = new Map<string, Operation>([
+	["==", test((a, b) => a === b)],
+	["!=", test((a, b) => a !== b)],
+	["<", test((a, b) => a < b)],
+	["<=", test((a, b) => a <= b)],
+	[">", test((a, b) => a > b)],
+	[">=", test((a, b) => a >= b)],
+	["&", (a, b) => (a === 0 || b === 0 ? 0 : a && b && 1)],
+	["|", (a, b) => (a || b ? 1 : a + b)],
+]);
+
+/** Increasing functions, and where their domains begin. */
+const INCREASING = new Map<string, readonly [(x: number) => number, number]>([
+	["log", [log, 0]],
+	["log2", [log2, 0]],
+	["log10", [log10, 0]],
+	["log1p", [log1p, -1]],
+	["sqrt", [Math.sqrt, 0]],
+	["exp", [exp, Number.NEGATIVE_INFINITY]],
+]);
+
+/** @throws AlthingError `job.invalid` if the schema has no such column */
+export function columnAt(node: SyntaxOf<"name">, setting: StudySetting): StudyColumn {
+	if (node.name === "site" && findColumn(setting, node.name) === undefined)
+		throw invalid(node, 'The schema has no column "site". For an effect of the organization, write site().');
+	return located(node, () => columnOf(setting, node.name));
+}
+
+/** Returns the index of a level, or -1. A yes-no column's levels also go by `TRUE`, 1 and the like. */
+export function levelIndex(
+	column: StudyColumn | undefined,
+	levels: readonly string[],
+	level: string,
+): number {
+	if (column?.kind !== "yes-no") return levels.findIndex((one) => normalText(one) === normalText(level));
+	const { no, yes } = wordsOf({});
+	return [no, yes].findIndex((words) => words.includes(level.toLowerCase()));
+}
+
+/** Returns the values of a column that is not a category. */
+export function numericColumn(column: Exclude<StudyColumn, { kind: "category" }>): Numeric {
+	const values = (table: StudyTable) => table.values(column.name);
+	if (column.kind === "yes-no") return { bounds: [0, 1], type: "integer", values };
+	return { bounds: column.bounds, type: "real", values };
+}
+
+/** @throws AlthingError `job.invalid` */
+export function numericOf(node: Syntax, setting: StudySetting): Numeric {
+	switch (node.kind) {
+		case "number":
+		case "logical":
+			return constant(Number(node.value));
+		case "name": {
+			const column = columnAt(node, setting);
+			if (column.kind !== "category") return numericColumn(column);
+			const example = `${textOf(node)} == ${JSON.stringify(column.levels[0])}`;
+			throw invalid(node, `"${column.name}" is a category, not a number. Compare it, as in ${example}.`);
+		}
+		case "group":
+			return numericOf(node.operand, setting);
+		case "unary":
+			return combined(
+				node.operator === "!" ? "==" : node.operator,
+				constant(0),
+				numericOf(node.operand, setting),
+			);
+		case "binary":
+			return operationOf(node, setting);
+		case "call":
+			return callOf(node, setting);
+		default:
+			throw invalid(
+				node,
+				`${textOf(node)} is not a number or a column. Put an unusual column name in \`backticks\`.`,
+			);
+	}
+}
+
+/** @param operator of arithmetic, comparison or logic */
+export function combined(operator: string, left: Numeric, right: Numeric): Numeric {
+	const [apply, boundsOf] = ARITHMETIC.get(operator) ?? [LOGIC.get(operator)!];
+	const values = (table: StudyTable) => {
+		const firsts = left.values(table);
+		const seconds = right.values(table);
+		return firsts.map((first, row) => apply(first, seconds[row]!));
+	};
+	if (boundsOf === undefined) return { bounds: [0, 1], type: "logical", values };
+	const isInteger = left.type !== "real" && right.type !== "real" && operator !== "/" && operator !== "^";
+	return { bounds: boundsOf(left.bounds, right.bounds), type: isInteger ? "integer" : "real", values };
+}
+
+function constant(value: number): Numeric {
+	const type = Number.isInteger(value) ? "integer" : "real";
+	return { bounds: [value, value], type, values: ({ rows }) => new Float64Array(rows).fill(value) };
+}
+
+function operationOf(node: SyntaxOf<"binary">, setting: StudySetting): Numeric {
+	const { operator, left, right } = node;
+	if (operator === ":") throw invalid(node, "In a calculation, multiply with * and list values with c().");
+	if (operator === "%in%") return membershipOf(node, setting);
+	const isEquality = operator === "==" || operator === "!=";
+	const operands = isEquality
+		? (levelComparison(left, right, setting) ?? levelComparison(right, left, setting))
+		: undefined;
+	return combined(operator, ...(operands ?? [numericOf(left, setting), numericOf(right, setting)]));
+}
+
+/** If a column with levels meets a literal, returns the indices of the rows' levels and of the literal. */
+function levelComparison(
+	node: Syntax,
+	literal: Syntax,
+	setting: StudySetting,
+): [Numeric, Numeric] | undefined {
+	const isLiteral = literal.kind === "text" || literal.kind === "number" || literal.kind === "logical";
+	const column = node.kind === "name" && isLiteral ? columnAt(node, setting) : undefined;
+	if (column?.kind !== "category" && column?.kind !== "yes-no") return undefined;
+	const levels = column.kind === "category" ? column.levels : ["no", "yes"];
+	const level =
+		literal.kind === "number" || literal.kind === "text" ? String(literal.value) : textOf(literal);
+	const index = levelIndex(column, levels, level);
+	if (index < 0)
+		throw invalid(literal, `"${column.name}" has no level "${level}". ${choicesFor(level, levels)}`);
+	const values = (table: StudyTable) => table.values(column.name);
+	return [{ bounds: [0, levels.length - 1], type: "integer", values }, constant(index)];
+}
+
+/** As in R, a missing value is in no list. */
+function membershipOf({ left, right }: SyntaxOf<"binary">, setting: StudySetting): Numeric {
+	const usage = 'Write a column and a list of values, as in stage %in% c("II", "III").';
+	if (left.kind !== "name" || !isCall(right, "c") || right.args.length === 0) throw invalid(right, usage);
+	const pairs = right.args.map<[Numeric, Numeric]>(
+		({ value }) =>
+			levelComparison(left, value, setting) ?? [numericOf(left, setting), numericOf(value, setting)],
+	);
+	if (pairs.some(([, { bounds }]) => bounds[0] !== bounds[1])) throw invalid(right, usage);
+	const listed = new Set(pairs.map(([, { bounds }]) => bounds[0]));
+	const values = (table: StudyTable) => pairs[0]![0].values(table).map((value) => Number(listed.has(value)));
+	return { bounds: [0, 1], type: "logical", values };
+}
+
+function callOf(call: SyntaxOf<"call">, setting: StudySetting): Numeric {
+	const increasing = INCREASING.get(call.name);
+	if (increasing === undefined && call.name !== "I" && call.name !== "abs") throw unsupported(call);
+	const usage = `Write ${call.name}(x)${call.name === "log" ? ", log2(x) or log10(x)" : ""}.`;
+	const operand = numericOf(argumentsOf(call, ["x"], usage)[0]!, setting);
+	if (call.name === "I") return operand;
+	const apply = increasing?.[0] ?? Math.abs;
+	const bounds = increasing
+		? increasingBounds(operand.bounds, ...increasing)
+		: absoluteBounds(operand.bounds);
+	return { bounds, type: "real", values: (table) => operand.values(table).map((value) => apply(value)) };
+}

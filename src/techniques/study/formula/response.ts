@@ -1,0 +1,59 @@
+/** Compiles the left side of a formula: a number, a value with two levels, or `Surv(time, event)`. */
+import type { StudySetting } from "../contract/table.ts";
+import { binaryOf, type Grouping } from "./columns.ts";
+import { columnAt, type Numeric, numericOf } from "./numbers.ts";
+import { argumentsOf, invalid, isCall, located, type Syntax, textOf } from "./syntax.ts";
+import type { DesignOptions, Response } from "./types.ts";
+import { FACTOR_FUNCTIONS, factorOf } from "./variables.ts";
+
+/** A public description, with the way to compute it. */
+export type Computed<Described> = Described & Pick<Numeric, "values">;
+
+export interface Outcome {
+	readonly response: Computed<Response>;
+	readonly time?: Computed<Response>;
+}
+
+const SURV_USAGE = "Write Surv(time, event). Only right censoring is supported, without start times.";
+
+/** @throws AlthingError `job.invalid` */
+export function outcomeOf(node: Syntax, setting: StudySetting, { survival, binary }: DesignOptions): Outcome {
+	if (!survival) return { response: binary ? eventOf(node, setting) : responseOf(node, setting) };
+	if (!isCall(node, "Surv")) throw invalid(node, `A survival model needs a time and an event. ${SURV_USAGE}`);
+	const [time, event] = argumentsOf(node, ["time", "event"], SURV_USAGE) as [Syntax, Syntax];
+	const { bounds, type, values } = numericOf(time, setting);
+	if (type !== "real") throw invalid(time, `The time must be a number column. ${SURV_USAGE}`);
+	return { response: eventOf(event, setting), time: { name: textOf(time), bounds, values } };
+}
+
+function responseOf(node: Syntax, setting: StudySetting): Computed<Response> {
+	const kind = node.kind === "name" ? columnAt(node, setting).kind : undefined;
+	if (kind === "category" || kind === "yes-no" || isCall(node, ...FACTOR_FUNCTIONS, "relevel"))
+		return eventOf(node, setting);
+	const { bounds, type, values } = numericOf(node, setting);
+	return type === "logical" ? eventOf(node, setting) : { name: textOf(node), bounds, values };
+}
+
+function eventOf(node: Syntax, setting: StudySetting): Computed<Response> {
+	const { levels, values } = twoLevelsOf(node, setting);
+	if (levels.length !== 2)
+		throw invalid(node, `${textOf(node)} must have two values. Write a comparison, as in status == 2.`);
+	return { name: textOf(node), bounds: [0, 1], levels: [levels[0]!, levels[1]!], values };
+}
+
+/** Returns no levels for a calculation that can leave the range from 0 to 1. */
+function twoLevelsOf(node: Syntax, setting: StudySetting): Omit<Grouping, "name"> {
+	if (node.kind === "name") {
+		const column = columnAt(node, setting);
+		return located(node, () => binaryOf(column));
+	}
+	if (isCall(node, "relevel")) return factorOf(node, setting);
+	if (isCall(node, ...FACTOR_FUNCTIONS))
+		return twoLevelsOf(argumentsOf(node, ["x"], "Write the column alone.")[0]!, setting);
+	const { bounds, type, values } = numericOf(node, setting);
+	if (type === "logical") return { levels: ["FALSE", "TRUE"], values };
+	return {
+		levels: bounds[0] === 0 && bounds[1] === 1 ? ["0", "1"] : [],
+		values: (table) => values(table).map((value) => (Number.isInteger(value) ? value : Number.NaN)),
+	};
+}

@@ -1,0 +1,143 @@
+/**
+ * Expands the right side of a formula into terms, in the order of R's `terms.formula` (Chambers and Hastie,
+ * "Statistical Models in S", chapter 2).
+ */
+import { invalid, isCall, type Place, type Syntax, type SyntaxOf, textOf } from "./syntax.ts";
+
+/** The most coefficients of a design, and the most terms at any step of an expansion. */
+export const MAX_PARAMETERS = 200;
+/** Products of two terms in one formula. Repeated powers could otherwise be slow without adding terms. */
+const MAX_PRODUCTS = 200_000;
+
+/** Bit i is set if the term has variable i. */
+type Term = bigint;
+
+export interface Expansion {
+	/** In the order of their first appearance, with those that `-` removed from the terms. */
+	readonly variables: readonly Syntax[];
+	/** The indices of each term's variables. Terms with fewer variables come first. */
+	readonly terms: readonly (readonly number[])[];
+	readonly hasIntercept: boolean;
+}
+
+/**
+ * @param others the columns that `.` stands for
+ * @throws AlthingError `job.invalid`
+ */
+export function expand(predictors: Syntax, others: readonly string[]): Expansion {
+	const expander = new Expander(others);
+	const masks = expander.termsOf(predictors, true);
+	const variables = [...expander.variables.values()].map(({ node }) => node);
+	const terms = masks.map((mask) => [...variables.keys()].filter((index) => (mask >> BigInt(index)) & 1n));
+	terms.sort((one, other) => one.length - other.length);
+	return { variables, terms, hasIntercept: expander.hasIntercept };
+}
+
+function unique(terms: readonly Term[], place: Place): Term[] {
+	const distinct = [...new Set(terms)];
+	if (distinct.length <= MAX_PARAMETERS) return distinct;
+	throw invalid(place, `This expands to more than ${MAX_PARAMETERS} terms. Remove terms or interactions.`);
+}
+
+function union(terms: readonly Term[]): Term {
+	return terms.reduce((all, term) => all | term, 0n);
+}
+
+class Expander {
+	readonly variables = new Map<string, { node: Syntax; term: Term }>();
+	hasIntercept = true;
+	readonly #others: readonly string[];
+	#products = 0;
+
+	constructor(others: readonly string[]) {
+		this.#others = others;
+	}
+
+	/** @param isAdded false to the right of a minus sign */
+	termsOf(node: Syntax, isAdded: boolean): Term[] {
+		if (node.kind === "group") return this.termsOf(node.operand, isAdded);
+		if (node.kind === "binary") return unique(this.#combined(node, isAdded), node);
+		if (node.kind === "dot") return this.#everyOther(node);
+		if (node.kind === "unary" && node.operator !== "!") {
+			const terms = this.termsOf(node.operand, isAdded === (node.operator === "+"));
+			return node.operator === "+" ? terms : [];
+		}
+		if (node.kind === "number" && (node.value === 0 || node.value === 1)) {
+			this.hasIntercept = isAdded === (node.value === 1);
+			return [];
+		}
+		if (node.kind === "unary") throw invalid(node, "Put a negation inside I(), as in I(!smoker).");
+		if (node.kind !== "name" && node.kind !== "call")
+			throw invalid(
+				node,
+				`${textOf(node)} is not a term. Put arithmetic inside I(), and an unusual column name in \`backticks\`.`,
+			);
+		if (!isAdded && isCall(node, "offset"))
+			throw invalid(node, "An offset cannot be removed. Leave it out, or write offset(-x).");
+		return [this.#variable(node)];
+	}
+
+	#everyOther({ key, position }: Place): Term[] {
+		const place = { key, position };
+		const names = this.#others.slice(0, MAX_PARAMETERS + 1);
+		return unique(
+			names.map((name) => this.#variable({ ...place, kind: "name", name })),
+			place,
+		);
+	}
+
+	#variable(node: Syntax): Term {
+		const text = textOf(node);
+		if (!this.variables.has(text))
+			this.variables.set(text, { node, term: 1n << BigInt(this.variables.size) });
+		return this.variables.get(text)!.term;
+	}
+
+	#combined(node: SyntaxOf<"binary">, isAdded: boolean): Term[] {
+		const { operator } = node;
+		if (operator === "|")
+			throw invalid(
+				node,
+				"Random effects are not supported. Write a fixed effect, such as site() or factor(g).",
+			);
+		if (!["+", "-", "*", ":", "/", "%in%", "^"].includes(operator))
+			throw invalid(node, "Put a comparison inside I(), as in I(age > 50).");
+		const left = this.termsOf(node.left, isAdded);
+		if (operator === "^") return this.#power(left, node);
+		const right = this.termsOf(node.right, operator === "-" ? !isAdded : isAdded);
+		if (operator === "+") return [...left, ...right];
+		if (operator === "-") return left.filter((term) => !right.includes(term));
+		if (left.length === 0 || right.length === 0)
+			throw invalid(node, `${operator} needs a column on each side. Put arithmetic inside I().`);
+		if (operator === ":") return this.#crossed(left, right, node);
+		if (operator === "*") return [...left, ...right, ...this.#crossed(left, right, node)];
+		if (operator === "/") return [...left, ...this.#crossed([union(left)], right, node)];
+		return this.#crossed(left, [union(right)], node);
+	}
+
+	#power(base: readonly Term[], node: SyntaxOf<"binary">): Term[] {
+		// R reads age^2 as age, which is never what its author meant.
+		if (base.length < 2)
+			throw invalid(node, `^ crosses the terms of a sum. For a power, write I(${textOf(node)}).`);
+		const { right } = node;
+		if (right.kind !== "number" || !Number.isInteger(right.value) || right.value < 1)
+			throw invalid(right, "The power of a sum must be a positive integer, as in (a + b + c)^2.");
+		let terms = [...base];
+		for (let degree = 2; degree <= right.value; degree++) {
+			const before = terms;
+			terms = this.#crossed(base, before, node);
+			if (terms.length === before.length && terms.every((term, index) => term === before[index])) break;
+		}
+		return terms;
+	}
+
+	#crossed(left: readonly Term[], right: readonly Term[], place: Place): Term[] {
+		this.#products += left.length * right.length;
+		if (this.#products > MAX_PRODUCTS)
+			throw invalid(place, `This takes more than ${MAX_PRODUCTS} products to expand. Remove repeated terms.`);
+		return unique(
+			left.flatMap((one) => right.map((other) => one | other)),
+			place,
+		);
+	}
+}

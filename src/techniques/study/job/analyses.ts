@@ -1,0 +1,140 @@
+/** Checks a study's analyses against its schema, and builds them. Nothing here reads a record. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { readableColumns } from "../../../data/derivation/compile.ts";
+import { dayBounds, type FeatureColumn } from "../../../data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
+import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
+import type { AnalysisResult } from "../contract/answer.ts";
+import type { AnalysisKind, AnalysisSpec, WithWeights } from "../contract/kind.ts";
+import type { StudyColumn, StudySetting } from "../contract/table.ts";
+import { choicesFor, columnOf, findColumn } from "../formula/columns.ts";
+import { analysisLabel } from "./analysisText.ts";
+import { KINDS } from "./kinds.ts";
+import { boundsOf, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
+
+export type BuiltAnalysis = {
+	readonly spec: AnalysisSpec;
+	readonly columns: readonly StudyColumn[];
+	/** The index of the propensity analysis whose weights it waits for. */
+	readonly weightsFrom: number | undefined;
+} & (
+	| { readonly mode: "exact"; readonly analysis: ExactAnalysis<WithWeights<AnalysisResult>> }
+	| { readonly mode: "private"; readonly analysis: PrivateAnalysis<AnalysisResult> }
+);
+
+export interface Study {
+	readonly setting: StudySetting;
+	readonly analyses: readonly BuiltAnalysis[];
+	/** The columns that any analysis reads. */
+	readonly columns: readonly StudyColumn[];
+}
+
+/** The most values that all analyses together may add in one round. */
+const MAX_VALUES = 2 ** 18;
+/** Stand for the participants until they are known. */
+const PLACEHOLDERS = ["first", "second", "third"];
+
+export function kindOf({ kind }: AnalysisSpec): AnalysisKind {
+	return KINDS[kind];
+}
+
+/** Returns the first conflict among the keys that shows without the schema. */
+export function studyContradiction({ privacy, analyses }: StudyJob): string | undefined {
+	for (const [index, spec] of analyses.entries()) {
+		const label = analysisLabel(spec, index);
+		const first = analyses.findIndex(({ name }) => name === spec.name);
+		if (spec.name !== undefined && first < index)
+			return `${label}: analyses[${first}] has the same name. Rename one of them.`;
+		if (privacy.mechanism !== "none" && kindOf(spec).private === undefined)
+			return `${label}: kind ${spec.kind} has no differentially private form. Remove it, or set privacy.mechanism to none.`;
+	}
+	return privacy.mechanism === "none" ? undefined : unitContradiction(privacy);
+}
+
+/**
+ * @param organizations the participants' peer ids, if they are known
+ * @throws AlthingError `job.invalid`, which names the analysis
+ */
+export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] = PLACEHOLDERS): Study {
+	const setting = settingOf(job.data.description, organizations);
+	const analyses = job.analyses.map((spec, index) => {
+		try {
+			return built(job, index, setting);
+		} catch (cause) {
+			if (!(cause instanceof AlthingError)) throw cause;
+			const message = `${analysisLabel(spec, index)}: ${cause.message}`;
+			throw new AlthingError("job.invalid", message, { key: `analyses.${index}` }, { cause });
+		}
+	});
+	const values = analyses.reduce((sum, { analysis }) => sum + analysis.maxLength, 0);
+	if (values > MAX_VALUES)
+		throw new AlthingError(
+			"job.invalid",
+			`The analyses add ${values} values in a round, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`,
+			{ key: "analyses" },
+		);
+	return { setting, analyses, columns: [...new Set(analyses.flatMap(({ columns }) => columns))] };
+}
+
+function built(job: ResolvedStudyJob, index: number, setting: StudySetting): BuiltAnalysis {
+	const spec = job.analyses[index]!;
+	const kind = kindOf(spec);
+	if (spec.kind === "propensity" && findColumn(setting, spec.name ?? "") !== undefined)
+		throw new AlthingError(
+			"job.invalid",
+			"A column has the same name, so `weights` could mean either. Rename the analysis.",
+		);
+	const weightsFrom = weightSource(spec, job.analyses.slice(0, index), setting);
+	const mode =
+		job.privacy.mechanism === "none"
+			? ({ mode: "exact", analysis: kind.exact(spec, setting) } as const)
+			: ({ mode: "private", analysis: kind.private!(spec, setting, boundsOf(job)) } as const);
+	const columns = kind.columns(spec, setting).map((name) => columnOf(setting, name));
+	return { spec, columns, weightsFrom, ...mode };
+}
+
+function weightSource(
+	{ weights }: AnalysisSpec,
+	earlier: readonly AnalysisSpec[],
+	setting: StudySetting,
+): number | undefined {
+	if (weights === undefined || findColumn(setting, weights) !== undefined) return undefined;
+	const index = earlier.findIndex(({ kind, name }) => kind === "propensity" && name === weights);
+	if (index >= 0) return index;
+	const known = [...earlier.filter(({ kind }) => kind === "propensity"), ...setting.columns];
+	const names = known.flatMap(({ name }) => name ?? []);
+	throw new AlthingError(
+		"job.invalid",
+		`The weights "${weights}" are neither a column nor an earlier propensity analysis. ${choicesFor(weights, names)}`,
+	);
+}
+
+/** Lists the features in the order of the records' codes, and then the label, if there is one. */
+function settingOf(schema: DatasetSchema, organizations: readonly string[]): StudySetting {
+	if ("heldBy" in schema.features)
+		throw new AlthingError(
+			"job.invalid",
+			`A trainer holds the records of "${schema.name}", so a study cannot read them. Register the table with the node.`,
+			{ key: "data.set" },
+		);
+	return {
+		columns: readableColumns(schema).map(studyColumn),
+		hasPersons: schema.person !== undefined,
+		organizations,
+	};
+}
+
+function studyColumn(column: FeatureColumn): StudyColumn {
+	const { name } = column;
+	switch (column.kind) {
+		case "number":
+			return { name, kind: "number", bounds: column.bounds, unit: column.unit };
+		case "date":
+			return { name, kind: "date", bounds: dayBounds(column) };
+		case "yes-no":
+			return { name, kind: "yes-no" };
+		case "category":
+			return { name, kind: "category", levels: column.values };
+	}
+}

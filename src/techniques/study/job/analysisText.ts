@@ -1,0 +1,30 @@
+/** How messages and approvers' summaries refer to an analysis. */
+import type { AnalysisSpec } from "../contract/kind.ts";
+
+/** Such as `analyses[1] (glm)`, or with the analysis's name in the parentheses. */
+export function analysisLabel({ kind, name }: AnalysisSpec, index: number): string {
+	return `analyses[${index}] (${name ?? kind})`;
+}
+
+/** Lists every key of an analysis on one line, so that approvers see all that they agree to. */
+export function analysisText({ kind, name: _, ...keys }: AnalysisSpec): string {
+	const stated = Object.entries(keys).toSorted(([a], [b]) => rankOf(a) - rankOf(b) || (a < b ? -1 : 1));
+	const text = [kind, ...stated.map(([key, value]) => `${key}: ${valueText(value)}`)].join("; ");
+	// The submitter must not be able to fake further lines, or reverse the text.
+	return text.replace(/\s+/g, " ").replace(/[\p{Cc}\p{Bidi_Control}]/gu, "\uFFFD");
+}
+
+const FIRST_KEYS = ["formula", "time", "event", "columns"];
+
+function rankOf(key: string): number {
+	return FIRST_KEYS.includes(key) ? FIRST_KEYS.indexOf(key) : FIRST_KEYS.length;
+}
+
+function valueText(value: unknown): string {
+	if (Array.isArray(value)) return value.join(", ");
+	if (typeof value !== "object" || value === null) return String(value);
+	return Object.entries(value)
+		.map(([key, one]) => `${key} = ${one}`)
+		.sort()
+		.join(", ");
+}

@@ -1,0 +1,16 @@
+/** The kinds of analysis that a study can contain. */
+import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import { coxKind } from "../kinds/coxKind.ts";
+import { glmKind } from "../kinds/glmKind.ts";
+import { kaplanMeierKind } from "../kinds/kaplanMeierKind.ts";
+import { propensityKind } from "../kinds/propensityKind.ts";
+import { tableOneKind } from "../kinds/tableOneKind.ts";
+
+/** By the value of `kind`. */
+export const KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
+	cox: coxKind,
+	glm: glmKind,
+	kaplan_meier: kaplanMeierKind,
+	propensity: propensityKind,
+	table_one: tableOneKind,
+};

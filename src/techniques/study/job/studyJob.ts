@@ -1,0 +1,69 @@
+/** The job file of a study. */
+import { z } from "zod";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
+import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import {
+	type PersonBounds,
+	personBoundsOf,
+	rowsPerPerson,
+	unitKeys,
+} from "../../../jobs/keys/privacyUnit.ts";
+import type { AnalysisKind } from "../contract/kind.ts";
+import { KINDS } from "./kinds.ts";
+
+const MAX_ANALYSES = 32;
+
+const exact = z.strictObject({
+	mechanism: z
+		.literal("none")
+		.describe(
+			"Exact results. The disclosure statement lists what the sums reveal, and no budget is charged.",
+		),
+});
+
+const noised = z.strictObject({
+	mechanism: z
+		.literal("distributed_gaussian")
+		.describe("Differential privacy. Each participant adds a share of Gaussian noise to every sum."),
+	epsilon: z.number().min(1e-2).max(100).describe("The privacy budget of all analyses together."),
+	delta: z.number().positive().max(1e-2).default(1e-6).describe("The delta of the guarantee."),
+	...unitKeys,
+	rowsPerPerson: rowsPerPerson.describe(
+		"With `unit: person`, the maximum total weight of one person's rows. A person with more rows has all of them weighted down. The default is 1.",
+	),
+});
+
+type Keys = AnalysisKind["keys"];
+
+export const studyJobSchema = z.strictObject({
+	name: jobName,
+	technique: z.literal("study"),
+	description: jobDescription,
+	data: describedData,
+	privacy: z
+		.discriminatedUnion("mechanism", [exact, noised])
+		.describe("Whether the results are exact or differentially private. There is no default."),
+	analyses: z
+		.array(z.discriminatedUnion("kind", Object.values(KINDS).map(({ keys }) => keys) as [Keys, ...Keys[]]))
+		.min(1)
+		.max(MAX_ANALYSES)
+		.describe("The analyses, in the order of the answer. One approval covers all of them."),
+	aggregation: z
+		.strictObject({
+			minimumSurvivors: minimumSurvivors.describe(
+				"The minimum number of organizations that the study starts with. Every sum holds all that started it. By default, a quorum. The start waits for every member's answer, unless that member has been offline since the proposal.",
+			),
+			phaseTimeoutMs,
+		})
+		.prefault({}),
+});
+
+export type StudyJob = z.infer<typeof studyJobSchema>;
+export type ResolvedStudyJob = StudyJob & { data: { description: DatasetSchema } };
+export type StudyPrivacy = z.infer<typeof noised>;
+
+/** Returns undefined unless the unit of privacy is the person. */
+export function boundsOf({ privacy }: StudyJob): PersonBounds | undefined {
+	return privacy.mechanism === "none" ? undefined : personBoundsOf(privacy, 1);
+}

@@ -1,0 +1,44 @@
+/** The analysis `cox`. */
+
+import type { CoxFit } from "../contract/answer.ts";
+import type { AnalysisKind } from "../contract/kind.ts";
+import { privateCox } from "../privateRegression/analyses.ts";
+import { foreseeIntervals } from "../privateRegression/foresee.ts";
+import { MIN_COUNT } from "../regression/smallCounts.ts";
+import { exactCox } from "../survival/cox.ts";
+import { coxDesignOf } from "../survival/coxModel.ts";
+import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
+import { guardsReveal } from "./fitDisclosures.ts";
+
+export const coxKind: AnalysisKind<CoxSpec, CoxFit> = {
+	keys: coxKeys,
+	budgetWeight: 4,
+	columns: (spec, setting) => coxDesignOf(spec, setting).columns,
+	private: (spec, setting, bounds) => privateCox(spec, coxDesignOf(spec, setting), setting, bounds),
+	foresee: (spec, setting, prospect) => foreseeIntervals(coxDesignOf(spec, setting), prospect),
+	exact: exactCox,
+	reveals,
+};
+
+function reveals(spec: CoxSpec): string[] {
+	const { baseline, step, weights } = spec;
+	const weighted =
+		weights === undefined ? "" : ", the events' total weight and the number of fractional weights";
+	return [
+		...guardsReveal(spec),
+		`the numbers of events and of persons with one${weighted}`,
+		"at every step of the fit, how well it fits (the log partial likelihood) and weighted sums of the terms and of the products of any two terms, which reveal more than the coefficients do",
+		"with robust errors, the same products of the records' or persons' residuals",
+		"possibly the values of a single record that dominates these sums, such as an extreme outlier",
+		...(baseline === "common"
+			? [
+					`for each stratum and interval of ${step}, the numbers of events, of censorings and of their persons (even small ones that stop the fit) and the events' weight, and the number of times off that grid`,
+					`at every step, the risk-weighted sum of every term over each interval's events and over its censorings (each has at least ${MIN_COUNT} records or persons, but the sums can single out one with a rare level and reveal its values)`,
+				]
+			: [
+					"the number of pairs of records whose order of events is known, and of those that the model orders correctly",
+					"the totals of one organization, if no other has events",
+					"possibly single records' values, if few records, or few with some level, are at risk at an event of their own organization and stratum (only those enter the fit, while the guards count all records), or if an organization has very few records or events and the others subtract their parts",
+				]),
+	];
+}

@@ -1,0 +1,39 @@
+/** What the sums of exact fits reveal, as noun phrases for the disclosure statement. */
+import { tokensOf } from "../formula/tokens.ts";
+import { MIN_COUNT } from "../regression/smallCounts.ts";
+
+interface Keys {
+	readonly formula: string;
+	readonly weights?: string | undefined;
+}
+
+/** The sums of regression/guards.ts. */
+export function guardsReveal({ weights }: Keys): string[] {
+	return [
+		`the number of complete records or persons, and nothing more if it is below ${MIN_COUNT}`,
+		"the numbers of dropped records, of values outside the schema, and of records or persons with each level or combination of levels, even a small one that stops the fit",
+		"the mean, the variance and the numbers of zeros and of values above the mean for each term, outcome, offset and weight (with the sum of the values on each side of the mean, if a side has few)",
+		...(weights === undefined ? [] : ["how unevenly the weights are spread over records or persons"]),
+	];
+}
+
+export function usesSite(formula: string): boolean {
+	const tokens = tokensOf(formula, "formula");
+	return tokens.some(({ value }, i) => value === "site" && tokens[i + 1]?.value === "(");
+}
+
+/** The sums of regression/glmFit.ts. */
+export function glmReveals(keys: Keys): string[] {
+	return [
+		...guardsReveal(keys),
+		"the numbers of outcomes that are fractions or outside the family's range",
+		"at every step of the fit, how well it fits (the deviance) and weighted sums of the products of any two terms and of each term with the outcome, which include the count of every pair of levels, however small",
+		"with robust errors, the same products weighted by the records' or persons' residuals",
+		"possibly the values of a single record that dominates these sums, such as an extreme outlier or the only one with some pair of levels",
+		...(usesSite(keys.formula)
+			? [
+					"because of site(), each organization's own number of records and its own totals of the outcome and of every term, and how many organizations fail a disclosure guard on each term",
+				]
+			: []),
+	];
+}

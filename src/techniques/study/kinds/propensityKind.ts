@@ -1,0 +1,17 @@
+/** The analysis `propensity`. */
+import type { Propensity } from "../contract/answer.ts";
+import type { AnalysisKind } from "../contract/kind.ts";
+import { type PropensitySpec, propensityKeys } from "../regression/keys.ts";
+import { exactPropensity, propensityDesign } from "../regression/propensity.ts";
+import { glmReveals } from "./fitDisclosures.ts";
+
+export const propensityKind: AnalysisKind<PropensitySpec, Propensity> = {
+	keys: propensityKeys,
+	budgetWeight: 1,
+	columns: (spec, setting) => propensityDesign(spec, setting).columns,
+	reveals: (spec) => [
+		...glmReveals(spec),
+		"for each treatment group, its size, its total weight, how unevenly that is spread over records and persons, the number of extreme propensities, and each term's mean, variance and weighted mean",
+	],
+	exact: exactPropensity,
+};

@@ -1,0 +1,55 @@
+/** The analysis `table_one`. */
+import { z } from "zod";
+import type { TableOne } from "../contract/answer.ts";
+import { type AnalysisKind, analysisName } from "../contract/kind.ts";
+import { exactTable } from "../tableOne/exact/exactTable.ts";
+import { layoutOf } from "../tableOne/layout.ts";
+import { foreseeTable, privateTable } from "../tableOne/private/privateTable.ts";
+
+const MAX_COLUMNS = 100;
+
+const column = z.string().min(1).max(256);
+
+const keys = z
+	.strictObject({
+		kind: z.literal("table_one").describe("The characteristics of the cohort, overall and by group."),
+		name: analysisName.optional(),
+		by: column
+			.optional()
+			.describe(
+				"The column whose levels form the groups. Records without a value in it are dropped and counted.",
+			),
+		columns: z
+			.array(column)
+			.min(1)
+			.max(MAX_COLUMNS)
+			.describe(
+				"The columns to summarize. Numbers and dates get a mean, a standard deviation and quartiles. Categories and yes-no columns get counts and proportions.",
+			),
+	})
+	.describe("Table 1: counts, missing values, summaries, standardized differences and tests.");
+
+type TableOneSpec = z.infer<typeof keys>;
+
+export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
+	keys,
+	budgetWeight: 1,
+	columns(spec, setting) {
+		const { by, columns } = layoutOf(spec, setting);
+		return [...(by === undefined ? [] : [by]), ...columns.map(({ name }) => name)];
+	},
+	exact: (spec, setting) => exactTable(layoutOf(spec, setting), setting),
+	private: (spec, setting, bounds) => privateTable(layoutOf(spec, setting), bounds),
+	foresee: (spec, setting, prospect) => foreseeTable(layoutOf(spec, setting), setting.hasPersons, prospect),
+	reveals,
+};
+
+function reveals({ by, columns }: TableOneSpec): string[] {
+	const where = by === undefined ? "" : `, overall and in each group of ${by}`;
+	return [
+		`the numbers of records and persons, and of those with a value and with each level in ${columns.join(", ")}${where}, even a small count that refuses the table or withholds a column; and the numbers of dropped records and of values outside the schema`,
+		"for each numeric column, how many organizations have more than two distinct values; if none has, its overall mean and the counts on each side of it, even if the column is then withheld",
+		`for each numeric column that is not withheld${where}: the mean, the variance, the one or two values that define each quartile, and the numbers of values up to or below at most 550 thresholds that close in on those values`,
+		"from those thresholds, which lie within two standard deviations of the mean, the approximate or exact values near each quartile; no sum asks for a minimum or a maximum, but one that lies in this range can be bounded or found",
+	];
+}

@@ -1,0 +1,82 @@
+/** The figures of a study: forest plots, survival curves and balance plots. */
+import { BALANCE_THRESHOLD, balancePlots } from "../../../charts/balancePlot.ts";
+import { type Figure, pagedFigures } from "../../../charts/figure.ts";
+import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
+import { survivalPlots } from "../../../charts/survivalPlot.ts";
+import type { Answered } from "../../../jobs/results/reporting.ts";
+import type { AnalysisAnswer, KaplanMeier, Propensity, StudyAnswer } from "../contract/answer.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { type Context, contextsOf, withUnit } from "./context.ts";
+import { effectName, effectText, INTERCEPT, noInterceptNote, referenceText } from "./fitSection.ts";
+import { pStatement, pText, timeText } from "./numbers.ts";
+import { atRiskTexts, groupLabel, lastTime, riskTimes } from "./survivalSection.ts";
+import { type AnyFit, namedTerm, type TermRow, termRows } from "./termRows.ts";
+
+export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered): Figure[] {
+	const contexts = contextsOf(job, nameOf);
+	const noisy = job.privacy.mechanism === "none" ? "" : ", with noise";
+	return (answer as StudyAnswer).analyses.flatMap((one, section) =>
+		figuresOf(one, contexts[section]!).map((figure) => ({ ...figure, title: figure.title + noisy, section })),
+	);
+}
+
+function figuresOf(answer: AnalysisAnswer, context: Context): Figure[] {
+	if ("refused" in answer || answer.kind === "table_one") return [];
+	if (answer.kind === "kaplan_meier") return curveFigures(answer, context);
+	return answer.kind === "propensity" ? balanceFigures(answer, context) : forestFigures(answer, context);
+}
+
+function forestFigures(fit: AnyFit, context: Context): Figure[] {
+	const shown = termRows(fit, context).filter(({ kind, label }) => kind !== "term" || label !== INTERCEPT);
+	const rows = shown.map((row) => forestRow(row, fit));
+	const effect = effectName(fit);
+	const hasHollow = rows.some(({ estimate, interval }) => estimate !== undefined && interval === undefined);
+	const caption = `Squares are estimates and lines are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect. The effect of a number is per unit.${noInterceptNote(fit)}${hasHollow ? " A hollow square has no interval, and may be far off." : ""}`;
+	return pagedFigures(`${effect}s`, caption, forestPlots({ effect, isRatio: fit.ratio !== undefined, rows }));
+}
+
+function forestRow(row: TermRow, fit: AnyFit): ForestRow {
+	const { label } = row;
+	if (!("coefficient" in row))
+		return row.kind === "factor"
+			? { label, role: "heading" }
+			: { label, role: "reference", effectText: referenceText(fit) };
+	const { estimate, lower, upper, pValue } = row.coefficient;
+	return {
+		label,
+		role: row.kind === "level" ? "level" : "single",
+		estimate: estimate ?? undefined,
+		interval: lower === null || upper === null ? undefined : [lower, upper],
+		effectText: effectText(row.coefficient),
+		pText: pText(pValue),
+	};
+}
+
+function curveFigures(result: KaplanMeier, context: Context): Figure[] {
+	const times = riskTimes(result, context);
+	const { logRank, by, curves } = result;
+	const pages = survivalPlots({
+		timeTitle: withUnit(result.time, context),
+		lastTime: lastTime(result),
+		ticks: times.map((value) => ({ value, label: timeText(value) })),
+		curves: curves.map((curve) => ({
+			label: groupLabel(result, curve),
+			points: curve.points,
+			atRisk: atRiskTexts(curve, times, context),
+		})),
+		hasSteps: !context.isPrivate,
+		note:
+			logRank &&
+			`Log-rank ${pStatement(logRank.pValue)}${curves.length > 2 ? ` (all ${curves.length} groups)` : ""}`,
+	});
+	const caption = context.isPrivate
+		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
+		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
+	return pagedFigures(`Kaplan-Meier estimates${by === undefined ? "" : ` by ${by}`}`, caption, pages);
+}
+
+function balanceFigures({ balance }: Propensity, context: Context): Figure[] {
+	const rows = balance.map(({ term, before, after }) => ({ label: namedTerm(term, context), before, after }));
+	const caption = `The dashed line is the conventional threshold of ${BALANCE_THRESHOLD}.`;
+	return pagedFigures("Covariate balance", caption, balancePlots(rows));
+}

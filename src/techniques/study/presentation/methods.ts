@@ -1,0 +1,117 @@
+/** The methods paragraphs of a study: what was computed from which records, and what that revealed. */
+import { derivationFacts } from "../../../data/derivation/derivationText.ts";
+import type { Disclosure } from "../../../jobs/disclosure.ts";
+import { dataSentences, listText } from "../../../jobs/results/methods.ts";
+import type {
+	AnalysisAnswer,
+	AnalysisResult,
+	CoxFit,
+	KaplanMeier,
+	StudyAnswer,
+	TableOne,
+} from "../contract/answer.ts";
+import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
+import { type Context, countsText } from "./context.ts";
+import { ERRORS } from "./fitSection.ts";
+import { timeText } from "./numbers.ts";
+import { revealedParagraph } from "./revealed.ts";
+import { testsUsed } from "./tableOneSection.ts";
+import type { AnyFit } from "./termRows.ts";
+
+const REGRESSIONS = { gaussian: "linear", binomial: "logistic", poisson: "Poisson" };
+const ESTIMANDS = {
+	ate: "the average treatment effect",
+	att: "the average effect on the treated",
+	overlap: "the average effect in the overlap population",
+};
+
+export function studyMethods(
+	job: ResolvedStudyJob,
+	answer: StudyAnswer,
+	contexts: readonly Context[],
+	disclosure: Disclosure,
+): string[] {
+	const { isPrivate, nameOf } = contexts[0]!;
+	// A study names its columns in its analyses.
+	const cohort = derivationFacts(job.data.description).filter(
+		({ label }) => label !== "label" && label !== "features",
+	);
+	const computed = [
+		...dataSentences(job.data.set, answer.organizations, cohort),
+		`The organizations combined sums over their own records by secure aggregation${isPrivate ? ", and each added a share of Gaussian noise" : ""}.`,
+		...personSentences(job),
+		...answer.analyses.map((one, at) => analysisSentence(one, at, contexts[at]!)),
+		`Intervals are at 95% and tests are two-sided, without adjustment for multiple comparisons.${isPrivate ? " Both account for the noise, and all counts are noisy." : ""}`,
+	];
+	return [computed.join(" "), revealedParagraph(disclosure, nameOf)];
+}
+
+/** Bounding a person's rows changes what is estimated. */
+function personSentences(job: ResolvedStudyJob): string[] {
+	const rows = boundsOf(job)?.rowsPerPerson;
+	return rows === undefined
+		? []
+		: [`The rows of a person at an organization were weighted down to a total of at most ${rows}.`];
+}
+
+function analysisSentence(answer: AnalysisAnswer, at: number, context: Context): string {
+	if ("refused" in answer) return `Analysis ${at + 1} was refused and has no result.`;
+	return `In analysis ${at + 1} (${countsText(answer, context)}), we ${methodText(answer, context)}.`;
+}
+
+function methodText(result: AnalysisResult, context: Context): string {
+	switch (result.kind) {
+		case "table_one":
+			return tableText(result, context);
+		case "kaplan_meier":
+			return curvesText(result, context);
+		case "cox":
+			return `fitted ${coxText(result, context)}${fitText(result, context)}`;
+		case "glm": {
+			const how = context.isPrivate ? " by noisy Newton steps that bound each record's influence" : "";
+			return `fitted the ${REGRESSIONS[result.family]} regression ${result.formula}${how}${fitText(result, context)}`;
+		}
+		case "propensity":
+			return `estimated propensity scores with the logistic regression ${result.formula}, derived ${context.spec.stabilized ? "stabilized " : ""}weights for ${ESTIMANDS[result.estimand]}, and assessed balance by standardized mean differences`;
+	}
+}
+
+function tableText(table: TableOne, { isPrivate }: Context): string {
+	const summarized = `summarized numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles, and categories by counts and percentages`;
+	if (table.groups.length < 2) return summarized;
+	return `${summarized}, and compared the groups of ${table.by} by ${listText(["standardized mean differences", ...testsUsed(table).map((test) => (test.startsWith("Welch") ? test : `the ${test}`))])}`;
+}
+
+function curvesText({ time, by, step, logRank }: KaplanMeier, context: Context): string {
+	const bands = context.isPrivate ? "pointwise bands" : "pointwise log-log bands from Greenwood's variance";
+	// A private curve divides a censored record between the ends of its interval.
+	const grid = context.isPrivate ? "from counts in intervals of" : "on times rounded up to multiples of";
+	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${grid} ${timeText(step)}${horizonText(context)}${logRank ? ", and compared them by the log-rank test" : ""}`;
+}
+
+function coxText({ method, formula }: CoxFit, context: Context): string {
+	if (method === "piecewise_exponential")
+		return `the proportional hazards model ${formula} with one piecewise Weibull baseline for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
+	const baseline =
+		method === "stratified"
+			? "stratified by organization"
+			: `with a baseline hazard common to all organizations, on times rounded up to multiples of ${context.spec.step}`;
+	return `the Cox model ${formula}, ${baseline}${horizonText(context)}, using Efron's method for ties`;
+}
+
+function horizonText({ spec: { horizon } }: Context): string {
+	return horizon === undefined ? "" : `, with follow-up censored at ${horizon}`;
+}
+
+function fitText({ errors }: AnyFit, { spec, hasPropensityWeights }: Context): string {
+	const { weights, offset, ridge } = spec;
+	const weighted = hasPropensityWeights
+		? `the propensity weights "${weights}" (treated as known)`
+		: `the weights in ${weights}`;
+	return `, with ${listText([
+		...(weights === undefined ? [] : [weighted]),
+		...(offset === undefined ? [] : [`the offset ${offset}`]),
+		...(ridge ? [`a ridge penalty of ${ridge}`] : []),
+		`Wald intervals from ${ERRORS[errors]}`,
+	])}`;
+}

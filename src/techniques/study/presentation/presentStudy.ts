@@ -1,0 +1,93 @@
+/** Presents a study to approvers and analysts: one section for each analysis, and the methods. */
+import {
+	capitalized,
+	type JobOutcome,
+	type Presentation,
+	type ResultSection,
+	type ResultView,
+} from "../../../jobs/results/presentation.ts";
+import type { AnalysisAnswer, AnalysisResult, StudyAnswer } from "../contract/answer.ts";
+import { studyDisclosure } from "../disclosure.ts";
+import { analysisLabel, analysisText } from "../job/analysisText.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
+import { fitSection } from "./fitSection.ts";
+import { studyMethods } from "./methods.ts";
+import { survivalSection } from "./survivalSection.ts";
+import { tableOneSection } from "./tableOneSection.ts";
+
+const TITLES: Record<AnalysisResult["kind"], string> = {
+	table_one: "Table 1",
+	glm: "Regression",
+	kaplan_meier: "Kaplan-Meier curves",
+	cox: "Proportional hazards regression",
+	propensity: "Propensity weights",
+};
+const GLM_TITLES = {
+	gaussian: "Linear regression",
+	binomial: "Logistic regression",
+	poisson: "Poisson regression",
+};
+const NOISY = "All values include privacy noise, so counts may not add up.";
+
+export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presentation {
+	const { analyses } = job;
+	return {
+		subject: analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`,
+		settings: analyses.map((spec, index) => ({
+			label: analysisLabel(spec, index),
+			value: analysisText(spec),
+		})),
+		result: outcome.answer && withoutBidi(resultOf(job, outcome.answer as StudyAnswer, outcome)),
+	};
+}
+
+/** A level with a right-to-left override would reverse the numbers that follow it in a cell or a sentence. */
+function withoutBidi(view: ResultView): ResultView {
+	return JSON.parse(JSON.stringify(view).replace(/\p{Bidi_Control}/gu, "\uFFFD"));
+}
+
+function resultOf(
+	job: ResolvedStudyJob,
+	answer: StudyAnswer,
+	{ nameOf, disclosure }: JobOutcome,
+): ResultView {
+	const contexts = contextsOf(job, nameOf);
+	return {
+		caption: `Computed from the sums of ${answer.organizations} organizations.`,
+		// The warnings of an analysis are in its section.
+		warnings: answer.warnings?.filter(({ message }) => !message.startsWith("analyses[")),
+		sections: answer.analyses.map((one, at) => sectionOf(one, at, contexts[at]!)),
+		methods: studyMethods(job, answer, contexts, disclosure ?? studyDisclosure(job)),
+	};
+}
+
+function sectionOf(answer: AnalysisAnswer, at: number, context: Context): ResultSection {
+	const { name } = context.spec;
+	const kind = "family" in answer ? GLM_TITLES[answer.family] : TITLES[answer.kind];
+	const title = `Analysis ${at + 1}: ${kind}${name === undefined ? "" : ` (${name})`}`;
+	if ("refused" in answer) {
+		const { code, reason } = answer.refused;
+		const warnings = [{ code, message: `This analysis was refused: ${reason}` }];
+		return { title, warnings, summary: [`Requested: ${analysisText(context.spec)}.`], tables: [], notes: [] };
+	}
+	const { summary, tables, notes } = bodyOf(answer, context);
+	return {
+		title,
+		warnings: answer.warnings,
+		summary: [
+			...summary,
+			`${capitalized(countsText(answer, context))}.`,
+			...(context.isPrivate ? [NOISY] : []),
+		],
+		tables: tables.map((table) =>
+			context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table,
+		),
+		notes,
+	};
+}
+
+function bodyOf(result: AnalysisResult, context: Context): SectionBody {
+	if (result.kind === "table_one") return tableOneSection(result, context);
+	return result.kind === "kaplan_meier" ? survivalSection(result, context) : fitSection(result, context);
+}

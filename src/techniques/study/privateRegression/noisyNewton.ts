@@ -1,0 +1,163 @@
+/**
+ * Newton's method on noisy derivatives. Each stage chooses bounds, measures the information, takes damped steps and
+ * whitens the coordinates for the next. The last stage's scores, averaged, give the estimate and its privacy noise.
+ */
+
+import { mapEigenvalues } from "../../../statistics/eigen.ts";
+import { pow } from "../../../statistics/elementary.ts";
+import { dot, multiplyVector, sandwich, transpose } from "../../../statistics/matrices.ts";
+import {
+	type Curvature,
+	curvatureOf,
+	damped,
+	inverseOf,
+	scoreCovariance,
+	type Uncertainty,
+	uncertaintyOf,
+	whitened,
+} from "./curvature.ts";
+import { clamp, EARLY_STAGES, LAST_STAGE, type Meter, type Noised } from "./meter.ts";
+import type { Model, Sizes, Start } from "./model.ts";
+import { type NoisyMatrix, Stage } from "./stage.ts";
+import type { Counts, Sample } from "./units.ts";
+
+/** The information's bound grows once units × mu exceeds this many times parameters^1.5. */
+const INFORMATION_COST = 30;
+/** Limits the score's bound so that the noise in the scores' scatter stays below about a tenth of it. */
+const SCATTER_COST = 120;
+
+export interface Problem extends Start {
+	readonly sample: Sample;
+	readonly counts: Counts;
+	/** The mean prior weight, as a share of its bound. */
+	readonly meanWeight: number;
+	/** For each coefficient b, the factor of b² / 2 that is taken from the weighted log likelihood. */
+	readonly ridge: Float64Array;
+}
+
+export interface Solution extends Uncertainty {
+	readonly beta: Float64Array;
+	/** The last change of each coefficient. It is small if the steps converged. */
+	readonly correction: Float64Array;
+	/** The last stage's `Model.reach`. */
+	readonly reach: number;
+}
+
+/** A stage with its bounds and information. */
+interface Prepared {
+	readonly model: Model;
+	readonly stage: Stage;
+	readonly bounds: Sizes;
+	readonly information: NoisyMatrix;
+}
+
+type Progress = Pick<Start, "model" | "beta" | "basis" | "sizes">;
+
+export function* solve(meter: Meter, problem: Problem): Noised<Solution> {
+	const rows = problem.counts.records / problem.counts.units;
+	const sizes = { score: rows * problem.sizes.score, information: rows * problem.sizes.information };
+	let progress: Progress = { ...problem, sizes };
+	for (const { steps } of EARLY_STAGES) {
+		const prepared = yield* prepare(meter, problem, progress);
+		const { path, curvature } = yield* walk(problem, prepared, progress.beta, Array(steps).fill(1));
+		const beta = meanOf(path.slice(-Math.ceil(steps / 2)));
+		progress = { ...prepared, beta, basis: whitened(progress.basis, curvature) };
+	}
+	return yield* finish(problem, yield* prepare(meter, problem, progress), progress.beta);
+}
+
+function* prepare(meter: Meter, problem: Problem, { beta, basis, ...before }: Progress) {
+	const model = before.model.adapted
+		? yield* before.model.adapted(meter, beta, problem.counts.units)
+		: before.model;
+	const stage = new Stage(meter, problem.sample, model, basis);
+	const sizes = yield* stage.typicalSizes(beta, before.sizes, problem.counts.units);
+	const room = roomOf(meter.mu, problem);
+	const bounds = {
+		score: room.score * sizes.score * model.reach,
+		information: room.information * sizes.information,
+	};
+	return { model, stage, sizes, bounds, information: yield* stage.matrix("information", beta, bounds) };
+}
+
+/** Returns the bounds as multiples of the typical sizes. With more units or budget, fewer rows are weighted down. */
+function roomOf(mu: number, { counts, meanWeight, signal, beta, informationSlack }: Problem): Sizes {
+	const units = counts.units * meanWeight;
+	const typicalSquares = units * meanWeight * signal;
+	const forScore = Math.sqrt(typicalSquares / beta.length) / 2;
+	const score = Math.sqrt(Math.max(1, mu * Math.min(forScore, typicalSquares / SCATTER_COST)));
+	const affordable = (mu * units) / pow(beta.length, 1.5) / INFORMATION_COST;
+	return { score, information: informationSlack * clamp(affordable, 1, 2 * score ** 2) };
+}
+
+/** Takes one step per rate. Returns the points, from the first to the last, and the score at each but the last. */
+function* walk(
+	problem: Problem,
+	{ stage, bounds, information }: Prepared,
+	from: Float64Array,
+	rates: number[],
+) {
+	const curvature = penalized(problem, stage, information);
+	const inverse = mapEigenvalues(curvature, (value) => 1 / damped(curvature, value));
+	const trace = curvature.values.reduce((sum, value) => sum + damped(curvature, value), 0);
+	const path = [from];
+	const scores: Float64Array[] = [];
+	let noise = 0;
+	for (const rate of rates) {
+		const beta = path.at(-1)!;
+		const measured = yield* stage.score(beta, bounds);
+		const pull = multiplyVector(
+			stage.basis,
+			beta.map((value, index) => value * problem.ridge[index]!),
+		);
+		const score = measured.total.map((value, index) => value - pull[index]!);
+		const step = multiplyVector(inverse, score);
+		// Rows have about unit length, so the trace is about the total of their variances.
+		const length = Math.min(rate, problem.maxStep / Math.sqrt(dot(step, score) / trace));
+		const change = multiplyVector(transpose(stage.basis), step);
+		path.push(beta.map((value, index) => value + length * change[index]!));
+		scores.push(score);
+		noise = measured.noise;
+	}
+	return { path, scores, noise, curvature };
+}
+
+/**
+ * Near the solution the score is linear, so the mean score is the score at the mean point, with the mean of the noise.
+ * One undamped step from that point removes the damping's bias, and has a known variance.
+ */
+function* finish(problem: Problem, prepared: Prepared, from: Float64Array): Noised<Solution> {
+	const { model, stage, bounds } = prepared;
+	const rates = Array.from({ length: LAST_STAGE.steps }, (_, step) => 2 / (step + 2));
+	const { path, scores, noise } = yield* walk(problem, prepared, from, rates);
+	const again = yield* stage.matrix("information", path.at(-1)!, bounds);
+	const information = {
+		matrix: meanOf([prepared.information.matrix, again.matrix]),
+		noise: again.noise / Math.SQRT2,
+	};
+	const curvature = penalized(problem, stage, information);
+	const step = multiplyVector(inverseOf(curvature), meanOf(scores));
+	const correction = multiplyVector(transpose(stage.basis), step);
+	const beta = meanOf(path.slice(0, -1)).map((value, index) => value + correction[index]!);
+	const variance = yield* stage.matrix("variance", path.at(-1)!, bounds);
+	const scatter = yield* stage.scatter(path.at(-1)!, bounds);
+	const sampling = scoreCovariance(variance, scatter, problem.hasUnitDispersion);
+	// The step is solved with a noisy matrix, which acts like this much more noise in the score.
+	const meanNoise = Math.sqrt(noise ** 2 / scores.length + (information.noise ** 2 * dot(step, step)) / 2);
+	return {
+		beta,
+		correction,
+		reach: model.reach,
+		...uncertaintyOf(stage.basis, curvature, sampling, meanNoise),
+	};
+}
+
+function penalized({ ridge }: Problem, { basis }: Stage, information: NoisyMatrix): Curvature {
+	const diagonal = new Float64Array(basis.length);
+	for (const [index, value] of ridge.entries()) diagonal[index * (ridge.length + 1)] = value;
+	return curvatureOf(information, sandwich(basis, diagonal));
+}
+
+function meanOf(vectors: readonly Float64Array[]): Float64Array {
+	return vectors[0]!.map((_, at) => vectors.reduce((sum, vector) => sum + vector[at]!, 0) / vectors.length);
+}

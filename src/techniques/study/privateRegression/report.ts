@@ -1,0 +1,140 @@
+/** Turns a solution into the fields of a fit, and decides which coefficients get no interval. It takes no sum. */
+
+import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
+import { pow } from "../../../statistics/elementary.ts";
+import type { Fit } from "../contract/answer.ts";
+import type { DesignTerm } from "../formula/types.ts";
+import { waldTable } from "../regression/wald.ts";
+import { siblingsOf } from "./basis.ts";
+import type { Location } from "./locate.ts";
+import type { Problem, Solution } from "./noisyNewton.ts";
+
+/**
+ * A fit needs units × mu of this many times parameters^1.5, and events × mu of this many times its parameters. Below,
+ * the other checks would pass only if noise overstated the information, and those intervals would be too narrow.
+ */
+const [MIN_UNITS, MIN_EVENTS] = [13, 6];
+/** A coefficient needs this much information in the directions it depends on, as a multiple of the noise's. */
+const MIN_SUPPORT = 1.5;
+/** A last step of more standard errors than this means that the steps had not converged. */
+const MAX_CORRECTION = 5;
+/** The normal approximation fails for the log ratio of a level with a smaller share and a larger standard error. */
+const [RARE_SHARE, MAX_RARE_ERROR] = [0.1, 0.5];
+/** It fails for all coefficients of a model with ratios if the linear predictor's standard error is larger. */
+const MAX_PREDICTOR_ERROR = 0.45;
+
+/** Beyond this standard error of the linear predictor, even the estimates are noise, and are left out. */
+const USELESS_PREDICTOR_ERROR = 1.5;
+
+const REMEDY = "Use exact mode, fewer terms or a larger epsilon.";
+const REASONS = {
+	unsupported: `The privacy noise hides the information about this term: it varies too little, or follows other terms too closely. ${REMEDY}`,
+	small: `There are too few records for this many terms under this privacy noise. ${REMEDY}`,
+	imprecise: `There are too few events for valid intervals under this privacy noise. ${REMEDY}`,
+	unconverged: `The estimate did not settle. The term may predict the outcome perfectly. ${REMEDY}`,
+	rare: "This level or its reference has too few records or events for a valid interval. Merge levels, or use exact mode or a larger epsilon.",
+};
+
+export interface Findings {
+	readonly mu: number;
+	readonly problem: Problem;
+	readonly solution: Solution;
+	/** One for each term but the intercept. */
+	readonly locations: readonly Location[];
+}
+
+/** @param warnings those of the kind of model, which come first */
+export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonly AnswerWarning[] = []): Fit {
+	const { problem, solution } = findings;
+	const { design, hasPersons } = problem.sample;
+	const size = solution.beta.length;
+	const shown = design.terms.map((_, term) => size - design.terms.length + term);
+	const isRatio = ratio !== undefined;
+	const forAll = reasonToWithholdAll(findings, isRatio) ?? unadjusted(findings);
+	const withheld = shown.map((index) => forAll ?? reasonToWithhold(findings, index, isRatio));
+	// The sandwich is a first-order result. This allows for the link's curvature over the estimate's error.
+	const widening = isRatio ? 1 + solution.predictorError ** 2 : 1;
+	// Without support or a link, nothing limits the error of an estimate that has no interval.
+	const isUseless = (term: number) =>
+		isRatio
+			? !(
+					solution.predictorError <= USELESS_PREDICTOR_ERROR && solution.support[shown[term]!]! >= MIN_SUPPORT
+				)
+			: withheld[term] !== undefined;
+	const table = waldTable(
+		design.terms.map(({ name }) => name),
+		shown.map((index, term) => (isUseless(term) ? Number.NaN : solution.beta[index]!)),
+		shown.flatMap((row) => shown.map((column) => widening * solution.covariance[row * size + column]!)),
+		{ hasRatio: isRatio, withheld },
+	);
+	return {
+		formula: design.formula,
+		records: Math.round(problem.counts.records),
+		dropped: Math.round(problem.counts.dropped),
+		...(hasPersons && { persons: Math.round(problem.counts.units) }),
+		...table,
+		errors: hasPersons ? "clustered" : "robust",
+		...(ratio !== undefined && { ratio }),
+		references: design.references,
+		warnings: [...warnings, ...warningsOf(problem, table.coefficients)],
+	};
+}
+
+function reasonToWithholdAll({ mu, problem, solution }: Findings, isRatio: boolean): string | undefined {
+	const { counts, meanWeight, eventShare, beta } = problem;
+	if (mu * counts.units * meanWeight < MIN_UNITS * pow(beta.length, 1.5)) return REASONS.small;
+	const hasEvents = mu * counts.units * meanWeight * eventShare >= MIN_EVENTS * beta.length;
+	return !isRatio || (hasEvents && solution.predictorError <= MAX_PREDICTOR_ERROR)
+		? undefined
+		: REASONS.imprecise;
+}
+
+/** A term whose values the noise hides is left out of the fit in effect, which confounds the other coefficients. */
+function unadjusted({ problem, solution, locations }: Findings): string | undefined {
+	const lost = locations.findIndex(
+		({ isHidden }, term) => isHidden && !(solution.support.at(term - locations.length)! >= MIN_SUPPORT),
+	);
+	if (lost < 0) return undefined;
+	const { name } = problem.sample.design.terms.at(lost - locations.length)!;
+	return `The privacy noise hides how "${name}" varies within its public bounds, so the fit is not adjusted for it. Narrow its bounds in the schema, remove it, or use exact mode.`;
+}
+
+function reasonToWithhold({ problem, solution, locations }: Findings, index: number, isRatio: boolean) {
+	const size = solution.beta.length;
+	const error = Math.sqrt(solution.covariance[index * (size + 1)]!);
+	if (!(solution.support[index]! >= MIN_SUPPORT)) return REASONS.unsupported;
+	if (!(Math.abs(solution.correction[index]!) <= MAX_CORRECTION * error)) return REASONS.unconverged;
+	const terms = problem.sample.design.terms.slice(problem.sample.design.terms.length - locations.length);
+	const term = index - (size - locations.length);
+	if (!isRatio || !terms[term]?.isIndicator) return undefined;
+	return error > MAX_RARE_ERROR && smallerShare(terms, locations, term) < RARE_SHARE
+		? REASONS.rare
+		: undefined;
+}
+
+/** Returns the smaller of the noisy shares of an indicator's level and of its reference. */
+function smallerShare(terms: readonly DesignTerm[], locations: readonly Location[], term: number): number {
+	const levels = new Set([term, ...siblingsOf(terms, terms[term]!)]);
+	const reference = [...levels].reduce((rest, level) => rest - locations[level]!.center, 1);
+	return Math.min(locations[term]!.center, reference);
+}
+
+function warningsOf({ sample, ridge }: Problem, coefficients: Fit["coefficients"]): readonly AnswerWarning[] {
+	const withheld = coefficients.filter((one) => one.withheld !== undefined).map(({ term }) => `"${term}"`);
+	const { warnings = [] } = warningsField([
+		withheld.length > 0 && {
+			code: "study.intervals_withheld",
+			message: `There is no interval for ${withheld.join(", ")}, and any estimates of them may be far off. ${REMEDY}`,
+		},
+		sample.hasPersons && {
+			code: "study.persons_weighted",
+			message: `A person with more than ${sample.rowsPerUnit} complete rows counts as ${sample.rowsPerUnit}, in the fit and in the counts. Standard errors are clustered by person.`,
+		},
+		ridge.some((factor) => factor > 0) && {
+			code: "study.private_ridge",
+			message:
+				"The ridge shrinks the estimates, and the intervals ignore that bias. It uses noisy standard deviations and a weighted likelihood, so it usually shrinks more than in exact mode.",
+		},
+	]);
+	return warnings;
+}

@@ -1,0 +1,103 @@
+/** An exact GLM with its measures of fit, and what the keys of `glm` mean under the public schema. */
+import { log } from "../../../statistics/elementary.ts";
+import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
+import type { GlmFit } from "../contract/answer.ts";
+import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { findColumn } from "../formula/columns.ts";
+import { designOf } from "../formula/design.ts";
+import { parseFormula } from "../formula/parse.ts";
+import type { Design } from "../formula/types.ts";
+import { type FittedGlm, fitGlm, fitLength, MAX_FIT_SUMS } from "./glmFit.ts";
+import { type GlmModel, lossSize, meanOnly, nullModel, rowReader, solve } from "./glmModel.ts";
+import type { GlmSpec, StatedGlm } from "./keys.ts";
+import { MAX_NEWTON_SUMS, MAX_START_SUMS } from "./newton.ts";
+import { notConverged } from "./noEstimate.ts";
+import { preciseSum } from "./preciseSum.ts";
+
+/** @throws AlthingError as {@link glmDesign} */
+export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysis<GlmFit> {
+	const spec = withFamily(stated, setting);
+	const design = glmDesign(spec, setting);
+	return {
+		maxSums: MAX_FIT_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + 1,
+		maxLength: fitLength(design),
+		*steps(weights) {
+			const fitted = yield* fitGlm(spec, design, setting, weights);
+			const hasCriterion = fitted.hasLikelihood && weights === undefined && !spec.ridge;
+			const { logLikelihood, aic, ...measures } = yield* measuresOf(fitted, weights !== undefined);
+			const criterion = hasCriterion && { logLikelihood, aic };
+			const event = design.response.levels && { eventLevel: design.response.levels[1] };
+			return { kind: "glm", family: spec.family, ...event, ...fitted.fit, ...measures, ...criterion };
+		},
+	};
+}
+
+/** @throws AlthingError `job.invalid` for a bad formula or column */
+export function glmDesign(spec: StatedGlm, setting: StudySetting): Design {
+	const { formula, reference, offset, weights } = spec;
+	const column = weights === undefined ? undefined : findColumn(setting, weights);
+	const options = { reference, offset, weights: column?.name };
+	const design = designOf(formula, setting, options);
+	const [low, high] = design.response.bounds;
+	const isOneOrTwo = spec.family === "binomial" && low === 1 && high === 2;
+	return isOneOrTwo ? designOf(formula, setting, { ...options, binary: true }) : design;
+}
+
+/**
+ * Fills in the family from the outcome's public schema. A column with the bounds 0 and 1 may also hold proportions.
+ * The binomial family is safe for those: it refuses them unless the errors are robust, and then it is valid.
+ */
+export function withFamily(spec: StatedGlm, setting: StudySetting): GlmSpec {
+	if (spec.family !== undefined) return { ...spec, family: spec.family };
+	const { levels, bounds } = glmDesign(spec, setting).response;
+	const isUnitColumn =
+		bounds[0] === 0 && bounds[1] === 1 && parseFormula(spec.formula).response.kind === "name";
+	return { ...spec, family: levels !== undefined || isUnitColumn ? "binomial" : "gaussian" };
+}
+
+/** Returns the measures of fit, as R's `glm` defines them. */
+function* measuresOf({ model, solution, dispersion }: FittedGlm, hasRowWeights: boolean) {
+	const { data, family, weightUnit } = model;
+	const { design, records } = data;
+	const isMeanEnough = !design.hasIntercept || !(design.weights || design.offset || hasRowWeights);
+	const nullBeta = isMeanEnough ? meanOnly(nullModel(model)) : (yield* solve(nullModel(model))).beta;
+	const [nullLoss, constant] = yield* closingSum(model, solution.beta, nullBeta);
+	const deviance = 2 * weightUnit * Math.abs(solution.logLikelihood);
+	const logLikelihood = family
+		? constant - deviance / 2
+		: (constant - records * (log((2 * Math.PI * deviance) / records) + 1)) / 2;
+	return {
+		dispersion: family ? 1 : dispersion,
+		deviance,
+		nullDeviance: 2 * weightUnit * nullLoss,
+		logLikelihood,
+		aic: 2 * (design.terms.length + (family ? 0 : 1) - logLikelihood),
+	};
+}
+
+/** Returns the null model's loss, and the part of the log likelihood that no coefficient changes. */
+function* closingSum(
+	model: GlmModel,
+	beta: Float64Array,
+	nullBeta: Float64Array,
+): Steps<ExactSum, [number, number]> {
+	const { data, family } = model;
+	const unlimited = { ...nullModel(model), maxExpected: Number.POSITIVE_INFINITY };
+	const local = (table: StudyTable) => {
+		const frame = data.frameOf(table);
+		const [readNull, read] = [rowReader(unlimited, frame, nullBeta), rowReader(model, frame, beta)];
+		const sums = new Float64Array(3);
+		for (let row = 0; row < frame.rows; row++) {
+			sums[0]! += readNull(row).loss;
+			sums[1]! += family ? family.saturated(frame.y[row]!, frame.weight[row]!) : log(frame.weight[row]!);
+			if (family && read(row).variance > model.maxExpected / 2) sums[2]!++;
+		}
+		return sums;
+	};
+	const constantSpan = 32 * data.records * (family?.ratio === "rate" ? data.weight.mean : 1);
+	const span = Float64Array.of(64 * lossSize(model), constantSpan, data.records);
+	const { total } = yield* preciseSum({ name: "null deviance", length: 3, span, local }, data.organizations);
+	// Where the Poisson loss was continued in a straight line, its minimum is not the model's estimate.
+	if (total[2]! > 0.5) throw notConverged();
+	return [total[0]!, total[1]!];
+}

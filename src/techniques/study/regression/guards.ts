@@ -1,0 +1,216 @@
+/**
+ * The first sums of an exact fit. They count records and measure each column alone, and refuse the fit before any sum
+ * that relates one column's values to another's. The guards stop accidents, not a member that attacks.
+ */
+import { hasCode } from "../../../../crypto/error.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
+import type { StudySetting, StudyTable } from "../contract/table.ts";
+import type { Design, Frame } from "../formula/types.ts";
+import type { Moments } from "./moments.ts";
+import {
+	disclosive,
+	factorPartitions,
+	isSmall,
+	MIN_COUNT,
+	nonzeroPartition,
+	refuseFewUnits,
+	refuseManyParameters,
+	unitsByPart,
+	type Variable,
+} from "./smallCounts.ts";
+import {
+	MAX_VALUE_GUARD_SUMS,
+	measure,
+	type Pool,
+	refuseConcentratedWeights,
+	refuseRareValues,
+} from "./valueGuards.ts";
+
+export { MIN_COUNT };
+
+export const MAX_GUARD_SUMS = 3 + MAX_VALUE_GUARD_SUMS;
+
+export interface GuardOptions {
+	readonly design: Design;
+	readonly setting: StudySetting;
+	/** Inverse-probability weights. */
+	readonly weights?: RowWeights | undefined;
+	/** Whether the rules cover the response. By default they do, except in a survival design. */
+	readonly guardsResponse?: boolean;
+	/** Whether the rules also apply at each organization. By default they do if a term is `site()`. */
+	readonly perOrganization?: boolean;
+	/** Further counts to add with those of the levels. */
+	readonly extra?: { readonly length: number; local(frame: Frame, table: StudyTable): ArrayLike<number> };
+}
+
+export interface Guarded extends Pool {
+	/** Without its empty levels. `frameOf` returns its frames. */
+	readonly design: Design;
+	/** Persons, or records if the schema names no person. */
+	readonly units: number;
+	readonly dropped: number;
+	readonly extra: Float64Array;
+	/** One for each of the design's terms. */
+	readonly terms: readonly Moments[];
+	/** Zeros unless the rules cover the response. */
+	readonly response: Moments;
+	readonly offset: Moments;
+	readonly weight: Moments;
+	readonly warnings: readonly AnswerWarning[];
+}
+
+const ZERO: Moments = { mean: 0, spread: 0 };
+const ONE: Moments = { mean: 1, spread: 0 };
+
+/** Returns the words of the longest sum of {@link guard}, for `maxLength`. */
+export function guardLength(design: Design, extraLength = 0): number {
+	const cells = factorPartitions(design).reduce((sum, { parts }) => sum + parts, 0);
+	return 2 + extraLength + design.columns.length + cells + 4 * (design.terms.length + 3);
+}
+
+/** @throws AlthingError `study.disclosive` or `study.empty_level` */
+export function* guard(options: GuardOptions): Steps<ExactSum, Guarded> {
+	const { design, perOrganization = design.usesSite && design.time === undefined } = options;
+	if (perOrganization) yield* guardEachOrganization(options);
+	return yield* applyRules(options, (counts) => design.withoutEmptyLevels(counts));
+}
+
+/** @param reduce returns the design to fit, given the counts of its levels */
+function* applyRules(
+	options: GuardOptions,
+	reduce?: (counts: Float64Array[]) => Design,
+): Steps<ExactSum, Guarded> {
+	const units = yield* countUnits(options);
+	const { levels, nonzero, ...counts } = yield* count(options);
+	const design = reduce?.(levels) ?? options.design;
+	const variables = variablesOf({ ...options, design });
+	refuseManyParameters(design.terms.filter(({ name }) => nonzero.has(name)).length, units);
+	const pool: Pool = {
+		records: counts.records,
+		organizations: options.setting.organizations.length,
+		frameOf: (table) => design.frame(table, options.weights),
+	};
+	const all = listOf(variables);
+	const known = all.map((one): Variable => (nonzero.has(one.name) ? one : { ...one, bounds: [0, 0] }));
+	const measured = yield* measure(known, pool);
+	const of = (variable: Variable | undefined) => variable && measured[all.indexOf(variable)];
+	const weight = of(variables.weight);
+	if (weight) yield* refuseConcentratedWeights(weight, pool);
+	yield* refuseRareValues(measured, pool);
+	return {
+		...counts,
+		units,
+		...pool,
+		design,
+		terms: measured.slice(0, design.terms.length),
+		response: of(variables.response) ?? ZERO,
+		offset: of(variables.offset) ?? ZERO,
+		weight: weight ?? ONE,
+	};
+}
+
+/** Is a sum of its own, because the counts of levels would describe each member of a tiny cohort. */
+function* countUnits({ design, weights }: GuardOptions): Steps<ExactSum, number> {
+	const local = (table: StudyTable) => Float64Array.of(design.frame(table, weights).unitStarts.length - 1);
+	const [units = 0] = yield { name: "units", length: 1, span: "counts", local };
+	refuseFewUnits(units);
+	return units;
+}
+
+function* count(options: GuardOptions) {
+	const { design, weights, extra } = options;
+	const factors = factorPartitions(design);
+	const partitions = [...factors, ...listOf(variablesOf(options)).map(nonzeroPartition)];
+	const lengths = [2, design.columns.length, extra?.length ?? 0, ...partitions.map(({ parts }) => parts)];
+	const local = (table: StudyTable) => {
+		const frame = design.frame(table, weights);
+		const pieces = [
+			[frame.rows, frame.dropped],
+			design.columns.map((column) => table.outside(column)),
+			extra?.local(frame, table) ?? [],
+			...partitions.map((partition) => unitsByPart(frame, partition)),
+		];
+		return Float64Array.from(pieces.flatMap((piece) => Array.from(piece)));
+	};
+	const length = lengths.reduce((sum, one) => sum + one);
+	const total: Float64Array = yield { name: "counts", length, span: "counts", local } satisfies ExactSum;
+
+	let end = 0;
+	const [head, outside, own, ...parts] = lengths.map((one) => {
+		end += one;
+		return total.slice(end - one, end);
+	});
+	const [records = 0, dropped = 0] = head!;
+	const failed = partitions.find((_, p) => parts[p]!.some(isSmall));
+	if (failed) throw disclosive(failed.reason, failed.subject);
+	const nonzero = partitions.filter((_, p) => p >= factors.length && parts[p]![0]! > 0);
+	return {
+		records,
+		dropped,
+		extra: own!,
+		warnings: outsideWarnings(design.columns.filter((_, c) => outside![c]! > 0)),
+		levels: parts.slice(0, design.factors.length),
+		nonzero: new Set(nonzero.map(({ subject }) => subject)),
+	};
+}
+
+/** Each organization applies the rules to its own records. The sum reveals only how many failed, and on which column. */
+function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
+	const subjects = [
+		...factorPartitions(options.design).map(({ subject }) => subject),
+		...listOf(variablesOf(options)).map(({ name }) => name),
+	];
+	const local = (table: StudyTable) => {
+		const failures = new Float64Array(1 + subjects.length);
+		if (options.design.frame(table, options.weights).rows === 0) return failures;
+		try {
+			const steps = applyRules(options);
+			for (let step = steps.next(); !step.done; ) step = steps.next(step.value.local(table));
+		} catch (error) {
+			if (!hasCode(error, "study.disclosive")) throw error;
+			failures[1 + subjects.indexOf(error.facts.subject as string)] = 1;
+		}
+		return failures;
+	};
+	const failures = yield { name: "organizations", length: 1 + subjects.length, span: "counts", local };
+	const first = failures.findIndex((organizations) => organizations > 0);
+	if (first < 0) return;
+	const fault =
+		first === 0
+			? "has too few records or persons for this model"
+			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${MIN_COUNT} records or persons`;
+	throw disclosive(
+		`With site(), each organization's own totals are revealed, and an organization ${fault}. Remove site(), or simplify the model.`,
+	);
+}
+
+function variablesOf({ design, weights, guardsResponse = design.time === undefined }: GuardOptions) {
+	const width = design.terms.length;
+	const column = (quantity: Pick<Variable, "name" | "bounds">, key: "y" | "offset" | "weight"): Variable => ({
+		...quantity,
+		isIndicator: key === "y" && design.response.levels !== undefined,
+		at: (frame, row) => frame[key][row]!,
+	});
+	const weight = weights ? ({ name: "(weights)", bounds: [0, Infinity] } as const) : design.weights;
+	return {
+		terms: design.terms.map(
+			(term, j): Variable => ({ ...term, at: (frame, row) => frame.x[row * width + j]! }),
+		),
+		response: guardsResponse ? column(design.response, "y") : undefined,
+		offset: design.offset && column(design.offset, "offset"),
+		weight: weight && column(weight, "weight"),
+	};
+}
+
+function listOf({ terms, response, offset, weight }: ReturnType<typeof variablesOf>): Variable[] {
+	return [...terms, response, offset, weight].filter((one) => one !== undefined);
+}
+
+/** Returns a warning for each column that has values outside the schema. */
+export function outsideWarnings(columns: readonly string[]): AnswerWarning[] {
+	return columns.map((column) => ({
+		code: "study.outside_bounds",
+		message: `Some values of "${column}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. Widen the schema to use them as they are.`,
+	}));
+}

@@ -1,0 +1,70 @@
+/** The keys of the `glm` and `propensity` analyses. */
+import { z } from "zod";
+import { analysisName } from "../contract/kind.ts";
+
+const text = z.string().min(1).max(4000);
+
+export const referenceKey = z
+	.record(z.string().max(200), z.union([z.string().max(200), z.number(), z.boolean()]))
+	.describe("The reference level of a factor, by column. The default is the first level that has records.");
+
+const weightsKey = text.describe(
+	"A column of prior weights, or the name of an earlier `propensity` analysis. Records with the weight 0 are dropped.",
+);
+
+const errorsKey = z
+	.enum(["model", "robust"])
+	.describe(
+		"The standard errors: from the `model`, or `robust` (HC0), which are clustered by person if the schema names one. They have no small-sample factor, as with `use_correction=False` in statsmodels or `cadjust = FALSE` in R. The default is `robust` with persons or propensity weights, and otherwise `model`.",
+	);
+
+export const ridgeKey = z
+	.number()
+	.min(0)
+	.max(1e12)
+	.describe(
+		"Subtracts `ridge` / 2 × the sum of the squared standardized coefficients from the log likelihood, or for `gaussian` from minus half the residual sum of squares. A standardized coefficient is multiplied by its column's standard deviation. The intercept is not penalized.",
+	);
+
+export const glmKeys = z.strictObject({
+	kind: z.literal("glm").describe("A generalized linear model."),
+	name: analysisName.optional(),
+	family: z
+		.enum(["gaussian", "binomial", "poisson"])
+		.describe(
+			"The outcome's distribution. The links are the identity, the logit and the logarithm. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
+		)
+		.optional(),
+	formula: text.describe("The model in R's notation, such as `died ~ age + sex * stage + site()`."),
+	weights: weightsKey.optional(),
+	offset: text
+		.describe("A column or an expression, such as `log(years)`, that is added to the linear predictor.")
+		.optional(),
+	errors: errorsKey.optional(),
+	ridge: ridgeKey.optional(),
+	reference: referenceKey.optional(),
+});
+export type StatedGlm = z.infer<typeof glmKeys>;
+export type GlmSpec = StatedGlm & { family: NonNullable<StatedGlm["family"]> };
+
+export const propensityKeys = z.strictObject({
+	kind: z
+		.literal("propensity")
+		.describe("Inverse-probability weights from a logistic model of the treatment."),
+	name: analysisName.describe("The name by which later analyses use the weights."),
+	formula: text.describe(
+		"The treatment and its confounders in R's notation, such as `treated ~ age + stage`.",
+	),
+	estimand: z
+		.enum(["ate", "att", "overlap"])
+		.describe(
+			"The population that the weights represent: all records (`ate`, the default), the treated (`att`), or those that could have had either treatment (`overlap`).",
+		)
+		.optional(),
+	stabilized: z
+		.boolean()
+		.describe("Multiplies each weight by the share of its treatment group. The default is false.")
+		.optional(),
+	reference: referenceKey.optional(),
+});
+export type PropensitySpec = z.infer<typeof propensityKeys>;

@@ -1,0 +1,111 @@
+/** The disclosure rules that need a variable's mean: numbers with only two values, and concentrated weights. */
+
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { StudyTable } from "../contract/table.ts";
+import type { Frame } from "../formula/types.ts";
+import { type Moments, momentsOf } from "./moments.ts";
+import { preciseSum } from "./preciseSum.ts";
+import {
+	disclosive,
+	isSmall,
+	MIN_COUNT,
+	rareValueReason,
+	unitsByPart,
+	type Variable,
+} from "./smallCounts.ts";
+
+/** A term such as `exp(x)` can have bounds that are far wider than its values. */
+const MAX_MOMENT_SUMS = 8;
+export const MAX_VALUE_GUARD_SUMS = MAX_MOMENT_SUMS + 3;
+
+/** The complete rows of all participants. */
+export interface Pool {
+	readonly records: number;
+	readonly organizations: number;
+	frameOf(table: StudyTable): Frame;
+}
+
+type Measured = Variable & Moments;
+
+/** @throws AlthingError `study.underflow` */
+export function* measure(variables: readonly Variable[], pool: Pool): Steps<ExactSum, Measured[]> {
+	const samples = variables.map(({ bounds, at }) => ({
+		count: pool.records,
+		bounds,
+		values(table: StudyTable) {
+			const frame = pool.frameOf(table);
+			return frame.y.map((_, row) => at(frame, row));
+		},
+	}));
+	const moments = yield* momentsOf(samples, pool.organizations, MAX_MOMENT_SUMS);
+	return moments.map(({ mean, spread, isFinal }, j) => {
+		if (isFinal) return { ...variables[j]!, mean, spread };
+		throw new AlthingError(
+			"study.underflow",
+			`The values of "${variables[j]!.name}" are too small for their bounds. Rescale them, or narrow the bounds.`,
+		);
+	});
+}
+
+/**
+ * Refuses a number that has two values, of which one is rare. It counts the units on each side of the mean. If one side
+ * is small, a second sum shows whether all of the variance lies between the sides.
+ */
+export function* refuseRareValues(variables: readonly Measured[], pool: Pool): Steps<ExactSum, void> {
+	const numbers = variables.filter(({ isIndicator, spread }) => !isIndicator && spread > 0);
+	if (numbers.length === 0) return;
+	const sidesOf = (frame: Frame, { at, mean }: Measured) => [
+		...unitsByPart(frame, { parts: 2, partOf: (_, row) => Number(at(frame, row) > mean) }),
+	];
+	const sides = yield {
+		name: "sides",
+		length: 2 * numbers.length,
+		span: "counts",
+		local: (table) => Float64Array.from(numbers.flatMap((one) => sidesOf(pool.frameOf(table), one))),
+	};
+	const lopsided = numbers.filter((_, j) => isSmall(sides[2 * j]!) || isSmall(sides[2 * j + 1]!));
+	if (lopsided.length === 0) return;
+
+	const local = (table: StudyTable) =>
+		Float64Array.from(lopsided.flatMap((one) => upperSide(pool.frameOf(table), one)));
+	const sum = { name: "upper sides", length: 2 * lopsided.length, span: pool.records, local };
+	const { total } = yield* preciseSum(sum, pool.organizations);
+	for (const [j, { name }] of lopsided.entries()) {
+		const above = Math.round(total[2 * j]!);
+		const shareBetween = total[2 * j + 1]! ** 2 / (above * (pool.records - above));
+		if (shareBetween > 1 - 1e-4) throw disclosive(rareValueReason(name), name);
+	}
+}
+
+/** Returns the number of rows above the mean, and the sum of their standardized values. */
+function upperSide(frame: Frame, { at, mean, spread }: Measured): [number, number] {
+	let count = 0;
+	let sum = 0;
+	for (let row = 0; row < frame.rows; row++) {
+		if (at(frame, row) <= mean) continue;
+		count++;
+		sum += (at(frame, row) - mean) / spread;
+	}
+	return [count, sum];
+}
+
+/** Refuses weights under which Kish's effective number of units is below {@link MIN_COUNT}. */
+export function* refuseConcentratedWeights({ name, mean }: Measured, pool: Pool): Steps<ExactSum, void> {
+	const local = (table: StudyTable) => {
+		const { unitStarts, weight } = pool.frameOf(table);
+		let squares = 0;
+		for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
+			let own = 0;
+			for (let row = unitStarts[unit]!; row < unitStarts[unit + 1]!; row++) own += weight[row]!;
+			squares += (own / (mean * pool.records)) ** 2;
+		}
+		return Float64Array.of(squares);
+	};
+	const { total } = yield* preciseSum({ name: "weights", length: 1, span: 2, local }, pool.organizations);
+	if (total[0]! * MIN_COUNT <= 1 + 1e-9) return;
+	throw disclosive(
+		`The weights put nearly all of their mass on a few records or persons: the effective sample size is below ${MIN_COUNT}. Cap the weights, or for a propensity model use \`estimand: overlap\`.`,
+		name,
+	);
+}

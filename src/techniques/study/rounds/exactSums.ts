@@ -1,0 +1,96 @@
+/**
+ * Sums without noise. A number is never split into limbs, because the sums of limbs reveal more than the total does.
+ *
+ * The last word is a flag, which is normally zero. A participant with a value beyond the span, or not finite, sends
+ * uniformly random words, the flag included. Each participant can subtract its own words, so it learns whether another
+ * one overflowed, but not which or how many. An overflow goes unnoticed with probability 2^-32.
+ */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { systemWords } from "../../../privacy/samplers/randomWords.ts";
+import type { ExactAnalysis, ExactSum, RowWeights } from "../contract/analysis.ts";
+import type { StudyTable } from "../contract/table.ts";
+import { countGrid, type Grid, preciseGrid, realGrid } from "./exactGrids.ts";
+import { type Request, type Requests, requirePlanned, unusableTotals } from "./request.ts";
+
+/** The factor by which a repetition widens the span. */
+const WIDENING = 16;
+const MAX_REPETITIONS_PER_SUM = 8;
+/** The limit for all sums of one analysis together. */
+export const MAX_REPETITIONS = 32;
+export const FLAG_WORDS = 1;
+
+/**
+ * Encodes the sums of an exact analysis, and repeats those that overflow.
+ * @throws AlthingError `study.overflow`, as {@link requirePlanned}, and whatever the analysis throws
+ */
+export function* exactRequests<Result>(
+	analysis: ExactAnalysis<Result>,
+	participants: number,
+	weights?: RowWeights,
+): Requests<Result> {
+	const steps = analysis.steps(weights);
+	let repetitionsLeft = MAX_REPETITIONS;
+	let step = steps.next();
+	for (let index = 0; !step.done; index++) {
+		requirePlanned(step.value, index, analysis);
+		if (wordsOf(step.value) > analysis.maxLength) throw unusableTotals();
+		const allowed = step.value.span === "counts" ? 0 : Math.min(MAX_REPETITIONS_PER_SUM, repetitionsLeft);
+		const { totals, repetitions } = yield* summed(step.value, participants, allowed);
+		repetitionsLeft -= repetitions;
+		step = steps.next(totals);
+	}
+	return step.value;
+}
+
+function* summed(
+	sum: ExactSum,
+	participants: number,
+	maxRepetitions: number,
+): Requests<{ readonly totals: Float64Array; readonly repetitions: number }> {
+	for (let repetitions = 0, factor = 1; repetitions <= maxRepetitions; repetitions++, factor *= WIDENING) {
+		const grid = gridOf(sum, participants, factor);
+		const words = yield requestOf(sum, grid, factor);
+		if (words.at(-1) !== 0) continue;
+		if (factor > 1) sum.widened?.(factor);
+		return { totals: new Float64Array(sum.length).map((_, i) => grid.totalOf(words, i)), repetitions };
+	}
+	throw new AlthingError(
+		"study.overflow",
+		"A participant's values are too large for the secure sum. Rescale the columns, weights or offset, or narrow their bounds.",
+	);
+}
+
+function requestOf(sum: ExactSum, grid: Grid, factor: number): Request {
+	const length = wordsOf(sum) + FLAG_WORDS;
+	return {
+		name: `${sum.name}, ${length} words, span times ${factor}`,
+		length,
+		encode(table, random = systemWords) {
+			const words = new Uint32Array(length);
+			const values = valuesOf(sum, table);
+			if (values?.length !== sum.length || !grid.write(values, words, random)) random(words);
+			return { words, samplerDistance: 0 };
+		},
+	};
+}
+
+function valuesOf(sum: ExactSum, table: StudyTable): Float64Array | undefined {
+	try {
+		return sum.local(table);
+	} catch {
+		return undefined;
+	}
+}
+
+function wordsOf({ length, precise, span }: ExactSum): number {
+	return precise && span !== "counts" ? 2 * length : length;
+}
+
+function gridOf({ span, length, precise }: ExactSum, participants: number, factor: number): Grid {
+	if (span === "counts") return countGrid(participants);
+	const stated = typeof span === "number" ? new Float64Array(length).fill(span) : span;
+	const spans = stated.map((one) => one * factor);
+	if (spans.length !== length || !spans.every((one) => one >= 0 && Number.isFinite(one)))
+		throw unusableTotals();
+	return (precise ? preciseGrid : realGrid)(spans, participants);
+}

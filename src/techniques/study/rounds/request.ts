@@ -1,0 +1,63 @@
+/** An analysis as the ring sees it: a generator of requests for words, whichever encoding is behind them. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
+import type { ExactSum, NoisedSum } from "../contract/analysis.ts";
+import type { StudyTable } from "../contract/table.ts";
+
+export const MODULUS_BITS = 32;
+
+export interface Request {
+	/** Equal at all nodes that agree on the step and its encoding. */
+	readonly name: string;
+	/** The number of words. */
+	readonly length: number;
+	/**
+	 * Returns this participant's words. It never throws, because dropping out would reveal something about the records.
+	 * @param random defaults to the system's generator
+	 */
+	encode(table: StudyTable, random?: FillWords): EncodedPart;
+}
+
+export interface EncodedPart {
+	readonly words: Uint32Array;
+	/** The total variation distance, per word, between the sampled noise and its exact distribution. */
+	readonly samplerDistance: number;
+}
+
+/** Yields requests, receives their totals modulo 2^32, and returns the analysis's result. */
+export type Requests<Result> = Generator<Request, Result, Uint32Array>;
+
+const NO_RECORDS: StudyTable = {
+	rows: 0,
+	values: () => new Float64Array(0),
+	outside: () => 0,
+	unitStarts: Uint32Array.of(0),
+	organization: 0,
+};
+
+/**
+ * Checks a sum against the plan, and runs it on no records. An error that public values cause is thus raised at every
+ * node alike, before any record is read.
+ * @param index the number of sums that the analysis has had
+ * @throws AlthingError `study.too_many_sums`, `study.failed`
+ */
+export function requirePlanned(
+	sum: ExactSum | NoisedSum,
+	index: number,
+	{ maxSums, maxLength }: { readonly maxSums: number; readonly maxLength: number },
+): void {
+	if (index >= maxSums)
+		throw new AlthingError(
+			"study.too_many_sums",
+			`The analysis did not finish within its ${maxSums} sums. Simplify the model.`,
+		);
+	if (!(Number.isInteger(sum.length) && sum.length >= 0 && sum.length <= maxLength)) throw unusableTotals();
+	sum.local(NO_RECORDS);
+}
+
+export function unusableTotals(): AlthingError {
+	return new AlthingError(
+		"study.failed",
+		"The analysis cannot continue from the revealed totals. Simplify it, and check that every participant runs an unmodified node of the same version.",
+	);
+}

@@ -1,0 +1,126 @@
+/** The size, noise and charges of a study's rounds, as a pure function of the job and its participants. */
+import type { ContributionFacts, RoundCharge, TotalCharge } from "../../../jobs/charges.ts";
+import type { Participation } from "../../../jobs/participation.ts";
+import { composed } from "../../../privacy/accounting/events.ts";
+import { PARTITIONS } from "../../../privacy/budget/records.ts";
+import { slackDelta } from "../../../privacy/noiseShares.ts";
+import { releaseEvent } from "../../../privacy/planning/severalSites.ts";
+import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
+import { type BuiltAnalysis, kindOf, type Study, studyOf } from "../job/analyses.ts";
+import type { ResolvedStudyJob, StudyPrivacy } from "../job/studyJob.ts";
+import { FLAG_WORDS, MAX_REPETITIONS } from "./exactSums.ts";
+import { calibrateStudy, type NoisePlan, planNoise } from "./noisePlan.ts";
+import { StudyRun } from "./studyRun.ts";
+import { WORD_BYTES } from "./studyState.ts";
+
+export interface StudyPlan {
+	readonly organizations: readonly string[];
+	/** The maximum number of rounds. */
+	readonly rounds: number;
+	/** The number of words in every round's vector. */
+	readonly length: number;
+	/** An upper estimate of the size of a global state. */
+	readonly stateBytes: number;
+	/** An estimate of the doubles per row that the table and the analyses' design matrices hold. */
+	readonly valuesPerRow: number;
+	/** The names of the first round's sums. */
+	readonly pending: readonly string[];
+	/** Absent in an exact study. */
+	readonly noise?: NoisePlan;
+}
+
+/** An exact study repeats a round whose sum was lost. */
+const SPARE_ROUNDS = 8;
+/** Room in a state for names and messages, and in the answer for the results that follow from one word. */
+const TEXT_BYTES_PER_ANALYSIS = 2 ** 15;
+const ANSWER_BYTES_PER_WORD = 128;
+/** The outcome, weights, offsets, indices and other vectors that an analysis keeps besides its columns. */
+const VECTORS_PER_ANALYSIS = 8;
+
+/** @throws AlthingError `job.invalid`, `privacy.no_headroom`, `privacy.no_honest_noise` */
+export function planStudy(job: ResolvedStudyJob, who: Participation): StudyPlan {
+	const organizations =
+		who.organizations ?? Array.from({ length: who.participants }, (_, i) => `participant ${i + 1}`);
+	const study = studyOf(job, organizations);
+	const sumOver = (sizeOf: (built: BuiltAnalysis) => number) =>
+		study.analyses.reduce((sum, built) => sum + sizeOf(built), 0);
+	const { privacy } = job;
+	const noise = privacy.mechanism === "none" ? undefined : noiseOf(study, privacy, who);
+	const plan = {
+		organizations,
+		rounds: maxRounds(study),
+		length: sumOver(wordsOf),
+		stateBytes: sumOver(
+			(built) =>
+				TEXT_BYTES_PER_ANALYSIS +
+				wordsOf(built) * Math.max(WORD_BYTES * roundsOf(built), ANSWER_BYTES_PER_WORD),
+		),
+		valuesPerRow: study.columns.length + sumOver((built) => VECTORS_PER_ANALYSIS + 2 * indicatorsOf(built)),
+		pending: new StudyRun(study, noise).pending,
+		...(noise && { noise }),
+	};
+	if (privacy.mechanism !== "none")
+		requireSlackFits(privacy, plan.rounds * slackOfRound(privacy, plan, MAX_SAMPLER_DISTANCE));
+	return plan;
+}
+
+export function maxRounds({ analyses }: Study): number {
+	const ends = analyses.map((built) => {
+		const waited = built.weightsFrom === undefined ? 0 : roundsOf(analyses[built.weightsFrom]!);
+		return waited + roundsOf(built) + (built.mode === "exact" ? SPARE_ROUNDS : 0);
+	});
+	return Math.max(...ends);
+}
+
+function roundsOf({ mode, analysis }: BuiltAnalysis): number {
+	return mode === "exact" ? analysis.maxSums + MAX_REPETITIONS : analysis.shares.length;
+}
+
+function wordsOf({ mode, analysis }: BuiltAnalysis): number {
+	return analysis.maxLength + (mode === "exact" ? FLAG_WORDS : 0);
+}
+
+function indicatorsOf({ columns }: BuiltAnalysis): number {
+	return columns.reduce((sum, column) => sum + (column.kind === "category" ? column.levels.length : 1), 0);
+}
+
+function noiseOf({ analyses }: Study, privacy: StudyPrivacy, who: Participation): NoisePlan {
+	const demands = analyses
+		.filter((built) => built.mode === "private")
+		.map(({ spec, analysis: { shares, maxLength } }) => ({
+			shares,
+			maxLength,
+			budgetWeight: kindOf(spec).budgetWeight,
+		}));
+	return planNoise(demands, calibrateStudy(privacy), who);
+}
+
+function slackOfRound(privacy: StudyPrivacy, plan: StudyPlan, samplerDistance: number): number {
+	return slackDelta({
+		sigmaLocal: Math.min(...plan.noise!.analyses.flatMap(({ sigmasLocal }) => sigmasLocal)),
+		length: plan.length,
+		maximumContributors: plan.organizations.length,
+		samplerDistance,
+		epsilon: slackEpsilon(privacy.epsilon),
+	});
+}
+
+/** A round costs what the plan gives it, even if some of its analyses have stopped. It reads both partitions. */
+export function roundCharges(
+	{ privacy }: ResolvedStudyJob,
+	plan: StudyPlan,
+	{ round, samplerDistance }: ContributionFacts,
+): RoundCharge[] {
+	if (privacy.mechanism === "none") return [];
+	const event = releaseEvent(privacy, 1, plan.noise!.roundMultipliers[round]!);
+	const extraDelta = slackOfRound(privacy, plan, samplerDistance);
+	return PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
+}
+
+export function totalCharges({ privacy }: ResolvedStudyJob, { noise }: StudyPlan): TotalCharge[] {
+	if (privacy.mechanism === "none") return [];
+	const event = composed(
+		...noise!.roundMultipliers.map((multiplier) => releaseEvent(privacy, 1, multiplier)),
+	);
+	return PARTITIONS.map((partition) => ({ partition, event }));
+}

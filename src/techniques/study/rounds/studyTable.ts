@@ -1,0 +1,59 @@
+/** A participant's records as the analyses see them. */
+import type { StudyColumn, StudyTable } from "../contract/table.ts";
+
+/** One participant's records in the codes of src/data/features/featureEncoder.ts. */
+export interface StudyRecords {
+	readonly rows: number;
+	/** Present if the schema names a person. */
+	readonly personStarts?: Uint32Array | undefined;
+	/** Returns a function from a row to its code in the column. */
+	codesOf(column: string): (row: number) => number;
+}
+
+/** Reads the columns once. No value causes an error. */
+export function studyTable(
+	records: StudyRecords,
+	columns: readonly StudyColumn[],
+	organization: number,
+): StudyTable {
+	const { rows } = records;
+	const read = new Map(columns.map((column) => [column.name, readColumn(records, column)]));
+	const columnOf = (name: string) => {
+		const column = read.get(name);
+		if (column === undefined) throw new RangeError(`No analysis of the study lists the column "${name}".`);
+		return column;
+	};
+	return {
+		rows,
+		values: (name) => columnOf(name).values,
+		outside: (name) => columnOf(name).outside,
+		unitStarts: records.personStarts ?? new Uint32Array(rows + 1).map((_, row) => row),
+		organization,
+	};
+}
+
+function readColumn(
+	records: StudyRecords,
+	column: StudyColumn,
+): { readonly values: Float64Array; readonly outside: number } {
+	const codeAt = records.codesOf(column.name);
+	const inDomain = domainOf(column);
+	const values = new Float64Array(records.rows);
+	let outside = 0;
+	for (let row = 0; row < values.length; row++) {
+		const code = codeAt(row);
+		values[row] = inDomain(code);
+		if (values[row] !== code && !Number.isNaN(code)) outside++;
+	}
+	return { values, outside };
+}
+
+/** Returns a function that clamps a number to its bounds, and turns an unlisted category into NaN. */
+function domainOf(column: StudyColumn): (code: number) => number {
+	if ("bounds" in column) {
+		const [least, largest] = column.bounds;
+		return (code) => Math.max(least, Math.min(largest, code));
+	}
+	const levels = column.kind === "category" ? column.levels.length : 2;
+	return (code) => (Number.isInteger(code) && code >= 0 && code < levels ? code : Number.NaN);
+}

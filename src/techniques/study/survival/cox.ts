@@ -1,0 +1,186 @@
+/** The exact Cox model: the guards, Newton's method on the partial likelihood, and a last sum for errors and tests. */
+
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { log } from "../../../statistics/elementary.ts";
+import { packedLength, unpackUpper } from "../../../statistics/matrices.ts";
+import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
+import type { CoxFit } from "../contract/answer.ts";
+import type { StudySetting, StudyTable } from "../contract/table.ts";
+import type { Frame } from "../formula/types.ts";
+import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
+import {
+	diagonalBasis,
+	MAX_NEWTON_SUMS,
+	type NewtonProblem,
+	newton,
+	newtonLength,
+	type Point,
+	type Solution,
+} from "../regression/newton.ts";
+import { preciseSum } from "../regression/preciseSum.ts";
+import { disclosive, MIN_COUNT, unitsByPart } from "../regression/smallCounts.ts";
+import { type Baselines, commonBaseline, commonLength, type LocalRisks, ownBaselines } from "./baselines.ts";
+import { concordantPairs } from "./concordance.ts";
+import { type CoxModel, coxModelOf } from "./coxModel.ts";
+import { type CoxSummary, coxResult } from "./coxResult.ts";
+import { derivativesOf, logLikelihoodOf, predictorsOf, scoreScatterOf } from "./partialLikelihood.ts";
+import type { CoxSpec } from "./survivalKeys.ts";
+import { isBeyond } from "./timeGrid.ts";
+
+/** The events, the units that have one, and the weights that are not integers. */
+const EXTRA_COUNTS = 3;
+/** The values of the last sum before the scores' scatter. */
+const SUMMARY_VALUES = 4;
+
+/** @throws AlthingError as {@link coxModelOf} */
+export function exactCox(spec: CoxSpec, setting: StudySetting): ExactAnalysis<CoxFit> {
+	const model = coxModelOf(spec, setting);
+	const { design, grid } = model;
+	const p = design.terms.length;
+	const cells = (grid?.cells ?? 0) * Math.max(1, design.strata.length);
+	return {
+		maxSums: MAX_GUARD_SUMS + (MAX_NEWTON_SUMS + 1) * (grid ? 2 : 1) + (grid ? 2 : 0),
+		maxLength: Math.max(
+			guardLength(design, EXTRA_COUNTS),
+			newtonLength(p),
+			commonLength(cells, p),
+			2 * (SUMMARY_VALUES + packedLength(p)),
+		),
+		steps: (weights) => stepsOf(model, weights),
+	};
+}
+
+function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<ExactSum, CoxFit> {
+	const { spec, setting, design, grid } = model;
+	const local = (frame: Frame) => eventCounts(censored(frame, spec.horizon));
+	const guarded = yield* guard({ design, setting, weights, extra: { length: EXTRA_COUNTS, local } });
+	const [events = 0, eventUnits = 0, fractions = 0] = guarded.extra;
+	if (eventUnits < MIN_COUNT)
+		throw disclosive(
+			`Fewer than ${MIN_COUNT} records or persons have an event, so the sums could reveal them. Widen the cohort or the horizon.`,
+		);
+	// With a mean weight of 1, every sum has a known size. The result undoes the scaling.
+	const frameOf = (table: StudyTable) => {
+		const frame = censored(guarded.frameOf(table), spec.horizon);
+		return { ...frame, weight: frame.weight.map((weight) => weight / guarded.weight.mean) };
+	};
+	const pool: Guarded = { ...guarded, frameOf };
+	const baselines = grid ? yield* commonBaseline(pool, grid) : ownBaselines(pool);
+	const hasCaseWeights = weights === undefined && fractions === 0;
+	const isRobust =
+		spec.errors === undefined ? setting.hasPersons || !hasCaseWeights : spec.errors === "robust";
+	const fit: Fitting = { model, pool, baselines, events };
+	const { solution, initial } = yield* maximize(fit);
+	const summary = yield* summarize(fit, solution, initial, isRobust);
+	return coxResult({ ...fit, solution, summary, hasCaseWeights, warnings: baselines.warnings });
+}
+
+function censored(frame: Frame, horizon: number | undefined): Frame {
+	if (horizon === undefined) return frame;
+	const y = frame.y.map((event, row) => (isBeyond(frame.time[row]!, horizon) ? 0 : event));
+	return { ...frame, y, time: frame.time.map((time) => Math.min(time, horizon)) };
+}
+
+function eventCounts(frame: Frame): number[] {
+	return [
+		frame.y.reduce((sum, event) => sum + event, 0),
+		...unitsByPart(frame, { parts: 1, partOf: (_, row) => frame.y[row]! - 1 }),
+		frame.weight.filter((weight) => !Number.isInteger(weight)).length,
+	];
+}
+
+interface Fitting {
+	readonly model: CoxModel;
+	readonly pool: Guarded;
+	readonly baselines: Baselines;
+	readonly events: number;
+}
+
+function* risksAt({ baselines }: Fitting, point: Point, isFinal = false): Steps<ExactSum, LocalRisks> {
+	const risks = baselines.at(point, isFinal);
+	return typeof risks === "function" ? risks : yield* risks;
+}
+
+/** The magnitude of the log partial likelihood: each event adds about the logarithm of its risk set's size. */
+function likelihoodSize({ events, pool }: Fitting): number {
+	return events * log(pool.records);
+}
+
+/** Returns the solution, and the risks under coefficients of 0. */
+function* maximize(fit: Fitting): Steps<ExactSum, { solution: Solution; initial: LocalRisks }> {
+	const { model, pool, events } = fit;
+	const spreads = pool.terms.map(({ spread }) => spread);
+	let initial: LocalRisks | undefined;
+	const problem: NewtonProblem = {
+		name: "partial likelihood",
+		terms: pool.design.terms.map(({ name }) => name),
+		organizations: pool.organizations,
+		start: { beta: new Float64Array(spreads.length), basis: diagonalBasis(spreads, events) },
+		mass: events,
+		size: likelihoodSize(fit),
+		penalty: Float64Array.from(
+			spreads,
+			(spread) => ((model.spec.ridge ?? 0) * spread ** 2) / pool.weight.mean,
+		),
+		*derivatives(point) {
+			const risks = yield* risksAt(fit, point);
+			initial ??= risks;
+			return (table) => {
+				const { logLikelihood, score, information } = derivativesOf(...risks(table));
+				return Float64Array.from([logLikelihood, ...score, ...information]);
+			};
+		},
+	};
+	try {
+		return { solution: yield* newton(problem), initial: initial! };
+	} catch (error) {
+		throw inCoxTerms(error, model);
+	}
+}
+
+/** Explains Newton's refusals by the strata and the order of events, and returns other errors as they are. */
+function inCoxTerms(error: unknown, { grid, design }: CoxModel): unknown {
+	if (!hasCode(error, "study.collinear") && !hasCode(error, "study.separation")) return error;
+	const terms = error.facts.terms as readonly string[];
+	const names = terms.map((term) => `"${term}"`).join(", ");
+	const strata = [...(grid ? [] : ["organization"]), ...(design.strata.length > 0 ? ["stratum"] : [])];
+	const where = `among the records at risk${strata.length > 0 ? ` within each ${strata.join(" and ")}` : ""}`;
+	const message =
+		error.code === "study.separation"
+			? `There is no finite estimate for ${names}: the partial likelihood keeps rising, as when a level has no events. Merge levels, remove the term, or set a larger \`ridge\`.`
+			: terms.length > 1
+				? `The terms ${names} are collinear ${where}. Remove one of them from the formula, or set \`ridge\`.`
+				: `The term ${names} is constant ${where}, so the baseline hazard absorbs it. Remove it${grid ? "" : ", or use `baseline: common` to compare organizations"}.`;
+	return new AlthingError(error.code, message, error.facts);
+}
+
+function* summarize(
+	fit: Fitting,
+	solution: Solution,
+	initial: LocalRisks,
+	isRobust: boolean,
+): Steps<ExactSum, CoxSummary> {
+	const { model, pool, events } = fit;
+	const final = yield* risksAt(fit, solution, true);
+	const local = (table: StudyTable) => {
+		const [risks, totals] = final(table);
+		const { sets } = risks;
+		// Pairs across organizations cannot be compared, and a common baseline's concordance would need them.
+		const pairs = model.grid ? [0, 0] : concordantPairs(sets, predictorsOf(sets, solution.beta));
+		const eventWeight = sets.eventWeight.reduce((sum, weight) => sum + weight, 0);
+		const scatter = isRobust ? scoreScatterOf(risks, totals) : [];
+		return Float64Array.from([logLikelihoodOf(...initial(table)), eventWeight, ...pairs, ...scatter]);
+	};
+	const length = SUMMARY_VALUES + (isRobust ? packedLength(solution.beta.length) : 0);
+	const pairs = 16 * events * pool.records;
+	const span = new Float64Array(length).fill(256);
+	span.set([16 * likelihoodSize(fit), 2 * pool.records, pairs, pairs]);
+	const { total } = yield* preciseSum({ name: "summary", length, span, local }, pool.organizations);
+	const [nullLogLikelihood = 0, eventWeight = 0, concordant = 0, comparable = 0] = total;
+	return {
+		nullLogLikelihood,
+		eventWeight,
+		concordance: comparable > 0 ? concordant / comparable : undefined,
+		scatter: isRobust ? unpackUpper(total.slice(SUMMARY_VALUES)) : undefined,
+	};
+}

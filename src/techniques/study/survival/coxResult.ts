@@ -1,0 +1,88 @@
+/** The answer of an exact Cox model, from its totals. */
+
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { log } from "../../../statistics/elementary.ts";
+import {
+	dot,
+	identity,
+	invertPositiveDefinite,
+	multiplyVector,
+	sandwich,
+} from "../../../statistics/matrices.ts";
+import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
+import type { Guarded } from "../regression/guards.ts";
+import type { Solution } from "../regression/newton.ts";
+import { waldTable } from "../regression/wald.ts";
+import type { CoxModel } from "./coxModel.ts";
+import { chiSquaredTest } from "./curves.ts";
+
+/** The totals of the last sum. Like the solution, they are for weights that are scaled to a mean of 1. */
+export interface CoxSummary {
+	readonly nullLogLikelihood: number;
+	readonly eventWeight: number;
+	readonly concordance: number | undefined;
+	/** Present for robust errors: the sum of the squared score residuals, in the solution's basis. */
+	readonly scatter: Float64Array | undefined;
+}
+
+interface Fitted {
+	readonly model: CoxModel;
+	readonly pool: Guarded;
+	readonly events: number;
+	readonly solution: Solution;
+	readonly summary: CoxSummary;
+	/** Whether the weights, if any, can count identical records. */
+	readonly hasCaseWeights: boolean;
+	readonly warnings: readonly AnswerWarning[];
+}
+
+const MODEL_ERRORS: AnswerWarning = {
+	code: "study.model_errors",
+	message:
+		"Model-based errors and tests treat every record, and every unit of weight, as an independent observation. That does not hold here. Use `errors: robust`.",
+};
+
+export function coxResult(fitted: Fitted): CoxFit {
+	const { model, pool, solution, summary } = fitted;
+	const { design, records, units } = pool;
+	const { hasPersons } = model.setting;
+	const { scatter, concordance } = summary;
+	const scale = pool.weight.mean;
+	const terms = design.terms.map(({ name }) => name);
+	const covariance = sandwich(solution.basis, scatter ?? identity(terms.length).map((one) => one / scale));
+	const isIndependent = fitted.hasCaseWeights && units === records;
+	return {
+		kind: "cox",
+		method: model.grid ? "common_baseline" : "stratified",
+		formula: design.formula,
+		records,
+		dropped: pool.dropped,
+		...(hasPersons ? { persons: units } : {}),
+		events: fitted.events,
+		eventLevel: design.response.levels![1],
+		...waldTable(terms, solution.beta, covariance, { hasRatio: true }),
+		errors: scatter === undefined ? "model" : hasPersons ? "clustered" : "robust",
+		ratio: "hazard",
+		references: design.references,
+		logLikelihood: scale * (solution.logLikelihood - summary.eventWeight * log(scale)),
+		...(concordance === undefined ? {} : { concordance }),
+		// A penalty changes the distribution of both statistics.
+		tests: model.spec.ridge ? [] : testsOf(fitted, covariance, isIndependent || scatter === undefined),
+		warnings: [...pool.warnings, ...fitted.warnings, ...(isIndependent || scatter ? [] : [MODEL_ERRORS])],
+	};
+}
+
+/** Tests that all coefficients are 0. The likelihood ratio test holds only for independent records. */
+function testsOf(
+	{ solution, summary, pool }: Fitted,
+	covariance: Float64Array,
+	hasRatio: boolean,
+): HypothesisTest[] {
+	const { beta, logLikelihood } = solution;
+	const ratio = Math.max(0, 2 * pool.weight.mean * (logLikelihood - summary.nullLogLikelihood));
+	const precision = invertPositiveDefinite(covariance);
+	return [
+		...(hasRatio ? [chiSquaredTest("likelihood ratio", ratio, beta.length)] : []),
+		...(precision ? [chiSquaredTest("Wald", dot(beta, multiplyVector(precision, beta)), beta.length)] : []),
+	];
+}

@@ -1,0 +1,107 @@
+/** Kaplan-Meier curves and the log-rank test, from the numbers of events and censorings on a time grid. */
+
+import { chiSquaredTail } from "../../../statistics/distributions.ts";
+import { symmetricEigen } from "../../../statistics/eigen.ts";
+import { exp, log, pow } from "../../../statistics/elementary.ts";
+import { dot } from "../../../statistics/matrices.ts";
+import { normalQuantile } from "../../../statistics/normal.ts";
+import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
+
+/** A product of fractions that equals one half may come out slightly above it. */
+const HALF = 0.5 + 1e-10;
+/** Eigenvalues below this share of the largest are rounding errors. */
+const RANK_TOLERANCE = 1e-11;
+
+/** One group's counts in each cell of the grid. */
+export interface GroupCounts {
+	readonly group: string;
+	readonly events: Float64Array;
+	readonly censored: Float64Array;
+}
+
+/** Returns the number at risk just before each cell's time. */
+export function numbersAtRisk({ events, censored }: GroupCounts): Float64Array {
+	const atRisk = new Float64Array(events.length);
+	for (let cell = events.length - 1, later = 0; cell >= 0; cell--) {
+		later += events[cell]! + censored[cell]!;
+		atRisk[cell] = later;
+	}
+	return atRisk;
+}
+
+/**
+ * Returns the pointwise 95% interval on the log-log scale. A curve at 0 has none.
+ * @param logVariance the variance of the logarithm of `survival`
+ */
+function logLogInterval(survival: number, logVariance: number): Estimate {
+	if (survival <= 0) return { estimate: 0, lower: null, upper: null };
+	if (survival >= 1) return { estimate: 1, lower: 1, upper: 1 };
+	const power = exp((normalQuantile(0.975) * Math.sqrt(logVariance)) / -log(survival));
+	return { estimate: survival, lower: pow(survival, power), upper: pow(survival, 1 / power) };
+}
+
+/** Returns the first times at which the curve and its limits are at most one half, or null where they never are. */
+function medianOf(points: readonly SurvivalPoint[]): Estimate {
+	const crossing = (key: keyof Estimate) => points.find((point) => (point[key] ?? 1) <= HALF)?.time ?? null;
+	return { estimate: crossing("estimate"), lower: crossing("lower"), upper: crossing("upper") };
+}
+
+/** Returns the product-limit estimate with Greenwood's variance, at each time with an event or a censoring. */
+export function curveOf(counts: GroupCounts, timeOf: (cell: number) => number): SurvivalCurve {
+	const risks = numbersAtRisk(counts);
+	const points: SurvivalPoint[] = [];
+	let [survival, greenwood, allEvents] = [1, 0, 0];
+	for (const [cell, atRisk] of risks.entries()) {
+		const [events, censored] = [counts.events[cell]!, counts.censored[cell]!];
+		if (events + censored === 0) continue;
+		survival *= 1 - events / atRisk;
+		greenwood += events / (atRisk * (atRisk - events));
+		allEvents += events;
+		points.push({ time: timeOf(cell), atRisk, events, censored, ...logLogInterval(survival, greenwood) });
+	}
+	return { group: counts.group, records: risks[0]!, events: allEvents, points, median: medianOf(points) };
+}
+
+/** Returns each group's observed minus expected events, and their hypergeometric covariance. */
+function excessEvents(groups: readonly GroupCounts[]): { excess: Float64Array; covariance: Float64Array } {
+	const k = groups.length;
+	const risks = groups.map(numbersAtRisk);
+	const [excess, covariance] = [new Float64Array(k), new Float64Array(k * k)];
+	for (const cell of risks[0]!.keys()) {
+		const events = groups.reduce((sum, group) => sum + group.events[cell]!, 0);
+		if (events === 0) continue;
+		const atRisk = risks.reduce((sum, risk) => sum + risk[cell]!, 0);
+		const spread = (events * (atRisk - events)) / Math.max(1, atRisk - 1);
+		for (let g = 0; g < k; g++) {
+			const share = risks[g]![cell]! / atRisk;
+			excess[g]! += groups[g]!.events[cell]! - events * share;
+			for (let h = 0; h < k; h++)
+				covariance[g * k + h]! += spread * share * (Number(g === h) - risks[h]![cell]! / atRisk);
+		}
+	}
+	return { excess, covariance };
+}
+
+/**
+ * Returns the log-rank test of equal hazards, or undefined if no event compares two groups. A group that is not at risk
+ * at any event adds no degree of freedom.
+ */
+export function logRankTest(groups: readonly GroupCounts[]): HypothesisTest | undefined {
+	const k = groups.length;
+	if (k < 2) return undefined;
+	const { excess, covariance } = excessEvents(groups);
+	const { values, vectors } = symmetricEigen(covariance);
+	const floor = RANK_TOLERANCE * values[0]!;
+	let [statistic, rank] = [0, 0];
+	for (const [j, value] of values.entries()) {
+		if (value <= floor) continue;
+		statistic += dot(excess, vectors.subarray(j * k, (j + 1) * k)) ** 2 / value;
+		rank += 1;
+	}
+	return rank === 0 ? undefined : chiSquaredTest("log-rank", statistic, rank);
+}
+
+/** A test whose statistic has a chi-squared distribution. */
+export function chiSquaredTest(name: string, statistic: number, degrees: number): HypothesisTest {
+	return { name, statistic, degreesOfFreedom: [degrees], pValue: chiSquaredTail(statistic, degrees) };
+}

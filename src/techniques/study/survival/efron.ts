@@ -1,0 +1,82 @@
+/**
+ * Efron's (1977) approximation for tied events, from each cell's sums. The k-th of a cell's d events sees a risk set
+ * from which k / d of all d have left. With weights, each of the d carries their mean weight, as in R's `coxph`.
+ *
+ * A cell is one time in one stratum. Group 2c holds the events of cell c, and group 2c + 1 its censored records.
+ */
+import { log } from "../../../statistics/elementary.ts";
+
+/** The records of all organizations that share the baseline hazard. */
+export interface CellTotals {
+	/** By group: the sum of weight × risk, then the p sums of weight × risk × z. */
+	readonly sums: Float64Array;
+	/** By cell: the number of events. */
+	readonly events: Float64Array;
+	/** By cell: the sum of the events' weights. */
+	readonly eventWeight: Float64Array;
+	/** By cell: the factor that converts the next cell's risks to this cell's scale, or 0 at the end of a stratum. */
+	readonly carry: Float64Array;
+}
+
+/** What the risk sets contribute to the partial likelihood. A row of `means` or `drift` has p values. */
+export interface Baseline {
+	/** The sum of the logarithms of the risk sets, over this participant's weighted events. */
+	readonly logRisk: number;
+	/** By cell: the mean of z in the risk set. */
+	readonly means: Float64Array;
+	/** By group: the cumulative hazard of a member whose risk is 1. */
+	readonly hazard: Float64Array;
+	/** By group: the integral of the risk sets' means over that hazard. */
+	readonly drift: Float64Array;
+}
+
+/**
+ * @param ownWeight by cell, the weight of this participant's events
+ * @param onMean receives the mean of each risk set that this participant's events see, with their weight
+ */
+export function efronBaseline(
+	{ sums, events, eventWeight, carry }: CellTotals,
+	ownWeight: Float64Array,
+	p: number,
+	onMean?: (mean: Float64Array, weight: number) => void,
+): Baseline {
+	const [cells, width] = [events.length, p + 1];
+	const [atRisk, mean] = [new Float64Array(width), new Float64Array(p)];
+	const means = new Float64Array(cells * p);
+	const [hazard, drift] = [new Float64Array(2 * cells), new Float64Array(2 * cells * p)];
+	let logRisk = 0;
+	for (let cell = cells - 1; cell >= 0; cell--) {
+		const [dying, surviving, d] = [2 * cell, 2 * cell + 1, events[cell]!];
+		for (let j = 0; j < width; j++)
+			atRisk[j] = atRisk[j]! * carry[cell]! + sums[dying * width + j]! + sums[surviving * width + j]!;
+		for (let k = 0; k < d; k++) {
+			const gone = k / d;
+			const risk = atRisk[0]! - gone * sums[dying * width]!;
+			const jump = eventWeight[cell]! / d / risk;
+			hazard[surviving]! += jump;
+			hazard[dying]! += jump * (1 - gone);
+			for (let j = 0; j < p; j++) {
+				mean[j] = (atRisk[j + 1]! - gone * sums[dying * width + j + 1]!) / risk;
+				means[cell * p + j]! += mean[j]! / d;
+				drift[surviving * p + j]! += jump * mean[j]!;
+				drift[dying * p + j]! += jump * (1 - gone) * mean[j]!;
+			}
+			if (ownWeight[cell] === 0) continue;
+			logRisk += (ownWeight[cell]! / d) * log(risk);
+			onMean?.(mean, ownWeight[cell]! / d);
+		}
+	}
+	accumulate(hazard, 1, carry);
+	accumulate(drift, p, carry);
+	return { logRisk, means, hazard, drift };
+}
+
+/** Adds to both groups of each cell what the survivors of the previous cell have accumulated. */
+function accumulate(byGroup: Float64Array, width: number, carry: Float64Array): void {
+	for (let cell = 1; cell < carry.length; cell++)
+		for (let j = 0; j < width; j++) {
+			const earlier = byGroup[(2 * cell - 1) * width + j]! * carry[cell - 1]!;
+			byGroup[2 * cell * width + j]! += earlier;
+			byGroup[(2 * cell + 1) * width + j]! += earlier;
+		}
+}

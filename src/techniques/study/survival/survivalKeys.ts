@@ -1,0 +1,65 @@
+/** The keys of the analyses `kaplan_meier` and `cox`. */
+import { z } from "zod";
+import { analysisName } from "../contract/kind.ts";
+import { referenceKey, ridgeKey } from "../regression/keys.ts";
+
+const column = z.string().min(1).max(256);
+const duration = z.number().positive();
+const horizon = duration
+	.optional()
+	.describe("The end of follow-up, in the unit of the time. Records that last longer are censored there.");
+
+export const kaplanMeierKeys = z
+	.strictObject({
+		kind: z.literal("kaplan_meier").describe("Kaplan-Meier curves, with the log-rank test between groups."),
+		name: analysisName.optional(),
+		time: column.describe("The numeric column with the time to the event or to censoring."),
+		event: column.describe("The column with two values that says whether the event occurred."),
+		by: column.optional().describe("The column whose levels each get a curve."),
+		step: duration
+			.optional()
+			.describe(
+				"Times are rounded up to multiples of this, and a larger step reveals less. In an exact study, the default is the smallest power of ten that gives at most 25,000 intervals within the time's bounds, or fewer with more than four groups. A differentially private study has at most 200 intervals, and by default chooses the step from noised follow-up times.",
+			),
+		horizon,
+	})
+	.describe("Survival curves with pointwise 95% bands, numbers at risk and medians.");
+
+export type KaplanMeierSpec = z.infer<typeof kaplanMeierKeys>;
+
+export const coxKeys = z
+	.strictObject({
+		kind: z.literal("cox").describe("Cox's proportional hazards model."),
+		name: analysisName.optional(),
+		formula: z
+			.string()
+			.min(1)
+			.max(4096)
+			.describe("The model as in R, such as `Surv(months, died) ~ arm + age + strata(stage)`."),
+		weights: column
+			.optional()
+			.describe("A column of case weights, or the name of an earlier `propensity` analysis."),
+		errors: z
+			.enum(["model", "robust"])
+			.optional()
+			.describe(
+				"The kind of standard errors. As in R, the default is `robust` if a weight is not an integer, and otherwise `model`. If the schema names a person, the default is `robust`, clustered by person.",
+			),
+		ridge: ridgeKey.optional(),
+		reference: referenceKey.optional(),
+		baseline: z
+			.enum(["per_site", "common"])
+			.optional()
+			.describe(
+				"With `per_site`, the default, each organization has its own baseline hazard. `common` fits one on a time grid: it needs `step`, and reveals more.",
+			),
+		step: duration
+			.optional()
+			.describe(
+				"With `baseline: common`, times are rounded up to multiples of this. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
+			),
+		horizon,
+	})
+	.describe("Hazard ratios from Cox's model, with Efron's method for ties.");
+
+export type CoxSpec = z.infer<typeof coxKeys>;

@@ -1,0 +1,95 @@
+/**
+ * A public grid over a time column. A cell holds the times above the previous cell's time and up to its own, so times are
+ * rounded up. Within a cell, events come before censorings.
+ */
+
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { log10 } from "../../../statistics/elementary.ts";
+
+/** A multiple of the step may miss it by this share after a division, or after storage as float32. */
+const TOLERANCE = 1.2e-7;
+
+export interface TimeGrid {
+	readonly step: number;
+	/** The number of cells. The first is at time 0, or below if the bounds allow negative times. */
+	readonly cells: number;
+	timeOf(cell: number): number;
+	/** Returns the cell of a time within the bounds. Times beyond the horizon are in the last cell. */
+	cellOf(time: number): number;
+	/** Whether {@link cellOf} rounds a time up. */
+	isRounded(time: number): boolean;
+}
+
+type Bounds = readonly [number, number];
+
+function isNear(value: number, target: number): boolean {
+	return Math.abs(value - target) <= TOLERANCE * Math.abs(target);
+}
+
+/** Whether a record is censored at the horizon. An event at the horizon itself counts. */
+export function isBeyond(time: number, horizon: number | undefined): boolean {
+	return horizon !== undefined && time > horizon && !isNear(time, horizon);
+}
+
+/** @throws AlthingError `job.invalid` if the horizon would censor every record */
+export function checkHorizon([lower]: Bounds, horizon: number | undefined): void {
+	if (isBeyond(lower, horizon))
+		throw new AlthingError(
+			"job.invalid",
+			`The horizon ${horizon} is below the time's lower bound, ${lower}. Give it in the unit of the time column.`,
+		);
+}
+
+function extentOf([lower, upper]: Bounds, horizon: number | undefined): Bounds {
+	return [Math.min(0, lower), Math.min(upper, horizon ?? upper)];
+}
+
+/** Returns the smallest power of ten that divides the time up to the horizon into at most `maxIntervals`. */
+export function finestStep(bounds: Bounds, horizon: number | undefined, maxIntervals: number): number {
+	const [start, end] = extentOf(bounds, horizon);
+	if (end <= start) return 1;
+	return Number(`1e${Math.ceil(log10((end - start) / maxIntervals) - TOLERANCE)}`);
+}
+
+/**
+ * @param bounds the public bounds of the time
+ * @throws AlthingError `job.invalid` if the grid has more than `maxCells`, and as {@link checkHorizon}
+ */
+export function timeGridOf(
+	bounds: Bounds,
+	{ step, horizon }: { readonly step: number; readonly horizon?: number | undefined },
+	maxCells: number,
+): TimeGrid {
+	checkHorizon(bounds, horizon);
+	const isMultiple = (time: number) => isNear(time / step, Math.round(time / step));
+	const stepsTo = (time: number) => (isMultiple(time) ? Math.round(time / step) : Math.ceil(time / step));
+	const [start, end] = extentOf(bounds, horizon);
+	const first = stepsTo(start);
+	const cells = stepsTo(end) - first + 1;
+	if (!(cells <= maxCells))
+		throw new AlthingError(
+			"job.invalid",
+			`A step of ${step} divides the time from ${start} to ${end} into more than ${maxCells - 1} intervals, the limit for this analysis. Use a larger step, or set a horizon.`,
+		);
+	const isAtEnd = (time: number) => horizon !== undefined && (time > horizon || isNear(time, horizon));
+	return {
+		step,
+		cells,
+		// 3 × 0.1 is 0.30000000000000004.
+		timeOf: (cell) => Math.min(Number(((first + cell) * step).toPrecision(15)), horizon ?? Infinity),
+		cellOf: (time) => Math.max(0, Math.min(cells - 1, stepsTo(time) - first)),
+		isRounded: (time) => !isAtEnd(time) && !isMultiple(time),
+	};
+}
+
+/** The warning that the times of `rounded` records were not on the grid. */
+export function roundedTimes(rounded: number, { step }: TimeGrid): AnswerWarning[] {
+	if (rounded === 0) return [];
+	return [
+		{
+			code: "study.rounded_times",
+			message: `The times of ${rounded} of the records were rounded up to multiples of ${step}, and count as tied within each interval. A smaller step is more accurate, but reveals more.`,
+		},
+	];
+}

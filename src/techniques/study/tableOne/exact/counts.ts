@@ -1,0 +1,183 @@
+/** The first sums of an exact Table 1. They count, and apply the disclosure guards before any group's values are added. */
+import type { ExactSum, Steps } from "../../contract/analysis.ts";
+import type { StudyTable } from "../../contract/table.ts";
+import { sumOf } from "../../noisyCounts/estimates.ts";
+import { preciseSum } from "../../regression/preciseSum.ts";
+import { disclosive, isSmall, MIN_COUNT, unitsByPart } from "../../regression/smallCounts.ts";
+import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
+
+export const MAX_COUNT_SUMS = 3;
+const FEW = `1 to ${MIN_COUNT - 1} records or persons`;
+
+type Column = NumberColumn | LevelColumn;
+
+/** A division of the rows into `parts` within each group. */
+interface Division {
+	readonly parts: number;
+	/** Returns a function from a row to its part, or to NaN for none. */
+	partsOf(table: StudyTable): (row: number) => number;
+}
+
+export interface ColumnCounts {
+	/** Why no further sum is taken for the column. */
+	readonly withheld?: string;
+	/** The number of values in each group. */
+	readonly values: readonly number[];
+	/** By group and level. */
+	readonly cells?: readonly number[][];
+}
+
+export interface Counts {
+	readonly groups: readonly number[];
+	readonly dropped: number;
+	/** The number of persons, or of records if the schema names no person. */
+	readonly units: number;
+	readonly columns: readonly ColumnCounts[];
+	/** The columns, including `by`, that have values outside the schema. */
+	readonly outside: readonly string[];
+}
+
+/** Counts the rows and the units in each group and part. `extra` values follow. */
+function* tally(
+	{ groups, groupsOf }: Layout,
+	name: string,
+	divisions: readonly Division[],
+	extra: readonly ((table: StudyTable) => number)[] = [],
+) {
+	const local = (table: StudyTable) => {
+		const group = groupsOf(table);
+		const tallies = divisions.flatMap(({ parts, partsOf }) => {
+			const own = partsOf(table);
+			const cells = group.map((g, row) => g * parts + own(row)).map((cell) => (cell >= 0 ? cell : -1));
+			const rows = new Float64Array(groups.length * parts);
+			for (const cell of cells) if (cell >= 0) rows[cell]! += 1;
+			return [...rows, ...unitsByPart(table, { parts: rows.length, partOf: (_, row) => cells[row]! })];
+		});
+		return Float64Array.from([...tallies, ...extra.map((count) => count(table))]);
+	};
+	const length = 2 * groups.length * sumOf(divisions.map(({ parts }) => parts)) + extra.length;
+	let totals: Float64Array = yield { name, length, span: "counts", local } satisfies ExactSum;
+	const tallies = divisions.map(({ parts }) => {
+		const [own, size] = [totals, groups.length * parts];
+		totals = totals.subarray(2 * size);
+		const rows = groups.map((_, g) => [...own.subarray(g * parts, (g + 1) * parts)]);
+		return { rows, hasSmall: own.subarray(size, 2 * size).some(isSmall) };
+	});
+	return { tallies, extra: [...totals] };
+}
+
+/** @param partOf is not called for a missing value */
+function divisionOf(column: Column, parts: number, partOf: (value: number) => number): Division {
+	return {
+		parts,
+		partsOf(table) {
+			const own = table.values(column.name);
+			return (row) => (Number.isNaN(own[row]) ? Number.NaN : partOf(own[row]!));
+		},
+	};
+}
+
+/** Returns this participant's values in one group, or in all, without missing ones. */
+export function valuesIn(layout: Layout, table: StudyTable, column: string, group?: number): Float64Array {
+	const groups = layout.groupsOf(table);
+	return table
+		.values(column)
+		.filter((value, row) => !Number.isNaN(value + groups[row]!) && (group ?? groups[row]) === groups[row]);
+}
+
+function hasThreeValues(values: Float64Array): boolean {
+	const second = values.find((value) => value !== values[0]);
+	return values.some((value) => value !== values[0] && value !== second);
+}
+
+/** Counts each group's records and values, and refuses a small group before anything else is known of it. */
+function* countValues(layout: Layout) {
+	const { columns, by } = layout;
+	const names = [...(by === undefined ? [] : [by]), ...columns.map(({ name }) => name)];
+	const everyone: Division = { parts: 1, partsOf: () => () => 0 };
+	const unitsOf = (table: StudyTable) => {
+		const groups = layout.groupsOf(table);
+		return unitsByPart(table, { parts: 1, partOf: (_, row) => (Number.isNaN(groups[row]) ? -1 : 0) })[0]!;
+	};
+	const { tallies, extra } = yield* tally(
+		layout,
+		"values",
+		[everyone, ...columns.map((column) => divisionOf(column, 1, () => 0))],
+		[
+			unitsOf,
+			(table) => layout.groupsOf(table).filter(Number.isNaN).length,
+			...names.map((name) => (table: StudyTable) => table.outside(name)),
+			...layout.numbers.map(
+				({ name }) =>
+					(table: StudyTable) =>
+						Number(hasThreeValues(valuesIn(layout, table, name))),
+			),
+		],
+	);
+	const [units = 0, dropped = 0, ...flags] = extra;
+	if (units < MIN_COUNT)
+		throw disclosive(`The table has fewer than ${MIN_COUNT} records or persons. Widen the cohort.`);
+	if (tallies[0]!.hasSmall)
+		throw disclosive(
+			`A group of "${by}" has ${FEW}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
+			by,
+		);
+	const counted = tallies.slice(1).map(
+		({ rows, hasSmall }): ColumnCounts => ({
+			values: rows.flat(),
+			...(hasSmall && {
+				withheld: `In a group, only ${FEW} have a value. Use fewer groups, or widen the cohort.`,
+			}),
+		}),
+	);
+	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);
+	const outside = names.filter((_, c) => flags[c]! > 0);
+	return { groups: tallies[0]!.rows.flat(), dropped, units, columns: counted, outside, varied };
+}
+
+/** Returns each column's mean over all groups, which lies between the values of a column that has two. */
+function* meansOf(
+	layout: Layout,
+	columns: readonly { column: NumberColumn; count: number }[],
+	participants: number,
+) {
+	if (columns.length === 0) return [];
+	const local = (table: StudyTable) =>
+		Float64Array.from(columns, ({ column: { name, bounds }, count }) =>
+			valuesIn(layout, table, name).reduce((sum, value) => sum + (value - bounds[0]) / count, 0),
+		);
+	const span = Float64Array.from(columns, ({ column: { bounds } }) => 1.001 * (bounds[1] - bounds[0]));
+	const { total } = yield* preciseSum(
+		{ name: "two values", length: columns.length, span, local },
+		participants,
+	);
+	return columns.map(({ column }, c) => column.bounds[0] + total[c]!);
+}
+
+/** @throws AlthingError `study.disclosive` if a group is small */
+export function* guardedCounts(layout: Layout, participants: number): Steps<ExactSum, Counts> {
+	const { varied, ...counts } = yield* countValues(layout);
+	const countsOf = (column: Column) => counts.columns[layout.columns.indexOf(column)]!;
+	const isOpen = (column: Column) =>
+		countsOf(column).withheld === undefined && sumOf(countsOf(column).values) > 0;
+	const categories = layout.categories.filter(isOpen);
+	const twoValued = layout.numbers.filter((column) => isOpen(column) && !varied.includes(column));
+	const sized = twoValued.map((column) => ({ column, count: sumOf(countsOf(column).values) }));
+	const means = yield* meansOf(layout, sized, participants);
+	const divided: Column[] = [...categories, ...twoValued];
+	if (divided.length === 0) return counts;
+	const { tallies } = yield* tally(layout, "cells", [
+		...categories.map((column) => divisionOf(column, column.levels.length, (level) => level)),
+		...twoValued.map((column, c) => divisionOf(column, 2, (value) => Number(value > means[c]!))),
+	]);
+	const columns = layout.columns.map((column): ColumnCounts => {
+		const own = tallies[divided.indexOf(column)];
+		if (!own?.hasSmall) return { ...countsOf(column), ...(own && { cells: own.rows }) };
+		const withheld =
+			column.kind === "category"
+				? `A level has ${FEW} in a group. Merge levels in a derived column, or use fewer groups.`
+				: `The column has very few distinct values, and ${FEW} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
+		return { ...countsOf(column), withheld };
+	});
+	return { ...counts, columns };
+}

@@ -1,0 +1,183 @@
+/** Table 1 without noise: guarded counts, then moments, then the search for quartiles. */
+import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
+import type { ExactAnalysis, ExactSum, Steps } from "../../contract/analysis.ts";
+import type {
+	HypothesisTest,
+	LevelSummary,
+	NumberSummary,
+	TableOne,
+	TableOneRow,
+} from "../../contract/answer.ts";
+import type { StudySetting } from "../../contract/table.ts";
+import { sumOf } from "../../noisyCounts/estimates.ts";
+import { outsideWarnings } from "../../regression/guards.ts";
+import type { Sample } from "../../regression/moments.ts";
+import { differenceOfMeans, differenceOfProportions } from "../differences.ts";
+import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
+import { type ColumnCounts, type Counts, guardedCounts, MAX_COUNT_SUMS, valuesIn } from "./counts.ts";
+import { MAX_MOMENT_SUMS, type Moments, pooledMoments, sampleMoments } from "./moments.ts";
+import { MAX_SEARCH_SLOTS, MAX_SEARCH_SUMS, quartilesOf } from "./quartiles.ts";
+import { testOfCounts, testOfMeans } from "./tests.ts";
+
+/** Cochran's rule for the chi-squared approximation. */
+const MIN_EXPECTED = 5;
+
+/** A numeric column in one group, or without `group` in all. */
+interface Measured {
+	readonly column: NumberColumn;
+	readonly group?: number;
+	readonly moments: Moments;
+	readonly quartiles: readonly number[];
+}
+
+/** The groups that the table shows, and the number of records in every group. */
+interface Groups {
+	readonly shown: readonly number[];
+	readonly sizes: readonly number[];
+}
+
+/** Measures every numeric column that passed the guards, in each group that has values and in all. */
+function* measure(layout: Layout, counts: Counts, participants: number): Steps<ExactSum, Measured[]> {
+	const sampleOf = (column: NumberColumn, count: number, group?: number): Sample => ({
+		count,
+		bounds: column.bounds,
+		values: (table) => valuesIn(layout, table, column.name, group),
+	});
+	const parts = layout.numbers.flatMap((column) => {
+		const { values, withheld } = counts.columns[layout.columns.indexOf(column)]!;
+		return values.flatMap((count, group) =>
+			count > 0 && withheld === undefined ? [{ column, group, count }] : [],
+		);
+	});
+	const samples = parts.map(({ column, count, group }) => sampleOf(column, count, group));
+	const moments = yield* sampleMoments(samples, participants);
+	const byGroup = parts.map(({ column, group }, index) => ({ column, group, moments: moments[index]! }));
+	const overall = [...Map.groupBy(byGroup, ({ column }) => column)]
+		.filter(([, groups]) => groups.length > 1)
+		.map(([column, groups]) => ({ column, moments: pooledMoments(groups.map((one) => one.moments)) }));
+	const all = [...overall, ...byGroup];
+	const quartiles = yield* quartilesOf(
+		[...overall.map((one) => sampleOf(one.column, one.moments.count)), ...samples],
+		all.map((one) => one.moments),
+		participants,
+	);
+	return all.map((one, index) => ({ ...one, quartiles: quartiles[index]! }));
+}
+
+function comparison(standardizedDifference: number | undefined, test: HypothesisTest | undefined) {
+	return { ...(standardizedDifference !== undefined && { standardizedDifference }), ...(test && { test }) };
+}
+
+function numberSummary(records: number, measured: Measured | undefined): NumberSummary {
+	const count = measured?.moments.count ?? 0;
+	const [lowerQuartile = null, median = null, upperQuartile = null] = measured?.quartiles ?? [];
+	return {
+		count,
+		missing: records - count,
+		mean: measured?.moments.mean ?? null,
+		standardDeviation: measured ? Math.sqrt(measured.moments.variance) : null,
+		lowerQuartile,
+		median,
+		upperQuartile,
+	};
+}
+
+/** @param measured the column's, beginning with all groups together or with the only group that has values */
+function numberRow(
+	{ name, kind }: NumberColumn,
+	measured: readonly Measured[],
+	{ shown, sizes }: Groups,
+): TableOneRow {
+	const groups = shown.map((group) => measured.find((one) => one.group === group));
+	const moments = groups.flatMap((one) => one?.moments ?? []);
+	return {
+		column: name,
+		kind,
+		overall: numberSummary(sumOf(sizes), measured[0]),
+		groups: shown.map((group, index) => numberSummary(sizes[group]!, groups[index])),
+		...comparison(differenceOfMeans(moments), testOfMeans(moments)),
+	};
+}
+
+function categoryRow({ name, levels }: LevelColumn, { cells }: ColumnCounts, { shown, sizes }: Groups) {
+	const countsIn = (groups: readonly number[]) =>
+		levels.map((_, level) => sumOf(groups.map((group) => cells?.[group]?.[level] ?? 0)));
+	const summary = (records: number, counts: readonly number[]): LevelSummary => {
+		const total = sumOf(counts);
+		const own = counts.map((count, at) => ({
+			level: levels[at]!,
+			count,
+			proportion: total > 0 ? count / total : null,
+		}));
+		return { count: total, missing: records - total, levels: own };
+	};
+	const filled = shown.map((group) => countsIn([group])).filter((counts) => sumOf(counts) > 0);
+	const { test, leastExpected = Infinity } = testOfCounts(filled) ?? {};
+	const proportions = filled.map((counts) => counts.map((count) => count / sumOf(counts)));
+	const row: TableOneRow = {
+		column: name,
+		kind: "category",
+		overall: summary(sumOf(sizes), countsIn([...sizes.keys()])),
+		groups: shown.map((group) => summary(sizes[group]!, countsIn([group]))),
+		...comparison(differenceOfProportions(proportions), test),
+	};
+	return { row, isSparse: leastExpected < MIN_EXPECTED };
+}
+
+function* steps(layout: Layout, { organizations, hasPersons }: StudySetting): Steps<ExactSum, TableOne> {
+	const counts = yield* guardedCounts(layout, organizations.length);
+	const measured = yield* measure(layout, counts, organizations.length);
+	const [sizes, records] = [counts.groups, sumOf(counts.groups)];
+	const shown = layout.by === undefined ? [] : [...sizes.keys()].filter((group) => sizes[group]! > 0);
+	const warnings = outsideWarnings(counts.outside);
+	const rows = layout.columns.map((column, c): TableOneRow => {
+		const own = counts.columns[c]!;
+		if (own.withheld !== undefined) return { column: column.name, kind: "withheld", reason: own.withheld };
+		if (column.kind !== "category")
+			return numberRow(
+				column,
+				measured.filter((one) => one.column === column),
+				{ shown, sizes },
+			);
+		const { row, isSparse } = categoryRow(column, own, { shown, sizes });
+		if (isSparse) warnings.push(smallExpected(column.name));
+		return row;
+	});
+	if (counts.units < records) warnings.push(REPEATED_PERSONS);
+	return {
+		kind: "table_one",
+		...(layout.by !== undefined && { by: layout.by }),
+		records,
+		dropped: counts.dropped,
+		...(hasPersons && { persons: counts.units }),
+		groups: shown.map((group) => ({ group: layout.groups[group]!, records: sizes[group]! })),
+		rows,
+		warnings,
+	};
+}
+
+function smallExpected(column: string): AnswerWarning {
+	return {
+		code: "study.small_expected_counts",
+		message: `The chi-squared test of "${column}" has an expected count below ${MIN_EXPECTED}, so its p-value may be inaccurate. Merge levels in a derived column.`,
+	};
+}
+
+const REPEATED_PERSONS: AnswerWarning = {
+	code: "study.repeated_persons",
+	message:
+		"Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with data.where.",
+};
+
+export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis<TableOne> {
+	const { groups, columns, numbers, categories } = layout;
+	const parts = 1 + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
+	return {
+		maxSums: MAX_COUNT_SUMS + (numbers.length > 0 ? MAX_MOMENT_SUMS + MAX_SEARCH_SUMS : 0),
+		maxLength: Math.max(
+			2 * (groups.length * parts + columns.length + 2),
+			numbers.length * (groups.length + 1) * MAX_SEARCH_SLOTS,
+		),
+		steps: () => steps(layout, setting),
+	};
+}

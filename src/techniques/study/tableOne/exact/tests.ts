@@ -1,0 +1,58 @@
+/** Tests of whether groups differ, as R's t.test, aov and chisq.test compute them by default. */
+import { fTail, studentTail } from "../../../../statistics/distributions.ts";
+import type { HypothesisTest } from "../../contract/answer.ts";
+import { sumOf } from "../../noisyCounts/estimates.ts";
+import { chiSquaredTest } from "../../survival/curves.ts";
+import { type Moments, pooledMoments } from "./moments.ts";
+
+function welchTest(one: Moments, other: Moments): HypothesisTest {
+	const [a, b] = [one.variance / one.count, other.variance / other.count];
+	const statistic = (one.mean - other.mean) / Math.sqrt(a + b);
+	const degrees = (a + b) ** 2 / (a ** 2 / (one.count - 1) + b ** 2 / (other.count - 1));
+	const pValue = 2 * studentTail(Math.abs(statistic), degrees);
+	return { name: "Welch's t-test", statistic, degreesOfFreedom: [degrees], pValue };
+}
+
+function anova(groups: readonly Moments[]): HypothesisTest {
+	const all = pooledMoments(groups);
+	const degrees = [groups.length - 1, all.count - groups.length] as const;
+	const between = sumOf(groups.map(({ count, mean }) => count * (mean - all.mean) ** 2)) / degrees[0];
+	const within = sumOf(groups.map(({ count, variance }) => (count - 1) * variance)) / degrees[1];
+	const statistic = between / within;
+	return {
+		name: "one-way ANOVA",
+		statistic,
+		degreesOfFreedom: degrees,
+		pValue: fTail(statistic, ...degrees),
+	};
+}
+
+/** Returns undefined for fewer than two groups, or if every group is constant. */
+export function testOfMeans(groups: readonly Moments[]): HypothesisTest | undefined {
+	if (groups.length < 2 || groups.every(({ variance }) => variance === 0)) return undefined;
+	return groups.length === 2 ? welchTest(groups[0]!, groups[1]!) : anova(groups);
+}
+
+/**
+ * Returns Pearson's test over the levels that occur, with Yates's correction in a 2 × 2 table. Returns undefined for
+ * fewer than two groups or levels.
+ * @param counts by group and level, without empty groups
+ */
+export function testOfCounts(
+	counts: readonly (readonly number[])[],
+): { test: HypothesisTest; leastExpected: number } | undefined {
+	const byLevel = (counts[0] ?? []).map((_, level) => sumOf(counts.map((group) => group[level]!)));
+	const levels = [...byLevel.keys()].filter((level) => byLevel[level]! > 0);
+	if (counts.length < 2 || levels.length < 2) return undefined;
+	const degrees = (counts.length - 1) * (levels.length - 1);
+	const correction = degrees === 1 ? 0.5 : 0;
+	let [statistic, leastExpected] = [0, Infinity];
+	for (const group of counts)
+		for (const level of levels) {
+			const expected = (sumOf(group) * byLevel[level]!) / sumOf(byLevel);
+			statistic += Math.max(0, Math.abs(group[level]! - expected) - correction) ** 2 / expected;
+			leastExpected = Math.min(leastExpected, expected);
+		}
+	const name = `chi-squared test ${correction > 0 ? "with" : "without"} continuity correction`;
+	return { test: chiSquaredTest(name, statistic, degrees), leastExpected };
+}

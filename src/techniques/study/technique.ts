@@ -1,0 +1,119 @@
+/** A study as a technique: several analyses of one cohort, computed together from rounds of secure aggregation. */
+
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
+import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
+import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
+import type { Technique } from "../../jobs/technique.ts";
+import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
+import { exp } from "../../statistics/elementary.ts";
+import { studyDisclosure } from "./disclosure.ts";
+import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
+import { analysisLabel } from "./job/analysisText.ts";
+import { boundsOf, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
+import { presentStudy } from "./presentation/presentStudy.ts";
+import { NOISE_TAIL } from "./rounds/noisePlan.ts";
+import { MODULUS_BITS } from "./rounds/request.ts";
+import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
+import { answerIn, runningState } from "./rounds/studyState.ts";
+
+export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
+	name: "study",
+	schema: studyJobSchema,
+	validated: (spec, where) => {
+		const contradiction = studyContradiction(spec);
+		if (contradiction === undefined) return spec;
+		throw new AlthingError("job.invalid", `${where}: ${contradiction}`, { where });
+	},
+	resolved: (spec, own) => {
+		const job = described(spec, own, "statistics");
+		// Building the analyses refuses a bad formula or column before anyone is asked to approve.
+		const { setting } = studyOf(job);
+		return { ...job, analyses: job.analyses.map((one) => kindOf(one).resolved?.(one, setting) ?? one) };
+	},
+	hash: studyHash,
+	traits: traitsOf,
+	capabilities: () => ["studies"],
+	disclosure: studyDisclosure,
+	present: presentStudy,
+	reporting: async () => ({
+		figures: (await import("./presentation/figures.ts")).studyFigures,
+		tidyRows: (await import("./presentation/tidyRows.ts")).tidyRows,
+	}),
+	plan: planStudy,
+	jobPlan: studyJobPlan,
+	foresee,
+	unfit: schemaMismatch,
+	endedBy: ["study.disagreement", "study.bad_state", "study.incomplete_sum"],
+	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
+};
+
+function studyHash(spec: ResolvedStudyJob): Uint8Array {
+	return hashFields("althing/study-job/1", encodeCanonical(spec as never));
+}
+
+/** The node asks for a job's traits often, and they require parsing every formula. */
+const knownTraits = new WeakMap<ResolvedStudyJob, JobTraits>();
+
+function traitsOf(spec: ResolvedStudyJob): JobTraits {
+	const traits = knownTraits.get(spec) ?? deriveTraits(spec);
+	knownTraits.set(spec, traits);
+	return traits;
+}
+
+function deriveTraits(spec: ResolvedStudyJob): JobTraits {
+	const { privacy, analyses, data } = spec;
+	const study = studyOf(spec);
+	const names = study.columns.map(({ name }) => name);
+	return {
+		...PLAIN_ROUNDS,
+		rounds: maxRounds(study),
+		finishesEarly: true,
+		fixedSet: true,
+		...(privacy.mechanism === "none"
+			? { isExact: true, promise: undefined }
+			: { isQuery: true, promise: guaranteeOf(privacy, boundsOf(spec)) }),
+		// The names of positional columns match no file's header.
+		columns: () => ("count" in data.description.features ? undefined : names),
+		recorded: { privacy, mechanism: privacy.mechanism, model: { kind: "study", analyses } },
+	};
+}
+
+function studyJobPlan(spec: ResolvedStudyJob, who: Participation, plan: StudyPlan): SumPlan {
+	const { rounds, length, pending, noise, stateBytes, valuesPerRow } = plan;
+	const ring = { length, modulusBits: MODULUS_BITS } as const;
+	// The noise comes from a rounded multiplier by square roots and fractions, so it is identical on every processor.
+	const agreed = { ...hashedParticipation(who), rounds, length, pending, noise: noise ?? null };
+	return {
+		...ring,
+		rounds,
+		wrapProbability: noise === undefined ? 0 : 2 * length * exp(-(NOISE_TAIL ** 2) / 2),
+		hash: hashFields("althing/study-plan/1", studyHash(spec), encodeCanonical(agreed as never)),
+		planned: plan,
+		initialState: () => runningState({ totals: [], pending }),
+		answer: answerIn,
+		charges: (facts) => roundCharges(spec, plan, facts),
+		total: totalCharges(spec, plan),
+		footprintBytes: ({ participants, rows, columns }) =>
+			sumBytes(ring, participants) +
+			2 * stateBytes +
+			rows * (columns + 1 + valuesPerRow) * Float64Array.BYTES_PER_ELEMENT,
+		messageBytes: stateBytes,
+		passes: { kind: "none", because: "a study needs all records in memory" },
+		mechanism: (round) =>
+			spec.privacy.mechanism === "none"
+				? {}
+				: { noiseMultiplier: noise!.roundMultipliers[round], privacyUnit: spec.privacy.unit ?? "record" },
+	};
+}
+
+function foresee(job: ResolvedStudyJob, { noise, organizations }: StudyPlan, units: number): string[] {
+	if (noise === undefined) return [];
+	const { setting } = studyOf(job, organizations);
+	return job.analyses.flatMap((spec, index) => {
+		const warnings = kindOf(spec).foresee?.(spec, setting, { mu: noise.analyses[index]!.mu, units }) ?? [];
+		return warnings.map(({ message }) => `${analysisLabel(spec, index)}: ${message}`);
+	});
+}

@@ -1,0 +1,199 @@
+/** A round of the automatic optimizer: a participant's sum, and the public step from the total to the next state. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Batch } from "../../../learning/batch.ts";
+import { allFinite } from "../../../learning/finite.ts";
+import type { Model } from "../../../learning/model.ts";
+import { applyGradient, type OptimizerState } from "../../../learning/optimizer.ts";
+import type { Trainer } from "../../../learning/trainer.ts";
+import { valuesOf } from "../../../privacy/values.ts";
+import { MEASURING_ROUNDS, ROUNDS_PER_COVARIANCE, SCALING_ROUNDS } from "../job/automaticChoice.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { clientMomentumOf } from "../robustness/robustnessChoice.ts";
+import { type AutomaticState, isMeasuring } from "./automaticState.ts";
+import { boundedSum, COUNT_UNIT, type Means, STATISTICS_NORM } from "./boundedSums.ts";
+import { automaticLength, type Columns, measuredLength } from "./columns.ts";
+import { folded, standardized } from "./coordinates.ts";
+import { followsLoss, GRADIENT_SHARE, LOSS_BOUND, LOSS_SHARE, smoothedLoss } from "./residuals.ts";
+import { deviationsOf, rescaled } from "./scaling.ts";
+import { stepSettings } from "./stepSettings.ts";
+import { diagonalWhitening, enlarged, momentsOf, whitened } from "./whitening.ts";
+
+interface AutomaticJob {
+	readonly spec: ResolvedJobSpec;
+	readonly model: Model;
+	readonly columns: Columns;
+}
+
+/** The noise level that settings are derived for in a job with less noise, or none. */
+const MIN_NOISE = 5e-5;
+/** Without noise, a participant samples about this many records in a round. More add time, but no accuracy. */
+const EXACT_BATCH = 4096;
+
+/** Returns the sampling rate of a participant in a job without noise. */
+export function exactSamplingRate(trainingRows: number): number {
+	return Math.min(1, EXACT_BATCH / Math.max(1, trainingRows));
+}
+
+/** The L2 bound on one example's part of a sum. */
+function exampleNorm({ privacy }: ResolvedJobSpec): number {
+	return privacy.mechanism === "none" ? 1 : privacy.clippingNorm;
+}
+
+function settingsOf({ spec, model }: AutomaticJob, { whitening, noise, loss }: AutomaticState) {
+	const { rounds, momentum } = spec.training;
+	const steps = rounds - MEASURING_ROUNDS;
+	return stepSettings(model, {
+		whitening,
+		noise,
+		loss,
+		steps,
+		momentum: Math.max(momentum, clientMomentumOf(spec)),
+	});
+}
+
+/**
+ * Returns a participant's sum of statistics or of clipped gradients, padded with zeros. Each record or person adds a vector
+ * of L2 norm at most `privacy.clippingNorm` (1 without noise), whatever the state holds.
+ */
+export async function automaticSum(
+	job: AutomaticJob,
+	trainer: Trainer,
+	state: AutomaticState,
+	batch: Batch,
+): Promise<Float64Array> {
+	const { columns } = job;
+	const length = automaticLength(columns, trainer.parameterCount);
+	const bound = exampleNorm(job.spec);
+	if (isMeasuring(state)) {
+		const addRow =
+			state.measured < SCALING_ROUNDS
+				? deviationsOf(columns, state.scaling, batch)
+				: momentsOf(columns, state.whitening, batch);
+		return boundedSum(batch, length, addRow).map((value) => value * bound);
+	}
+	const { clippingNorm } = settingsOf(job, state);
+	const clipping = { mode: "flat", norm: clippingNorm * bound } as const;
+	const rows = standardized(columns, state, batch);
+	const { sum } = await trainer.clippedGradientSum(state.weights, rows, clipping);
+	const padded = new Float64Array(length);
+	const factor = gradientShare(job) / clippingNorm;
+	padded.set(sum.map((value) => value * factor));
+	if (followsLoss(job.spec, job.model)) {
+		const { lossSum } = await trainer.evaluate(state.weights, rows, LOSS_BOUND);
+		padded[sum.length] = (bound * LOSS_SHARE * lossSum) / LOSS_BOUND;
+	}
+	return padded;
+}
+
+function gradientShare({ spec, model }: AutomaticJob): number {
+	return followsLoss(spec, model) ? GRADIENT_SHARE : 1;
+}
+
+/** What a round reveals. */
+interface AutomaticTotal {
+	/** The total of the participants' {@link automaticSum} or, without noise, the mean over their examples. */
+	readonly values: Float64Array;
+	/** The standard deviation of the noise on each value. */
+	readonly sigma: number;
+	readonly survivors: number;
+}
+
+interface Trained {
+	readonly parameters: Float32Array;
+	readonly optimizer: OptimizerState;
+	readonly automatic: AutomaticState;
+}
+
+/**
+ * Returns the state after a round, counted from 0. Its parameters are an ordinary model: the mean of the weights over the
+ * second half of the steps, with the standardization folded in.
+ * @throws AlthingError `learning.not_finite`
+ */
+export function afterAutomaticRound(
+	job: AutomaticJob,
+	before: Trained,
+	total: AutomaticTotal,
+	round: number,
+): Trained {
+	const { spec, model, columns } = job;
+	const state = before.automatic;
+	if (isMeasuring(state)) return { ...before, automatic: afterMeasuring(job, state, total) };
+	const { clippingNorm, learningRate } = settingsOf(job, state);
+	const { serverLearningRate, momentum, rounds } = spec.training;
+	const examples = total.sigma === 0 ? 1 : examplesIn(spec, state, total);
+	const unit = clippingNorm / (gradientShare(job) * examples);
+	const gradient = total.values.subarray(0, state.weights.length).map((value) => value * unit);
+	const settings = { learningRate: serverLearningRate * learningRate * (1 - momentum), momentum };
+	const { parameters: weights, state: optimizer } = applyGradient(
+		settings,
+		before.optimizer,
+		state.weights,
+		valuesOf(gradient),
+	);
+	const averaged = 2 * round < rounds + MEASURING_ROUNDS ? 1 : state.averaged + 1;
+	const average = state.average.map((value, i) => value + (weights[i]! - value) / averaged);
+	const parameters = folded(model, columns, state, average);
+	if (!allFinite(parameters))
+		throw new AlthingError(
+			"learning.not_finite",
+			"Training has diverged. Lower training.serverLearningRate.",
+		);
+	const loss = lossAfter(job, state, total.values[weights.length]! / examples);
+	return { parameters, optimizer, automatic: { ...state, loss, weights, average, averaged } };
+}
+
+/** @param mean of the value that follows the examples' gradients */
+function lossAfter({ spec, model }: AutomaticJob, { loss }: AutomaticState, mean: number): number {
+	if (!followsLoss(spec, model)) return loss;
+	return smoothedLoss(loss, (mean * LOSS_BOUND) / (LOSS_SHARE * exampleNorm(spec)));
+}
+
+/** Estimates the examples in a noised sum from the counts so far. It is never less than the noise could explain. */
+function examplesIn(
+	spec: ResolvedJobSpec,
+	{ examples, contributors }: Pick<AutomaticState, "examples" | "contributors">,
+	{ sigma, survivors }: AutomaticTotal,
+): number {
+	return Math.max((examples / contributors) * survivors, sigma / (exampleNorm(spec) * COUNT_UNIT));
+}
+
+function afterMeasuring(
+	{ spec, columns }: AutomaticJob,
+	state: AutomaticState,
+	total: AutomaticTotal,
+): AutomaticState {
+	const bound = exampleNorm(spec);
+	const count = total.values[0]! / (bound * COUNT_UNIT);
+	const counts = {
+		measured: state.measured + 1,
+		examples: state.examples + count,
+		contributors: state.contributors + total.survivors,
+	};
+	// A norm bound scales a participant's count along with its statistics, so their ratio is still a weighted mean.
+	const examples = total.sigma === 0 ? Math.max(count, MIN_NOISE) : examplesIn(spec, counts, total);
+	const noise = Math.max(MIN_NOISE, total.sigma / (bound * examples));
+	const unit = 1 / (bound * STATISTICS_NORM * examples);
+	const values = total.values.subarray(1, measuredLength(columns)).map((value) => value * unit);
+	const next = { ...state, ...counts, noise };
+	const means = { values, noise: noise / STATISTICS_NORM };
+	return counts.measured <= SCALING_ROUNDS
+		? withDeviations(columns, next, means)
+		: withMoments(columns, next, means);
+}
+
+function withDeviations(columns: Columns, state: AutomaticState, means: Means): AutomaticState {
+	const scaling = rescaled(columns, state.scaling, means, SCALING_ROUNDS - state.measured);
+	return { ...state, scaling, whitening: diagonalWhitening(columns, scaling) };
+}
+
+function withMoments(columns: Columns, state: AutomaticState, { values, noise }: Means): AutomaticState {
+	const moments = values.map((value, i) => (state.moments[i] ?? 0) + value / ROUNDS_PER_COVARIANCE);
+	if ((state.measured - SCALING_ROUNDS) % ROUNDS_PER_COVARIANCE !== 0) return { ...state, moments };
+	const pooled = { values: moments, noise: noise / Math.sqrt(ROUNDS_PER_COVARIANCE) };
+	const next = whitened(columns, state.whitening, pooled);
+	return {
+		...state,
+		moments: new Float64Array(0),
+		whitening: isMeasuring(state) ? next : enlarged(columns, next),
+	};
+}

@@ -1,0 +1,118 @@
+/** The automatic optimizer's part of the global state. All of it follows from revealed sums. */
+import { z } from "zod";
+import { allFinite } from "../../../learning/finite.ts";
+import {
+	float32FromBytes,
+	float32ToBytes,
+	float64FromBytes,
+	float64ToBytes,
+} from "../../../learning/littleEndian.ts";
+import type { Model } from "../../../learning/model.ts";
+import { MEASURING_ROUNDS } from "../job/automaticChoice.ts";
+import type { Columns } from "./columns.ts";
+import { POOR_LOSS } from "./residuals.ts";
+import { initialScaling, type Scaling } from "./scaling.ts";
+import { initialWeights } from "./stepSettings.ts";
+import { diagonalWhitening, type Whitening } from "./whitening.ts";
+
+export interface AutomaticState {
+	/** The number of measuring sums so far. A void round does not count, so its measurement is repeated. */
+	readonly measured: number;
+	/** Totals over those sums: the noised number of examples, and the contributors. */
+	readonly examples: number;
+	readonly contributors: number;
+	/** The standard deviation of the noise on a round's mean, relative to the bound on one example. */
+	readonly noise: number;
+	/** The moving average of the bounded training loss. Only a regression under noise updates it. */
+	readonly loss: number;
+	readonly scaling: Scaling;
+	readonly whitening: Whitening;
+	/** The total of the rounds' means toward the next covariance; empty at other times. */
+	readonly moments: Float64Array;
+	/** The model in standardized coordinates: after the last step, and averaged over the last `averaged` steps. */
+	readonly weights: Float32Array;
+	readonly average: Float32Array;
+	readonly averaged: number;
+}
+
+/** @param random the model's usual initial parameters */
+export function initialAutomaticState(model: Model, columns: Columns, random: Float32Array): AutomaticState {
+	const scaling = initialScaling(columns);
+	const weights = initialWeights(model, random);
+	return {
+		measured: 0,
+		examples: 0,
+		contributors: 0,
+		noise: 1,
+		loss: POOR_LOSS,
+		scaling,
+		whitening: diagonalWhitening(columns, scaling),
+		moments: new Float64Array(0),
+		weights,
+		average: weights,
+		averaged: 0,
+	};
+}
+
+/** Whether the round that starts from a state measures the columns instead of training. */
+export function isMeasuring(state: AutomaticState | undefined): boolean {
+	return state !== undefined && state.measured < MEASURING_ROUNDS;
+}
+
+/** Returns the form that {@link automaticStateSchema} reads. */
+export function storedAutomaticState({
+	scaling,
+	whitening,
+	moments,
+	weights,
+	average,
+	...counts
+}: AutomaticState) {
+	const { centers, scales, doubts, distances } = scaling;
+	const { matrix, offset } = whitening;
+	return {
+		...counts,
+		scaling: {
+			...scaling,
+			centers: float64ToBytes(centers),
+			scales: float64ToBytes(scales),
+			doubts: float64ToBytes(doubts),
+			distances: float64ToBytes(distances),
+		},
+		whitening: { ...whitening, matrix: float64ToBytes(matrix), offset: float64ToBytes(offset) },
+		moments: float64ToBytes(moments),
+		weights: float32ToBytes(weights),
+		average: float32ToBytes(average),
+	};
+}
+
+const bytes = z.instanceof(Uint8Array);
+export const finiteVector = bytes.transform(float64FromBytes).refine(allFinite);
+const finiteWeights = bytes.transform(float32FromBytes).refine(allFinite);
+const count = z.int().min(0);
+const positive = z.number().positive();
+
+export const automaticStateSchema: z.ZodType<AutomaticState> = z.strictObject({
+	measured: count,
+	examples: z.number(),
+	contributors: count,
+	noise: positive,
+	loss: positive,
+	scaling: z.strictObject({
+		centers: finiteVector,
+		scales: finiteVector,
+		doubts: finiteVector,
+		distances: finiteVector,
+		radius: positive,
+	}),
+	whitening: z.strictObject({
+		matrix: finiteVector,
+		offset: finiteVector,
+		totalVariance: positive,
+		largestVariance: positive,
+	}),
+	moments: finiteVector,
+	weights: finiteWeights,
+	average: finiteWeights,
+	averaged: count,
+});

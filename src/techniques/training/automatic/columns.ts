@@ -1,0 +1,80 @@
+/** What the schema says about a model's inputs before any record is measured. */
+import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/featureEncoder.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { packedLength } from "../../../statistics/matrices.ts";
+
+/** A value that is centered and scaled: a numeric input, or a numeric label. */
+export interface NumericColumn {
+	/** Its index among the inputs; undefined for the label, which comes last. */
+	readonly input: number | undefined;
+	/** The middle of its encoded bounds, and their distance from it. */
+	readonly middle: number;
+	readonly reach: number;
+}
+
+/** Consecutive inputs that are whitened together. */
+export interface Block {
+	readonly first: number;
+	readonly size: number;
+	/** Where its square matrix and its packed upper triangle begin among those of all blocks. */
+	readonly matrixAt: number;
+	readonly packedAt: number;
+}
+
+export interface Columns {
+	readonly inputs: number;
+	readonly numeric: readonly NumericColumn[];
+	/** The number of categorical columns and missing indicators. Each sets at most one input to 1. */
+	readonly indicators: number;
+	readonly blocks: readonly Block[];
+	/** The entries of all blocks' matrices, and of their upper triangles. */
+	readonly matrixLength: number;
+	readonly packedLength: number;
+}
+
+/** Limits the length of a round's vector and the work per record. Up to 256 inputs form one block. */
+const MAX_MATRIX_LENGTH = 256 * 256;
+
+export function columnsOfSchema({ features, label }: DatasetSchema): Columns {
+	const { layout, scale, width } = new FeatureEncoder(features);
+	const column = (input: number | undefined, [least, largest]: readonly number[]): NumericColumn => ({
+		input,
+		middle: (least! + largest!) / 2,
+		reach: (largest! - least!) / 2,
+	});
+	const numeric = layout.flatMap((part) =>
+		part.kind === "scaled" ? [column(part.first, rangeOf(part.bounds, scale))] : [],
+	);
+	if (label.kind === "number")
+		numeric.push(
+			column(
+				undefined,
+				label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)),
+			),
+		);
+	const indicators = layout.filter((part) => part.kind === "oneHot" || part.fill !== undefined).length;
+	return { inputs: width, numeric, indicators, ...blocksOf(width) };
+}
+
+function blocksOf(inputs: number): Pick<Columns, "blocks" | "matrixLength" | "packedLength"> {
+	const largest = Math.max(1, Math.floor(MAX_MATRIX_LENGTH / inputs));
+	const blocks: Block[] = [];
+	let [matrixAt, packedAt] = [0, 0];
+	for (let first = 0; first < inputs; first += largest) {
+		const size = Math.min(largest, inputs - first);
+		blocks.push({ first, size, matrixAt, packedAt });
+		matrixAt += size * size;
+		packedAt += packedLength(size);
+	}
+	return { blocks, matrixLength: matrixAt, packedLength: packedAt };
+}
+
+/** Returns the length of the longest measuring sum: the count, then the scaling's statistics or the moments. */
+export function measuredLength({ inputs, numeric, packedLength: packed }: Columns): number {
+	return 1 + Math.max(2 * numeric.length, inputs + packed);
+}
+
+/** Returns the number of values that a participant sends in each round. A gradient may be followed by a loss. */
+export function automaticLength(columns: Columns, parameterCount: number): number {
+	return Math.max(parameterCount + 1, measuredLength(columns));
+}

@@ -1,0 +1,58 @@
+/** Converts records to the standardized coordinates that a job trains in, and its weights back to an ordinary model. */
+import type { Batch } from "../../../learning/batch.ts";
+import { type Model, parameterLayout } from "../../../learning/model.ts";
+import { multiply } from "../../../statistics/matrices.ts";
+import type { Columns } from "./columns.ts";
+import type { Scaling } from "./scaling.ts";
+import { type Whitening, whitenRow } from "./whitening.ts";
+
+interface Coordinates {
+	readonly scaling: Scaling;
+	readonly whitening: Whitening;
+}
+
+/** Returns the center and scale of a numeric label, and the identity for classes. */
+function labelScaling({ numeric }: Columns, { centers, scales }: Scaling): readonly [number, number] {
+	const at = numeric.findIndex(({ input }) => input === undefined);
+	return at < 0 ? [0, 1] : [centers[at]!, scales[at]!];
+}
+
+/** Maps each row on its own, so a record affects no other's gradient. */
+export function standardized(columns: Columns, { scaling, whitening }: Coordinates, batch: Batch): Batch {
+	const features = new Float32Array(batch.features.length);
+	const mapped = new Float64Array(columns.inputs);
+	for (let row = 0; row < batch.rows; row++) {
+		whitenRow(columns, whitening, batch.features, row, mapped);
+		features.set(mapped, row * columns.inputs);
+	}
+	const [center, scale] = labelScaling(columns, scaling);
+	return { ...batch, features, labels: batch.labels.map((label) => (label - center) / scale) };
+}
+
+/**
+ * Returns the parameters that predict from encoded records what `weights` predict from standardized ones.
+ * @param model begins and ends with a dense layer that has a bias
+ */
+export function folded(
+	model: Model,
+	columns: Columns,
+	{ scaling, whitening }: Coordinates,
+	weights: Float32Array,
+): Float32Array {
+	const parameters = Float64Array.from(weights);
+	const tensors = parameterLayout(model).map(({ offset, length }) =>
+		parameters.subarray(offset, offset + length),
+	);
+	const [kernel, bias] = [tensors[0]!, tensors[1]!];
+	for (const [unit, shift] of multiply(whitening.offset, kernel, columns.inputs).entries())
+		bias[unit]! -= shift;
+	for (const { first, size, matrixAt } of columns.blocks) {
+		const rows = kernel.subarray(first * bias.length, (first + size) * bias.length);
+		rows.set(multiply(whitening.matrix.subarray(matrixAt, matrixAt + size * size), rows, size));
+	}
+	const [center, scale] = labelScaling(columns, scaling);
+	const [lastKernel, lastBias] = [tensors.at(-2)!, tensors.at(-1)!];
+	lastKernel.set(lastKernel.map((value) => value * scale));
+	lastBias.set(lastBias.map((value) => value * scale + center));
+	return Float32Array.from(parameters);
+}

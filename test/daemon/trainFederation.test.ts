@@ -1,0 +1,99 @@
+/** `althing train --data NAME --federation` at three nodes, one of which approves by hand. */
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import type { Session } from "../../node/cli/common/session.ts";
+import { addDataset } from "../../node/cli/data/addDataset.ts";
+import { trainRegistered } from "../../node/cli/train/registered/trainRegistered.ts";
+import type { RpcClient } from "../../node/rpc/client.ts";
+import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
+import { runCli } from "../node/cli/cli.ts";
+import { Fleet } from "./fleet.ts";
+
+const description = {
+	name: "patients",
+	label: { kind: "class", column: "ill", classes: ["no", "yes"] },
+	features: {
+		scale: "symmetric",
+		columns: { age: { kind: "number", bounds: [30, 90] }, glucose: { kind: "number", bounds: [80, 180] } },
+	},
+};
+
+let fleet: Fleet;
+let output = "";
+
+beforeAll(async () => {
+	fleet = await Fleet.start(3, (index) => ({ policy: { autoApproveJobs: index < 2 } }));
+	output = join(fleet.base, "model");
+	await fleet.found();
+	for (const [index, node] of fleet.nodes.entries()) {
+		const random = seededRandomForTests(index + 1);
+		const rows = Array.from({ length: 1500 }, () => {
+			const [age, glucose] = [30 + 60 * random(), 80 + 100 * random()];
+			return `${age},${glucose},${(age - 60) / 60 + (glucose - 130) / 100 > 0 ? "yes" : "no"}\n`;
+		});
+		const path = join(node.directory, "patients.csv");
+		await writeFile(path, `age,glucose,ill\n${rows.join("")}`);
+		await addDataset(node.client, { name: "patients", path, description });
+	}
+});
+
+afterAll(() => fleet?.end());
+
+/** Returns a client that cuts every job to a few rounds. The command has no flag for that, and 100 take too long. */
+function inFewRounds(client: RpcClient): RpcClient {
+	const cut = (job: { training: object }) => ({ ...job, training: { ...job.training, rounds: 8 } });
+	const call = (method: never, params: { file?: string; spec?: { training: object } }) => {
+		const { file, spec } = params;
+		const job = {
+			...(file && { file: JSON.stringify(cut(JSON.parse(file))) }),
+			...(spec && { spec: cut(spec) }),
+		};
+		return client.call(method, { ...params, ...job } as never);
+	};
+	return { ...client, call } as RpcClient;
+}
+
+it.each([
+	[["--epsilon", "2", "--bounds", "age=0,110"], "cannot be used with option '--bounds"],
+	[["--epsilon", "90"], "charter does not allow this job"],
+])("refuses %j", async (flags, message) => {
+	const command = ["train", "--data", "patients", "--federation", ...flags];
+	const { stderr } = await runCli(["--data-dir", fleet.node(0).directory, ...command]);
+	expect(stderr).toContain(message);
+});
+
+it("makes a job without a unit protect the schema's persons", async () => {
+	const data = { set: "patients", description: { ...description, person: "patient" } };
+	const file = JSON.stringify({ data, model: { kind: "boosted_trees" }, privacy: { epsilon: 2 } });
+	const { cost } = await fleet.node(0).call("job.check", { file });
+	expect(cost?.promise).toMatchObject({ unit: "person" });
+});
+
+it("trains after one approval, within epsilon at every node, and exports the model", async () => {
+	const session = { out: { note: () => {} } } as unknown as Session;
+	const options = {
+		data: "patients",
+		federation: true,
+		epsilon: 2,
+		delta: 1e-6,
+		format: "onnx",
+		output,
+		force: false,
+	} as const;
+	const approver = fleet.node(2);
+	const [trained] = await Promise.all([
+		trainRegistered(session, inFewRounds(fleet.node(0).client), options),
+		approver
+			.until("a proposal", async () => (await approver.call("job.list", {})).jobs[0]?.id)
+			.then((job) => approver.call("job.approve", { job })),
+	]);
+	expect(trained).toMatchObject({ model: { kind: "explainable_boosting" }, participants: { length: 3 } });
+	expect(trained.accuracy).toBeGreaterThan(0.6);
+	expect(await readFile(join(output, "model-card.md"), "utf8")).toContain("patients");
+	for (const node of fleet.nodes) {
+		const [account] = (await node.call("budget.show", { dataset: "patients" })).budgets;
+		expect(account!.epsilonSpent).toBeGreaterThan(1.5);
+		expect(account!.epsilonSpent).toBeLessThanOrEqual(2);
+	}
+});

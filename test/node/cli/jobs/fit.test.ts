@@ -1,0 +1,42 @@
+import { Command } from "commander";
+import { expect, it } from "vitest";
+import { registerFit } from "../../../../node/cli/commands/fit.ts";
+import { createOutput } from "../../../../node/cli/common/output.ts";
+import type { Outcome, Session } from "../../../../node/cli/common/session.ts";
+
+const job = { id: "3f2a", state: "completed", spec: { analyses: [{ kind: "glm", family: "binomial" }] } };
+
+/** Runs `althing fit` against a node whose check has these notices. */
+async function ran(notices: readonly string[], ...flags: string[]) {
+	const called: string[] = [];
+	const answers: Record<string, object> = {
+		"data.show": { records: {} },
+		"job.check": { problems: [], notices },
+	};
+	const call = async (method: string) => {
+		called.push(method);
+		return answers[method] ?? job;
+	};
+	const ignored = { write: () => true };
+	const out = createOutput(false, { stdout: ignored, stderr: ignored });
+	const session = { out, client: async () => ({ call }) } as unknown as Session;
+	const program = new Command();
+	let outcome: Outcome | Error | undefined;
+	registerFit(program, (command, handler) =>
+		command.action(async () => {
+			outcome = await handler(session, command.args, command.opts() as never).catch((error: Error) => error);
+		}),
+	);
+	await program.parseAsync(["fit", "died ~ age", "--data", "icu", "--no-wait", ...flags], { from: "user" });
+	return { outcome, isSubmitted: called.includes("job.submit") };
+}
+
+it("spends no budget on a fit that the check warns about, unless forced", async () => {
+	const notices = ["Too few records."];
+	expect(await ran(notices, "--epsilon", "1")).toMatchObject({
+		outcome: { code: "job.not_submitted", facts: { notices } },
+		isSubmitted: false,
+	});
+	expect(await ran(notices, "--epsilon", "1", "--force")).toEqual({ outcome: 0, isSubmitted: true });
+	expect(await ran([], "--epsilon", "1")).toEqual({ outcome: 0, isSubmitted: true });
+});

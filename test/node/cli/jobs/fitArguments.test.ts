@@ -1,0 +1,73 @@
+import { expect, it } from "vitest";
+import { type FitOptions, fitSpecOf } from "../../../../node/cli/jobs/fitArguments.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+
+const number = (upper: number) => ({ kind: "number", bounds: [0, upper] });
+const description = {
+	name: "admissions",
+	label: { kind: "class", column: "died", classes: ["no", "yes"] },
+	features: {
+		scale: "none",
+		columns: {
+			age: number(110),
+			relapse: number(1),
+			smoker: { kind: "yes-no" },
+			stage: { kind: "category", values: ["<2", ">=2", "other"] },
+		},
+	},
+};
+
+function specOf(formula: string, options: Partial<FitOptions> = {}, hasPerson = false) {
+	return fitSpecOf(formula, { data: "admissions", name: "fit", ...options }, hasPerson);
+}
+
+function resolved(formula: string, options: Partial<FitOptions> = {}) {
+	return resolveSpecification(
+		checkAnyJob({ ...specOf(formula, options), data: { set: "admissions", description } }),
+	);
+}
+
+it.each([
+	["died ~ age", { family: "binomial" }],
+	["smoker ~ age", { family: "binomial" }],
+	["relapse ~ age", { family: "binomial" }],
+	["age > 65 ~ smoker", { family: "binomial" }],
+	["age ~ smoker", { family: "gaussian" }],
+	["I(age / 110) ~ smoker", { family: "gaussian" }],
+	[" Surv (age, died) ~ smoker", { kind: "cox" }],
+])("chooses the model of %s, and resolves it only once", (formula, analysis) => {
+	const job = resolved(formula);
+	expect(job).toMatchObject({ privacy: { mechanism: "none" }, analyses: [analysis] });
+	expect(resolveSpecification(job)).toEqual(job);
+});
+
+it("keeps a stated family, and refuses an outcome that fits none", () => {
+	expect(resolved("died ~ age", { family: "gaussian" })).toMatchObject({
+		analyses: [{ family: "gaussian" }],
+	});
+	expect(() => resolved("stage ~ age")).toThrow("two values");
+	expect(() => resolved("died ~ age", { family: "cox" })).toThrow("Surv(time, event)");
+	expect(() => resolved("Surv(age, died) ~ smoker", { family: "binomial" })).toThrow("Surv");
+});
+
+it("passes on the options, and protects persons if the schema names them", () => {
+	const model = { weights: "age", errors: "robust", ridge: 0 };
+	const options = { ...model, reference: ["stage=>=2"], where: ["age > 17"], epsilon: 2 };
+	expect(specOf("died ~ stage", options, true)).toStrictEqual({
+		name: "fit",
+		technique: "study",
+		data: { set: "admissions", where: "age > 17" },
+		privacy: { mechanism: "distributed_gaussian", epsilon: 2, unit: "person" },
+		analyses: [{ kind: "glm", formula: "died ~ stage", ...model, reference: { stage: ">=2" } }],
+	});
+});
+
+it.each<[Partial<FitOptions>, string]>([
+	[{ delta: 1e-6 }, "require --epsilon"],
+	[{ rowsPerPerson: 2 }, "require --epsilon"],
+	[{ horizon: 5 }, "requires a survival model"],
+	[{ reference: ["stage"] }, "column=level"],
+	[{ reference: ["stage=a", "stage=b"] }, "twice"],
+])("refuses %o", (options, message) => {
+	expect(() => specOf("died ~ age", options)).toThrow(message);
+});

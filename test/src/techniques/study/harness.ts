@@ -1,0 +1,189 @@
+/**
+ * Runs one analysis in one process, through the encoding, clipping and noise that nodes use. Only the masks are left
+ * out. Unlike a node, it rethrows every error of the analysis. Benchmarks use it too, so it does not import vitest.
+ */
+import type { FillWords } from "../../../../src/privacy/samplers/randomWords.ts";
+import { type GaussianSampler, tableGaussian } from "../../../../src/privacy/samplers/tableGaussian.ts";
+import type {
+	ExactAnalysis,
+	ExactSum,
+	NoisedSum,
+	PrivateAnalysis,
+	RowWeights,
+	Steps,
+} from "../../../../src/techniques/study/contract/analysis.ts";
+import type {
+	StudyColumn,
+	StudySetting,
+	StudyTable,
+} from "../../../../src/techniques/study/contract/table.ts";
+import { exactRequests } from "../../../../src/techniques/study/rounds/exactSums.ts";
+import { type AnalysisNoise, noisedRequests } from "../../../../src/techniques/study/rounds/noisedSums.ts";
+import { calibrateStudy, planNoise } from "../../../../src/techniques/study/rounds/noisePlan.ts";
+import type { Requests } from "../../../../src/techniques/study/rounds/request.ts";
+import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
+import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
+
+/** A column with one code per row: a number, 0 or 1, or the index of a level. NaN is a missing value. */
+export type FilledColumn = StudyColumn & { readonly values: ArrayLike<number> };
+
+export interface Split {
+	/** The number of participants. The default is 3. */
+	readonly sites?: number;
+	/** Returns a row's participant. By default, rows or persons are dealt out in turn. */
+	readonly siteOf?: (row: number) => number;
+	/** One person id per row. */
+	readonly persons?: ArrayLike<number>;
+}
+
+/** Splits pooled columns among participants. Values are clamped to their bounds, as at a node. */
+export function splitStudy(
+	filled: readonly FilledColumn[],
+	{ sites = 3, persons, siteOf = (row) => (persons?.[row] ?? row) % sites }: Split = {},
+): { readonly setting: StudySetting; readonly tables: StudyTable[] } {
+	const columns = filled.map(({ values: _, ...column }) => column as StudyColumn);
+	const rowsAt = Array.from({ length: sites }, (): number[] => []);
+	for (let row = 0; row < (filled[0]?.values.length ?? 0); row++) rowsAt[siteOf(row)]!.push(row);
+	const tables = rowsAt.map((rows, site) => {
+		if (persons !== undefined) rows.sort((a, b) => persons[a]! - persons[b]!);
+		const codesOf = (name: string) => {
+			const { values } = filled.find((column) => column.name === name)!;
+			return (row: number) => values[rows[row]!]!;
+		};
+		const personStarts = persons && startsOf(rows.map((row) => persons[row]!));
+		return studyTable({ rows: rows.length, personStarts, codesOf }, columns, site);
+	});
+	const organizations = tables.map((_, site) => `site-${site}`);
+	return { setting: { columns, hasPersons: persons !== undefined, organizations }, tables };
+}
+
+function startsOf(sortedIds: readonly number[]): Uint32Array {
+	const starts = sortedIds.flatMap((id, row) => (id === sortedIds[row - 1] ? [] : [row]));
+	return Uint32Array.from([...starts, sortedIds.length]);
+}
+
+interface Observed {
+	/** Is called with each sum and its total, as the analysis receives it. */
+	readonly onSum?: (name: string, totals: Float64Array) => void;
+}
+
+/** @param options `weights` are the `rowWeights` in the result of a propensity analysis */
+export function runExact<Result>(
+	analysis: ExactAnalysis<Result>,
+	tables: readonly StudyTable[],
+	options: Observed & { readonly weights?: RowWeights | undefined } = {},
+): Result {
+	const errors: unknown[] = [];
+	const watched = (sum: ExactSum) => ({
+		...sum,
+		local: recording((table: StudyTable) => sum.local(table), errors),
+	});
+	const steps = (weights?: RowWeights) => mapped(analysis.steps(weights), watched, options);
+	const { maxSums, maxLength } = analysis;
+	const requests = exactRequests({ maxSums, maxLength, steps }, tables.length, options.weights);
+	return run(requests, tables, seededWordsForTests(1), errors);
+}
+
+export interface PrivateRun extends Observed {
+	readonly epsilon: number;
+	/** This analysis's share of the study's mu². The default is all of it. */
+	readonly budgetShare?: number;
+	/** The default is 1e-6. */
+	readonly delta?: number;
+	readonly seed: number;
+}
+
+/** The noise is that of k participants, each of which may subtract its own share. */
+export function runPrivate<Result>(
+	analysis: PrivateAnalysis<Result>,
+	tables: readonly StudyTable[],
+	options: PrivateRun,
+): Result {
+	const errors: unknown[] = [];
+	const watched = (sum: NoisedSum) => ({
+		...sum,
+		local: recording((table: StudyTable) => recording(sum.local(table), errors), errors),
+	});
+	const steps = (mu: number) => mapped(analysis.steps(mu), watched, options);
+	const { shares, maxLength } = analysis;
+	const requests = noisedRequests(
+		{ shares, maxLength, steps },
+		noiseOf(analysis, tables, options),
+		samplerOf,
+	);
+	return run(requests, tables, seededWordsForTests(options.seed), errors);
+}
+
+const multipliers = new Map<string, number>();
+const samplers = new Map<number, GaussianSampler>();
+
+/** Returns the plan that {@link runPrivate} uses, including the `mu` that `foresee` would get. */
+export function noiseOf(
+	{ shares, maxLength }: Pick<PrivateAnalysis<unknown>, "shares" | "maxLength">,
+	tables: readonly StudyTable[],
+	{ epsilon, delta = 1e-6, budgetShare = 1 }: Omit<PrivateRun, "seed">,
+): AnalysisNoise {
+	const key = `${epsilon} ${delta}`;
+	if (!multipliers.has(key)) multipliers.set(key, calibrateStudy({ epsilon, delta }));
+	const units = Math.max(...tables.map(({ unitStarts }) => unitStarts.length));
+	const who = {
+		participants: tables.length,
+		minimumSurvivors: tables.length,
+		corruption: 0,
+		largestSize: 2 ** Math.ceil(Math.log2(units)),
+	};
+	return planNoise(
+		[{ shares, maxLength, budgetWeight: 1 }],
+		multipliers.get(key)! / Math.sqrt(budgetShare),
+		who,
+	).analyses[0]!;
+}
+
+function samplerOf(sigma: number): GaussianSampler {
+	if (!samplers.has(sigma)) samplers.set(sigma, tableGaussian(sigma));
+	return samplers.get(sigma)!;
+}
+
+function run<Result>(
+	requests: Requests<Result>,
+	tables: readonly StudyTable[],
+	random: FillWords,
+	errors: readonly unknown[],
+): Result {
+	let step = requests.next();
+	while (!step.done) {
+		const total = new Uint32Array(step.value.length);
+		for (const table of tables) {
+			const { words } = step.value.encode(table, random);
+			for (let i = 0; i < total.length; i++) total[i]! += words[i]!;
+		}
+		if (errors.length > 0) throw errors[0];
+		step = requests.next(total);
+	}
+	return step.value;
+}
+
+function* mapped<Sum extends { readonly name: string }, Result>(
+	steps: Steps<Sum, Result>,
+	watched: (sum: Sum) => Sum,
+	{ onSum }: Observed,
+): Steps<Sum, Result> {
+	let step = steps.next();
+	while (!step.done) {
+		const totals = yield watched(step.value);
+		onSum?.(step.value.name, totals);
+		step = steps.next(totals);
+	}
+	return step.value;
+}
+
+function recording<Args extends unknown[], Value>(call: (...args: Args) => Value, errors: unknown[]) {
+	return (...args: Args): Value => {
+		try {
+			return call(...args);
+		} catch (error) {
+			errors.push(error);
+			throw error;
+		}
+	};
+}

@@ -1,0 +1,206 @@
+import fc from "fast-check";
+import { afterEach, describe, expect, test } from "vitest";
+import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/gaussian.ts";
+import { type Mechanism, setRecorder } from "../../../../src/privacy/mechanisms/recording.ts";
+import type { ExactSum, NoisedSum } from "../../../../src/techniques/study/contract/analysis.ts";
+import { preciseGrid } from "../../../../src/techniques/study/rounds/exactGrids.ts";
+import { exactRequests } from "../../../../src/techniques/study/rounds/exactSums.ts";
+import { noisedRequests } from "../../../../src/techniques/study/rounds/noisedSums.ts";
+import { planNoise } from "../../../../src/techniques/study/rounds/noisePlan.ts";
+import type { Request } from "../../../../src/techniques/study/rounds/request.ts";
+import { noiseOf, runExact, runPrivate, splitStudy } from "./harness.ts";
+
+const tablesOf = (rows: number, sites = 3) =>
+	splitStudy([{ name: "x", kind: "number", bounds: [0, 1], values: new Float64Array(rows) }], { sites })
+		.tables;
+
+/** An analysis that returns the total of one value per participant. */
+function totalOf(values: readonly number[], span: ExactSum["span"], sums = 1, more: Partial<ExactSum> = {}) {
+	const sum: ExactSum = {
+		name: "sum",
+		length: 1,
+		span,
+		...more,
+		local: (t) => Float64Array.of(values[t.organization]!),
+	};
+	return {
+		maxSums: sums,
+		maxLength: 1,
+		*steps() {
+			let total = 0;
+			for (let i = 0; i < sums; i++) total = ((yield sum) as Float64Array)[0]!;
+			return total;
+		},
+	};
+}
+
+function oneNoisedSum(length: number, bound: number, local: NoisedSum["local"]) {
+	return {
+		shares: [1],
+		maxLength: length,
+		*steps(mu: number) {
+			return { mu, totals: (yield { name: "sum", length, bound, local }) as Float64Array };
+		},
+	};
+}
+
+const refusal = (code: string) => expect.objectContaining({ code });
+
+describe("an exact sum", () => {
+	const tables = tablesOf(3);
+
+	test("is within its resolution, after repetitions if necessary", () => {
+		const value = fc.double({ min: -1e6, max: 1e6, noNaN: true });
+		fc.assert(
+			fc.property(fc.tuple(value, value, value), (values) => {
+				const span = Math.max(1, 16 * Math.max(...values.map(Math.abs)));
+				const error = runExact(totalOf(values, 1), tables) - (values[0] + values[1] + values[2]);
+				expect(Math.abs(error)).toBeLessThan((5 * span) / 2 ** 31);
+			}),
+			{ seed: 1 },
+		);
+	});
+
+	test("that is precise resolves what is left when the participants' values cancel", () => {
+		const large = fc.double({ min: -1e9, max: 1e9, noNaN: true });
+		fc.assert(
+			fc.property(large, fc.double({ min: -1, max: 1, noNaN: true }), (value, rest) => {
+				const precise = { ...totalOf([value, -value, rest], 1e9, 1, { precise: true }), maxLength: 2 };
+				expect(Math.abs(runExact(precise, tables) - rest)).toBeLessThan((5 * 1e9) / 2 ** 46);
+			}),
+			{ seed: 5 },
+		);
+		const factors: number[] = [];
+		const wide = totalOf([-16, -16, -16], 1, 1, { precise: true, widened: (factor) => factors.push(factor) });
+		expect([runExact({ ...wide, maxLength: 2 }, tables), factors]).toEqual([-48, [16]]);
+		expect(() => runExact(wide, tables)).toThrow(refusal("study.failed"));
+	});
+
+	test.each([2, 3, 4, 31, 64, 1000])("that is precise survives the extreme blurs of %i participants", (k) => {
+		const grid = preciseGrid(Float64Array.of(1), k);
+		for (const draw of [0, 2 ** 32 - 1])
+			for (const value of [-1, -0.123456789, 1e-13, 1]) {
+				const words = new Uint32Array(2);
+				grid.write(Float64Array.of(value), words, (blurs) => blurs.fill(draw));
+				const total = grid.totalOf(
+					words.map((word) => word * k),
+					0,
+				);
+				expect(Math.abs(total - k * value)).toBeLessThan(k ** 2 / 2 ** 46);
+			}
+	});
+
+	test("that is precise hardly reveals how its total is split", () => {
+		const [k, blur, step] = [64, 512, 64 / 2 ** 30];
+		/** Draws every blur, in quarters of a coarse step. */
+		const coarseWords = (value: number) => {
+			const words = new Uint32Array(8 * blur);
+			const spans = new Float64Array(4 * blur).fill(1);
+			preciseGrid(spans, k).write(
+				spans.map(() => value),
+				words,
+				(blurs) => blurs.set(blurs.map((_, i) => i * 2 ** 14)),
+			);
+			return new Int32Array(words.buffer, 0, spans.length);
+		};
+		const chances = new Float64Array(4 * blur);
+		const add = (value: number, sign: number) => {
+			const others = coarseWords(-value);
+			for (const own of coarseWords(value))
+				for (const other of others) chances[2 * blur + own + other]! += sign / others.length ** 2;
+		};
+		add(0, 1);
+		add(1000.5 * step, -1);
+		// With random rounding alone, these two splits would have the distance 1/2.
+		expect(chances.reduce((sum, gap) => sum + Math.abs(gap) / 2, 0)).toBeLessThanOrEqual(1 / blur ** 2);
+	});
+
+	test("does not wrap around when everyone is at the span", () => {
+		expect(runExact(totalOf([7, 7, 7], 7), tables)).toBe(21);
+		expect(runExact(totalOf([-7, -7, -7], 7), tables)).toBe(-21);
+	});
+
+	test("of counts is exact up to the ring's size, and refused beyond it", () => {
+		const most = (2 ** 32 - 1) / 3;
+		expect(runExact(totalOf([most, most, most], "counts"), tables)).toBe(2 ** 32 - 1);
+		for (const bad of [most + 1, -1, 0.5])
+			expect(() => runExact(totalOf([bad, 0, 0], "counts"), tables)).toThrow(refusal("study.overflow"));
+	});
+
+	test("is repeated a bounded number of times", () => {
+		expect(runExact(totalOf([2 ** 32, 0, 0], 1, 4), tables)).toBe(2 ** 32);
+		expect(() => runExact(totalOf([2 ** 32, 0, 0], 1, 5), tables)).toThrow(refusal("study.overflow"));
+		for (const bad of [2 ** 32 + 1, Number.NaN, Number.POSITIVE_INFINITY])
+			expect(() => runExact(totalOf([bad, 0, 0], 1), tables)).toThrow(refusal("study.overflow"));
+	});
+
+	test("is replaced by random words, flag included, at a participant that overflows", () => {
+		const request = exactRequests(totalOf([2, 1, 0], 1), 3).next().value as Request;
+		const wordsAt = (site: number) => [...request.encode(tables[site]!, (words) => words.fill(77)).words];
+		expect(wordsAt(0)).toEqual([77, 77]);
+		expect(wordsAt(1)).toEqual([715_827_882, 0]);
+	});
+
+	test("is refused beyond the analysis's own limits", () => {
+		const analysis = totalOf([1, 1, 1], 1, 2);
+		expect(() => runExact({ ...analysis, maxSums: 1 }, tables)).toThrow(refusal("study.too_many_sums"));
+		expect(() => runExact({ ...analysis, maxLength: 0 }, tables)).toThrow(refusal("study.failed"));
+		expect(() => runExact(totalOf([1, 1, 1], Number.NaN), tables)).toThrow(refusal("study.failed"));
+	});
+});
+
+describe("a noised sum", () => {
+	afterEach(() => setRecorder(undefined));
+
+	test("moves by at most its declared sensitivity, whatever a unit's vector holds", () => {
+		const calls: { mechanism: Mechanism; input: number[] }[] = [];
+		setRecorder({
+			mechanism: (mechanism, input, draw) => {
+				calls.push({ mechanism, input: Array.from(input) });
+				return draw();
+			},
+			sample: () => new Int32Array(0),
+		});
+		const coordinate = fc.oneof(fc.double(), fc.double({ min: -2, max: 2 }));
+		const vectors = fc.array(fc.array(coordinate, { minLength: 6, maxLength: 6 }), { minLength: 1 });
+		const sampler = { sigma: 4, totalVariationDistance: 0, fill() {}, forEachBlock() {} };
+		const size = fc.constantFrom(1, 1e3, 3e8);
+		fc.assert(
+			fc.property(vectors, fc.constantFrom(1e-100, 1, 1e100), size, (units, bound, largestSize) => {
+				const analysis = oneNoisedSum(6, bound, () => (start, _, vector) => {
+					vector.set(units[start]!);
+					if (Object.is(vector[0], -0)) throw new Error("an analysis failed on this record");
+				});
+				const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize };
+				const [noise] = planNoise([{ ...analysis, budgetWeight: 1 }], 20, who).analyses;
+				const request = noisedRequests(analysis, noise!, () => sampler).next().value as Request;
+				for (const rows of [units.length, units.length - 1]) request.encode(tablesOf(rows, 1)[0]!);
+				const [whole, less] = calls.splice(0);
+				const distance = Math.hypot(...whole!.input.map((value, i) => value - less!.input[i]!));
+				expect(distance).toBeLessThanOrEqual(whole!.mechanism.sensitivity);
+			}),
+			{ seed: 2, numRuns: 300 },
+		);
+	});
+
+	test("has the noise that mu states, which is that of all three shares", () => {
+		const analysis = oneNoisedSum(20_000, 5, () => () => {});
+		const { mu, totals } = runPrivate(analysis, tablesOf(3), { epsilon: 2, seed: 3 });
+		const deviation = Math.sqrt(totals.reduce((sum, total) => sum + total * total, 0) / totals.length);
+		expect(deviation / (5 / mu)).toBeCloseTo(1, 1);
+		expect(1 / mu / gaussianNoiseMultiplier(2, 0.99e-6)).toBeCloseTo(Math.sqrt(3 / 2), 2);
+	});
+
+	test.each([500, 1_000_000])("adds %i clipped records without wrapping or losing precision", (rows) => {
+		const analysis = oneNoisedSum(2, 2, () => (_, __, vector) => {
+			vector[0] = -30;
+			vector[1] = 1e-2;
+		});
+		const tables = tablesOf(rows);
+		const { mu, totals } = runPrivate(analysis, tables, { epsilon: 2, seed: 4 });
+		expect(Math.abs(totals[0]! + 2 * rows)).toBeLessThan(8 / mu);
+		expect(Math.abs(totals[1]! - rows / 1500)).toBeLessThan(8 / mu);
+		const wide = noiseOf({ shares: [0.01, 0.99], maxLength: 400 }, tables, { epsilon: 2 });
+		expect(wide.sensitivity / wide.scale).toBeLessThan(1.03);
+	});
+});

@@ -1,0 +1,104 @@
+/** A completed job's report: its sections with their figures, its methods, and the downloads. */
+
+import type { PrintedTable } from "../../../src/jobs/results/presentation.ts";
+import { JOB_REPORT_FORMATS, type JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import { Download, Failure, Notice, Section } from "../../components/index.ts";
+import { call } from "../../rpc/call.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { Figure } from "./Figure.tsx";
+import type { Job } from "./rounds.ts";
+
+/** A wide model has ten pages of curves, which would bury the rest of the page. */
+const OPEN_FIGURES = 2;
+
+export function Report({ job }: { readonly job: Job }) {
+	const query = useQuery("job.figures", { job: job.id }, { once: true });
+	const { sections = [], methods } = job.presentation?.result ?? {};
+	const figuresOf = (section: number | undefined) =>
+		(query.data?.figures ?? []).flatMap((figure, at) =>
+			figure.section === section
+				? [<Figure key={figure.title} figure={figure} name={`${job.name}-figure-${at + 1}`} />]
+				: [],
+		);
+	const general = figuresOf(undefined);
+	const downloads = JOB_REPORT_FORMATS.map((format) => (
+		<Download key={format} file={() => reportFile(job.id, format)}>
+			{format.toUpperCase()}
+		</Download>
+	));
+	return (
+		<>
+			<Section title="Report" description="Tables, figures and methods in one file." actions={downloads}>
+				<Failure error={query.error} />
+				{general.slice(0, OPEN_FIGURES)}
+				{general.length > OPEN_FIGURES && (
+					<details>
+						<summary>More figures</summary>
+						<div class="stack">{general.slice(OPEN_FIGURES)}</div>
+					</details>
+				)}
+			</Section>
+			{sections.map(({ title, summary, warnings, tables, notes }, at) => (
+				<Section key={title} title={title} description={summary.join(" ")}>
+					{warnings.map(({ message }) => (
+						<Notice key={message} tone="warning">
+							{message}
+						</Notice>
+					))}
+					{figuresOf(at)}
+					{tables.map((table) => (
+						<Printed key={table.title} table={table} label={`${title}: ${table.title}`} />
+					))}
+					{notes.length > 0 && <p class="muted">{notes.join(" ")}</p>}
+				</Section>
+			))}
+			{methods && (
+				<Section title="Methods">
+					{methods.map((paragraph) => (
+						<p key={paragraph} class="job-methods">
+							{paragraph}
+						</p>
+					))}
+				</Section>
+			)}
+		</>
+	);
+}
+
+async function reportFile(job: string, format: JobReportFormat) {
+	const { name, base64 } = await call("job.report", { job, format });
+	return { name, content: Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0)) };
+}
+
+/** The order of the rows has a meaning, so the table cannot be sorted or paged. */
+function Printed({ table, label }: { readonly table: PrintedTable; readonly label: string }) {
+	const indented = new Set(table.indented);
+	const columns = [...table.columns.keys()];
+	return (
+		// biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be in reach of the keyboard (WCAG 2.1.1)
+		<section class="scroll" tabIndex={0} aria-label={label}>
+			<table class="job-printed">
+				<caption>{table.title}</caption>
+				<thead>
+					<tr>
+						{columns.map((at) => (
+							<th key={at} scope="col">
+								{table.columns[at]}
+							</th>
+						))}
+					</tr>
+				</thead>
+				<tbody>
+					{[...table.rows.entries()].map(([row, cells]) => (
+						<tr key={row} class={indented.has(row) ? "indented" : ""}>
+							<th scope="row">{cells[0]}</th>
+							{columns.slice(1).map((at) => (
+								<td key={at}>{cells[at]}</td>
+							))}
+						</tr>
+					))}
+				</tbody>
+			</table>
+		</section>
+	);
+}
