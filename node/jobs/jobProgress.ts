@@ -190,6 +190,8 @@ export class JobProgress {
 		// A completed job is reopened only to serve its model, so later failures do not change its state.
 		if (states.of(job.jobId) === "completed" && state !== "completed") return;
 		const ends = isEnd(state) && states.of(job.jobId) !== state;
+		// The state takes effect before it is written. A job that stayed queued meanwhile could get a slot and start again.
+		if (isEnd(state)) slots.leave(job.jobId);
 		await Promise.all([
 			ends && entries.ended(job, { state, code: cause.code }, cause.caller),
 			states.set(job, state, reason),
@@ -199,7 +201,6 @@ export class JobProgress {
 			this.#forget(job.jobId);
 			this.#diverged.progressed(job.jobId);
 			departures.forget(job.jobId);
-			slots.leave(job.jobId);
 			onEnded(job);
 		}
 		await keeping.job(job, state, state === "completed" ? new Date().toISOString() : undefined);
