@@ -1,0 +1,45 @@
+/**
+ * The rules that let a fast session reveal self seeds before the decision. They are pure functions, so that tests
+ * can explore them together with the signing rules of consensus.
+ *
+ * The sum of a fast session opens only with the seed of every honest member of the session. A member that
+ * finalized iteration 0 never skips it. If the session holds a quorum q and all its honest members finalized, at
+ * most n - q + f < q members can still skip, so no other value can be decided.
+ */
+import { type Electorate, quorum } from "../../decision/electorate.ts";
+import type { Own } from "../../decision/rules.ts";
+import { smallestRoster } from "../cohort/cohort.ts";
+
+/** Every member of a fast session sends its statements to every other. */
+export const MAX_FAST_MEMBERS = 32;
+
+/**
+ * t = q - f, the number of shares that rebuild a self seed. The voters of a notarized proposal include that many
+ * honest holders.
+ * @throws AlthingError `decision.electorate`
+ */
+export function shareThreshold(electorate: Electorate): number {
+	return quorum(electorate) - electorate.corruption;
+}
+
+/**
+ * Whether this many members of the electorate may run a fast session. They must form a quorum, and the corrupt
+ * ones must hold fewer than t shares, which means n >= 3f. The caller checks `minimumSurvivors`.
+ * @throws AlthingError `decision.electorate`
+ */
+export function canRunFast(electorate: Electorate, memberCount: number): boolean {
+	return (
+		memberCount >= smallestRoster(quorum(electorate)) &&
+		memberCount <= Math.min(electorate.members.length, MAX_FAST_MEMBERS) &&
+		shareThreshold(electorate) > electorate.corruption
+	);
+}
+
+/**
+ * Whether a member may reveal its own self seed before it knows the decision. Shares always wait for the decision.
+ * @param own its durable statements in iteration 0, and in no other iteration
+ * @param heldValue the hex hash of a value that names the fast proposal that it holds, if it holds one
+ */
+export function mayRevealSeed(own: Own, heldValue: string | undefined): boolean {
+	return heldValue !== undefined && own.final === heldValue;
+}
