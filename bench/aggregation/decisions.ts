@@ -4,6 +4,13 @@
  */
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { Contest } from "../../testnet/simulate/decisions/contest.ts";
+import {
+	allSessions,
+	exploreSeeds,
+	isAdmitted,
+	type SeedSetting,
+	UNSAFE_REVEALS,
+} from "../../testnet/simulate/decisions/earlySeeds.ts";
 import { decideInPairs } from "../../testnet/simulate/decisions/encounters.ts";
 import { exploreOrders } from "../../testnet/simulate/decisions/messageOrders.ts";
 import {
@@ -83,6 +90,41 @@ function rules(): Table[] {
 		{ title: "the same sorted by iteration", rows: sorted },
 		{ title: "all restart from such a set with their journals only", rows: journals },
 	];
+}
+
+function seeds(): Table[] {
+	const sessions = [4, 5, 6, 7].flatMap(allSessions);
+	const admitted = sessions.filter(isAdmitted);
+	const hasRoom = ({ members, corrupt }: SeedSetting) => members >= 3 * corrupt;
+	const small = sessions.filter((one) => hasRoom(one) && !isAdmitted(one));
+	const variants: Record<string, readonly SeedSetting[]> = {
+		"as in the product": admitted,
+		...Object.fromEntries(
+			Object.entries(UNSAFE_REVEALS).map(([name, reveals]) => [
+				`seed with ${name}`,
+				admitted.map((one) => ({ ...one, reveals })),
+			]),
+		),
+		"session smaller than q": small,
+		"the same, but outsiders do not vote for it": small.map((one) => ({ ...one, outsidersVote: false })),
+		"n < 3f, all in the session": sessions.filter((one) => !hasRoom(one) && one.inSession === one.members),
+	};
+	const rows = Object.entries(variants).map(([variant, settings]) => {
+		const all = settings.map((setting) => ({ ...setting, ...exploreSeeds(setting) }));
+		const broken = all.filter(({ violation }) => violation !== undefined);
+		const first = broken.find(({ corrupt }) => corrupt > 0);
+		return {
+			variant,
+			settings: all.length,
+			"ways to sign": all.reduce((sum, { states }) => sum + states, 0),
+			"opens early in": all.filter(({ opensEarly }) => opensEarly).length,
+			"unsafe in": broken.length,
+			example: first
+				? `n ${first.members}, f ${first.corrupt}, session of ${first.inSession}: ${first.violation}`
+				: "none",
+		};
+	});
+	return [{ title: "fast sessions of 4 to 7 members: can a sum open and another be decided?", rows }];
 }
 
 function orders(worlds: number): Table[] {
@@ -202,7 +244,7 @@ function size(): Table[] {
 	return [{ title: "Traffic until all members know the decision", rows }];
 }
 
-const PARTS = ["rules", "orders", "runs", "delays", "size"] as const;
+const PARTS = ["rules", "seeds", "orders", "runs", "delays", "size"] as const;
 
 export const decisions: Bench<{
 	readonly part: string;
@@ -219,10 +261,11 @@ export const decisions: Bench<{
 	libraries: [],
 	notes: [
 		"Corrupt members see everything, sign everything and equivocate, even after the network stabilizes.",
+		"An example lists the certificates of each iteration: a is the fast sum notarized, b another value, s a skip, and ! a decision.",
 		"Once the network is stable, messages arrive within 0.1 s. A run may take one iteration more than it has faulty members, plus one that was already disrupted.",
 	],
 	run: async ({ part, runs: [count = 0], worlds: [limit = 0] }) => {
-		const tables = { rules, orders: () => orders(limit), runs: () => runs(count), delays, size };
+		const tables = { rules, seeds, orders: () => orders(limit), runs: () => runs(count), delays, size };
 		return PARTS.filter((name) => part === "all" || part === name).flatMap((name) => tables[name]());
 	},
 };

@@ -16,6 +16,8 @@ import {
 
 const VALUES = ["a", "b"] as const;
 type Value = (typeof VALUES)[number];
+/** Every set of values that one iteration could notarize, including the one that a quorum rules out. */
+export const NOTARIZATIONS: readonly (readonly Value[])[] = [[], ["a"], ["b"], ["a", "b"]];
 
 export interface StatementSetting {
 	readonly members: number;
@@ -36,20 +38,20 @@ export interface StatementSets {
 }
 
 /** Certificates of one iteration. */
-interface Layer {
+export interface Layer {
 	readonly notarized: readonly Value[];
 	readonly skipped: boolean;
 	readonly final: readonly Value[];
 }
 
-function provenBy(layers: readonly Layer[]): Proven {
+export function provenBy(layers: readonly Layer[]): Proven {
 	return {
 		notarized: (iteration, value) => layers[iteration]?.notarized.includes(value as Value) === true,
 		skipped: (iteration) => layers[iteration]?.skipped === true,
 	};
 }
 
-function describe(layers: readonly Layer[]): string {
+export function describe(layers: readonly Layer[]): string {
 	return layers
 		.map(
 			({ notarized, skipped, final }) =>
@@ -86,7 +88,7 @@ function additions(rules: Rules, own: Own, proven: Proven, iteration: number): n
 	return next.map(digitOf);
 }
 
-function layerOf(owns: readonly Own[], corrupt: number, quorum: number): Layer {
+export function layerOf(owns: readonly Own[], corrupt: number, quorum: number): Layer {
 	const isProven = (test: (own: Own) => boolean) => owns.filter(test).length + corrupt >= quorum;
 	return {
 		notarized: VALUES.filter((value) => isProven(({ vote }) => vote === value)),
@@ -151,7 +153,7 @@ export function exploreStatements(
 }
 
 /** Returns every combination that one member can legally sign in an iteration. */
-function reachableOwns(rules: Rules, proven: Proven, iteration: number): Own[] {
+export function reachableOwns(rules: Rules, proven: Proven, iteration: number): Own[] {
 	const found = new Set([digitOf(NOTHING_SIGNED)]);
 	for (const digit of found)
 		for (const next of additions(rules, OWNS[digit] as Own, proven, iteration)) found.add(next);
@@ -159,13 +161,22 @@ function reachableOwns(rules: Rules, proven: Proven, iteration: number): Own[] {
 }
 
 /** Every choice of `count` elements, with repetition, regardless of order. */
-function* combinations<T>(from: readonly T[], count: number, first = 0): Generator<T[]> {
+export function* combinations<T>(from: readonly T[], count: number, first = 0): Generator<T[]> {
 	if (count === 0) {
 		yield [];
 		return;
 	}
 	for (let next = first; next < from.length; next++)
 		for (const rest of combinations(from, count - 1, next)) yield [from[next] as T, ...rest];
+}
+
+/** Describes the votes that the rules allow after these iterations, which is all that they ask of the past. */
+export function votableAfter(rules: Rules, layers: readonly Layer[]): string {
+	const proven = provenBy(layers);
+	const may = VALUES.map((value) =>
+		[true, false].map((judged) => rules.mayVote(NOTHING_SIGNED, proven, layers.length, value, () => judged)),
+	);
+	return JSON.stringify(may);
 }
 
 /**
@@ -181,18 +192,13 @@ export function exploreByIteration(setting: StatementSetting): StatementSets {
 	let states = 0;
 	/** Returns the next iteration's certificates for each way that the honest members can sign in it. */
 	const next = (layers: readonly Layer[]): readonly Layer[] => {
-		const i = layers.length;
-		const before = provenBy(layers);
-		const may = VALUES.map((value) =>
-			[true, false].map((judged) => rules.mayVote(NOTHING_SIGNED, before, i, value, () => judged)),
-		);
-		const key = JSON.stringify(may);
+		const key = votableAfter(rules, layers);
 		const earlier = remembered.get(key);
 		if (earlier !== undefined) return earlier;
 		const found = new Map<string, Layer>();
-		for (const assumed of [[], ["a"], ["b"], ["a", "b"]] as Value[][]) {
+		for (const assumed of NOTARIZATIONS) {
 			const proven = provenBy([...layers, { notarized: assumed, skipped: false, final: [] }]);
-			for (const owns of combinations(reachableOwns(rules, proven, i), members - corrupt)) {
+			for (const owns of combinations(reachableOwns(rules, proven, layers.length), members - corrupt)) {
 				states++;
 				const layer = layerOf(owns, corrupt, quorum);
 				// A value can be finalized only if this iteration's votes notarize it.
