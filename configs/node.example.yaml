@@ -14,7 +14,7 @@ network:
   bootstrap: [] # addresses of any members, e.g. [/dns4/node.example.net/tcp/4001]
   limits:
     maximumPayloadMiB: 128
-    payloadsInMemory: 8
+    payloadsInMemory: 32
     payloadMemoryMiB: 192
     messagesPerSecond: 1000
     megabytesPerSecond: 256

@@ -16,6 +16,8 @@ const OLDEST_PROTOCOL_VERSION = 4;
 const NODE_CAPABILITIES = [
 	// The node tells its operator about a job that it cannot read, so it is sent such proposals.
 	"upgrade-notices",
+	// The node takes a payload on the control stream, its first bytes without a grant, and its message right behind.
+	"payloads-ahead",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

@@ -48,7 +48,7 @@ const limits = z
 			.int()
 			.min(1)
 			.max(256)
-			.default(8)
+			.default(32)
 			.describe("The maximum number of payloads received concurrently."),
 		payloadMemoryMiB: z
 			.int()

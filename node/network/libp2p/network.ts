@@ -7,7 +7,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { SPOKEN } from "../../../protocols/version.ts";
 import { buildId } from "../../build.ts";
-import { checkName, checkPacket, Handlers, type Openness, tooLarge } from "../channels.ts";
+import { checkName, checkPacket, Handlers, type Openness } from "../channels.ts";
 import type {
 	AnnouncementHandler,
 	Network,
@@ -31,24 +31,24 @@ import { TrafficMeter } from "./limits/traffic.ts";
 import { Heartbeat } from "./links/heartbeat.ts";
 import { type Hello, readRefusal, VersionMismatch } from "./links/hello.ts";
 import { Link, unreachable } from "./links/link.ts";
+import { MessageSender, requireRoom } from "./links/messageSender.ts";
 import { PeerVersions } from "./links/peerVersions.ts";
 import { ControlServer } from "./links/serve.ts";
 import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions, PeerClass } from "./options.ts";
-import { queueMs, transferDeadlineMs } from "./payloads/payloadFormat.ts";
+import { AheadReceiver } from "./payloads/aheadReceiver.ts";
+import { payloadTimeoutMs } from "./payloads/payloadFormat.ts";
 import { PayloadReceiver } from "./payloads/payloadReceiver.ts";
-import { PayloadSender } from "./payloads/payloadSender.ts";
+import { offerOf, PayloadSender } from "./payloads/payloadSender.ts";
 import { type RelayState, Relays } from "./relays/relays.ts";
 import { relayIdOf } from "./wire/circuits.ts";
-import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "./wire/frames.ts";
+import { FRAME, type Frame } from "./wire/frames.ts";
 import type { FederationNames } from "./wire/names.ts";
 
 /** How long a message waits for a peer that is being dialed. */
 const DIAL_WAIT_MS = 10_000;
 /** How long a broken payload waits for the link to come back before it fails. */
 const RELINK_MS = 10_000;
-/** Messages up to this size always carry their payload inline. */
-const ALWAYS_INLINE_BYTES = 64 * 1024;
 
 export interface NetworkStatus {
 	readonly self: PeerId;
@@ -82,6 +82,7 @@ export class Libp2pNetwork implements Network {
 	readonly #conduct: Conduct;
 	readonly #received: PayloadReceiver;
 	readonly #sender: PayloadSender;
+	readonly #messages: MessageSender;
 	readonly #server: ControlServer;
 	readonly #dialer: Dialer;
 	readonly #redialer: Redialer;
@@ -92,9 +93,6 @@ export class Libp2pNetwork implements Network {
 	readonly #links = new Map<PeerId, Link>();
 	readonly #opening = new Map<PeerId, Promise<Link>>();
 	readonly #known = new Map<PeerId, PeerClass>();
-	readonly #queues = new Map<string, Promise<unknown>>();
-	/** Bytes of unacknowledged inline payloads, by member. Nothing can overtake them. */
-	readonly #inlineBytes = new Map<PeerId, number>();
 	readonly #observers = new Set<(peer: PeerId, connected: boolean) => void>();
 	readonly #closers: (() => void | Promise<void>)[] = [];
 	readonly #nowMs = (): number => performance.now();
@@ -170,17 +168,27 @@ export class Libp2pNetwork implements Network {
 			protocol: names.payload,
 			connection: (peer) => this.#openConnection(peer),
 		});
+		const members = (): number => options.membership.members().length;
+		this.#messages = new MessageSender({
+			limits,
+			payloads: this.#sender,
+			members,
+			linked: (peer) => this.#links.get(peer),
+			reach: (peer, signal) => this.#reach(peer, signal),
+		});
 		this.#server = new ControlServer({
 			limits,
 			log,
 			handlers: this.#handlers,
 			conduct: this.#conduct,
 			versions: this.versions,
-			payloads: this.#received,
+			payloads: new AheadReceiver({ payloads: this.#received, conduct: this.#conduct, members }),
 			classify,
 			hello: () => this.#hello(),
-			sendPayload: (peer, blob, replyTo) =>
-				this.#sender.send(peer, blob, replyTo, AbortSignal.timeout(this.#blobWaitMs(blob))),
+			sendPayload: async (peer, blob, replyTo) => {
+				const signal = AbortSignal.timeout(payloadTimeoutMs(limits, blob.length));
+				return await this.#sender.send(peer, await offerOf(blob, replyTo), blob, signal);
+			},
 			onHello: (connection, hello) => this.#introduced(connection, hello),
 			onMismatch: ({ remotePeer }, { theirs }) => this.versions.heard(remotePeer.toString(), theirs),
 		});
@@ -283,12 +291,7 @@ export class Libp2pNetwork implements Network {
 		return (this.#node?.getMultiaddrs() ?? []).map((address) => address.toString());
 	}
 
-	async send(
-		to: PeerId,
-		channel: string,
-		packet: Packet,
-		{ overtakes = false, unhurried = false }: SendOptions = {},
-	): Promise<void> {
+	async send(to: PeerId, channel: string, packet: Packet, options: SendOptions = {}): Promise<void> {
 		checkName(channel);
 		checkPacket(packet, this.#limits.maxBlobBytes);
 		if (this.#options.membership.classify(to) !== "member") {
@@ -300,61 +303,10 @@ export class Libp2pNetwork implements Network {
 				},
 			);
 		}
-		const { acknowledgeMs } = this.#limits;
-		const payloadBytes = packet.blob?.length ?? 0;
-		const sizeBytes = packet.body.length + payloadBytes;
-		const roomBytes = MAX_INLINE_BYTES - (this.#inlineBytes.get(to) ?? 0);
-		const isInline = payloadBytes > 0 && sizeBytes <= Math.max(ALWAYS_INLINE_BYTES, roomBytes);
-		const ask = (link: Link, transfer: string): Promise<Frame> => {
-			// Sending without the payload would differ from the message that the audit log records.
-			if (payloadBytes > 0 && transfer === "" && packet.blob?.length === 0)
-				throw unreachable(to, "a payload's memory was released before it was sent");
-			if (!isInline)
-				return link.ask(
-					unhurried ? FRAME.unhurriedMessage : FRAME.message,
-					channel,
-					packet,
-					transfer,
-					acknowledgeMs,
-				);
-			requireRoom(link, payloadBytes);
-			return link.ask(FRAME.inlineMessage, channel, { body: inlinePayload(packet) }, "", acknowledgeMs);
-		};
-		const key = `${to}|${channel}|${overtakes ? "ahead" : ""}`;
-		const answer = this.#inOrder(key, to, isInline ? { body: packet.body } : packet, (link, transfer) =>
-			ask(link, transfer).catch((error) => {
-				throw timedOut(error, `${to} did not acknowledge a message on "${channel}"`);
-			}),
-		);
-		const frame = await (isInline ? this.#countInline(to, sizeBytes, answer) : answer);
-		if (frame.type !== FRAME.acknowledge) throw this.#refusal(to, frame);
-	}
-
-	#countInline(to: PeerId, sizeBytes: number, answer: Promise<Frame>): Promise<Frame> {
-		const add = (bytes: number) => this.#inlineBytes.set(to, (this.#inlineBytes.get(to) ?? 0) + bytes);
-		add(sizeBytes);
-		return answer.finally(() => add(-sizeBytes));
-	}
-
-	/** Sends with the same key write their frames in order, without waiting for the previous response. */
-	#inOrder(
-		key: string,
-		to: PeerId,
-		packet: Packet,
-		ask: (link: Link, transfer: string) => Promise<Frame>,
-	): Promise<Frame> {
-		const before = this.#queues.get(key);
-		const linked = this.#links.get(to);
-		if (before === undefined && linked !== undefined && packet.blob === undefined) return ask(linked, "");
-		const prepare = () => this.#prepare(to, packet);
-		const ready = before === undefined ? prepare() : before.then(prepare);
-		const asked = ready.then(({ link, transfer }) => ({ answer: ask(link, transfer) }));
-		const turn = asked.catch(() => {});
-		this.#queues.set(key, turn);
-		void turn.then(() => {
-			if (this.#queues.get(key) === turn) this.#queues.delete(key);
+		const frame = await this.#messages.send(to, channel, packet, options).catch((error) => {
+			throw timedOut(error, `${to} did not acknowledge a message on "${channel}"`);
 		});
-		return asked.then(({ answer }) => answer);
+		if (frame.type !== FRAME.acknowledge) throw this.#refusal(to, frame);
 	}
 
 	onMessage(
@@ -487,26 +439,18 @@ export class Libp2pNetwork implements Network {
 			charterVersion: this.#options.charterVersion(),
 			messagesPerSecond: this.#limits.messagesPerSecond,
 			maxBlobBytes: this.#limits.maxBlobBytes,
+			aheadMemoryBytes: this.#received.aheadMemoryBytes,
 		};
 	}
 
-	/** Obtains a link and delivers the packet's payload to the peer. */
-	async #prepare(
-		to: PeerId,
-		packet: Packet,
-		signal: AbortSignal = AbortSignal.timeout(this.#blobWaitMs(packet.blob)),
-	): Promise<{ link: Link; transfer: string }> {
+	/** Obtains a link and delivers a request's payload to the peer. */
+	async #prepare(to: PeerId, packet: Packet, signal: AbortSignal): Promise<{ link: Link; transfer: string }> {
 		let link = await this.#reach(to, signal);
 		if (packet.blob === undefined || packet.blob.length === 0) return { link, transfer: "" };
 		requireRoom(link, packet.blob.length);
-		const transfer = await this.#sender.send(to, packet.blob, 0, signal);
+		const transfer = await this.#sender.send(to, await offerOf(packet.blob, 0), packet.blob, signal);
 		if (!link.open) link = await this.#reach(to, signal);
 		return { link, transfer };
-	}
-
-	#blobWaitMs(blob: Uint8Array | undefined): number {
-		if (blob === undefined) return this.#limits.payloadWaitMs;
-		return this.#limits.payloadWaitMs + queueMs(blob.length) + transferDeadlineMs(blob.length);
 	}
 
 	/** Returns the link to a peer, dialing once if there is none. Fails immediately while dials are failing. */
@@ -714,16 +658,11 @@ export class Libp2pNetwork implements Network {
 				remoteMessage: message,
 			});
 		}
-		const known = ["network.too_large", "network.timeout", "network.busy"];
+		const known = ["network.too_large", "network.timeout", "network.busy", "network.corrupt"];
 		return new AlthingError(known.includes(code) ? code : "network.refused", `${peer} refused: ${message}`, {
 			peer,
 		});
 	}
-}
-
-function requireRoom({ peer, remote }: Link, payloadBytes: number): void {
-	if (payloadBytes > remote.maxBlobBytes)
-		throw tooLarge(`payload (for ${peer})`, payloadBytes, remote.maxBlobBytes);
 }
 
 function timedOut(error: unknown, what: string): unknown {

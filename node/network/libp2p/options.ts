@@ -73,7 +73,7 @@ const MiB = 1024 * 1024;
 
 export const DEFAULT_LIMITS: NetworkLimits = {
 	maxBlobBytes: 128 * MiB,
-	payloadPermits: 8,
+	payloadPermits: 32,
 	payloadMemoryBytes: 192 * MiB,
 	payloadPermitsPerPeer: 2,
 	messagesPerSecond: 1000,

@@ -21,6 +21,8 @@ export interface Hello extends SpokenVersion {
 	/** The node's limits, so that the peer can stay within them. */
 	readonly messagesPerSecond: number;
 	readonly maxBlobBytes: number;
+	/** The memory that all members share for payload bytes without a grant. Stated with `payloads-ahead`. */
+	readonly aheadMemoryBytes?: number | undefined;
 }
 
 // Must be readable in every version, so that a mismatch can be explained.
@@ -44,6 +46,7 @@ const helloSchema = versionSchema.extend({
 	charterVersion: z.number().int().nonnegative(),
 	messagesPerSecond: z.number().positive(),
 	maxBlobBytes: z.number().int().positive(),
+	aheadMemoryBytes: z.number().int().nonnegative().optional(),
 });
 
 export function encodeHello(hello: Hello): Uint8Array {

@@ -11,6 +11,7 @@ import {
 	FRAME,
 	type Frame,
 	type FrameType,
+	isFullPart,
 	MAX_FRAME_BYTES,
 	malformed,
 	UnknownFrame,
@@ -155,6 +156,7 @@ export class Link {
 	 * queued under that name, or with the signal's reason.
 	 * @param until a signal, or a timeout in ms after which it rejects with a `TimeoutError`. A timer is much
 	 *   cheaper than a signal.
+	 * @param onWritten called when the frame has left the queue
 	 */
 	ask(
 		type: FrameType,
@@ -162,6 +164,7 @@ export class Link {
 		packet: Packet,
 		transfer: string,
 		until: AbortSignal | number,
+		onWritten?: () => void,
 	): Promise<Frame> {
 		const id = this.newId();
 		this.#askedMs = this.#deps.nowMs();
@@ -188,12 +191,18 @@ export class Link {
 			if (signal?.aborted) onAbort();
 			else {
 				try {
-					this.#sending.push(name, encodeFrame(type, id, { name, transfer, body: packet.body }));
+					this.#sending.push(name, encodeFrame(type, id, { name, transfer, body: packet.body }), onWritten);
 				} catch (error) {
 					finish(() => reject(error));
 				}
 			}
 		});
+	}
+
+	/** Writes a frame that has no answer. Rejects like {@link ask}. */
+	async write(name: string, frame: Uint8Array): Promise<void> {
+		await new Promise<void>((resolve) => this.#sending.push(name, frame, resolve));
+		if (this.#closed) throw unreachable(this.peer, "the link is closed");
 	}
 
 	close(error: Error): void {
@@ -203,7 +212,7 @@ export class Link {
 
 	readonly #sending = new SendQueue(async (frame) => {
 		if (this.#closed) return;
-		const delayMs = this.#pace.reserve(1, this.#deps.nowMs());
+		const delayMs = isFullPart(frame.subarray(4)) ? 0 : this.#pace.reserve(1, this.#deps.nowMs());
 		if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs));
 		await this.#wire.write(frame).catch((error) => this.close(error));
 	});

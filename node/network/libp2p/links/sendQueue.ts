@@ -8,7 +8,7 @@ const KIB = 1024;
 
 export class SendQueue {
 	readonly #write: (frame: Uint8Array) => Promise<void>;
-	readonly #frames = new FairQueue<Uint8Array>();
+	readonly #frames = new FairQueue<{ frame: Uint8Array; onWritten: (() => void) | undefined }>();
 	readonly #waitingBytes = new Map<string, number>();
 	#writing = false;
 
@@ -19,10 +19,11 @@ export class SendQueue {
 
 	/**
 	 * Appends a frame to its channel's queue.
+	 * @param onWritten called when the frame has left the queue and the wire can take more
 	 * @throws AlthingError `network.busy` if that queue is full. Nothing is sent, and other channels are
 	 *   unaffected.
 	 */
-	push(channel: string, frame: Uint8Array): void {
+	push(channel: string, frame: Uint8Array, onWritten?: () => void): void {
 		const waiting = this.#waitingBytes.get(channel) ?? 0;
 		if (waiting > 0 && waiting + frame.length > MAX_CHANNEL_BYTES) {
 			throw new AlthingError(
@@ -32,7 +33,7 @@ export class SendQueue {
 			);
 		}
 		this.#waitingBytes.set(channel, waiting + frame.length);
-		this.#frames.push(channel, frame);
+		this.#frames.push(channel, { frame, onWritten });
 		if (!this.#writing) void this.#drain();
 	}
 
@@ -41,11 +42,12 @@ export class SendQueue {
 		try {
 			for (let next = this.#frames.shift(); next !== undefined; next = this.#frames.shift()) {
 				const { group, item, settle } = next;
-				const left = (this.#waitingBytes.get(group) ?? 0) - item.length;
+				const left = (this.#waitingBytes.get(group) ?? 0) - item.frame.length;
 				if (left > 0) this.#waitingBytes.set(group, left);
 				else this.#waitingBytes.delete(group);
-				settle(item.length / KIB);
-				await this.#write(item);
+				settle(item.frame.length / KIB);
+				await this.#write(item.frame);
+				item.onWritten?.();
 			}
 		} finally {
 			this.#writing = false;

@@ -9,12 +9,13 @@ import { checkName, checkPacket, type Handlers } from "../../channels.ts";
 import type { Packet, Versions } from "../../port.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
-import type { PayloadReceiver } from "../payloads/payloadReceiver.ts";
+import type { AheadReceiver } from "../payloads/aheadReceiver.ts";
 import {
 	decodeFrame,
 	encodeFrame,
 	FRAME,
 	type Frame,
+	isFullPart,
 	MAX_FRAME_BYTES,
 	malformed,
 	readInlinePayload,
@@ -38,7 +39,7 @@ export interface ServeDeps {
 	readonly handlers: Handlers;
 	readonly conduct: Conduct;
 	readonly versions: Versions;
-	readonly payloads: PayloadReceiver;
+	readonly payloads: AheadReceiver;
 	readonly classify: (peer: PeerId) => PeerClass;
 	readonly hello: () => Hello;
 	/** Sends the payload of a response; resolves with its transfer id. */
@@ -71,7 +72,8 @@ export class ControlServer {
 					this.#turnAway(wire, peer);
 					return;
 				}
-				if (!this.#deps.conduct.message(peer)) throw malformed("more messages per second than allowed");
+				if (!isFullPart(bytes) && !this.#deps.conduct.message(peer))
+					throw malformed("more messages per second than allowed");
 				const frame = this.#decode(peer, bytes, wire);
 				if (frame === undefined) return;
 				if (greeted) {
@@ -82,6 +84,7 @@ export class ControlServer {
 			},
 			onEnd: (error) => {
 				this.#streams.delete(wire);
+				this.#deps.payloads.streamEnded(peer, wire);
 				if (error instanceof AlthingError && error.code === "network.too_large") {
 					this.#deps.conduct.fault(peer, error.code, FAULT_POINTS.serious);
 				}
@@ -162,6 +165,12 @@ export class ControlServer {
 			case FRAME.inlineMessage:
 				this.#message(peer, peerClass, frame, wire);
 				return;
+			case FRAME.payloadOffer:
+				this.#deps.payloads.offer(peer, wire, frame);
+				return;
+			case FRAME.payloadPart:
+				this.#deps.payloads.part(peer, wire, frame);
+				return;
 			case FRAME.request:
 				this.#request(peer, peerClass, frame, wire).catch((error) => wire.abort(error));
 				return;
@@ -183,6 +192,11 @@ export class ControlServer {
 			this.#fail(wire, frame.id, "network.refused", `nothing listens on channel "${frame.name}".`);
 			return;
 		}
+		const { payloads } = this.#deps;
+		if (payloads.wasDelivered(peer, frame.transfer)) {
+			this.#write(wire, encodeFrame(FRAME.acknowledge, frame.id));
+			return;
+		}
 		// Call handlers in arrival order and acknowledge immediately. Awaiting an asynchronous
 		// handler could deadlock two peers whose handlers send to each other.
 		try {
@@ -195,6 +209,7 @@ export class ControlServer {
 			}
 			this.#handlerFailed(peer, frame.name, error);
 		}
+		if (frame.transfer !== "") payloads.noteDelivered(peer, frame.transfer);
 		if (frame.type === FRAME.unhurriedMessage) this.#streams.get(wire)?.delayed.add(frame.id);
 		else this.#write(wire, encodeFrame(FRAME.acknowledge, frame.id));
 	}
@@ -261,11 +276,11 @@ export class ControlServer {
 		}
 		if (frame.transfer === "") return { body: frame.body };
 		const blob = this.#deps.payloads.claim(peer, frame.transfer);
-		if (blob === undefined) {
-			this.#fail(wire, frame.id, "network.timeout", "the payload of the message is no longer held.");
-			return undefined;
-		}
-		return { body: frame.body, blob };
+		if (blob instanceof Uint8Array) return { body: frame.body, blob };
+		const { code = "network.timeout", message = "the payload of the message is no longer held." } =
+			blob ?? {};
+		this.#fail(wire, frame.id, code, message);
+		return undefined;
 	}
 
 	#fail(wire: Wire, id: number, code: string, message: string): void {

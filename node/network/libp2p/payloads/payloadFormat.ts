@@ -1,6 +1,7 @@
 /** Wire format and deadlines of payload transfers. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import type { NetworkLimits } from "../options.ts";
 import { malformed } from "../wire/frames.ts";
 
 /**
@@ -16,6 +17,8 @@ const FLAG_RESUMED = 1;
 /** A sender slower than this is cut off: 256 KiB/s. */
 const MIN_BYTES_PER_SECOND = 256 * 1024;
 const MIN_DEADLINE_MS = 10_000;
+/** How often a payload is offered before its sender gives up. */
+export const ATTEMPTS = 4;
 
 export function transferDeadlineMs(sizeBytes: number): number {
 	return Math.max(MIN_DEADLINE_MS, Math.ceil((sizeBytes / MIN_BYTES_PER_SECOND) * 1000));
@@ -26,10 +29,15 @@ export function queueMs(sizeBytes: number): number {
 	return transferDeadlineMs(sizeBytes) - MIN_DEADLINE_MS;
 }
 
+/** Returns the time for reaching a peer and delivering a payload, if there is one. */
+export function payloadTimeoutMs({ payloadWaitMs }: NetworkLimits, sizeBytes: number | undefined): number {
+	return payloadWaitMs + (sizeBytes === undefined ? 0 : queueMs(sizeBytes) + transferDeadlineMs(sizeBytes));
+}
+
 const bytes = (length: number) =>
 	z.custom<Uint8Array>((value) => value instanceof Uint8Array && value.length === length);
 
-const offerSchema = z.strictObject({
+export const offerSchema = z.strictObject({
 	/** Random id that the message or response carries. */
 	transfer: bytes(16),
 	length: z.number().int().positive(),
@@ -45,6 +53,7 @@ const answerSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("refused"), code: z.string().max(80), message: z.string().max(500) }),
 ]);
 export type Answer = z.infer<typeof answerSchema>;
+export type Refused = Extract<Answer, { kind: "refused" }>;
 
 const verdictSchema = z.strictObject({ kind: z.enum(["whole", "corrupt"]) });
 export type Verdict = z.infer<typeof verdictSchema>;
@@ -56,7 +65,7 @@ function prefixed(body: Uint8Array): Uint8Array {
 	return bytes;
 }
 
-function read<T>(schema: z.ZodType<T>, frame: Uint8Array, what: string): T {
+export function read<T>(schema: z.ZodType<T>, frame: Uint8Array, what: string): T {
 	try {
 		return schema.parse(decodeCanonical(frame, MAX_OFFER_BYTES));
 	} catch {

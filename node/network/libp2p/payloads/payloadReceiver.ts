@@ -12,7 +12,6 @@ import type { NetworkLimits, NetworkLog } from "../options.ts";
 import { malformed } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
 import {
-	type Answer,
 	checkHeader,
 	encodeAnswer,
 	encodeVerdict,
@@ -20,8 +19,10 @@ import {
 	MAX_OFFER_BYTES,
 	type Offer,
 	queueMs,
+	type Refused,
 	readOffer,
 	transferDeadlineMs,
+	type Verdict,
 } from "./payloadFormat.ts";
 
 /**
@@ -29,6 +30,23 @@ import {
  * large one.
  */
 const SMALL_PART = 1 / 16;
+/** That part holds this many of the largest small payloads. */
+const SMALL_PAYLOADS = 8;
+/** The fraction of payload memory reserved for bytes that members send ahead of a grant. */
+const AHEAD_PART = 1 / 8;
+
+/** What brings a payload's bytes: a stream of its own, or a transfer on the control stream. */
+type Carrier = Pick<Stream, "abort">;
+
+/** A payload that has a permit. */
+export interface Intake {
+	/** Returns the number of bytes held so far. */
+	received(): number;
+	/** Adds the next bytes, and returns the verdict after the last. Throws `network.malformed` for too many. */
+	append(bytes: Uint8Array): Verdict | undefined;
+	/** Discards the bytes, so that nothing resumes from them. */
+	drop(): void;
+}
 
 /** An incoming payload. It is kept for a while after its stream breaks, so that the transfer can resume. */
 interface Partial_ {
@@ -41,7 +59,7 @@ interface Partial_ {
 	readonly hash: Hash;
 	readonly permit: Permit;
 	received: number;
-	stream: Stream | undefined;
+	stream: Carrier | undefined;
 	expiry: NodeJS.Timeout | undefined;
 }
 
@@ -60,6 +78,8 @@ interface Complete {
  * most the deadline.
  */
 export class PayloadReceiver {
+	/** The memory that the permits leave to the `AheadReceiver`. */
+	readonly aheadMemoryBytes: number;
 	readonly #limits: NetworkLimits;
 	readonly #log: NetworkLog;
 	readonly #conduct: Conduct;
@@ -82,9 +102,11 @@ export class PayloadReceiver {
 		this.#conduct = deps.conduct;
 		this.#accepts = deps.accepts;
 		const { payloadPermits, payloadPermitsPerPeer, payloadMemoryBytes } = deps.limits;
-		this.#largestSmallBytes = (payloadMemoryBytes * SMALL_PART) / payloadPermits;
-		this.#small = new PermitPool(payloadPermits, payloadPermitsPerPeer);
-		const largeBytes = payloadMemoryBytes * (1 - SMALL_PART);
+		const smallBytes = payloadMemoryBytes * SMALL_PART;
+		this.#largestSmallBytes = smallBytes / Math.min(payloadPermits, SMALL_PAYLOADS);
+		this.#small = new PermitPool(payloadPermits, payloadPermitsPerPeer, smallBytes);
+		this.aheadMemoryBytes = Math.floor(payloadMemoryBytes * AHEAD_PART);
+		const largeBytes = payloadMemoryBytes - smallBytes - this.aheadMemoryBytes;
 		this.#large = new PermitPool(payloadPermits, payloadPermitsPerPeer, largeBytes);
 	}
 
@@ -138,24 +160,48 @@ export class PayloadReceiver {
 		this.#complete.clear();
 	}
 
-	async #answer(peer: PeerId, offer: Offer, wire: Wire, ended: AbortSignal): Promise<void> {
-		const refuse = async (code: string, message: string): Promise<void> => {
-			await wire.write(encodeAnswer({ kind: "refused", code, message }));
-			await wire.close();
-		};
+	/** Returns the reason to refuse an offer, if there is one, and counts it against the peer. */
+	refusal(peer: PeerId, offer: Offer): Refused | undefined {
 		if (!this.#accepts(peer, offer.replyTo)) {
 			this.#conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
-			return refuse("network.refused", "Only members may send payloads.");
+			return { kind: "refused", code: "network.refused", message: "Only members may send payloads." };
 		}
-		if (offer.length > this.#limits.maxBlobBytes) {
-			this.#conduct.fault(peer, "network.too_large", FAULT_POINTS.minor);
-			return refuse(
-				"network.too_large",
-				tooLarge("payload", offer.length, this.#limits.maxBlobBytes).message,
-			);
-		}
-		const partial = await this.#place(peer, offer, wire.stream, ended);
-		const have = partial.received;
+		if (offer.length <= this.#limits.maxBlobBytes) return undefined;
+		const { code, message } = tooLarge("payload", offer.length, this.#limits.maxBlobBytes);
+		this.#conduct.fault(peer, code, FAULT_POINTS.minor);
+		return { kind: "refused", code, message };
+	}
+
+	/**
+	 * Waits for a permit, or takes over an interrupted transfer of the same bytes. Rejects if none comes in time.
+	 * @param ended once it aborts, the bytes so far are kept for resumption
+	 */
+	async admit(peer: PeerId, offer: Offer, carrier: Carrier, ended: AbortSignal): Promise<Intake> {
+		const partial = await this.#place(peer, offer, carrier, ended);
+		if (ended.aborted) this.#park(partial, carrier);
+		else ended.addEventListener("abort", () => this.#park(partial, carrier));
+		if (partial.received > 0)
+			this.#log.info({ peer, have: partial.received, sizeBytes: offer.length }, "payload resumes");
+		return {
+			received: () => partial.received,
+			append: (bytes) => {
+				this.#append(peer, partial, bytes);
+				return partial.received === offer.length ? this.#finish(peer, offer, partial) : undefined;
+			},
+			drop: () => this.#drop(partial),
+		};
+	}
+
+	async #answer(peer: PeerId, offer: Offer, wire: Wire, ended: AbortSignal): Promise<void> {
+		const conclude = async (frame: Uint8Array): Promise<void> => {
+			await wire.write(frame);
+			await wire.close();
+		};
+		const refused = this.refusal(peer, offer);
+		if (refused !== undefined) return conclude(encodeAnswer(refused));
+		const intake = await this.admit(peer, offer, wire.stream, ended);
+		if (ended.aborted) return;
+		const have = intake.received();
 		const deadline = setTimeout(
 			() => wire.abort(new Error("the payload missed its deadline")),
 			transferDeadlineMs(offer.length - have),
@@ -171,33 +217,22 @@ export class PayloadReceiver {
 				headerFill += take;
 				data = data.subarray(take);
 				if (headerFill < HEADER_BYTES) return;
-				this.#checkHeader(peer, partial, header, offer, have);
+				this.#checkHeader(peer, intake, header, offer, have);
 			}
-			this.#append(peer, partial, data);
-			if (partial.received === partial.bytes.length) {
-				clearTimeout(deadline);
-				this.#finish(peer, offer, partial, wire).catch((error) => wire.abort(error));
-			}
-		});
-		ended.addEventListener("abort", () => {
+			const verdict = intake.append(data);
+			if (verdict === undefined) return;
 			clearTimeout(deadline);
-			this.#park(partial, wire.stream);
+			conclude(encodeVerdict(verdict)).catch((error) => wire.abort(error));
 		});
-		if (ended.aborted) {
-			clearTimeout(deadline);
-			this.#park(partial, wire.stream);
-			return;
-		}
-		const grant: Answer = { kind: "grant", have };
-		await wire.write(encodeAnswer(grant));
-		if (have > 0) this.#log.info({ peer, have, sizeBytes: offer.length }, "payload resumes");
+		ended.addEventListener("abort", () => clearTimeout(deadline));
+		await wire.write(encodeAnswer({ kind: "grant", have }));
 	}
 
 	/**
 	 * Returns the partial buffer of an interrupted transfer of the same bytes, or a new buffer under a new
 	 * permit.
 	 */
-	async #place(peer: PeerId, offer: Offer, stream: Stream, ended: AbortSignal): Promise<Partial_> {
+	async #place(peer: PeerId, offer: Offer, stream: Carrier, ended: AbortSignal): Promise<Partial_> {
 		const content = `${peer}/${toHex(offer.sha256)}/${offer.length}`;
 		const key = `${content}/${toHex(offer.transfer)}`;
 		const known = this.#takeOver(content, key, stream);
@@ -231,7 +266,7 @@ export class PayloadReceiver {
 	}
 
 	/** Resumes this transfer or an interrupted one with the same content, but never a different active one. */
-	#takeOver(content: string, key: string, stream: Stream): Partial_ | undefined {
+	#takeOver(content: string, key: string, stream: Carrier): Partial_ | undefined {
 		const broken = (one: Partial_) => one.content === content && one.stream === undefined;
 		const known = this.#partial.get(key) ?? [...this.#partial.values()].find(broken);
 		if (known === undefined) return undefined;
@@ -246,12 +281,12 @@ export class PayloadReceiver {
 		return known;
 	}
 
-	#checkHeader(peer: PeerId, partial: Partial_, header: Uint8Array, offer: Offer, have: number): void {
+	#checkHeader(peer: PeerId, intake: Intake, header: Uint8Array, offer: Offer, have: number): void {
 		try {
 			checkHeader(header, offer, have);
 		} catch (error) {
 			this.#conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
-			this.#drop(partial);
+			intake.drop();
 			throw error;
 		}
 	}
@@ -259,7 +294,8 @@ export class PayloadReceiver {
 	#append(peer: PeerId, partial: Partial_, data: Uint8Array): void {
 		if (data.length > partial.bytes.length - partial.received) {
 			this.#conduct.fault(peer, "network.payload_overrun", FAULT_POINTS.serious);
-			this.#drop(partial);
+			// A whole payload keeps its permit until it is claimed or expires.
+			if (partial.received < partial.bytes.length) this.#drop(partial);
 			throw malformed("more payload bytes than it offered");
 		}
 		partial.bytes.set(data, partial.received);
@@ -267,14 +303,12 @@ export class PayloadReceiver {
 		partial.received += data.length;
 	}
 
-	async #finish(peer: PeerId, offer: Offer, partial: Partial_, wire: Wire): Promise<void> {
+	#finish(peer: PeerId, offer: Offer, partial: Partial_): Verdict {
 		this.#partial.delete(partial.key);
 		if (!equalBytes(partial.hash.digest(), offer.sha256)) {
 			partial.permit.release();
 			this.#conduct.fault(peer, "network.corrupt_payload", FAULT_POINTS.minor);
-			await wire.write(encodeVerdict({ kind: "corrupt" }));
-			await wire.close();
-			return;
+			return { kind: "corrupt" };
 		}
 		const transfer = toHex(offer.transfer);
 		rememberHash(partial.bytes, offer.sha256);
@@ -285,12 +319,11 @@ export class PayloadReceiver {
 			this.claim(peer, transfer);
 		}, this.#limits.payloadWaitMs);
 		this.#complete.set(`${peer}/${transfer}`, { bytes: partial.bytes, permit: partial.permit, expiry });
-		await wire.write(encodeVerdict({ kind: "whole" }));
-		await wire.close();
+		return { kind: "whole" };
 	}
 
 	/** Keeps the bytes received on a broken stream, in case the sender offers the same payload again. */
-	#park(partial: Partial_, stream: Stream): void {
+	#park(partial: Partial_, stream: Carrier): void {
 		if (this.#partial.get(partial.key) !== partial || partial.stream !== stream) return;
 		partial.stream = undefined;
 		partial.expiry = setTimeout(() => this.#drop(partial), this.#limits.payloadWaitMs);

@@ -8,10 +8,12 @@ import { rememberedHash, rememberHash } from "../../../../crypto/primitives/hash
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { PermitPool } from "../limits/permits.ts";
+import { unreachable } from "../links/link.ts";
 import type { NetworkLimits, NetworkLog } from "../options.ts";
 import { malformed } from "../wire/frames.ts";
 import { SLICE_BYTES, Wire } from "../wire/wire.ts";
 import {
+	ATTEMPTS,
 	encodeHeader,
 	encodeOffer,
 	MAX_OFFER_BYTES,
@@ -21,8 +23,6 @@ import {
 	readVerdict,
 	transferDeadlineMs,
 } from "./payloadFormat.ts";
-
-const ATTEMPTS = 4;
 
 /**
  * Sends payloads. Makes an offer, waits for the grant, sends from the receiver's offset, and resumes after a
@@ -55,17 +55,11 @@ export class PayloadSender {
 	 * checked its hash. Rejects with `network.unreachable`, `network.refused`,
 	 * `network.too_large`, `network.timeout` or `network.corrupt`.
 	 */
-	async send(peer: PeerId, blob: Uint8Array, replyTo: number, signal: AbortSignal): Promise<string> {
-		const offer: Offer = {
-			transfer: randomBytes(16),
-			length: blob.length,
-			sha256: await hashInSlices(blob),
-			replyTo,
-		};
-		const permit = await this.#outgoing.acquire(peer, signal);
-		try {
+	send(peer: PeerId, offer: Offer, blob: Uint8Array, signal: AbortSignal): Promise<string> {
+		return this.inTurn(peer, signal, async () => {
 			for (let attempt = 1; ; attempt += 1) {
 				const connection = await this.#connection(peer);
+				requireUnreleased(peer, blob, offer.length);
 				try {
 					await this.#transfer(connection, offer, blob, signal);
 					return toHex(offer.transfer);
@@ -75,6 +69,14 @@ export class PayloadSender {
 					this.#log.info({ peer, attempt, reason: String(error) }, "payload stream broke, offering again");
 				}
 			}
+		});
+	}
+
+	/** Runs a transfer once few enough others to this peer are under way. */
+	async inTurn<T>(peer: PeerId, signal: AbortSignal, transfer: () => Promise<T>): Promise<T> {
+		const permit = await this.#outgoing.acquire(peer, signal);
+		try {
+			return await transfer();
 		} finally {
 			permit.release();
 		}
@@ -119,6 +121,17 @@ export class PayloadSender {
 	}
 }
 
+/** @param replyTo the id of the request that the payload answers, or 0 */
+export async function offerOf(blob: Uint8Array, replyTo: number): Promise<Offer> {
+	return { transfer: randomBytes(16), length: blob.length, sha256: await hashInSlices(blob), replyTo };
+}
+
+/** Sending without the payload would differ from the message that the audit log records. */
+export function requireUnreleased(peer: PeerId, blob: Uint8Array, sizeBytes: number): void {
+	if (blob.length !== sizeBytes)
+		throw unreachable(peer, "a payload's memory was released before it was sent");
+}
+
 /** Yields between slices so that a large payload does not hold up heartbeats. */
 async function hashInSlices(blob: Uint8Array): Promise<Uint8Array> {
 	const known = rememberedHash(blob);
@@ -133,9 +146,9 @@ async function hashInSlices(blob: Uint8Array): Promise<Uint8Array> {
 	return digest;
 }
 
-function refusal(code: string, message: string): AlthingError {
+export function refusal(code: string, message: string): AlthingError {
 	return new AlthingError(
-		code === "network.too_large" ? code : "network.refused",
+		["network.too_large", "network.timeout", "network.busy"].includes(code) ? code : "network.refused",
 		`The peer refused the payload: ${message}`,
 	);
 }

@@ -23,6 +23,10 @@ export const FRAME = {
 	unhurriedMessage: 11,
 	/** A message whose body has a short payload in it: see {@link inlinePayload}. */
 	inlineMessage: 12,
+	/** Offers a payload whose parts follow on this stream: see `payloads/aheadFormat.ts`. */
+	payloadOffer: 13,
+	/** Bytes of a payload, with their offset as the id. An empty part withdraws the offer. */
+	payloadPart: 14,
 } as const;
 
 export type FrameType = (typeof FRAME)[keyof typeof FRAME];
@@ -43,11 +47,18 @@ export const MAX_FRAME_BYTES = MAX_MESSAGE_BYTES + 1024;
 const TYPES: ReadonlySet<number> = new Set(Object.values(FRAME));
 const EMPTY = new Uint8Array(0);
 const NAMES = new TextDecoder();
-/**
- * The maximum inline size of body plus payload. A separate stream costs three round trips and more CPU than
- * this many bytes.
- */
+/** The maximum inline size of body plus payload. */
 export const MAX_INLINE_BYTES = 512 * 1024;
+/** The size of a payload's parts. Another channel's frame can go between any two. */
+export const PART_BYTES = 256 * 1024;
+
+/**
+ * Whether a frame counts against the limit on bytes only, and not as a message.
+ * @param frame without its length prefix
+ */
+export function isFullPart(frame: Uint8Array): boolean {
+	return frame[0] === FRAME.payloadPart && frame.length >= PART_BYTES;
+}
 
 export function encodeFrame(
 	type: FrameType,

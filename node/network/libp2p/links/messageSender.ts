@@ -1,0 +1,141 @@
+/** Sends messages in each channel's order, and chooses how their payloads travel. */
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { type Capability, lackedBy } from "../../../../protocols/version.ts";
+import { tooLarge } from "../../channels.ts";
+import type { Packet, SendOptions } from "../../port.ts";
+import type { NetworkLimits } from "../options.ts";
+import { AheadSender } from "../payloads/aheadSender.ts";
+import { payloadTimeoutMs } from "../payloads/payloadFormat.ts";
+import { offerOf, type PayloadSender, requireUnreleased } from "../payloads/payloadSender.ts";
+import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "../wire/frames.ts";
+import type { Link } from "./link.ts";
+
+/** Messages up to this size always carry their payload inline. */
+const ALWAYS_INLINE_BYTES = 64 * 1024;
+
+interface Deps {
+	readonly limits: NetworkLimits;
+	readonly payloads: PayloadSender;
+	readonly members: () => number;
+	readonly linked: (peer: PeerId) => Link | undefined;
+	/** Returns the link to a peer, dialing if there is none. */
+	readonly reach: (peer: PeerId, signal: AbortSignal) => Promise<Link>;
+}
+
+interface Message {
+	readonly to: PeerId;
+	/** Messages with the same key keep their order. */
+	readonly key: string;
+	/** A payload that is not inline, and its size when it was handed over. */
+	readonly payload: { readonly blob: Uint8Array; readonly sizeBytes: number } | undefined;
+	readonly ask: (link: Link, transfer: string, timeoutMs: number, onWritten?: () => void) => Promise<Frame>;
+}
+
+/** Messages that were sent with their payloads on one link, and that resume if it breaks. */
+interface Unanswered {
+	readonly link: Link;
+	readonly settled: Promise<unknown>;
+}
+
+export class MessageSender {
+	readonly #deps: Deps;
+	readonly #ahead: AheadSender;
+	readonly #queues = new Map<string, Promise<unknown>>();
+	readonly #unanswered = new Map<string, Unanswered>();
+	/** Bytes of unacknowledged inline payloads, by member. Nothing can overtake them. */
+	readonly #inlineBytes = new Map<PeerId, number>();
+
+	constructor(deps: Deps) {
+		this.#deps = deps;
+		this.#ahead = new AheadSender(deps.members);
+	}
+
+	/** Resolves with the peer's answer. Rejects with a `TimeoutError` or an `AlthingError`. */
+	send(to: PeerId, channel: string, packet: Packet, { overtakes, unhurried }: SendOptions): Promise<Frame> {
+		const key = `${to}|${channel}|${overtakes ? "ahead" : ""}`;
+		const { body, blob } = packet;
+		const payloadBytes = blob?.length ?? 0;
+		const sizeBytes = body.length + payloadBytes;
+		const roomBytes = MAX_INLINE_BYTES - (this.#inlineBytes.get(to) ?? 0);
+		if (blob === undefined || payloadBytes === 0 || sizeBytes > Math.max(ALWAYS_INLINE_BYTES, roomBytes)) {
+			const type = unhurried ? FRAME.unhurriedMessage : FRAME.message;
+			const payload = blob?.length ? { blob, sizeBytes: payloadBytes } : undefined;
+			return this.#inOrder({
+				to,
+				key,
+				payload,
+				ask: (link, ...rest) => link.ask(type, channel, packet, ...rest),
+			});
+		}
+		const ask: Message["ask"] = async (link, ...rest) => {
+			requireUnreleased(to, blob, payloadBytes);
+			requireRoom(link, payloadBytes);
+			return await link.ask(FRAME.inlineMessage, channel, { body: inlinePayload(packet) }, ...rest);
+		};
+		const add = (bytes: number) => this.#inlineBytes.set(to, (this.#inlineBytes.get(to) ?? 0) + bytes);
+		add(sizeBytes);
+		return this.#inOrder({ to, key, payload: undefined, ask }).finally(() => add(-sizeBytes));
+	}
+
+	/** Writes a message after the earlier ones with its key, without waiting for their answers. */
+	#inOrder(message: Message): Promise<Frame> {
+		const { to, key, payload, ask } = message;
+		const before = this.#queues.get(key);
+		const link = this.#deps.linked(to);
+		if (before === undefined && link !== undefined && payload === undefined && !this.#isResuming(key))
+			return ask(link, "", this.#deps.limits.acknowledgeMs);
+		const written = before === undefined ? this.#write(message) : before.then(() => this.#write(message));
+		const turn = written.catch(() => {});
+		this.#queues.set(key, turn);
+		void turn.then(() => {
+			if (this.#queues.get(key) === turn) this.#queues.delete(key);
+		});
+		return written.then(({ answer }) => answer);
+	}
+
+	#isResuming(key: string): boolean {
+		return this.#unanswered.get(key)?.link.open === false;
+	}
+
+	async #write({ to, key, payload, ask }: Message): Promise<{ answer: Promise<Frame> }> {
+		const { limits, payloads, reach } = this.#deps;
+		if (this.#isResuming(key)) await this.#unanswered.get(key)?.settled;
+		const timeoutMs = payloadTimeoutMs(limits, payload?.sizeBytes);
+		const signal = AbortSignal.timeout(timeoutMs);
+		const link = await reach(to, signal);
+		if (payload === undefined) return { answer: ask(link, "", limits.acknowledgeMs) };
+		const { blob, sizeBytes } = payload;
+		requireRoom(link, sizeBytes);
+		requireUnreleased(to, blob, sizeBytes);
+		const offer = await offerOf(blob, 0);
+		const onOwnStream = async () => {
+			const transfer = await payloads.send(to, offer, blob, signal);
+			return { answer: ask(await reach(to, signal), transfer, limits.acknowledgeMs) };
+		};
+		if (lackedBy<Capability>(link.remote, ["payloads-ahead"]).length > 0) return await onOwnStream();
+
+		// The acknowledgment also waits for the bytes that are still in the link's buffers.
+		const askBehind = (onWritten: () => void) => ask(link, toHex(offer.transfer), timeoutMs, onWritten);
+		const written = payloads.inTurn(to, signal, () => this.#ahead.send(link, offer, blob, askBehind, signal));
+		const earlier = this.#unanswered.get(key)?.settled;
+		const answer = written
+			.then((sent) => sent.answer)
+			.catch(async (error) => {
+				if (link.open) throw error;
+				await earlier;
+				return await (await onOwnStream()).answer;
+			});
+		const settled = Promise.allSettled([earlier, answer]).then(() => {
+			if (this.#unanswered.get(key)?.settled === settled) this.#unanswered.delete(key);
+		});
+		this.#unanswered.set(key, { link, settled });
+		await written.catch(() => {});
+		return { answer };
+	}
+}
+
+export function requireRoom({ peer, remote }: Link, payloadBytes: number): void {
+	if (payloadBytes > remote.maxBlobBytes)
+		throw tooLarge(`payload (for ${peer})`, payloadBytes, remote.maxBlobBytes);
+}
