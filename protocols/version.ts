@@ -18,6 +18,8 @@ const NODE_CAPABILITIES = [
 	"upgrade-notices",
 	// The node takes a payload on the control stream, its first bytes without a grant, and its message right behind.
 	"payloads-ahead",
+	// The node takes part in fast sessions of secure aggregation, and can fetch their results.
+	"fast-rounds",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

@@ -56,8 +56,8 @@ export const MIGRATIONS: readonly Migration[] = [
 	// Adds persons, derived columns and mappings to datasets, and units of privacy to the ledger. Earlier releases
 	// would reject them, or read an account for persons from a snapshot as one for records.
 	{},
-	// Adds digests to datasets, and the version of the rules to votes on amendments. Earlier releases would report
-	// such a vote as damaged.
+	// Adds digests to datasets, the version of the rules to votes on amendments, and the records of fast rounds. Earlier
+	// releases would report such votes and records as damaged.
 	{},
 ];
 

@@ -25,15 +25,15 @@ export { smallestRoster } from "./cohort/cohort.ts";
 export { graphSeedOf } from "./cohort/cohortGraph.ts";
 export { type CohortParameters, cohortParameters, corruptionAmong } from "./cohort/cohortParameters.ts";
 export type { AggregationConfig } from "./configuration/configuration.ts";
+export { PairKeys } from "./fast/pairKeys.ts";
 export { lacksKeyHolders } from "./sum/beaconKey.ts";
+export type { FastOptions } from "./sum/fastPath.ts";
+export type { RoundEffects, RoundSum, SumOutput } from "./sum/roundSum.ts";
 export {
-	type RoundEffects,
-	type RoundSum,
 	SecureSum,
 	type SecureSumOptions,
 	type SessionRules,
 	type SumEffects,
-	type SumOutput,
 } from "./sum/secureSum.ts";
 export {
 	DEFAULT_TIMING,

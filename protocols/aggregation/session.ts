@@ -3,8 +3,7 @@
  * collector roles.
  */
 import { toHex } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
-import type { Effects, Outgoing, PeerId } from "../contract.ts";
+import type { Effects, PeerId } from "../contract.ts";
 import type { Wait } from "../wait.ts";
 import {
 	type AggregationConfig,
@@ -12,11 +11,11 @@ import {
 	checkConfig,
 } from "./configuration/configuration.ts";
 import { Coordinator } from "./coordinator/coordinator.ts";
-import type { MaskedInput } from "./participant/contributor.ts";
+import type { MaskedInput } from "./participant/masking.ts";
 import { Participant } from "./participant/participant.ts";
 import { sharingFlaw, survivorsOf } from "./proposal.ts";
 import { Context } from "./runtime/context.ts";
-import { Outbox } from "./runtime/outbox.ts";
+import { Outbox, workFailure } from "./runtime/outbox.ts";
 import type { AggregationTask, AggregationTaskResult } from "./tasks/tasks.ts";
 import { UnmaskingCollector } from "./unmasking/collector.ts";
 import type { AggregationMessage } from "./wire/messages.ts";
@@ -61,6 +60,11 @@ export class AggregationSession {
 		};
 	}
 
+	/** The keys that later fast sessions start from, if this node was on the roster and has not restarted. */
+	get pairKeys(): ReadonlyMap<PeerId, Uint8Array> | undefined {
+		return this.#participant.contributor.pairKeys;
+	}
+
 	/** Whether this node accepts a proposal and has all its data. */
 	accepts(proposalHash: Uint8Array): boolean {
 		return this.#participant.voter.accepts(proposalHash);
@@ -94,13 +98,8 @@ export class AggregationSession {
 
 	completed(workId: string, result: AggregationTaskResult | Error): AggregationEffects {
 		return this.#step((out) => {
-			if (result instanceof Error) {
-				const message = `A computation of the aggregation session failed (${workId.split(":")[0]}): ${result.message}`;
-				out.output({
-					kind: "failed",
-					error: new AlthingError("aggregation.work_failed", message, {}, { cause: result }),
-				});
-			} else if (this.#coordinator?.completed(workId, result, out) !== true)
+			if (result instanceof Error) out.output({ kind: "failed", error: workFailure(workId, result) });
+			else if (this.#coordinator?.completed(workId, result, out) !== true)
 				this.#participant.completed(workId, result, out);
 			if (this.#participant.ended) this.#collector?.connectionLost(out);
 		});
@@ -210,12 +209,8 @@ export class AggregationSession {
 	#step(run: (out: Outbox) => void): AggregationEffects {
 		const out = new Outbox();
 		run(out);
-		const leaving: Outgoing<AggregationMessage>[] = [];
-		// Delivering a message locally can append to the queue.
-		for (let next = out.sends.shift(); next !== undefined; next = out.sends.shift()) {
-			if (next.to === this.#context.self) this.#deliver(next.to, next.message, next.blob, out);
-			else leaving.push(next);
-		}
+		const { self } = this.#context;
+		const leaving = out.leaving(self, (message, blob) => this.#deliver(self, message, blob, out));
 		return { ...out.effects(), send: leaving };
 	}
 

@@ -74,6 +74,11 @@ export interface DecisionOptions {
 	readonly isConfirmed?: ((value: Uint8Array) => boolean) | undefined;
 	/** Whether a leader that has the choice proposes a new value instead of this notarized one. */
 	readonly prefersFresh?: ((value: Uint8Array) => boolean) | undefined;
+	/**
+	 * Returns the members that exchange their VOTE and FINAL of an iteration directly, which saves two delays. Each of them
+	 * forms the certificates itself. By default, the leader collects the statements and broadcasts the certificates.
+	 */
+	readonly exchangedAmong?: ((iteration: number) => readonly PeerId[] | undefined) | undefined;
 	/** Overrides the signing rules, for tests that show each rule is necessary. */
 	readonly rules?: Rules | undefined;
 }
@@ -236,7 +241,7 @@ export class Decision {
 
 	/** Whether this member has voted in the current iteration. */
 	get hasVoted(): boolean {
-		return this.#own(this.iteration).vote !== undefined;
+		return this.own(this.iteration).vote !== undefined;
 	}
 
 	/** Reevaluates `isAcceptable` and `offer`, for example after a payload or an approval has arrived. */
@@ -259,7 +264,7 @@ export class Decision {
 
 	/** Whether this member has skipped the current iteration and is waiting for the others to do so. */
 	get hasSkipped(): boolean {
-		return this.#own(this.iteration).skip;
+		return this.own(this.iteration).skip;
 	}
 
 	receive(from: PeerId, message: DecisionMessage, out: DecisionSink): void {
@@ -289,7 +294,7 @@ export class Decision {
 		state.repetitions++;
 		const { leaderOf } = this.#options;
 		const leads = this.leads;
-		const proposed = leads ? this.#own(state.iteration).vote : undefined;
+		const proposed = leads ? this.own(state.iteration).vote : undefined;
 		const receivers =
 			to ??
 			(leads ? this.#others : [...new Set([this.leader, leaderOf(state.iteration + state.repetitions)])]);
@@ -382,7 +387,20 @@ export class Decision {
 		if (own && this.#options.isConfirmed?.(statement.value) === false) return;
 		const certificate = certificateOf(this.#options.electorate.members, statement, signatures);
 		this.#keep(certificate, out);
-		this.#tell(this.#others, { certificates: [certificate] }, out);
+		this.#tell(this.#lacking(statement), { certificates: [certificate] }, out);
+	}
+
+	/** Returns the members that need this member's certificate, because they do not receive its statements. */
+	#lacking({ kind, iteration }: Statement): readonly PeerId[] {
+		const { exchangedAmong, leaderOf, self } = this.#options;
+		const among = kind === "skip" ? undefined : exchangedAmong?.(iteration);
+		if (among === undefined) return this.#others;
+		return leaderOf(iteration) === self.peer ? this.#others.filter((peer) => !among.includes(peer)) : [];
+	}
+
+	/** Returns the members that collect an iteration's VOTE and FINAL statements. */
+	#collectors(iteration: number): readonly PeerId[] {
+		return this.#options.exchangedAmong?.(iteration) ?? [this.#options.leaderOf(iteration)];
 	}
 
 	#has({ kind, iteration }: Statement): boolean {
@@ -417,8 +435,8 @@ export class Decision {
 		for (const { statement } of [...this.state.notarized.values()]) {
 			if (this.state.decided !== undefined || !("value" in statement)) break;
 			const { iteration, value } = statement;
-			if (!this.#rules.mayFinalize(this.#own(iteration), this.#proven, iteration, toHex(value))) continue;
-			this.#sign({ kind: "final", iteration, value }, [this.#options.leaderOf(iteration)], {}, out);
+			if (!this.#rules.mayFinalize(this.own(iteration), this.#proven, iteration, toHex(value))) continue;
+			this.#sign({ kind: "final", iteration, value }, this.#collectors(iteration), {}, out);
 			signed = true;
 		}
 		return signed;
@@ -433,7 +451,7 @@ export class Decision {
 	/** Returns the value that this member proposes as leader. */
 	#proposal(): Uint8Array | undefined {
 		const { iteration, notarized, paused } = this.state;
-		const voted = this.#own(iteration).vote;
+		const voted = this.own(iteration).vote;
 		if (voted !== undefined) return fromHex(voted);
 		const carried = this.notarized;
 		const { prefersFresh, offer } = this.#options;
@@ -455,16 +473,17 @@ export class Decision {
 	}
 
 	#vote(out: DecisionSink): boolean {
-		const { iteration, leader } = this;
+		const { iteration } = this;
 		if (this.hasVoted) return false;
 		const value = this.proposed.find((proposed) => this.#mayVote(iteration, proposed));
-		if (value !== undefined) this.#sign({ kind: "vote", iteration, value }, [leader], {}, out);
+		if (value !== undefined)
+			this.#sign({ kind: "vote", iteration, value }, this.#collectors(iteration), {}, out);
 		return value !== undefined;
 	}
 
 	#mayVote(iteration: number, value: Uint8Array): boolean {
 		const acceptable = () => this.#options.isAcceptable(value);
-		return this.#rules.mayVote(this.#own(iteration), this.#proven, iteration, toHex(value), acceptable);
+		return this.#rules.mayVote(this.own(iteration), this.#proven, iteration, toHex(value), acceptable);
 	}
 
 	/** Whether the leader has skipped or equivocated, so that waiting for the timeout is pointless. */
@@ -477,7 +496,7 @@ export class Decision {
 
 	#skip(out: DecisionSink): boolean {
 		const { iteration } = this;
-		if (!this.#rules.maySkip(this.#own(iteration))) return false;
+		if (!this.#rules.maySkip(this.own(iteration))) return false;
 		const to = this.leads ? this.#others : [this.#options.leaderOf(iteration + 1)];
 		this.#sign({ kind: "skip", iteration }, to, {}, out);
 		return true;
@@ -492,7 +511,8 @@ export class Decision {
 		this.#count(signed, out);
 	}
 
-	#own(iteration: number): Own {
+	/** Returns this member's statements in an iteration. */
+	own(iteration: number): Own {
 		return this.state.own.get(iteration) ?? NOTHING_SIGNED;
 	}
 

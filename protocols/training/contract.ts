@@ -7,7 +7,12 @@ import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { ApplyTask } from "../../src/jobs/sumRounds.ts";
 import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
 import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
-import type { AggregationTask, AggregationTaskResult, LeaderTiming } from "../aggregation/index.ts";
+import type {
+	AggregationTask,
+	AggregationTaskResult,
+	FastOptions,
+	LeaderTiming,
+} from "../aggregation/index.ts";
 import type { Effects, PersistedStep, RandomBytes } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
 import type { EffectCollector } from "../effects.ts";
@@ -227,6 +232,8 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly beaconKey?: ((members: ReadonlySet<PeerId>) => Uint8Array | undefined) | undefined;
 	/** Whether the job began without a key, and the key is so new that an honest leader may not know it yet. */
 	readonly isKeyNew?: (() => boolean) | undefined;
+	/** Enables fast rounds (aggregation/fast/README.md) in a job without selection. */
+	readonly fast?: Omit<FastOptions, "keys" | "survivors"> | undefined;
 	/**
 	 * How long a decided sum may stay masked before this participant considers it lost. Defaults to 20 phase
 	 * timeouts, and at least 10 minutes.

@@ -45,6 +45,8 @@ export interface Sharing {
 	/** The sharings of this node and its neighbors in U2. The coordinator has all of them. */
 	readonly bundles: ReadonlyMap<PeerId, Bundle>;
 	readonly shareSetHash: Uint8Array;
+	/** Set in a fast session, which masks every edge whatever the tags, and fails if two of them differ. */
+	readonly hasAllEdges?: true;
 }
 
 /** A Merkle root with the proof for a subset of its leaves. */
@@ -197,7 +199,11 @@ export function edgeTagIn(
  * True when both ends published the same tag, i.e. hold the same seed. An edge with
  * differing tags has a malicious end and is left out of the masks by both.
  */
-export function hasEdge({ roster: { graph }, bundles }: Sharing, u: PeerId, v: PeerId): boolean {
+export function hasEdge(
+	{ roster: { graph }, bundles }: Pick<Sharing, "roster" | "bundles">,
+	u: PeerId,
+	v: PeerId,
+): boolean {
 	const [ofU, ofV] = [bundles.get(u)?.edgeTags, bundles.get(v)?.edgeTags];
 	const [atU, atV] = [TAG_BYTES * graph.mateIndex(u, v), TAG_BYTES * graph.mateIndex(v, u)];
 	if (ofU === undefined || ofV === undefined || atU < 0 || atV < 0) return false;
@@ -265,7 +271,9 @@ function keyOfEdge(graph: CohortGraph, u: PeerId, v: PeerId): number {
 
 /** Returns the members of U2 that share a pairwise mask with `member`. */
 export function maskMates(sharing: Sharing, member: PeerId): PeerId[] {
-	return sharing.roster.graph.matesOf(member).filter((mate) => hasEdge(sharing, member, mate));
+	return sharing.roster.graph
+		.matesOf(member)
+		.filter((mate) => sharing.hasAllEdges ?? hasEdge(sharing, member, mate));
 }
 
 // Merkle trees over the cohort follow the graph's order. A missing member has an empty leaf.

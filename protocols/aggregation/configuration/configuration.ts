@@ -65,6 +65,8 @@ export interface AggregationConfig {
 	 * and requested again if one must be excluded. Members need not agree on this value.
 	 */
 	readonly keptInputBytes?: number | undefined;
+	/** Whether to derive the pair keys that fast sessions need. Members need not agree on this value. */
+	readonly keepsPairKeys?: boolean | undefined;
 	/** The stored state of the session from before a restart: the `held` of an accepted proposal. */
 	readonly held?: ByteParts | undefined;
 	readonly random: RandomBytes;

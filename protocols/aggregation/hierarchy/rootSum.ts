@@ -149,7 +149,7 @@ export class RootSum {
 	receive(from: PeerId, message: RoundMessage, nowMs: number, blob?: Uint8Array): RootEffects {
 		return this.#step(nowMs, (out) => {
 			this.#decision.heard(from);
-			if (message.kind === "session" || message.kind === "cohort") return;
+			if (message.kind === "session" || message.kind === "cohort" || message.kind === "fast") return;
 			if (message.kind !== "tree") {
 				this.#decision.receive(from, message, out);
 				return;

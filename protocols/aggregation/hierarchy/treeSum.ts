@@ -190,7 +190,8 @@ export class TreeSum implements RoundSum {
 	/** Forwards the effects of the cohort's own aggregation. */
 	#relay(out: Collector, effects: SumEffects): void {
 		for (const { record, held } of effects.persist ?? []) out.persist({ record: ofCohort(record), held });
-		for (const { to, message, blob } of effects.send ?? []) out.send(to, { kind: "cohort", message }, blob);
+		for (const { to, message, blob } of effects.send ?? [])
+			if (message.kind !== "fast") out.send(to, { kind: "cohort", message }, blob);
 		for (const { id, afterMs } of effects.setTimer ?? []) out.timer(COHORT + id, afterMs);
 		for (const { id, task } of effects.work ?? []) out.work(id, task);
 		for (const fault of effects.faults ?? []) out.fault(fault);

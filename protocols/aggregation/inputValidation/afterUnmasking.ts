@@ -6,8 +6,7 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Offence, ValidationOutcome } from "../configuration/validationRules.ts";
-import { droppedOf, survivorsOf } from "../proposal.ts";
-import type { Proposal, ValidationTranscript } from "../wire/messages.ts";
+import type { ValidationTranscript } from "../wire/messages.ts";
 import { type Evaluation, sortedOffenders } from "./evaluation.ts";
 import { projectionsOf } from "./reputation.ts";
 import { matesOf, statedMask, type ValidationScope } from "./transcript.ts";
@@ -26,18 +25,22 @@ export interface RevealedMasks {
 	readonly sumNorm: number;
 }
 
+/** Who is in a decided sum, who dropped out of it, and who proposed it. */
+interface SummedMembers {
+	readonly survivors: readonly PeerId[];
+	readonly dropped: readonly PeerId[];
+	readonly proposer: PeerId;
+}
+
 /** Returns the final outcome of validation, which is identical at every member. */
 export function outcomeOf(
 	scope: ValidationScope,
-	proposal: Proposal,
+	{ survivors, dropped, proposer }: SummedMembers,
 	screening: ValidationTranscript,
 	evaluation: Evaluation,
 	opened: RevealedMasks,
 ): ValidationOutcome {
 	const { sharing, modulusBits, rules } = scope;
-	const { graph } = sharing.roster;
-	const survivors = survivorsOf(graph, proposal);
-	const dropped = new Set(droppedOf(graph, proposal));
 	const offences = new Map(evaluation.offenders.map(({ peer, offence }) => [peer, offence]));
 	const count = projectionsOf(rules);
 	const total = new Uint32Array(count);
@@ -56,7 +59,7 @@ export function outcomeOf(
 		if (!survivors.includes(author)) continue;
 		compare(author, "wrong_self_mask", self, opened.self.get(author));
 		for (const gone of matesOf(sharing, author).keys()) {
-			if (!dropped.has(gone)) continue;
+			if (!dropped.includes(gone)) continue;
 			const truth = opened.dropped.get(`${author} ${gone}`);
 			compare(author, "wrong_mask", statedMask(sharing, statement, gone), truth);
 		}
@@ -65,7 +68,7 @@ export function outcomeOf(
 	}
 	// The stated projections must add up to the masked sum's. Otherwise the proposer, which held the inputs,
 	// let a false statement pass.
-	if (!equalBytes(packRing(total, modulusBits), opened.sum)) blame(proposal.proposer, "wrong_input");
+	if (!equalBytes(packRing(total, modulusBits), opened.sum)) blame(proposer, "wrong_input");
 	// Unlike the projections, this check is exact: it is the triangle inequality.
 	if (opened.sumNorm > survivors.length * rules.normBound) sound = false;
 	const norms = survivors.map((survivor) => evaluation.norms.get(survivor) ?? 0);

@@ -12,7 +12,18 @@
  * with a `statement`. If two statements disagree about a shared mask, `disputed` and `edgeSeeds` identify the liar. The
  * transcript travels with `propose`, and every voter evaluates it independently. See README.md for the security argument.
  */
+
+export { outcomeOf, type RevealedMasks } from "./afterUnmasking.ts";
 export { ValidationCoordinator } from "./coordinator.ts";
+export { type Evaluation, evaluate } from "./evaluation.ts";
 export { recordsOf, type ShownSession } from "./observedSession.ts";
 export { CHECK_WORK, InputValidator, STATE_WORK } from "./participant.ts";
-export { transcriptHash } from "./transcript.ts";
+export { signsTask, verificationTask } from "./tasks.ts";
+export {
+	basisOf,
+	commitmentOf,
+	transcriptFlaw,
+	transcriptHash,
+	type ValidationScope,
+	validationScope,
+} from "./transcript.ts";

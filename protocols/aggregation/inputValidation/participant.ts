@@ -10,7 +10,7 @@ import {
 	type ValidationOutcome,
 	validatedNorm,
 } from "../configuration/validationRules.ts";
-import { survivorsOf } from "../proposal.ts";
+import { droppedOf, survivorsOf } from "../proposal.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import {
@@ -44,6 +44,7 @@ import {
 	transcriptFlaw,
 	transcriptHash,
 	type ValidationScope,
+	validationScope,
 } from "./transcript.ts";
 
 export const STATE_WORK = "state";
@@ -101,9 +102,7 @@ export class InputValidator {
 
 	/** Returns the scope for a share set, or undefined if the session does not validate inputs. */
 	scopeOf(sharing: Sharing | undefined): ValidationScope | undefined {
-		const { screening: rules, length, modulusBits, electorate } = this.#context.config;
-		if (rules === undefined || sharing === undefined) return undefined;
-		return { sharing, rules, members: electorate.members, length, modulusBits, norms: this.#proofs };
+		return sharing && validationScope(this.#context.config, sharing, this.#proofs);
 	}
 
 	/** Sets the scope for a coordinator, which may not be in the share set itself. */
@@ -360,7 +359,12 @@ export class InputValidator {
 			sum: result.vectors[0] as Uint8Array,
 			sumNorm: validatedNorm(sum, scope.rules, scope.modulusBits),
 		};
-		return outcomeOf(scope, proposal, judged.screening, judged.evaluation, opened);
+		const summed = {
+			survivors,
+			dropped: droppedOf(this.#context.graph, proposal),
+			proposer: proposal.proposer,
+		};
+		return outcomeOf(scope, summed, judged.screening, judged.evaluation, opened);
 	}
 }
 

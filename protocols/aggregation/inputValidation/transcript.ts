@@ -9,6 +9,7 @@ import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
 import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
 import type { PeerId } from "../../contract.ts";
 import { maskMates, type Sharing } from "../cohort/cohort.ts";
+import type { AggregationConfig } from "../configuration/configuration.ts";
 import {
 	lengthClassesOf,
 	revealsProjections,
@@ -17,7 +18,7 @@ import {
 import { isEdgeSeed } from "../unmasking/secrets.ts";
 import type { ValidationStatement, ValidationTranscript } from "../wire/messages.ts";
 import { canonical, isAuthentic } from "../wire/statements.ts";
-import type { ProofCache } from "./proofCache.ts";
+import { ProofCache } from "./proofCache.ts";
 import { projectionsOf } from "./reputation.ts";
 
 export const DOMAIN = "althing/screening/1";
@@ -79,6 +80,15 @@ export interface ValidationScope {
 	readonly modulusBits: ModulusBits;
 	/** The verification results of norm proofs. */
 	readonly norms: ProofCache;
+}
+
+/** Returns the scope for a share set, or undefined if the session does not validate inputs. */
+export function validationScope(
+	{ screening: rules, length, modulusBits, electorate }: AggregationConfig,
+	sharing: Sharing,
+	norms = new ProofCache(),
+): ValidationScope | undefined {
+	return rules && { sharing, rules, members: electorate.members, length, modulusBits, norms };
 }
 
 /** Returns why a list of signed inputs is invalid, or undefined. */

@@ -3,7 +3,6 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { isReduced } from "../../../crypto/masking/ringPacking.ts";
 import { openEach, sealEach } from "../../../crypto/primitives/aeadEach.ts";
 import {
 	type AgreementKey,
@@ -46,10 +45,11 @@ import type { Advert, Bundle, Complaint, InputMeta, MessageOf, OpenedShare } fro
 import {
 	channelKeys,
 	edgeTags,
+	ONLY_NONCE,
+	pairKeysOf,
 	pairSeeds,
 	sealedData,
 	seedCommitment,
-	selfMaskKey,
 	sharingContext,
 	sharingContexts,
 	vectorHash,
@@ -57,22 +57,9 @@ import {
 import { canonical, isAuthentic, signStatement } from "../wire/statements.ts";
 import type { HeldSecrets } from "./heldSession.ts";
 import { HeldShares } from "./heldShares.ts";
+import { type MaskedInput, type Masks, masksOf, requireInput } from "./masking.ts";
 
-/** Each channel key encrypts exactly one message, so a constant nonce is safe. */
-const ONLY_NONCE = new Uint8Array(12);
 const MASK_WORK = "mask";
-
-/** The keys of the masks that are added to an input and of those that are subtracted. */
-interface Masks {
-	readonly add: readonly Uint8Array[];
-	readonly subtract: readonly Uint8Array[];
-}
-
-/** An input that another session has masked. */
-export interface MaskedInput extends Masks {
-	readonly packed: Uint8Array;
-	readonly isWithinBound: boolean;
-}
 
 /** A neighbor's sharing with this node's share of it. `index` is 0 if this node holds no share. */
 interface ShownShare extends SealedShare {
@@ -104,6 +91,8 @@ export class Contributor {
 	#masks: Masks | undefined;
 	/** Whether the coordinator has confirmed the input. If so, a survivor set without it is refused. */
 	acknowledged = false;
+	/** The keys that later fast sessions start from, by roster member, if the configuration asks for them. */
+	pairKeys: ReadonlyMap<PeerId, Uint8Array> | undefined;
 
 	readonly #context: Context;
 	/** Whether the iteration is over. */
@@ -354,6 +343,7 @@ export class Contributor {
 			sealingKeys.set(author, sealing);
 			this.#openingKeys.set(author, opening);
 		}
+		if (this.#context.config.keepsPairKeys) this.pairKeys = pairKeysOf(roster.sid, shared, authors);
 		const mates = rosterMates(roster, self).map((peer) => ({
 			peer,
 			maskKey: (roster.adverts.get(peer) as Advert).maskKey,
@@ -602,13 +592,12 @@ export class Contributor {
 		this.#inputGiven = true;
 		this.#isAbsent = false;
 		const { sid } = sharing.roster;
-		const add = [selfMaskKey(sid, selfSeed)];
-		const subtract: Uint8Array[] = [];
-		this.#masks = { add, subtract };
-		for (const mate of maskMates(sharing, config.self.peer)) {
-			const key = this.#pairSeeds.get(mate) as Uint8Array;
-			(config.self.peer < mate ? add : subtract).push(key);
-		}
+		const { self } = this.#context;
+		const seeds = maskMates(sharing, self).map(
+			(mate) => [mate, this.#pairSeeds.get(mate) as Uint8Array] as const,
+		);
+		this.#masks = masksOf(sid, self, selfSeed, seeds);
+		const { add, subtract } = this.#masks;
 		const { length, modulusBits, screening } = config;
 		const ring = { length, modulusBits };
 		this.#given = input;
@@ -689,23 +678,4 @@ export function soundOpenedShare(
 	const index = roster.graph.holderIndex(opened.author, opened.holder) + 1;
 	const held = { index, share: opened.share, salt: opened.salt, proof: opened.proof };
 	return checkShare({ ...sharingClaim(roster, bundle), ...held }) ? held : undefined;
-}
-
-/** @throws AlthingError `aggregation.bad_input` */
-function requireInput(
-	values: Uint32Array,
-	{ length, modulusBits }: { readonly length: number; readonly modulusBits: number },
-): void {
-	if (values.length !== length) {
-		throw new AlthingError(
-			"aggregation.bad_input",
-			`The input has ${values.length} values; the session sums vectors of ${length}.`,
-		);
-	}
-	if (!isReduced(values, modulusBits)) {
-		throw new AlthingError(
-			"aggregation.bad_input",
-			`The input has a value outside 0 to 2^${modulusBits} - 1.`,
-		);
-	}
 }

@@ -132,13 +132,17 @@ export function decodeHeld(context: Context, held: ByteParts): HeldSession {
 			shown: shown && (decodeMessage(shown) as MessageOf<"records">),
 		};
 	} catch (cause) {
-		throw new AlthingError(
-			"aggregation.bad_held_session",
-			"This node's stored state of an aggregation session cannot be read. The other members will unmask the sum without it.",
-			{},
-			{ cause },
-		);
+		throw unreadableHeld(cause);
 	}
+}
+
+export function unreadableHeld(cause: unknown): AlthingError {
+	return new AlthingError(
+		"aggregation.bad_held_session",
+		"This node's stored state of an aggregation session cannot be read. The other members will unmask the sum without it.",
+		{},
+		{ cause },
+	);
 }
 
 function readSecrets({ graph, sidPre }: Context, raw: z.infer<typeof secretsSchema>): HeldSecrets {

@@ -3,12 +3,12 @@
  *
  * Leaders rotate (sumDecision.ts), and each runs a session with fresh keys until one proposal is decided.
  * Only that proposal's secrets are ever revealed. The deciding leader collects them, and the next in line
- * takes over if it withholds the result.
+ * takes over if it withholds the result. Iteration 0 begins with a fast session where it can (fastPath.ts).
  */
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { Effects, Machine, PeerId } from "../../contract.ts";
+import type { Effects, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import type { Wait } from "../../wait.ts";
@@ -18,11 +18,17 @@ import {
 	type AggregationOutput,
 	checkConfig,
 } from "../configuration/configuration.ts";
+import { decodeFastMessage } from "../fast/messages.ts";
+import { MAX_FAST_MEMBERS } from "../fast/rules.ts";
+import type { FastEffects, FastSession } from "../fast/session.ts";
 import { vectorTimeMs } from "../runtime/vectorTime.ts";
 import { type AggregationEffects, AggregationSession } from "../session.ts";
 import type { AggregationTask, AggregationTaskResult } from "../tasks/tasks.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import { type AggregationMessage, decodeMessage, encodeMessage } from "../wire/messages.ts";
+import { canonical } from "../wire/statements.ts";
+import { type FastOptions, FastPath, withStatementsJoined } from "./fastPath.ts";
+import type { RoundSum, SumOutput, Written } from "./roundSum.ts";
 import {
 	DEFAULT_TIMING,
 	type LeaderTiming,
@@ -31,10 +37,12 @@ import {
 	type SumDecisionOptions,
 	type SumWriteAhead,
 } from "./sumDecision.ts";
-import type { RoundMessage, SumMessage } from "./sumMessages.ts";
+import type { RoundMessage, SumMessage, SumRecord } from "./sumMessages.ts";
 import type { SumValue } from "./sumValue.ts";
 
 const TICK_TIMER = "tick";
+/** Prefixes the fast session's timers and tasks, as the iteration does those of a full one. */
+const FAST = "fast/";
 const TICK_MS = 250;
 /** The base delay before opening a session after two failed leaders. It doubles with each iteration. */
 const REOPEN_MS = 250;
@@ -45,80 +53,16 @@ export type SessionRules = Omit<
 	"iteration" | "modelHash" | "self" | "coordinator" | "held" | "electorate" | "computations" | "idleSeats"
 >;
 
-export interface SecureSumOptions extends Omit<SumDecisionOptions, "isLast"> {
+export interface SecureSumOptions extends Omit<SumDecisionOptions, "isLast">, Written {
 	/** Absent in the last step, which only certifies the previous outcome. */
 	readonly rulesOf?: ((iteration: number) => SessionRules) | undefined;
-	/** Secrets stored beside the records, by iteration. */
-	readonly held: ReadonlyMap<number, ByteParts>;
 	readonly computations?: PublicComputations | undefined;
+	/** Absent if the job has only full sessions. */
+	readonly fast?: FastOptions | undefined;
 }
-
-export type SumOutput =
-	/**
-	 * The session of an iteration requests this member's vector. Charge the budget, then call
-	 * {@link SecureSum.provideInput}.
-	 */
-	| (Extract<AggregationOutput, { kind: "input_wanted" }> & { readonly iteration: number })
-	| (Extract<AggregationOutput, { kind: "phase" }> & { readonly iteration: number })
-	/** An iteration failed. Its sum is never unmasked, unless a later leader gets it decided. */
-	| { readonly kind: "skipped"; readonly iteration: number; readonly reason: string }
-	/** The step is decided, which also certifies the previous outcome. */
-	| { readonly kind: "decided"; readonly value: SumValue; readonly certificate: Certificate }
-	| (Omit<Extract<AggregationOutput, { kind: "released" }>, "proposer"> & {
-			readonly iteration: number;
-			/** The member that proposed the sum. */
-			readonly proposer: PeerId;
-	  })
-	| Extract<AggregationOutput, { kind: "spoiled" | "failed" }>;
 
 export type SumEffects = Effects<SumMessage, AggregationTask, SumOutput, SumWriteAhead>;
-export type RoundEffects = Effects<RoundMessage, AggregationTask, SumOutput, SumWriteAhead>;
 type Collector = EffectCollector<SumMessage, AggregationTask, SumOutput, SumWriteAhead>;
-
-/** The interface of a round's aggregation, for a single cohort or a cohort tree. */
-export interface RoundSum
-	extends Machine<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput, SumWriteAhead> {
-	readonly iteration: number;
-	/** The current leader or, once the step is decided, the deciding leader. */
-	readonly leader: PeerId;
-	/** Whether the leader can start a new sum, having no earlier proposal to finish. */
-	readonly isFree: boolean;
-	readonly certificate: Certificate | undefined;
-	/** The decided value, once it is known. */
-	readonly value: SumValue | undefined;
-	/** The members whose inputs are in the decided sum, if this member has seen the list. */
-	readonly survivors: readonly PeerId[] | undefined;
-	/** The iteration whose session has this member's input, if that input is in the decided sum. */
-	readonly opened: number | undefined;
-	readonly wait: Wait;
-	/** This member's write-ahead records for the slot, including those from before a restart. */
-	readonly written: Pick<SecureSumOptions, "records" | "held">;
-	/** Whether this member's input to an iteration can still be used. */
-	isOpen(iteration: number): boolean;
-	/** Sets the hash of the state that this step starts from, and begins participating. */
-	startFrom(from: Uint8Array, nowMs: number): RoundEffects;
-	/**
-	 * Answers `input_wanted`.
-	 * @param values omit to reuse the previous iteration's input
-	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
-	 */
-	provideInput(
-		iteration: number,
-		values: Uint32Array | undefined,
-		nowMs: number,
-		publicPart?: Uint8Array,
-	): RoundEffects;
-	/**
-	 * Answers `input_wanted` when no input is available yet. {@link provideInput} may still follow. In a
-	 * buffered round this withdraws the offer, so that the member does not occupy a seat in later iterations.
-	 */
-	absent(iteration: number, nowMs: number): RoundEffects;
-	/** Buffered rounds: offers a contribution that was trained from this model version. */
-	offer(version: number, nowMs: number): RoundEffects;
-	connectivity(peer: PeerId, connected: boolean, nowMs: number): RoundEffects;
-	/** Stops revealing secrets for this step. */
-	close(): void;
-}
 
 export class SecureSum implements RoundSum {
 	readonly #options: SecureSumOptions;
@@ -133,6 +77,11 @@ export class SecureSum implements RoundSum {
 	/** Invitations to iterations that this member has not reached yet. */
 	readonly #early = new Map<PeerId, { readonly iteration: number; readonly message: AggregationMessage }>();
 	#from: Uint8Array | undefined;
+	/** Absent if the round cannot have a fast session. */
+	#fast: FastPath | undefined;
+	/** Whether the fast session was the last to ask for the input. */
+	#isFastAsking = false;
+	#isClosed = false;
 	/** The model version of this member's ready contribution, in a buffered round. */
 	#offered: number | undefined;
 	/** In buffered rounds, the idle seats that coordinators have reported so far. */
@@ -156,17 +105,33 @@ export class SecureSum implements RoundSum {
 		this.#decision = new SumDecision(
 			{ ...options, timing: timingOf(options), isLast: rulesOf === undefined },
 			{
-				holds: ({ iteration, proposalHash }) => this.#sessions.get(iteration)?.accepts(proposalHash) === true,
+				holds: (sum) => this.#holds(sum),
 				offer: (iteration) => {
 					const sum = this.#proposed.get(iteration);
-					return sum && this.#sessions.get(iteration)?.accepts(sum.proposalHash) ? sum : undefined;
+					return sum && this.#holds(sum) ? sum : undefined;
 				},
 				canSum: (iteration) => this.#canSum(iteration),
 				isConfirmed: ({ iteration }) => this.#confirmed.has(iteration),
 				// A restarted leader does not rebroadcast its proposal, so the others must be able to move on.
 				isMute: (iteration) => this.#restored.has(iteration),
+				exchangedAmong: (iteration) =>
+					iteration === 0 && this.#fast?.holdsIteration ? this.#fast.members : undefined,
 			},
 		);
+	}
+
+	#holds(sum: NamedSum): boolean {
+		return this.#holdsFast(sum) || this.#sessions.get(sum.iteration)?.accepts(sum.proposalHash) === true;
+	}
+
+	#holdsFast({ iteration, proposalHash }: NamedSum): boolean {
+		return iteration === 0 && this.#fast?.accepts(proposalHash) === true;
+	}
+
+	/** Whether this member knows that the decided sum is a fast one. */
+	get #isDecidedFast(): boolean {
+		const sum = this.value?.sum;
+		return sum?.iteration === 0 && this.#fast?.session?.knows(sum.proposalHash) === true;
 	}
 
 	get iteration(): number {
@@ -190,6 +155,7 @@ export class SecureSum implements RoundSum {
 	}
 
 	get survivors(): readonly PeerId[] | undefined {
+		if (this.#isDecidedFast) return this.#fast?.members;
 		const sum = this.value?.sum;
 		return sum && this.#sessions.get(sum.iteration)?.survivorsOf(sum.proposalHash);
 	}
@@ -200,7 +166,8 @@ export class SecureSum implements RoundSum {
 
 	get wait(): Wait {
 		const { leader: coordinator, iteration, opened } = this;
-		const known = this.#sessions.get(opened ?? iteration)?.wait;
+		const isFast = this.#isDecidedFast || ((opened ?? iteration) === 0 && this.#fast?.holdsIteration);
+		const known = (isFast ? this.#fast?.session : this.#sessions.get(opened ?? iteration))?.wait;
 		let step = known?.step ?? "keys";
 		if (opened !== undefined) step = "opening";
 		else if (this.#held.has(iteration) || !this.isOpen(iteration)) step = "vote";
@@ -208,7 +175,7 @@ export class SecureSum implements RoundSum {
 		return { step, awaited, coordinator, remaining: this.survivors ?? known?.remaining };
 	}
 
-	get written(): Pick<SecureSumOptions, "records" | "held"> {
+	get written(): Written {
 		return { records: this.#decision.records, held: this.#held };
 	}
 
@@ -226,21 +193,26 @@ export class SecureSum implements RoundSum {
 
 	startFrom(from: Uint8Array, nowMs: number): SumEffects {
 		return this.#step(nowMs, (out) => {
+			if (this.#from !== undefined) return;
 			this.#from = from;
 			this.#decision.startFrom(from);
-			const { rulesOf } = this.#options;
+			const { rulesOf, fast, records } = this.#options;
 			if (rulesOf === undefined) return;
+			const hadBegun = records.some((record) => record.fast);
+			this.#fast = fast && FastPath.of(this.#configOf(rulesOf(0), 0, from), fast, hadBegun);
+			if (this.#isClosed) this.#fast?.close();
 			for (const [iteration, held] of this.#held) {
-				if (this.#sessions.has(iteration)) continue;
 				this.#restored.add(iteration);
 				try {
-					this.#openSession(rulesOf, iteration, held);
+					if (records.findLast((record) => record.held === iteration)?.fast) this.#fast?.restore(held);
+					else this.#openSession(rulesOf, iteration, held);
 				} catch (error) {
 					if (!hasCode(error, "aggregation.bad_held_session")) throw error;
 					out.output({ kind: "failed", error });
 				}
 			}
 			this.#takeEarly(out);
+			this.#beginFast(out);
 		});
 	}
 
@@ -248,6 +220,12 @@ export class SecureSum implements RoundSum {
 		if (message.kind === "cohort" || message.kind === "tree") return {};
 		return this.#step(nowMs, (out) => {
 			this.#decision.heard(from);
+			if (message.kind === "fast") {
+				const body = this.#fast && out.read(from, () => decodeFastMessage(message.body));
+				if (body !== undefined) this.#relayFast(out, this.#fast?.receive(from, body, blob));
+				if (message.decision) this.#decision.receive(from, { kind: "decision", ...message.decision }, out);
+				return;
+			}
 			if (message.kind !== "session") {
 				this.#decision.receive(from, message, out);
 				return;
@@ -258,6 +236,8 @@ export class SecureSum implements RoundSum {
 	}
 
 	expired(timerId: string, nowMs: number): SumEffects {
+		if (timerId.startsWith(FAST))
+			return this.#ofFast(nowMs, (session) => session.expired(timerId.slice(FAST.length)));
 		if (timerId !== TICK_TIMER) return this.#ofSession(timerId, nowMs, (session, id) => session.expired(id));
 		return this.#step(nowMs, (out) => {
 			out.timer(TICK_TIMER, TICK_MS);
@@ -267,6 +247,8 @@ export class SecureSum implements RoundSum {
 	}
 
 	completed(workId: string, result: AggregationTaskResult | Error, nowMs: number): SumEffects {
+		if (workId.startsWith(FAST))
+			return this.#ofFast(nowMs, (session) => session.completed(workId.slice(FAST.length), result));
 		return this.#ofSession(workId, nowMs, (session, id) => session.completed(id, result));
 	}
 
@@ -276,21 +258,26 @@ export class SecureSum implements RoundSum {
 		nowMs: number,
 		publicPart?: Uint8Array | undefined,
 	): SumEffects {
+		if (this.#isFastAsking && values !== undefined)
+			return this.#ofFast(nowMs, (session) => session.provideInput(values));
 		const input = values ?? this.#takeInput(iteration);
 		return this.#ofSession(`${iteration}/`, nowMs, (session) => session.provideInput(input, publicPart));
 	}
 
-	/** Moves this member's input out of an earlier iteration. */
+	/** Moves this member's input out of an earlier session. */
 	#takeInput(wanted: number): ReturnType<AggregationSession["takeInput"]> & object {
 		for (const [iteration, session] of [...this.#sessions].reverse()) {
 			const input = iteration === wanted ? undefined : session.takeInput();
 			if (input !== undefined) return input;
 		}
+		const input = this.#fast?.session?.takeInput();
+		if (input !== undefined) return input;
 		throw new AlthingError("aggregation.bad_input", "There is no earlier input to give again.");
 	}
 
 	absent(iteration: number, nowMs: number): SumEffects {
 		this.#offered = undefined;
+		if (this.#isFastAsking) return this.#ofFast(nowMs, (session) => session.absent());
 		return this.#ofSession(`${iteration}/`, nowMs, (session) => session.absent());
 	}
 
@@ -304,11 +291,67 @@ export class SecureSum implements RoundSum {
 			this.#decision.connectivity(peer, connected);
 			for (const [iteration, session] of this.#sessions)
 				this.#relay(out, iteration, session.connectivity(peer, connected));
+			this.#relayFast(out, this.#fast?.session?.connectivity(peer, connected));
+			if (connected && peer === this.leader && this.#isFirstUnopened)
+				this.#relayFast(out, this.#fast?.decline());
 		});
 	}
 
 	close(): void {
+		this.#isClosed = true;
+		this.#fast?.close();
 		for (const session of this.#sessions.values()) session.close();
+	}
+
+	// --- the fast session ---------------------------------------------------------------------
+
+	/** Whether iteration 0 can still get inputs, and has no full session at this member. */
+	get #isFirstUnopened(): boolean {
+		return this.isOpen(0) && !this.#sessions.has(0);
+	}
+
+	#beginFast(out: Collector): void {
+		const fast = this.#fast;
+		if (fast === undefined || !this.#isFirstUnopened) return;
+		const effects = this.#decision.records.length === 0 ? fast.begin(this.#decision.alive) : undefined;
+		if (effects !== undefined) {
+			const leads = this.leader === this.#options.self.peer;
+			this.#decision.write(
+				{ kept: [], values: [], fast: true, ...(leads && { coordinated: 0 }) },
+				undefined,
+				out,
+			);
+			this.#decision.postponeHeartbeat();
+		}
+		this.#relayFast(out, effects ?? fast.decline());
+	}
+
+	#ofFast(nowMs: number, run: (session: FastSession) => FastEffects): SumEffects {
+		const session = this.#fast?.session;
+		return session === undefined ? {} : this.#step(nowMs, (out) => this.#relayFast(out, run(session)));
+	}
+
+	#relayFast(out: Collector, effects: FastEffects = {}): void {
+		for (const { to, message, blob } of effects.send ?? [])
+			if (this.#options.fast?.isSpokenBy(to)) out.send(to, { kind: "fast", body: canonical(message) }, blob);
+		relayLocal(out, FAST, effects);
+		for (const output of effects.output ?? []) this.#heedFast(out, output);
+	}
+
+	#heedFast(out: Collector, output: AggregationOutput): void {
+		if (output.kind === "input_wanted") this.#isFastAsking = true;
+		if (output.kind === "released") out.output({ ...output, iteration: 0, isFast: true });
+		else if (output.kind === "accepted") this.#accepted(out, 0, output, { fast: true });
+		// If nothing was proposed, a full session can take over the iteration.
+		else if (output.kind === "given_up" && this.#fast?.session?.accepted === undefined) this.#fast?.leave();
+		else this.#heed(out, 0, output);
+	}
+
+	/** Reveals the self seed once this member has finalized the fast proposal that it holds. */
+	#revealEarly(out: Collector): void {
+		const session = this.#fast?.session;
+		if (session?.accepted !== undefined && this.#decision.mayRevealSeed((sum) => this.#holdsFast(sum)))
+			this.#relayFast(out, session.revealSeed());
 	}
 
 	// --- sessions -----------------------------------------------------------------------------
@@ -318,10 +361,15 @@ export class SecureSum implements RoundSum {
 		const { iteration } = this;
 		const { rulesOf, timing = DEFAULT_TIMING } = this.#options;
 		if (rulesOf === undefined || !this.#decision.isWanted || this.#sessions.has(iteration)) return;
+		if (iteration === 0 && this.#fast?.holdsIteration) return;
 		// The session was lost in a restart. Signing a second roster for the same iteration would be provable
 		// equivocation.
-		if (this.#decision.records.some(({ coordinated }) => coordinated === iteration)) {
+		if (this.#options.records.some(({ coordinated }) => coordinated === iteration)) {
 			this.#giveUp(out, iteration, "its leader restarted");
+			return;
+		}
+		if (iteration === 0 && this.#fast?.leavesTooFew(this.#decision.alive)) {
+			this.#giveUp(out, iteration, "too few participants are left");
 			return;
 		}
 		if (!this.#canSum(iteration)) return;
@@ -351,6 +399,8 @@ export class SecureSum implements RoundSum {
 		const config = this.#configOf(rulesOf(iteration), iteration, this.#from as Uint8Array);
 		const session = new AggregationSession({ ...config, held });
 		this.#sessions.set(iteration, session);
+		if (this.#isClosed) session.close();
+		this.#fast?.leave();
 		// A new session does not know which links are down.
 		const { alive } = this.#decision;
 		for (const peer of config.electorate.members)
@@ -370,6 +420,8 @@ export class SecureSum implements RoundSum {
 			coordinator,
 			computations,
 			idleSeats: this.#idleSeats,
+			keepsPairKeys:
+				this.#options.fast !== undefined && (rules.selected ?? electorate.members).length <= MAX_FAST_MEMBERS,
 		};
 	}
 
@@ -394,6 +446,9 @@ export class SecureSum implements RoundSum {
 			const isCalled = from === leaderOf(iteration) && this.#decision.isOpen(iteration);
 			// A session that this member missed still matters if it is the decided one.
 			if (!isCalled && !isDecided) return;
+			// One set of secrets is stored for an iteration, and an honest leader makes one proposal in it.
+			const isTaken = isDecided ? this.#isDecidedFast : this.#fast?.session?.accepted !== undefined;
+			if (iteration === 0 && isTaken) return;
 			session = this.#openSession(rulesOf, iteration);
 			this.#offerTo(out, iteration, session);
 			this.#openDecided(out);
@@ -429,10 +484,20 @@ export class SecureSum implements RoundSum {
 				last = { message, sent: { kind: "session", iteration, body: encodeMessage(message) } };
 			out.send(to, last.sent, blob);
 		}
-		for (const { id, afterMs } of effects.setTimer ?? []) out.timer(`${iteration}/${id}`, afterMs);
-		for (const { id, task } of effects.work ?? []) out.work(`${iteration}/${id}`, task);
-		for (const fault of effects.faults ?? []) out.fault(fault);
-		for (const output of effects.output ?? []) this.#heed(out, iteration, output);
+		relayLocal(out, `${iteration}/`, effects);
+		for (const output of effects.output ?? []) {
+			if (output.kind === "released") this.#renewPairKeys(iteration);
+			if (output.kind === "input_wanted") this.#isFastAsking = false;
+			if (output.kind === "input_wanted" && iteration === 0 && this.#fast?.isSpent)
+				this.#relay(out, 0, this.#sessions.get(0)?.absent() ?? {});
+			else this.#heed(out, iteration, output);
+		}
+	}
+
+	#renewPairKeys(iteration: number): void {
+		const { fast, rulesOf } = this.#options;
+		const keys = this.#sessions.get(iteration)?.pairKeys;
+		if (keys !== undefined && rulesOf !== undefined) fast?.keys.renew(rulesOf(iteration).round, keys);
 	}
 
 	#heed(out: Collector, iteration: number, output: AggregationOutput): void {
@@ -457,9 +522,7 @@ export class SecureSum implements RoundSum {
 				this.#proposed.set(iteration, { iteration, proposalHash: output.hash });
 				return;
 			case "accepted":
-				this.#decision.learn(this.#decision.valueOf({ iteration, proposalHash: output.hash }));
-				this.#held.set(iteration, output.held);
-				this.#decision.write({ kept: [], values: [], held: iteration }, output.held, out);
+				this.#accepted(out, iteration, output);
 				return;
 			case "confirmed":
 				this.#confirmed.add(iteration);
@@ -467,6 +530,17 @@ export class SecureSum implements RoundSum {
 			case "given_up":
 				this.#giveUp(out, iteration, output.reason);
 		}
+	}
+
+	#accepted(
+		out: Collector,
+		iteration: number,
+		{ hash, held }: Extract<AggregationOutput, { kind: "accepted" }>,
+		marks: Pick<SumRecord, "fast"> = {},
+	): void {
+		this.#decision.learn(this.#decision.valueOf({ iteration, proposalHash: hash }));
+		this.#held.set(iteration, held);
+		this.#decision.write({ kept: [], values: [], held: iteration, ...marks }, held, out);
 	}
 
 	#countIdle(coordinator: PeerId, members: readonly PeerId[]): void {
@@ -494,7 +568,7 @@ export class SecureSum implements RoundSum {
 		if (!this.#announced) {
 			this.#announced = true;
 			this.#decidedMs = this.#nowMs;
-			out.output({ kind: "decided", value, certificate });
+			out.output({ kind: "decided", value, certificate, ...(this.#isDecidedFast && { isFast: true }) });
 		}
 		this.#openDecided(out);
 	}
@@ -502,13 +576,15 @@ export class SecureSum implements RoundSum {
 	/** Starts unmasking the decided sum, if this member started from the same state. */
 	#openDecided(out: Collector): void {
 		const { value } = this;
-		const session = value?.sum && this.#sessions.get(value.sum.iteration);
-		if (this.#opening || session === undefined || value?.sum === undefined || this.#from === undefined)
-			return;
-		if (!equalBytes(value.from, this.#from)) return;
+		if (value?.sum === undefined || this.#from === undefined || !equalBytes(value.from, this.#from)) return;
+		const { iteration, proposalHash } = value.sum;
+		const session = this.#sessions.get(iteration);
+		const isFull = iteration > 0 || session?.survivorsOf(proposalHash) !== undefined;
+		if (isFull) this.#fast?.end();
+		else this.#relayFast(out, this.#fast?.decided(proposalHash, this.#decision.alive));
+		if (this.#opening || session === undefined) return;
 		this.#opening = true;
 		for (const each of this.#sessions.values()) each.dropVectors();
-		const { iteration, proposalHash } = value.sum;
 		this.#relay(out, iteration, session.decided(proposalHash, this.leader));
 	}
 
@@ -540,9 +616,13 @@ export class SecureSum implements RoundSum {
 		run(out);
 		if (this.#decision.advance(out)) this.#entered(out);
 		this.#maybeOpen(out);
+		this.#revealEarly(out);
 		this.#announce(out);
 		this.#decision.flush(out);
-		return out.effects();
+		const effects = out.effects();
+		return this.#fast === undefined
+			? effects
+			: { ...effects, send: withStatementsJoined(effects.send ?? []) };
 	}
 
 	/** Retires earlier sessions when this member enters a later iteration. */
@@ -551,6 +631,7 @@ export class SecureSum implements RoundSum {
 		this.#stoodIn = this.iteration;
 		for (const [iteration, session] of this.#sessions)
 			if (iteration < this.iteration) this.#relay(out, iteration, session.retire());
+		if (this.isFree) this.#fast?.leave();
 		if (before !== this.iteration && before !== this.#gaveUp && this.#decision.isOpen(this.iteration))
 			out.output({
 				kind: "skipped",
@@ -559,6 +640,17 @@ export class SecureSum implements RoundSum {
 			});
 		this.#takeEarly(out);
 	}
+}
+
+/** Forwards a session's timers, tasks and faults, with ids under its own prefix. */
+function relayLocal(
+	out: Collector,
+	prefix: string,
+	effects: Effects<unknown, AggregationTask, unknown>,
+): void {
+	for (const { id, afterMs } of effects.setTimer ?? []) out.timer(prefix + id, afterMs);
+	for (const { id, task } of effects.work ?? []) out.work(prefix + id, task);
+	for (const fault of effects.faults ?? []) out.fault(fault);
 }
 
 /**

@@ -18,6 +18,7 @@ import {
 	type Slot,
 } from "../../decision/index.ts";
 import type { EffectCollector } from "../../effects.ts";
+import { mayRevealSeed } from "../fast/rules.ts";
 import { type BeaconKeyOptions, expectedKey, isAcceptableKey, lacksKeyHolders } from "./beaconKey.ts";
 import type { SumMessage, SumRecord } from "./sumMessages.ts";
 import { isWellFormed, type SumValue, valueHash } from "./sumValue.ts";
@@ -56,6 +57,8 @@ export interface Candidates {
 	canSum(iteration: number): boolean;
 	/** Whether this member, as leader, can only repeat itself, so that others need not wait for it. */
 	isMute(iteration: number): boolean;
+	/** The members of a fast session in this iteration, which send their statements to one another. */
+	exchangedAmong?(iteration: number): readonly PeerId[] | undefined;
 }
 
 /**
@@ -144,6 +147,7 @@ export class SumDecision {
 				leaderOf,
 				isAcceptable: (value) => this.#isAcceptable(value),
 				offer: (iteration) => this.#offer(iteration),
+				exchangedAmong: (iteration) => candidates.exchangedAmong?.(iteration),
 				prefersFresh: (value) => !this.#holds(this.#valueNamed(value)),
 			},
 			restoredState(
@@ -261,6 +265,19 @@ export class SumDecision {
 	#valueNamed(hash: Uint8Array): SumValue | undefined {
 		const key = toHex(hash);
 		return this.#values.get(key) ?? this.#received.get(key);
+	}
+
+	/** Whether this member's statements let it reveal its self seed of a fast sum that it holds. */
+	mayRevealSeed(isHeld: (sum: NamedSum) => boolean): boolean {
+		const own = this.#decision.own(0);
+		return [...this.#values].some(([key, { sum }]) =>
+			mayRevealSeed(own, sum && isHeld(sum) ? key : undefined),
+		);
+	}
+
+	/** Postpones the first heartbeat, for a step that usually ends before it is due. */
+	postponeHeartbeat(): void {
+		this.#beatMs = this.#nowMs;
 	}
 
 	/** Records progress, which resets the stall timer. */

@@ -8,13 +8,11 @@ import { type SumValue, sumValueSchema } from "./sumValue.ts";
 const MAX_SESSION_BYTES = 900 * 1024;
 const iteration = z.int().min(0).max(1_000_000);
 
+/** Votes and certificates, with the values that they refer to. */
+const statements = { message: decisionMessageSchema, values: z.array(sumValueSchema).max(8) };
+
 const messages = [
-	/** Votes and certificates, with the values that they refer to. */
-	z.strictObject({
-		kind: z.literal("decision"),
-		message: decisionMessageSchema,
-		values: z.array(sumValueSchema).max(8),
-	}),
+	z.strictObject({ kind: z.literal("decision"), ...statements }),
 	/** A message of one iteration's session. Its payload is sent alongside it. */
 	z.strictObject({ kind: z.literal("session"), iteration, body: bytesUpTo(MAX_SESSION_BYTES) }),
 	/** The leader lives. */
@@ -27,17 +25,33 @@ export const sumMessages = [
 	z.strictObject({ kind: z.literal("cohort"), message: z.discriminatedUnion("kind", [...messages]) }),
 	/** A message of the cohort tree, above the cohorts' own sums. */
 	z.strictObject({ kind: z.literal("tree"), body: bytesUpTo(MAX_SESSION_BYTES) }),
+	/** A message of the fast session, with any statement that the same step signed. Needs the capability `fast-rounds`. */
+	z.strictObject({
+		kind: z.literal("fast"),
+		body: bytesUpTo(MAX_SESSION_BYTES),
+		decision: z.strictObject(statements).optional(),
+	}),
 ] as const;
 
-export type SumMessage =
-	| { readonly kind: "decision"; readonly message: DecisionMessage; readonly values: SumValue[] }
+interface Statements {
+	readonly message: DecisionMessage;
+	readonly values: SumValue[];
+}
+
+/** A message of a sum that has only full sessions, such as a cohort's in a tree. */
+export type FullSumMessage =
+	| ({ readonly kind: "decision" } & Statements)
 	| { readonly kind: "session"; readonly iteration: number; readonly body: Uint8Array }
 	| { readonly kind: "heartbeat"; readonly iteration: number };
+
+export type SumMessage =
+	| FullSumMessage
+	| { readonly kind: "fast"; readonly body: Uint8Array; readonly decision?: Statements | undefined };
 
 /** A message of a single sum or of a tree of sums. */
 export type RoundMessage =
 	| SumMessage
-	| { readonly kind: "cohort"; readonly message: SumMessage }
+	| { readonly kind: "cohort"; readonly message: FullSumMessage }
 	| { readonly kind: "tree"; readonly body: Uint8Array };
 
 /** A write-ahead record, stored before any message that depends on it is sent. */
@@ -47,7 +61,9 @@ export const sumRecordSchema = z.strictObject({
 	values: z.array(sumValueSchema),
 	/** The iteration whose session's secrets are stored beside the record (heldSession.ts). */
 	held: iteration.optional(),
-	/** The iteration in which this member signed a roster as coordinator. */
+	/** Set when this member begins the fast session, and with `held` if the secrets are that session's. */
+	fast: z.literal(true).optional(),
+	/** The iteration in which this member signed a roster or began the fast session, as coordinator. */
 	coordinated: iteration.optional(),
 	/** Set if the record belongs to the consensus within a cohort of a tree. */
 	cohort: z.literal(true).optional(),

@@ -180,6 +180,25 @@ const edgeSeeds = perNeighbour(z.strictObject({ peer, seed: hash }));
 const header = z.discriminatedUnion("kind", [rosterHeader, shareSetHeader, proposalHeader]);
 const proposed = z.strictObject({ proposal, origin: proposalHeader });
 
+const screenMessage = z.strictObject({
+	kind: z.literal("screen"),
+	header: screenHeader,
+	metas: perMember(meta),
+	nonce: hash,
+});
+const statementMessage = z.strictObject({ kind: z.literal("statement"), statement: screenStatement });
+
+/** The schemas that fast sessions use too. */
+export const sessionParts = {
+	bundle: bundleSchema,
+	meta,
+	openedPart,
+	proposalHeader,
+	screen: screenMessage,
+	statement: statementMessage,
+	transcript: screening,
+};
+
 /** Forwarded statements are sent as bytes (statements.ts), which `computations` decodes. */
 function messageSchema(computations: PublicComputations) {
 	const evidence = evidenceSchema(computations);
@@ -241,8 +260,8 @@ function messageSchema(computations: PublicComputations) {
 		 * or that of the inputs under validation.
 		 */
 		z.strictObject({ kind: z.literal("inputRequest"), proposalHash: hash }),
-		z.strictObject({ kind: z.literal("screen"), header: screenHeader, metas: perMember(meta), nonce: hash }),
-		z.strictObject({ kind: z.literal("statement"), statement: screenStatement }),
+		screenMessage,
+		statementMessage,
 		/** Shows the receiver the statements of mates that contradict its own. */
 		z.strictObject({ kind: z.literal("disputed"), statements: perMember(screenStatement) }),
 		z.strictObject({ kind: z.literal("edgeSeeds"), sid: hash, edges: edgeSeeds }),

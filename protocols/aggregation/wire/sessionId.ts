@@ -80,6 +80,9 @@ function purposeOf(key: "mask" | "share", own: PeerId, other: PeerId): string {
 	return own < other ? `${DOMAIN} ${key} ${own} ${other}` : `${DOMAIN} ${key} ${other} ${own}`;
 }
 
+/** Each channel key encrypts exactly one share, so a constant nonce is safe. */
+export const ONLY_NONCE = new Uint8Array(12);
+
 /** 32-byte keys that each encrypt exactly one share. */
 export interface ChannelKeys {
 	/** K_uv: from this node to the peer. */
@@ -108,6 +111,19 @@ export function channelKeys(
 		const [fromLow, fromHigh] = [both.subarray(0, KEY_BYTES), both.subarray(KEY_BYTES)];
 		return own < other ? { sealing: fromLow, opening: fromHigh } : { sealing: fromHigh, opening: fromLow };
 	});
+}
+
+/**
+ * Derives K for each of `others`: the 32 bytes from which fast sessions derive their masks.
+ * @param sharedSecrets the secrets agreed from their channel keys, which unmasking never reveals
+ */
+export function pairKeysOf(
+	sid: Uint8Array,
+	sharedSecrets: readonly Uint8Array[],
+	others: readonly PeerId[],
+): Map<PeerId, Uint8Array> {
+	const purpose = `${DOMAIN} pair key`;
+	return new Map(others.map((other, i) => [other, deriveKey(sharedSecrets[i] as Uint8Array, sid, purpose)]));
 }
 
 /** 16 public bytes by which both ends of an edge show that they hold the same seed. */

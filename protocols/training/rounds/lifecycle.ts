@@ -3,9 +3,10 @@
  * that result when the next round's decision names it.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { RoundEffects, RoundSum, SumOutput } from "../../aggregation/index.ts";
+import type { RoundEffects, RoundSum, SumOutput, SumValue } from "../../aggregation/index.ts";
 import { type CertifiedResult, proofOf } from "../certified.ts";
 import { type Checkpoint, checkpointAfter } from "../checkpoint.ts";
 import type { CheckpointChain } from "../checkpointChain.ts";
@@ -29,6 +30,11 @@ const MAX_EARLY = 8;
 
 type SumMessage = Extract<TrainingMessage, { kind: "sum" }>;
 
+interface Early {
+	readonly message: SumMessage;
+	readonly blob?: Uint8Array | undefined;
+}
+
 interface LifecycleParts {
 	readonly membership: Membership;
 	readonly chain: CheckpointChain;
@@ -45,7 +51,7 @@ export class RoundLifecycle {
 	readonly #options: TrainingJobOptions;
 	readonly #parts: LifecycleParts;
 	/** Messages for the next round that arrived while this node was still computing the current result. */
-	readonly #early = new Map<PeerId, SumMessage[]>();
+	readonly #early = new Map<PeerId, readonly Early[]>();
 
 	constructor(options: TrainingJobOptions, parts: LifecycleParts) {
 		this.#options = options;
@@ -70,7 +76,6 @@ export class RoundLifecycle {
 		if (!membership.includesSelf(generation) || number < chain.recorded) return;
 		const round = rounds.get(number) ?? this.#open(out, chain.head, nowMs);
 		if (!consent.allows(out, round.start, round.rules)) return;
-		this.#relay(out, number, round.sum.startFrom(previous, nowMs), nowMs);
 		if (chain.hasInputs) {
 			if (excluded.includes(this.#options.self.peer)) {
 				const reason =
@@ -79,19 +84,22 @@ export class RoundLifecycle {
 			}
 			this.input.begin(out, round, nowMs);
 		}
+		// A fast session asks for the input at once, so the input must have begun.
+		this.#relay(out, number, round.sum.startFrom(previous, nowMs), nowMs);
 		const early = [...this.#early];
 		this.#early.clear();
 		for (const [peer, messages] of early)
-			for (const message of messages) if (message.round === number) this.deliver(out, peer, message, nowMs);
+			for (const { message, blob } of messages)
+				if (message.round === number) this.deliver(out, peer, message, nowMs, blob);
 	}
 
 	#open(out: Collector, start: Checkpoint, nowMs: number): Round {
 		const { chain, rounds, closed } = this.#parts;
 		const round = rounds.add(start, nowMs);
 		const { sum } = round;
+		if (closed.has(start.round)) sum.close();
 		this.#relay(out, start.round, sum.start(nowMs), nowMs);
 		if (start !== chain.head) this.#relay(out, start.round, sum.startFrom(start.previous, nowMs), nowMs);
-		if (closed.has(start.round)) sum.close();
 		return round;
 	}
 
@@ -100,16 +108,27 @@ export class RoundLifecycle {
 		const { chain, membership, rounds, catchUp } = this.#parts;
 		const { round: number } = message;
 		const round = rounds.get(number);
-		if (message.message.kind === "decision")
-			for (const { generation } of message.message.values) membership.noteGeneration(from, generation);
+		for (const { generation } of valuesIn(message.message)) membership.noteGeneration(from, generation);
 		if (round?.rules.electorate.members.includes(from)) {
 			this.#relay(out, number, round.sum.receive(from, message.message, nowMs, blob), nowMs);
 			return;
 		}
-		if (number === chain.head.round + 1 && blob === undefined) {
-			const known = this.#early.get(from) ?? [];
-			this.#early.set(from, [...known.slice(1 - MAX_EARLY), message]);
+		if (number === chain.head.round + 1 && (blob === undefined || this.#isEarlyInput(message, blob))) {
+			const known = (this.#early.get(from) ?? []).filter(
+				(one) => blob === undefined || one.blob === undefined,
+			);
+			this.#early.set(from, [...known.slice(1 - MAX_EARLY), { message, blob }]);
 		} else catchUp.sendStatus(out, from, number > chain.head.round);
+	}
+
+	/** The members of a fast session send their inputs without an invitation. One vector is buffered for each. */
+	#isEarlyInput({ message }: SumMessage, blob: Uint8Array): boolean {
+		const { latest } = this.#parts.membership;
+		const rings = [latest, latest.evaluationRing ?? latest];
+		return (
+			message.kind === "fast" &&
+			rings.some(({ length, modulusBits }) => blob.length <= packedSize(length, modulusBits))
+		);
 	}
 
 	connectivity(out: Collector, peer: PeerId, connected: boolean, nowMs: number): void {
@@ -160,7 +179,7 @@ export class RoundLifecycle {
 				// An earlier decision that was read back after a restart adds nothing.
 				if (!isCurrent) return;
 				this.#certify(out, output.value.from, proofOf(output.value, output.certificate));
-				this.outcomes.decided(out, round, output.value, nowMs);
+				this.outcomes.decided(out, round, output, nowMs);
 				return;
 			case "released":
 				this.outcomes.released(out, round, output, nowMs);
@@ -280,4 +299,10 @@ export class RoundLifecycle {
 		const { voidAfterMs, phaseTimeoutMs } = this.#options;
 		return voidAfterMs ?? Math.max(MIN_VOID_AFTER_MS, VOID_AFTER_PHASES * phaseTimeoutMs);
 	}
+}
+
+/** Returns the values that a message's statements refer to. */
+function valuesIn(message: SumMessage["message"]): readonly SumValue[] {
+	if (message.kind === "fast") return message.decision?.values ?? [];
+	return message.kind === "decision" ? message.values : [];
 }

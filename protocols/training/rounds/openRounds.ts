@@ -3,7 +3,13 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { TreeSum } from "../../aggregation/hierarchy/index.ts";
-import { DEFAULT_TIMING, type RoundSum, SecureSum, type SumOutput } from "../../aggregation/index.ts";
+import {
+	DEFAULT_TIMING,
+	PairKeys,
+	type RoundSum,
+	SecureSum,
+	type SumOutput,
+} from "../../aggregation/index.ts";
 import { stepSlot } from "../certified.ts";
 import type { Checkpoint, Restored, Voided } from "../checkpoint.ts";
 import type { Collector, TrainingJobOptions } from "../contract.ts";
@@ -41,6 +47,7 @@ export class OpenRounds {
 	/** The write-ahead records of rounds that are not open, by round. */
 	readonly #written: Restored["sums"];
 	readonly #rounds = new Map<number, Round>();
+	readonly #pairKeys = new PairKeys();
 
 	constructor(
 		options: TrainingJobOptions,
@@ -82,7 +89,7 @@ export class OpenRounds {
 	/** The round after the last has no inputs: its decision only certifies the final result. */
 	#sumFor(start: Checkpoint, rules: RoundRules): RoundSum {
 		const { round: number, generation } = start;
-		const { self, timing = DEFAULT_TIMING, beaconKey, isKeyNew } = this.#options;
+		const { self, timing = DEFAULT_TIMING, beaconKey, isKeyNew, fast, selection } = this.#options;
 		const isLast = isFinal(this.#options, start);
 		const { records = [], held = new Map() } = this.#written.get(number) ?? {};
 		const decision = {
@@ -104,6 +111,7 @@ export class OpenRounds {
 			generations: { present: generation, latest: () => this.#membership.count - 1 },
 			rulesOf: isLast ? undefined : (iteration) => rules.sessionRules(iteration),
 			mostSessions: rules.mostSessions,
+			fast: selection ? undefined : fast && { ...fast, keys: this.#pairKeys, survivors: start.survivors },
 		});
 	}
 

@@ -3,7 +3,7 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { SumValue } from "../../aggregation/index.ts";
+import type { SumOutput } from "../../aggregation/index.ts";
 import {
 	nextExclusion,
 	nextGeneration,
@@ -19,8 +19,9 @@ import type { RoundResult } from "../result.ts";
 import { encodeWriteAhead } from "../writeAhead.ts";
 import type { Released, Round } from "./openRounds.ts";
 
-type Job = Pick<TrainingJobOptions, "jobId" | "selection">;
+type Job = Pick<TrainingJobOptions, "jobId" | "selection" | "roundsPerEpoch">;
 type Chain = Pick<CheckpointChain, "head" | "certified" | "isReleased">;
+type Decided = Extract<SumOutput, { kind: "decided" }>;
 /** Receives a round's result and the global state after it. */
 type OnResult = (out: Collector, content: RoundResult, state: JobState, nowMs: number) => void;
 
@@ -36,8 +37,9 @@ export class Outcomes {
 	}
 
 	/** The round is decided. If its coordinators gave up, no sum was or will be unmasked, and the round is void. */
-	decided(out: Collector, round: Round, { from, givenUp }: SumValue, nowMs: number): void {
-		requestBeacon(out, round);
+	decided(out: Collector, round: Round, { value, isFast }: Decided, nowMs: number): void {
+		const { from, givenUp } = value;
+		if (this.#keptBeacon(round, isFast) === undefined) requestBeacon(out, round);
 		if (givenUp === undefined || !equalBytes(from, this.#chain.head.previous)) return;
 		const why = { iteration: givenUp, coordinator: round.rules.leaderOf(givenUp) };
 		this.#voidWithBeacon(out, round, why, nowMs);
@@ -47,12 +49,14 @@ export class Outcomes {
 	released(out: Collector, round: Round, opened: Released, nowMs: number): void {
 		const { round: number, generation, state } = round.start;
 		if (round.released !== undefined) return;
-		requestBeacon(out, round);
-		if (round.beacon === "asked") {
+		const kept = this.#keptBeacon(round, opened.isFast);
+		if (kept === undefined) requestBeacon(out, round);
+		const drawn = kept?.beacon ?? round.beacon;
+		if (drawn === "asked") {
 			round.opened = opened;
 			return;
 		}
-		const released = round.beacon === undefined ? opened : { ...opened, beacon: round.beacon };
+		const released = { ...opened, beacon: drawn ?? opened.beacon };
 		// A sum that was considered lost still counts if it is unmasked before another result is certified.
 		if (this.#chain.isReleased(number) || this.#chain.certified.round > number) return;
 		const { sum, ...rest } = released;
@@ -124,6 +128,7 @@ export class Outcomes {
 			stateHash: hashOf(result.state),
 			beacon,
 			...(round.beacon === undefined ? {} : { beaconKey: round.sum.value?.beaconKey }),
+			...this.#keptBeacon(round, released.isFast),
 			metrics: { ...result.metrics },
 			previous: start.previous,
 			coordinator: proposer,
@@ -138,6 +143,16 @@ export class Outcomes {
 			}),
 		};
 		this.#onResult(out, content, result.state, nowMs);
+	}
+
+	/**
+	 * Returns the previous result's beacon if a fast sum repeats it, because drawing another would add a delay. In such a
+	 * job the beacon only ranks the leaders, so an epoch's last round draws one, and so does a void round.
+	 */
+	#keptBeacon({ start }: Round, isFast = false): Voided["drawn"] {
+		const { round, beacon, last } = start;
+		const endsEpoch = (round + 1) % this.#job.roundsPerEpoch === 0;
+		return isFast && !endsEpoch && last?.beaconKey ? { beacon, beaconKey: last.beaconKey } : undefined;
 	}
 
 	/**

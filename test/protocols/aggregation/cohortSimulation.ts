@@ -30,7 +30,7 @@ import { runSharedTask } from "./sharedWork.ts";
 /** What travels, with a session's messages as themselves, so that tests can change them. */
 export type CohortMessage =
 	| (AggregationMessage & { readonly iteration: number })
-	| Exclude<SumMessage, { kind: "session" }>;
+	| Exclude<SumMessage, { kind: "session" | "fast" }>;
 
 /** What one member is configured with. */
 export type MemberConfig = SessionRules &
@@ -378,6 +378,7 @@ function packed(message: CohortMessage): SumMessage {
 }
 
 function unpacked(message: SumMessage): CohortMessage {
+	if (message.kind === "fast") throw new Error("a single sum has no fast session");
 	return message.kind === "session"
 		? { ...decodeMessage(message.body), iteration: message.iteration }
 		: message;

@@ -1,9 +1,14 @@
 /** Training jobs in the simulator: a fake learner, connectivity, restarts from the journal, and what must always hold. */
 import { expect } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import {
+	decodeFastMessage,
+	type FastMessage,
+	type FastMessageOf,
+} from "../../../protocols/aggregation/fast/messages.ts";
 import {
 	type AggregationMessage,
 	decodeMessage,
@@ -44,6 +49,9 @@ export interface JobSimulationOptions {
 	readonly finishesWith?: number;
 	readonly roundsPerEpoch?: number;
 	readonly lossProbability?: number;
+	readonly latencyMs?: readonly [number, number];
+	/** Whether all members have the capability of fast rounds. */
+	readonly fast?: boolean;
 	readonly configure?: (options: TrainingJobOptions, index: number) => TrainingJobOptions;
 	readonly jobId?: string;
 	/** Who begins the job; the others join it by {@link JobSimulation.join}. Everybody where absent. */
@@ -102,6 +110,7 @@ export class JobSimulation {
 		this.simulation = new MachineSimulation({
 			seed: settings.seed ?? 1,
 			lossProbability: settings.lossProbability ?? 0,
+			...(settings.latencyMs && { latencyMs: settings.latencyMs }),
 			encode: encodeTrainingMessage,
 			decode: decodeTrainingMessage,
 			runTask: ({ peer, task: asked }) => {
@@ -135,6 +144,7 @@ export class JobSimulation {
 				random: seededRandomForTests(`${settings.seed ?? 1}/${index}`),
 				timing: { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 20_000 },
 				voidAfterMs: 10_000,
+				...((settings.fast ?? process.env.FORCE_FAST) && { fast: { isSpokenBy: () => true } }),
 			};
 			return settings.configure?.(options, index) ?? options;
 		});
@@ -315,6 +325,25 @@ export class JobSimulation {
 		});
 	}
 
+	/** Like {@link rewrite}, for the messages of fast sessions. */
+	rewriteFast<K extends FastMessage["kind"]>(
+		index: number,
+		kind: K,
+		change: (message: FastMessageOf<K>, to: number, round: number) => FastMessage | null,
+	): void {
+		this.simulation.intercept((envelope) => {
+			const { from, to, message } = envelope;
+			if (from !== this.peer(index) || message.kind !== "sum" || message.message.kind !== "fast")
+				return undefined;
+			const inner = decodeFastMessage(message.message.body);
+			if (inner.kind !== kind) return undefined;
+			const changed = change(inner as FastMessageOf<K>, this.peers.indexOf(to), message.round);
+			if (changed === null) return [];
+			const body = encodeCanonical(changed as never);
+			return [{ ...envelope, message: { ...message, message: { ...message.message, body } } }];
+		});
+	}
+
 	/** Runs until every running (or listed) job is done, or the time is over. */
 	run(untilMs = 300_000, until?: () => boolean): void {
 		this.simulation.run({
@@ -406,9 +435,9 @@ export class JobSimulation {
 			const kind = kindOf(message);
 			const key = `${this.peers.indexOf(from)}/${kind}`;
 			this.sent.set(key, (this.sent.get(key) ?? 0) + 1);
-			if (message.kind !== "sum" || kind !== "input") return undefined;
+			if (message.kind !== "sum" || !["input", "fast input", "fast slice"].includes(kind)) return undefined;
 			const inner = message.message.kind === "cohort" ? message.message.message : message.message;
-			if (inner.kind === "session" && !this.#charged.has(`${from}/${message.round}/${inner.iteration}`))
+			if (!this.#charged.has(`${from}/${message.round}/${inner.kind === "session" ? inner.iteration : 0}`))
 				throw new Error(`${from} sent an input it was not charged for`);
 			return undefined;
 		});
@@ -506,6 +535,7 @@ function kindOf(message: TrainingMessage): string {
 	if (message.kind !== "sum") return message.kind;
 	const inner = message.message.kind === "cohort" ? message.message.message : message.message;
 	if (inner.kind === "session") return decodeMessage(inner.body).kind;
+	if (inner.kind === "fast") return `fast ${decodeFastMessage(inner.body).kind}`;
 	if (inner.kind !== "decision") return inner.kind;
 	const { statements, certificates } = inner.message;
 	if (statements[0] !== undefined) return statements[0].statement.kind;

@@ -1,5 +1,6 @@
 /** Describes the wire of the checkout in a folder, which may be an earlier commit's. */
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { z } from "zod";
@@ -12,6 +13,7 @@ export const SCHEMAS = {
 	federation: ["protocols/federation/messages.ts", "federationMessageSchema"],
 	agreement: ["protocols/agreement/messages.ts", "agreementMessageSchema"],
 	aggregation: ["protocols/aggregation/wire/messages.ts", "aggregationMessageSchema"],
+	"fast session": ["protocols/aggregation/fast/messages.ts", "fastMessageSchema"],
 	"cohort tree": ["protocols/aggregation/hierarchy/messages.ts", "treeMessageSchema"],
 	training: ["protocols/training/messages.ts", "trainingMessageSchema"],
 	gossip: ["protocols/gossip/messages.ts", "gossipMessageSchema"],
@@ -55,7 +57,7 @@ export async function schemaDigests(root: string): Promise<Digests> {
 	const { FRAME } = await load(root, "node/network/libp2p/wire/frames.ts");
 	const digests: Record<string, string> = { frames: digestOf(FRAME) };
 	for (const [name, [path, variable]] of Object.entries(SCHEMAS))
-		digests[name] = schemaDigest((await load(root, path))[variable]);
+		if (existsSync(join(root, path))) digests[name] = schemaDigest((await load(root, path))[variable]);
 	const techniques: Record<string, Technique> = await load(root, "src/catalog/allTechniques.ts");
 	for (const { name, modelKinds, alone, schema, forms = { schema } } of Object.values(techniques))
 		if (!alone)

@@ -3,6 +3,7 @@ import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
 import { type Charter, charterHash, corruptionOf } from "../../../../protocols/federation/index.ts";
 import { type JobParticipants, storedState, TrainingJob } from "../../../../protocols/training/index.ts";
+import { type Capability, lackedBy } from "../../../../protocols/version.ts";
 import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
@@ -13,6 +14,8 @@ import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
 
 /** A global state of at least this size is kept on disk only, and read for each use. */
 const MIN_STORED_BYTES = 4 * 2 ** 20;
+
+const FAST_ROUNDS: Capability = "fast-rounds";
 
 /** The number of rounds after which the coordinator rotates. */
 const ROUNDS_PER_EPOCH = 10;
@@ -45,7 +48,7 @@ export function isStored(state: Uint8Array, { answer }: SumPlan): boolean {
 
 export function machineOf(
 	job: StartedJob<SumPlan>,
-	{ self, charter, timing, mayHaveJoined, beacons }: RunSurroundings,
+	{ self, charter, timing, mayHaveJoined, beacons, network }: RunSurroundings,
 	initialState: Uint8Array,
 	blobs: ReadonlyMap<string, Uint8Array>,
 ): TrainingJob {
@@ -75,6 +78,7 @@ export function machineOf(
 		random: randomBytes,
 		timing: patientTiming(spec, timing),
 		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
+		fast: { isSpokenBy: (peer) => lackedBy(network.versions?.of(peer) ?? {}, [FAST_ROUNDS]).length === 0 },
 		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,
 	});
 }

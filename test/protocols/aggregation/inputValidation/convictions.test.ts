@@ -95,8 +95,9 @@ describe("a value that is missing", () => {
 		const verdict = evaluate(bench, screening);
 		const zeros = packRing(new Uint32Array(16), 24);
 		const survivorOffences = (self: ReadonlyMap<string, Uint8Array>) => {
+			const summed = { survivors: bench.members, dropped: [], proposer: proposal.proposer };
 			const opened = { self, dropped: new Map(), sum: zeros, sumNorm: 0 };
-			const { sound, offenders } = outcomeOf(bench, proposal, screening, verdict, opened);
+			const { sound, offenders } = outcomeOf(bench, summed, screening, verdict, opened);
 			expect(sound).toBe(false);
 			return offenders.filter(({ peer }) => peer !== proposal.proposer).map(({ offence }) => offence);
 		};

@@ -1,0 +1,117 @@
+/** The leader's part in a fast session: collects every member's dealing and statement, and makes the proposal. */
+import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { hashOf } from "../../../crypto/primitives/hash.ts";
+import type { PeerId } from "../../contract.ts";
+import type { Wait } from "../../wait.ts";
+import { ValidationCoordinator, type ValidationScope } from "../inputValidation/index.ts";
+import type { AggregationTask, AggregationTaskResult } from "../tasks/tasks.ts";
+import type { InputMeta } from "../wire/messages.ts";
+import { isAuthentic } from "../wire/statements.ts";
+import type { FastContext, FastOutbox } from "./context.ts";
+import { dealingFlaw } from "./dealing.ts";
+import type { MaskedSum } from "./maskedSum.ts";
+import type { Dealing, FastMessageOf } from "./messages.ts";
+import { type Proposed, signProposal } from "./proposal.ts";
+import { withSharedRole } from "./validation.ts";
+
+export const STATEMENTS_WORK = "statements";
+
+type Input = FastMessageOf<"input">;
+
+export class FastLeader {
+	readonly #context: FastContext;
+	readonly #scope: ValidationScope | undefined;
+	readonly #inputs = new Map<PeerId, Input>();
+	/** The masked inputs, if they are validated. */
+	readonly #vectors = new Map<PeerId, Uint8Array>();
+	#validation: ValidationCoordinator | undefined;
+	#isValidated: boolean;
+
+	/** @param scope set if inputs are validated */
+	constructor(context: FastContext, scope: ValidationScope | undefined) {
+		this.#context = context;
+		this.#scope = scope;
+		this.#isValidated = scope === undefined;
+	}
+
+	get wait(): Wait {
+		if (this.#validation !== undefined) return { step: "screening", awaited: this.#validation.silent() };
+		return { step: "input", awaited: this.#context.selected.filter((peer) => !this.#inputs.has(peer)) };
+	}
+
+	hasInputOf(member: PeerId): boolean {
+		return this.#inputs.has(member);
+	}
+
+	/** Keeps a member's input. @returns false if it is invalid */
+	addInput(from: PeerId, input: Input, packed: Uint8Array | undefined, out: FastOutbox): boolean {
+		const { selected } = this.#context;
+		const flaw = dealingFlaw(this.#context, input.dealing, from) ?? this.#metaFlaw(from, input.meta, packed);
+		if (flaw !== undefined) {
+			// An honest member that starts from another model has another session.
+			if (equalBytes(input.dealing.bundle.sid, this.#context.sid))
+				out.fault(from, "bad_input", `The input of ${from} is refused: ${flaw}.`);
+			return false;
+		}
+		this.#inputs.set(from, input);
+		if (this.#scope === undefined || packed === undefined) return true;
+		this.#vectors.set(from, packed);
+		if (this.#inputs.size < selected.length) return true;
+		const metas = selected.map((peer) => this.#inputs.get(peer)?.meta as InputMeta);
+		this.#validation = new ValidationCoordinator(this.#context, this.#scope, metas, this.#vectors);
+		const message = { kind: "screen", request: this.#validation.request, dealings: this.#dealings } as const;
+		for (const member of selected) out.send(member, message);
+		return true;
+	}
+
+	/** In the order of U, once all have arrived. */
+	get #dealings(): Dealing[] {
+		return this.#context.selected.map((peer) => this.#inputs.get(peer)?.dealing as Dealing);
+	}
+
+	#metaFlaw(from: PeerId, meta: InputMeta | undefined, packed: Uint8Array | undefined): string | undefined {
+		if (this.#scope === undefined) return meta && "it has a signed hash, but inputs are not validated";
+		const { sid } = this.#context;
+		const isBound =
+			meta?.author === from &&
+			packed !== undefined &&
+			equalBytes(meta.sid, sid) &&
+			equalBytes(meta.shareSetHash, sid) &&
+			equalBytes(meta.inputHash, hashOf(packed)) &&
+			isAuthentic(meta);
+		return isBound ? undefined : "it does not match its signed hash";
+	}
+
+	/** Keeps a member's first statement, and compares all with their inputs once they have arrived. */
+	addStatement(from: PeerId, message: FastMessageOf<"statement">, out: FastOutbox): void {
+		const validation = this.#validation;
+		if (validation === undefined || !validation.silent().includes(from)) return;
+		withSharedRole(out, (inner) => validation.add(message, from, inner));
+		if (validation.silent().length > 0) return;
+		const comparison = validation.task(undefined) as AggregationTask;
+		out.work(STATEMENTS_WORK, validation.proofTask() ?? comparison);
+	}
+
+	/** Handles the verified proofs, then the compared inputs. @returns false if an input did not pass */
+	completed(result: AggregationTaskResult, out: FastOutbox): boolean {
+		const validation = this.#validation as ValidationCoordinator;
+		if (result.kind !== "signs") {
+			validation.proofsChecked(result);
+			out.work(STATEMENTS_WORK, validation.task(undefined) as AggregationTask);
+			return true;
+		}
+		withSharedRole(out, (inner) => validation.compared(result, inner));
+		this.#isValidated = validation.passed().length === this.#context.selected.length;
+		return this.#isValidated;
+	}
+
+	/** Returns the signed proposal, once every input has passed and every slice is summed. */
+	proposal({ hashes: sliceHashes }: MaskedSum): Proposed | undefined {
+		const { selected } = this.#context;
+		if (this.#inputs.size < selected.length || !this.#isValidated || sliceHashes === undefined)
+			return undefined;
+		const dealings = this.#dealings;
+		const transcript = this.#validation?.screening();
+		return signProposal(this.#context, { dealings, sliceHashes, ...(transcript && { transcript }) });
+	}
+}

@@ -1,0 +1,63 @@
+/**
+ * The pair keys K that let a job's rounds skip the key exchange. They come from the channel keys of a full session,
+ * which are never shared or revealed. They are kept in memory only, so a member that restarts cannot reuse a mask.
+ */
+import { deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
+import type { PeerId } from "../../contract.ts";
+import { DOMAIN } from "../wire/sessionId.ts";
+
+/** 32 secret bytes for each other member, equal at both ends. */
+export type RoundKeys = ReadonlyMap<PeerId, Uint8Array>;
+
+/** At least one round in this many is a full one. It limits the rounds that a stolen key exposes. */
+export const ROUNDS_PER_KEY = 100;
+/** After a failed fast session, rounds are full up to the next multiple of this, on which all members agree. */
+export const ROUNDS_PER_REST = 10;
+
+const NO_SALT = new Uint8Array();
+
+export class PairKeys {
+	#keys: RoundKeys | undefined;
+	/** The only round that the keys can be taken for. It never decreases. */
+	#round = 0;
+	#expiryRound = 0;
+	#restedRound = 0;
+
+	/** Keeps the keys of the full session whose sum was unmasked in this round. */
+	renew(round: number, keys: RoundKeys): void {
+		if (round + 1 < this.#round) return;
+		this.#erase();
+		this.#keys = keys;
+		this.#round = round + 1;
+		this.#expiryRound = round + ROUNDS_PER_KEY;
+	}
+
+	/**
+	 * Returns a round's keys, at most once, and ratchets them for the next round. The caller erases them.
+	 * @returns undefined if the round must be a full one
+	 */
+	take(round: number, mates: readonly PeerId[]): RoundKeys | undefined {
+		const keys = this.#keys;
+		if (round < this.#round) return undefined;
+		const isDue = round === this.#round && round >= this.#restedRound && round < this.#expiryRound;
+		this.#round = round + 1;
+		if (keys === undefined || !isDue || !mates.every((mate) => keys.has(mate))) {
+			this.#erase();
+			return undefined;
+		}
+		this.#keys = new Map(
+			[...keys].map(([mate, key]) => [mate, deriveKey(key, NO_SALT, `${DOMAIN} ratchet`)]),
+		);
+		return keys;
+	}
+
+	/** Records a failed fast session, so that a faulty member cannot cost a timeout in every round. */
+	rest(round: number): void {
+		this.#restedRound = ROUNDS_PER_REST * (Math.floor(round / ROUNDS_PER_REST) + 1);
+	}
+
+	#erase(): void {
+		for (const key of this.#keys?.values() ?? []) key.fill(0);
+		this.#keys = undefined;
+	}
+}
