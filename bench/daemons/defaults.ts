@@ -1,24 +1,23 @@
 /** Start-up, idle memory, and sustained training on built daemons at default settings, optionally next to another build. */
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { existsSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parse, stringify } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
-import { addDataset } from "../../node/cli/data/addDataset.ts";
 import buildPackage, { builtProgram } from "../../scripts/builtPackage.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
-import { recordFiles, sliceDataset } from "../../testnet/dataSlices.ts";
-import { until, within } from "../../testnet/deadline.ts";
-import { EventFeed, endOf, roundReport } from "../../testnet/eventFeed.ts";
-import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../testnet/freePort.ts";
-import { createReporter } from "../../testnet/reporter.ts";
 import { type Bench, median } from "../bench.ts";
 import { cpuSecondsOf, memoryOf } from "../peers/processes.ts";
 import { amount, describeRun, record } from "../results/results.ts";
 import { withDaemons } from "./builtDaemons.ts";
+import {
+	addExampleData,
+	type DefaultFleet,
+	federate,
+	peakMBOf,
+	pidsOf,
+	trainExample,
+} from "./defaultFleet.ts";
 
 type Options = {
 	readonly package: string;
@@ -32,14 +31,10 @@ type Options = {
 /** The example jobs in configs/jobs, which are named after their datasets. */
 const SMALL = { dataset: "digits-8x8", label: "650 parameters" };
 const LARGE = { dataset: "mnist10k", label: "100,000 parameters" };
-const PROMISE = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 } as const;
-const JOB_TIMEOUT_MS = 30 * 60_000;
 
 /** The daemons of one build. */
-interface Fleet {
+interface Fleet extends DefaultFleet {
 	readonly program: string;
-	readonly daemons: readonly Daemon[];
-	readonly signal: AbortSignal;
 }
 
 interface Measurement {
@@ -128,29 +123,6 @@ function withFleets<Result>(
 	return withDaemons("defaults", SMALL.dataset, nodes, withRest, program);
 }
 
-/** Starts the daemons and creates their federation. Only addresses, approvals and budgets are configured. */
-async function federate({ daemons, signal }: Fleet): Promise<void> {
-	for (const { organization } of daemons) {
-		const configuration = {
-			organization: { name: organization.name },
-			network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
-			policy: { autoApproveJobs: true, autoApproveMembers: true, maximumDelta: 1e-5 },
-			budgets: { epsilon: 20, delta: 1e-5 },
-			health: { port: 0 },
-		};
-		await writeFile(organization.configFile, stringify(configuration), { mode: 0o600 });
-	}
-	// Node.js writes its compile cache at exit.
-	await daemons[0]!.start(signal);
-	await daemons[0]!.stop();
-	await Promise.all(daemons.map((daemon) => daemon.start(signal)));
-	const silent = createReporter(true, { write: () => true });
-	await foundFederation(daemons, { traits: { promise: PROMISE } }, silent, signal);
-	await linkedUp(daemons, signal);
-}
-
-const pidsOf = (daemons: readonly Daemon[]) => daemons.map(({ pid }) => pid!);
-
 async function measureIdle(fleets: readonly Fleet[], seconds: number): Promise<Measurement> {
 	await sleep(seconds * 1000);
 	const values = fleets.map(({ daemons }) => memoryOf(pidsOf(daemons)).rssMB / daemons.length);
@@ -162,18 +134,8 @@ async function measureJob(
 	job: typeof SMALL,
 	rounds: number,
 ): Promise<Measurement[]> {
-	const files = recordFiles(await sliceDataset(job.dataset, fleets[0]!.daemons.length));
 	const results: Training[] = [];
-	for (const fleet of fleets) {
-		await Promise.all(
-			fleet.daemons.map(async ({ organization, client }, index) => {
-				const path = join(organization.home, files[index]!.name);
-				await files[index]!.write(path);
-				await addDataset(client, { name: job.dataset, path, description: job.dataset });
-			}),
-		);
-		results.push(await train(fleet, job.dataset, rounds));
-	}
+	for (const fleet of fleets) results.push(await train(fleet, job.dataset, rounds));
 	return [
 		{ name: `Round time, ${job.label}`, unit: "s", values: results.map(({ seconds }) => seconds) },
 		{ name: `CPU per node and round, ${job.label}`, unit: "s", values: results.map(({ cpu }) => cpu) },
@@ -189,44 +151,20 @@ interface Training {
 	readonly peakMB: number;
 }
 
-/** @throws AlthingError `bench.failed` unless every node takes part in every round and ends with the same model */
-async function train({ daemons, signal }: Fleet, dataset: string, rounds: number): Promise<Training> {
-	const spec = parse(await readFile(new URL(`../../configs/jobs/${dataset}.yaml`, import.meta.url), "utf8"));
-	spec.training.rounds = rounds;
-	const [first, pids] = [daemons[0]!, pidsOf(daemons)];
+/** @throws AlthingError `bench.failed` as {@link trainExample} */
+async function train(fleet: Fleet, dataset: string, rounds: number): Promise<Training> {
+	await addExampleData(fleet, dataset);
+	const pids = pidsOf(fleet.daemons);
 	// Resets the kernel's peak resident set size (proc_pid_clear_refs(5)).
 	for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, "5");
 
 	const half = Math.floor(rounds / 2);
 	const marks: { readonly seconds: number; readonly cpu: number }[] = [];
-	const ended = Promise.withResolvers<void>();
-	const fail = (why: string) =>
-		ended.reject(new AlthingError("bench.failed", `Job ${dataset} failed: ${why}`));
-	const { id: job } = await first.client.call("job.submit", { spec });
-	const following = new AbortController();
-	new EventFeed([first], AbortSignal.any([signal, following.signal])).listen((_, event) => {
-		const failure = endOf(event);
-		if (failure !== undefined) return fail(failure);
-		const report = roundReport(event, job);
-		if (report === undefined) return;
-		if (report.survivors.length < daemons.length) return fail(`a node missed round ${report.round}`);
-		if (report.round === half || report.round === rounds)
+	await trainExample(fleet, dataset, rounds, (round) => {
+		if (round === half || round === rounds)
 			marks.push({ seconds: performance.now() / 1000, cpu: cpuSecondsOf(pids) });
-		if (report.round === rounds) ended.resolve();
 	});
-	const deadline = { what: `job ${dataset} to complete`, timeoutMs: JOB_TIMEOUT_MS, signal };
-	await within(ended.promise, deadline).finally(() => following.abort());
-
-	const hashes = new Set<string>();
-	for (const { client } of daemons) {
-		await until(
-			async () => (await client.call("job.show", { job })).state === "completed" || undefined,
-			deadline,
-		);
-		hashes.add((await client.call("model.show", { job })).hash);
-	}
 	const [from, to] = marks;
-	if (hashes.size !== 1) throw new AlthingError("bench.failed", `The models of job ${dataset} differ.`);
 	if (from === undefined || to === undefined)
 		throw new AlthingError(
 			"bench.failed",
@@ -237,10 +175,6 @@ async function train({ daemons, signal }: Fleet, dataset: string, rounds: number
 		cpu: (to.cpu - from.cpu) / (rounds - half) / pids.length,
 		peakMB: pids.reduce((sum, pid) => sum + peakMBOf(pid), 0) / pids.length,
 	};
-}
-
-function peakMBOf(pid: number): number {
-	return (Number(/^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) * 1024) / 1e6;
 }
 
 async function measureStarts(fleets: readonly Fleet[], starts: number): Promise<Measurement[]> {
