@@ -50,6 +50,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	ledger: async () => (await import("./privacy/ledger.ts")).ledger as unknown as AnyBench,
 	mutations: async () => (await import("./mutations/mutations.ts")).mutations as unknown as AnyBench,
 	defaults: async () => (await import("./daemons/defaults.ts")).defaults as unknown as AnyBench,
+	steady: async () => (await import("./daemons/steady.ts")).steady as unknown as AnyBench,
 	peers: async () => (await import("./peers/peers.ts")).peers as unknown as AnyBench,
 };
 
