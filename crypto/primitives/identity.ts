@@ -128,23 +128,22 @@ export function verifySignatures(
 
 function isSignature(peer: PeerId, message: Uint8Array, digest: string, signature: Uint8Array): boolean {
 	verification.asked++;
-	const known = verifiedSignatures.get(digest)?.get(peer);
-	if (known !== undefined && equalBytes(known, signature)) return true;
+	// The digest and the signature have fixed lengths, so the name is unambiguous.
+	const name = digest + Buffer.from(signature).toString("latin1") + peer;
+	if (verifiedSignatures.has(name)) return true;
 	const key = verifyingKeyOf(peer);
 	verification.computed++;
 	if (key === undefined || !verifies(key, message, signature)) return false;
-	if (++rememberedSignatures % REMEMBERED_SIGNATURES === 0) verifiedSignatures.clear();
-	const signers = verifiedSignatures.get(digest) ?? new Map<PeerId, Uint8Array>();
-	verifiedSignatures.set(digest, signers.set(peer, new Uint8Array(signature)));
+	if (verifiedSignatures.size >= REMEMBERED_SIGNATURES) verifiedSignatures.clear();
+	verifiedSignatures.add(name);
 	return true;
 }
 
 /**
- * Recently verified signatures, by digest and signer. The same vote arrives alone and then in many
+ * Recently verified signatures, each with its digest and signer. The same vote arrives alone and then in many
  * certificates.
  */
-const verifiedSignatures = new Map<string, Map<PeerId, Uint8Array>>();
-let rememberedSignatures = 0;
+const verifiedSignatures = new Set<string>();
 const REMEMBERED_SIGNATURES = 16_384;
 
 /** Counts this process's verification requests, and those that missed the cache. */

@@ -85,8 +85,7 @@ export class JournalLog implements AuditLog {
 				if (entry.index !== this.size) throw this.#missing(this.size);
 				const hash = leafHash(leaf);
 				this.#place(entry, hash, after);
-				// Copy it, because a view would keep the whole block in memory.
-				this.#acknowledge(new Uint8Array(leaf), hash);
+				this.#acknowledge(leaf, hash);
 			}
 		}
 	}
@@ -140,7 +139,8 @@ export class JournalLog implements AuditLog {
 
 	#acknowledge(leaf: Uint8Array, hash: Uint8Array): void {
 		this.#tree.append(hash);
-		if (this.#recent.push(leaf) > 2 * TILE_ENTRIES) this.#recent.splice(0, TILE_ENTRIES);
+		// Copied, because a view would keep a whole journal block, or a slab of Node's buffer pool, in memory.
+		if (this.#recent.push(new Uint8Array(leaf)) > 2 * TILE_ENTRIES) this.#recent.splice(0, TILE_ENTRIES);
 		this.#growth.emit("entry");
 	}
 

@@ -30,7 +30,8 @@ export function epsilonAtOrders(
 	orders: readonly number[],
 ): EpsilonBound {
 	let best: EpsilonBound = { epsilon: Number.POSITIVE_INFINITY, order: orders[0]! };
-	for (const [i, order] of orders.entries()) {
+	for (let i = 0; i < orders.length; i++) {
+		const order = orders[i]!;
 		const rdp = curve[i]!;
 		const isFree = 2 * logDelta > Math.log(-Math.expm1(-rdp));
 		const epsilon = isFree
