@@ -26,6 +26,18 @@ export interface DriverOptions<Message, Task, Result, Output, Promise_> {
 	readonly maximumUnderWay?: number;
 	/** The maximum size of queued messages. Defaults to {@link MAX_INBOX_BYTES}. */
 	readonly maximumInboxBytes?: number;
+	/** By default, a step waits until the outputs of all earlier steps are handled. */
+	readonly overlap?: Overlap<Task, Output> | undefined;
+}
+
+/** What may run concurrently. Outputs stay in order, and messages still wait for all earlier records. */
+export interface Overlap<Task, Output> {
+	/** Whether a step with this task must wait until earlier outputs are handled. */
+	taskAwaitsOutputs(task: Task): boolean;
+	/** Whether a step with this output must wait, with its records, until earlier outputs are handled. */
+	outputAwaitsOutputs(output: Output): boolean;
+	/** Whether a task may start while its step's records are written. It must not send or store anything. */
+	startsEarly(task: Task): boolean;
 }
 
 /** Well above what a round needs, unless messages arrive faster than they can be processed. */
@@ -46,7 +58,11 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 	#inboxBytes = 0;
 	#underWay = 0;
 	#tail: Promise<void> = Promise.resolve();
+	/** Resolves when the outputs of the steps performed so far are handled. */
+	#outputs: Promise<void> = Promise.resolve();
 	#stopped = false;
+	/** After a failure, steps that were already queued are dropped. They may depend on a record that was not written. */
+	#hasFailed = false;
 
 	constructor(
 		machine: DrivenMachine<Message, Task, Result, Output, Promise_>,
@@ -90,12 +106,13 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 			return;
 		}
 		this.#underWay += 1 + (effects.work?.length ?? 0);
-		this.#tail = this.#tail.then(() => this.#perform(effects)).then(() => this.#done());
+		this.#tail = this.#tail.then(() => this.#perform(effects));
 	}
 
 	/** Resolves when all effects queued so far have been applied. */
 	async idle(): Promise<void> {
 		await this.#tail;
+		await this.#outputs;
 	}
 
 	/** Cancels timers, discards later results, and waits for queued effects. */
@@ -105,24 +122,53 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 		this.#timers.clear();
 		this.#inbox.length = 0;
 		this.#inboxBytes = 0;
-		await this.#tail;
+		await this.idle();
 	}
 
 	async #perform(effects: Effects<Message, Task, Output, Promise_>): Promise<void> {
+		const { overlap } = this.#options;
+		const { work = [], output = [] } = effects;
+		if (
+			work.some(({ task }) => overlap?.taskAwaitsOutputs(task)) ||
+			output.some((one) => overlap?.outputAwaitsOutputs(one))
+		)
+			await this.#outputs;
+		await this.#unlessFailed(() => this.#apply(effects));
+		if (output.length === 0) return this.#done();
+		this.#outputs = this.#outputs
+			.then(() =>
+				this.#unlessFailed(async () => {
+					for (const one of output) await this.#options.onOutput(one);
+				}),
+			)
+			.then(() => this.#done());
+		if (overlap === undefined) await this.#outputs;
+	}
+
+	/** Applies all effects except the outputs. */
+	async #apply(effects: Effects<Message, Task, Output, Promise_>): Promise<void> {
+		const { work = [], persist = [] } = effects;
+		const early =
+			persist.length === 0 ? [] : work.filter(({ task }) => this.#options.overlap?.startsEarly(task));
+		if (!this.#stopped) for (const { id, task } of early) this.#work(id, task);
+		if (persist.length > 0) await Promise.all(persist.map((record) => this.#options.persist(record)));
+		for (const { to, message, blob } of effects.send ?? []) {
+			this.#options.send(to, message, blob).catch((error) => this.#options.onUndelivered?.(to, error));
+		}
+		if (!this.#stopped) {
+			for (const { id, afterMs } of effects.setTimer ?? []) this.#setTimer(id, afterMs);
+			for (const one of work) if (!early.includes(one)) this.#work(one.id, one.task);
+		}
+		for (const fault of effects.faults ?? []) this.#options.onFault(fault);
+	}
+
+	async #unlessFailed(action: () => Promise<void>): Promise<void> {
+		if (this.#hasFailed) return;
 		try {
-			if (effects.persist?.length)
-				await Promise.all(effects.persist.map((record) => this.#options.persist(record)));
-			for (const { to, message, blob } of effects.send ?? []) {
-				this.#options.send(to, message, blob).catch((error) => this.#options.onUndelivered?.(to, error));
-			}
-			if (!this.#stopped) {
-				for (const { id, afterMs } of effects.setTimer ?? []) this.#setTimer(id, afterMs);
-				for (const { id, task } of effects.work ?? []) this.#work(id, task);
-			}
-			for (const fault of effects.faults ?? []) this.#options.onFault(fault);
-			for (const output of effects.output ?? []) await this.#options.onOutput(output);
+			await action();
 		} catch (error) {
 			this.#stopped = true;
+			this.#hasFailed = true;
 			this.#options.onFatal(error);
 		}
 	}

@@ -19,7 +19,7 @@ interface JobMachine<Message, Task, Result, Output, Step extends Uint8Array | Pe
 }
 
 interface JobChannelOptions<Message, Task, Result, Output>
-	extends Pick<DriverOptions<Message, Task, Result, Output, never>, "execute" | "onOutput"> {
+	extends Pick<DriverOptions<Message, Task, Result, Output, never>, "execute" | "onOutput" | "overlap"> {
 	/** The network channel, and the kind of the journal records: see `channelOf`. */
 	readonly name: string;
 	readonly encode: (message: Message) => Uint8Array;

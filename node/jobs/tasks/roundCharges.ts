@@ -109,6 +109,17 @@ export class RoundCharges {
 	}
 
 	/**
+	 * Has the job's epsilon computed while the round waits for the network. Asked for only when the round is
+	 * recorded, it could queue behind the next round's training.
+	 */
+	accountAhead({ spec, jobId }: ChargedJob): void {
+		const { promise } = traitsOf(spec);
+		if (promise === undefined) return;
+		// The input leaves first. A failure recurs, and is reported, when the round is recorded.
+		setImmediate(() => this.#options.budgets.spentBy(spec.data.set, jobId, promise).catch(() => undefined));
+	}
+
+	/**
 	 * Buffered rounds: refuses a contribution that the budget could not pay for now. Charges nothing.
 	 * @throws AlthingError as {@link charge}
 	 */

@@ -55,6 +55,88 @@ describe("the machine driver", () => {
 		expect(log).toEqual(["fatal disk full"]);
 	});
 
+	it("drops the steps that were queued behind a record that cannot be written", async () => {
+		const { made, log } = driver({ persist: () => Promise.reject(new Error("disk full")) });
+		made.step(() => ({ persist: ["p"] }));
+		made.step(() => ({ send: [{ to: "a", message: "depends on p" }], output: ["reported"] }));
+		await made.idle();
+		expect(log).toEqual(["fatal disk full"]);
+	});
+
+	describe("with overlap", () => {
+		/** A driver whose first round is being recorded until `recorded` settles. */
+		function recording(overrides: Parameters<typeof driver>[0] = {}) {
+			const recorded = Promise.withResolvers<void>();
+			const { made, log } = driver({
+				overlap: {
+					taskAwaitsOutputs: (task) => task === "charge",
+					outputAwaitsOutputs: (output) => output.startsWith("round"),
+					startsEarly: (task) => task === "train",
+				},
+				execute: (task) => new Promise(() => log.push(`began ${task}`)),
+				onOutput: async (output) => {
+					if (output === "round 1") await recorded.promise;
+					log.push(output);
+				},
+				...overrides,
+			});
+			made.step(() => ({ output: ["round 1"] }));
+			return { made, log, recorded };
+		}
+		const turn = () => new Promise(setImmediate);
+		const work = (task: string) => [{ id: task, task }];
+
+		it("writes, sends and trains during an output, but charges only after it", async () => {
+			const { made, log, recorded } = recording();
+			const send = [{ to: "a", message: "1" }];
+			made.step(() => ({
+				persist: ["p"],
+				send,
+				work: [...work("mask"), ...work("train")],
+				output: ["stage"],
+			}));
+			made.step(() => ({ work: work("charge") }));
+			await turn();
+			expect(log.splice(0)).toEqual(["began train", "persisted p", "sent 1 to a", "began mask"]);
+			recorded.resolve();
+			await made.idle();
+			expect(log).toEqual(["round 1", "stage", "began charge"]);
+		});
+
+		it("writes the next round's record only when the last round is recorded, and stops after both", async () => {
+			const { made, log, recorded } = recording();
+			made.step(() => ({ persist: ["decision"], output: ["round 2"] }));
+			const stopped = made.stop().then(() => log.push("stopped"));
+			await turn();
+			expect(log).toEqual([]);
+			recorded.resolve();
+			await stopped;
+			expect(log).toEqual(["round 1", "persisted decision", "round 2", "stopped"]);
+		});
+
+		it("does not charge after an output has failed", async () => {
+			const { made, log, recorded } = recording();
+			made.step(() => ({ work: work("charge") }));
+			await turn();
+			recorded.reject(new Error("disk full"));
+			await made.idle();
+			expect(log).toEqual(["fatal disk full"]);
+		});
+
+		it("sends nothing that follows from an early task before the record is durable", async () => {
+			const written = Promise.withResolvers<void>();
+			const { made, log, recorded } = recording({ persist: () => written.promise });
+			recorded.resolve();
+			made.step(() => ({ persist: ["result"], work: work("train") }));
+			made.step(() => ({ send: [{ to: "a", message: "input" }] }));
+			await turn();
+			expect(log).toEqual(["round 1", "began train"]);
+			written.resolve();
+			await made.idle();
+			expect(log.at(-1)).toBe("sent input to a");
+		});
+	});
+
 	it("gives work's results and failures back to the machine", async () => {
 		const works = driver();
 		works.made.step(() => ({ work: [{ id: "w", task: "sum" }] }));

@@ -47,6 +47,7 @@ import {
 } from "../run.ts";
 import { failureOf, waitReason } from "./fixedSet.ts";
 import { lackedForCohorts, lackedForRounds, neededForRound } from "./roundMinimum.ts";
+import { roundOverlap } from "./roundOverlap.ts";
 import { trainingEvent } from "./trainingEvents.ts";
 import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
@@ -304,6 +305,7 @@ class TrainingRun implements Run {
 				return await this.#work.execute(job, this.#machine, read, onAway);
 			},
 			onOutput: (output) => this.#onOutput(output),
+			overlap: roundOverlap(this.#started.spec),
 			onFatal: (error) => {
 				const own = ownFailureIn(error, this.#started.spec);
 				if (own === undefined) onFatal(error);

@@ -82,6 +82,7 @@ export class TrainingWork {
 		switch (task.kind) {
 			case "charge":
 				await this.#site.charges.charge(job, task.round, task.attempt);
+				this.#site.charges.accountAhead(job);
 				return { kind: "charged" };
 			case "contribute":
 				return await this.#contribute(job, progress, task, onAway);

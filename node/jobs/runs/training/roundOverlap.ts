@@ -1,0 +1,26 @@
+/**
+ * Lets a round proceed while the one before it is being recorded.
+ *
+ * Only the next charge waits for those records. It must see the earlier round's refunds, and that round's
+ * reported epsilon must not include it.
+ */
+import type { TrainingOutput, TrainingTask } from "../../../../protocols/training/index.ts";
+import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
+import type { Overlap } from "../../../machineDriver.ts";
+
+/** Tasks that use neither the ledger nor this node's private state. */
+const INDEPENDENT: readonly TrainingTask["kind"][] = ["aggregate", "apply", "beacon"];
+/** Outputs that may queue behind a round. A round may not: recovery completes the records of the last one only. */
+const QUEUED: readonly TrainingOutput["kind"][] = ["stage", "coordinator", "obsolete"];
+
+export function roundOverlap(spec: ResolvedSpecification): Overlap<TrainingTask, TrainingOutput> {
+	// Training from a private state first settles that state on disk.
+	const isStateless = traitsOf(spec).siteState === "none";
+	return {
+		taskAwaitsOutputs: ({ kind }) => (kind === "contribute" ? !isStateless : !INDEPENDENT.includes(kind)),
+		outputAwaitsOutputs: ({ kind }) => !QUEUED.includes(kind),
+		// A large state is read from the blob that this step writes.
+		startsEarly: (task) => task.kind === "contribute" && isStateless && task.state instanceof Uint8Array,
+	};
+}
