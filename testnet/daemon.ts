@@ -28,6 +28,7 @@ export class Daemon {
 	readonly #program: string;
 	readonly #preload: string | undefined;
 	readonly #savesMemory: boolean;
+	readonly #launcher: readonly string[];
 	#child: ChildProcess | undefined;
 	#client: RpcClient | undefined;
 	#wanted = false;
@@ -37,6 +38,7 @@ export class Daemon {
 	 * @param preload a module to load first, which turns this node into an attacker
 	 * @param program the CLI script to run; defaults to this package's
 	 * @param savesMemory false to start the process with the default heap and allocator settings
+	 * @param launcher a command that replaces itself with the one in its arguments, such as `nsenter`
 	 */
 	constructor(
 		organization: Organization,
@@ -45,16 +47,19 @@ export class Daemon {
 			preload,
 			program = EXECUTABLE,
 			savesMemory = true,
+			launcher = [],
 		}: {
 			readonly preload?: string | undefined;
 			readonly program?: string;
 			readonly savesMemory?: boolean;
+			readonly launcher?: readonly string[];
 		} = {},
 	) {
 		this.organization = organization;
 		this.#program = program;
 		this.#preload = preload;
 		this.#savesMemory = savesMemory;
+		this.#launcher = launcher;
 		this.#onUnexpectedEnd = onUnexpectedEnd;
 	}
 
@@ -94,9 +99,11 @@ export class Daemon {
 	async start(signal: AbortSignal): Promise<NodeStatus> {
 		const { dataDirectory, passphraseFile } = this.organization;
 		const log = openSync(this.logFile, "a", 0o600);
+		const [command, ...prefix] = [...this.#launcher, process.execPath];
 		const child = spawn(
-			process.execPath,
+			command,
 			[
+				...prefix,
 				...(this.#savesMemory ? [SMALL_HEAP] : []),
 				...(this.#preload === undefined ? [] : ["--import", this.#preload]),
 				...[this.#program, "--data-dir", dataDirectory, "start", "--passphrase-file", passphraseFile],

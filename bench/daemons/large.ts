@@ -59,7 +59,7 @@ export const large: Bench<Options> = {
 					rows.push(
 						...(await measure({
 							members,
-							job: jobOf(length, rounds[0] ?? 2, budget),
+							job: largeJob(length, rounds[0] ?? 2, budget),
 							timeoutMs: (minutes[0] ?? 20) * 60_000,
 						})),
 					);
@@ -87,7 +87,7 @@ function hiddenLayers(parameters: number): number[] {
 	return Array(count).fill(width);
 }
 
-function jobOf(parameters: number, rounds: number, epsilon: number): JobSpec {
+export function largeJob(parameters: number, rounds: number, epsilon: number): JobSpec {
 	const isPrivate = epsilon > 0;
 	return checkJobSpec({
 		name: "large",

@@ -5,25 +5,35 @@ import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import buildPackage from "../../scripts/builtPackage.ts";
 import type { Bench } from "../bench.ts";
-import { type Cells, describeRun, record } from "../results/results.ts";
+import { amount, type Cells, describeRun, record, type Sustained } from "../results/results.ts";
 import { type Environment, install } from "./installation.ts";
 import { describePrimitives, measurePrimitives } from "./limits.ts";
+import { checkLinks, type Links } from "./links.ts";
 import type { Comparison } from "./rows/comparison.ts";
 import { accountant, mpc, psi, steps } from "./rows/computations.ts";
+import { distant, loopback, transfer, validated } from "./rows/distant.ts";
 import { federation } from "./rows/federation.ts";
 import { idle, jobs } from "./rows/fleet.ts";
 import { sum } from "./rows/sum.ts";
 import { Runner } from "./runner.ts";
 import { requireSandbox } from "./sandbox.ts";
-import { cellsOf, publishedCells } from "./table.ts";
+import { cellsOf, emulationCells, publishedCells, publishedWithLimit } from "./table.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const LOGS = join(ROOT, "reports/peers");
 const LIBRARIES = ["libp2p", "onnxruntime-node"];
-const COMPARISONS = new Map(Object.entries({ federation, sum, steps, accountant, mpc, psi, jobs, idle }));
+const SUSTAINED: Record<Sustained, Comparison> = { distant, validated, loopback, transfer };
+const COMPARISONS = new Map(
+	Object.entries({ federation, sum, steps, accountant, mpc, psi, jobs, idle, ...SUSTAINED }),
+);
 const NAMES = [...COMPARISONS.keys()].join(", ");
 
-type Options = { readonly only: string; readonly length: string; readonly cache: string };
+type Options = {
+	readonly only: string;
+	readonly length: string;
+	readonly rounds: readonly number[];
+	readonly cache: string;
+};
 
 export const peers: Bench<Options> = {
 	name: "peers",
@@ -31,6 +41,7 @@ export const peers: Bench<Options> = {
 	options: {
 		only: { description: `comma-separated rows to measure: ${NAMES}`, default: "all" },
 		length: { description: "full, or short to try the set-up", default: "full", choices: ["full", "short"] },
+		rounds: { description: "timed rounds of distant, validated and loopback", default: [300] },
 		cache: {
 			description: "folder that the peers are installed in",
 			default: join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "althing/peers"),
@@ -39,10 +50,14 @@ export const peers: Bench<Options> = {
 	libraries: LIBRARIES,
 	notes: [
 		"Lower is better in every row. bench/peers/README.md describes the method. A full run updates the benchmarks page.",
+		"The rows distant, validated, loopback and transfer are also recorded if --only selects them.",
 		"Each system's output is in reports/peers.",
 	],
-	async run({ only, length, cache }) {
-		const chosen = only === "all" ? [...COMPARISONS.values()] : only.split(",").map(comparisonOf);
+	async run({ only, length, rounds: [rounds = 0], cache }) {
+		const names = only === "all" ? [...COMPARISONS.keys()] : only.split(",");
+		const chosen = names.map(comparisonOf);
+		if (!Number.isInteger(rounds) || rounds < 1)
+			throw new AlthingError("bench.bad_option", "--rounds must be a positive integer.");
 		await requireSandbox();
 		const runner = new Runner(resolve(cache), LOGS);
 		const versions = await installAll(runner.cache, ["numeric", ...chosen.flatMap(({ needs }) => needs)]);
@@ -50,31 +65,65 @@ export const peers: Bench<Options> = {
 		await mkdir(LOGS, { recursive: true });
 
 		const run = describeRun();
+		const isShort = length === "short";
+		const links = chosen.find((comparison) => comparison.links)?.links;
+		const probed = links && (await probeLinks(runner, links));
 		const machine = await measurePrimitives(runner);
 		const rows: Cells[] = [];
 		const published: Cells[] = [];
-		for (const comparison of chosen) {
-			const measured = (await comparison.measure({ runner, machine, isShort: length === "short" })).map(
-				cellsOf,
-			);
-			rows.push(...measured);
-			// The testnet does not run its nodes at default settings.
-			if (comparison !== federation) published.push(...measured.map(publishedCells));
+		const emulation: Cells[] = [];
+		for (const [place, comparison] of chosen.entries()) {
+			const name = names[place]!;
+			const measured = await comparison.measure({ runner, machine, isShort, rounds });
+			const cells = measured.map(cellsOf);
+			for (const row of cells) console.error(Object.values(row).join(" | "));
+			rows.push(...cells);
+			emulation.push(...emulationCells(name, measured));
+			if (isSustained(name)) {
+				const peerVersions = pairsOf(versions, ([key]) => key === "nvflare" || key === "flwr");
+				const setting = [`${rounds} timed rounds`, probed, peerVersions].filter(Boolean).join("; ");
+				if (!isShort) await record(name, { run, setting, rows: cells.map(publishedWithLimit) });
+			} else if (comparison !== federation) {
+				// The testnet does not run its nodes at default settings.
+				published.push(...cells.map(publishedCells));
+			}
 		}
 
-		if (only === "all" && length === "full") {
-			const setting = Object.entries(versions)
-				.map((pair) => pair.join(" "))
-				.join(", ");
-			await record("peers", { run, setting, rows: published });
-		}
+		if (only === "all" && !isShort)
+			await record("peers", { run, setting: pairsOf(versions), rows: published });
 		return [
 			{ title: "comparison", rows },
+			...(probed === undefined ? [] : [{ title: probed, rows: emulation }]),
 			{ title: "primitives", rows: describePrimitives(machine) },
 			{ title: "versions of the peers", rows: [versions] },
 		];
 	},
 };
+
+function isSustained(name: string): name is Sustained {
+	return Object.hasOwn(SUSTAINED, name);
+}
+
+function pairsOf(versions: Record<string, string>, isShown = (_: [string, string]) => true): string {
+	return Object.entries(versions)
+		.filter(isShown)
+		.map((pair) => pair.join(" "))
+		.join(", ");
+}
+
+/**
+ * @returns a description of what plain TCP gets on the links
+ * @throws AlthingError `bench.wrong_links`
+ */
+async function probeLinks(runner: Runner, links: Links): Promise<string> {
+	const { figures } = await runner.measure("links", "TCP", {
+		...runner.python("numeric", "link_probe", {}),
+		links,
+	});
+	checkLinks(links, figures);
+	const { roundTripMs, uplink, downlink } = figures;
+	return `links measured at ${amount(roundTripMs, "ms")}, ${amount(uplink, "Mbit/s")} up and ${amount(downlink, "Mbit/s")} down`;
+}
 
 function comparisonOf(name: string): Comparison {
 	const comparison = COMPARISONS.get(name);

@@ -44,7 +44,8 @@ export class Runner {
 		const logFile = join(this.folder, `${`${work} ${system}`.toLowerCase().replace(/\W+/g, "-")}.log`);
 		const startedMs = performance.now();
 		try {
-			const figures = await inSandbox(program, { logFile, timeoutMs: TIMEOUT_MS }, watch);
+			const { timeoutMs = TIMEOUT_MS } = program;
+			const figures = await inSandbox(program, { logFile, timeoutMs }, watch);
 			console.error(`${work}, ${system}: took ${((performance.now() - startedMs) / 1000).toFixed(0)} s`);
 			return { system, figures };
 		} catch (error) {

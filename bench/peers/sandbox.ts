@@ -1,6 +1,7 @@
 /**
  * Runs a program in its own namespaces, with loopback networking only. Its child processes end with it. It
  * gets an empty home folder, its setting in `BENCH_SETTING`, and only `PATH` from the caller's environment.
+ * With `links`, it can also reach emulated sites inside the sandbox.
  */
 import { execFile, spawn } from "node:child_process";
 import { EventEmitter, on, once } from "node:events";
@@ -13,6 +14,7 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
+import type { Links } from "./links.ts";
 
 /** Arguments of setpriv, which ends the namespaces even if the benchmark is killed. */
 const ISOLATED = [
@@ -36,6 +38,9 @@ export interface Program {
 	readonly command: readonly [string, ...string[]];
 	readonly setting?: object;
 	readonly environment?: Readonly<Record<string, string>>;
+	readonly links?: Links | undefined;
+	/** Replaces the runner's time limit. */
+	readonly timeoutMs?: number;
 }
 
 /** A JSON line that the program printed, or sent to `events.sock` in its home. */
@@ -69,7 +74,7 @@ export async function requireSandbox(): Promise<void> {
 
 /** Starts the program, and ends it when `watch` is done or the time is up. */
 export async function inSandbox<Result>(
-	{ command, setting = {}, environment }: Program,
+	{ command, setting = {}, environment, links }: Program,
 	{ logFile, timeoutMs }: { readonly logFile: string; readonly timeoutMs: number },
 	watch: (running: Running) => Promise<Result>,
 ): Promise<Result> {
@@ -84,7 +89,8 @@ export async function inSandbox<Result>(
 		});
 	const server = createServer(read).listen(join(home, "events.sock"));
 	const startedMs = performance.now();
-	const child = spawn("setpriv", [...ISOLATED, ...command], {
+	const router = links === undefined ? [] : ["python3", join(ENVIRONMENT.PYTHONPATH, "links.py")];
+	const child = spawn("setpriv", [...ISOLATED, ...router, ...command], {
 		cwd: home,
 		stdio: ["ignore", "pipe", "pipe"],
 		timeout: timeoutMs,
@@ -96,6 +102,7 @@ export async function inSandbox<Result>(
 			HOME: home,
 			TMPDIR: home,
 			BENCH_SETTING: JSON.stringify(setting),
+			BENCH_LINKS: JSON.stringify(links ?? null),
 		},
 	});
 	read(child.stdout);

@@ -39,3 +39,28 @@ export function publishedCells(cells: Cells): Cells {
 		Ratio: cells["Althing / peer"]!,
 	};
 }
+
+/** Like {@link publishedCells}, with every other system and the limit. */
+export function publishedWithLimit(cells: Cells): Cells {
+	const others = [cells["best peer"], cells["other peers"]].filter((text) => text !== "-");
+	return {
+		Workload: cells.work!,
+		Althing: cells.Althing!,
+		Limit: cells.limit!,
+		"Other systems": others.join("; ") || "-",
+		"Ratio to the best": cells["Althing / peer"]!,
+	};
+}
+
+/** Shows how closely the emulator kept its schedule during each run behind the links. */
+export function emulationCells(name: string, [first]: readonly Row[]): Cells[] {
+	return (first === undefined ? [] : [first.ours, ...first.peers])
+		.filter(({ figures }) => figures.lateMs !== undefined)
+		.map(({ system, figures }) => ({
+			run: `${name}, ${system}`,
+			"median round": amount(figures.median, "s"),
+			"mean lateness of a packet": amount(figures.lateMs, "ms"),
+			"drops per round": amount(figures.dropped),
+			"emulator's CPU per round": amount(figures.emulatorCpuSeconds, "s"),
+		}));
+}

@@ -28,8 +28,14 @@ export interface Recording {
 	readonly rows: readonly Cells[];
 }
 
-const RECORDED = ["defaults", "peers"] as const;
-type Results = Partial<Record<(typeof RECORDED)[number], Recording>>;
+/** The recordings in each section of the page. */
+const SECTIONS = {
+	defaults: ["defaults"],
+	peers: ["peers"],
+	sustained: ["distant", "validated", "loopback", "transfer"],
+} as const;
+export type Sustained = (typeof SECTIONS.sustained)[number];
+type Results = Partial<Record<(typeof SECTIONS)[keyof typeof SECTIONS][number], Recording>>;
 
 /** Formats a value with three significant digits, or as a dash if it was not measured. */
 export function amount(value: number | undefined, unit = ""): string {
@@ -62,11 +68,23 @@ export async function record(name: keyof Results, recording: Recording): Promise
 }
 
 export function withResults(page: string, results: Results): string {
-	return RECORDED.reduce((text, name) => withSection(text, name, sectionOf(results[name])), page);
+	return Object.entries(SECTIONS).reduce(
+		(text, [section, names]) =>
+			withSection(text, section, sectionOf(names.flatMap((name) => results[name] ?? []))),
+		page,
+	);
 }
 
-function sectionOf(recording: Recording | undefined): string {
-	if (recording === undefined) return "No results are recorded.";
+/** Recordings share a table only if they come from the same run. */
+function sectionOf(recordings: readonly Recording[]): string {
+	const byRun = Map.groupBy(recordings, ({ run, setting }) => JSON.stringify([run, setting]));
+	const tables = [...byRun.values()].map((same) =>
+		tableOf({ ...same[0]!, rows: same.flatMap(({ rows }) => rows) }),
+	);
+	return tables.join("\n\n") || "No results are recorded.";
+}
+
+function tableOf(recording: Recording): string {
 	const { version, commit, date, machine, node, load } = recording.run;
 	return [
 		`Measured with **version ${version}** (commit ${commit}) on ${date}: ${recording.setting}.`,

@@ -17,6 +17,19 @@ it("replaces a table, and states the version that it was measured with", () => {
 	expect(withResults(withResults(page, results("1 s")), results("2 s"))).toBe(written);
 });
 
+it("shows recordings in one table only if they come from one run", () => {
+	const run = describeRun();
+	const recording = (Result: string, commit: string) => ({
+		run: { ...run, commit },
+		setting: "",
+		rows: [{ Result }],
+	});
+	const withLoopbackOf = (commit: string) =>
+		withResults(page, { distant: recording("1 s", "a"), loopback: recording("2 s", commit) });
+	expect(withLoopbackOf("a")).toContain("| 1 s |\n| 2 s |");
+	expect(withLoopbackOf("b")).toMatch(/\| 1 s \|\n\n.*commit b.*\| 2 s \|/s);
+});
+
 it("refuses a page without markers", () => {
 	expect(() => withResults("# Benchmarks", {})).toThrow("no markers");
 });

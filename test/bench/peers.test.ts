@@ -2,8 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, describe, expect, it, vi } from "vitest";
+import { checkLinks } from "../../bench/peers/links.ts";
 import { readSetting } from "../../bench/peers/node/measurement.ts";
 import { innerPid, launchedIn, memoryOf } from "../../bench/peers/processes.ts";
+import { watchSteadyRounds } from "../../bench/peers/rows/steadyRounds.ts";
 import { type Outcome, Runner } from "../../bench/peers/runner.ts";
 import { inSandbox, type Program, requireSandbox } from "../../bench/peers/sandbox.ts";
 import { cellsOf } from "../../bench/peers/table.ts";
@@ -38,6 +40,56 @@ describe("the table", () => {
 		expect(cellsOf({ ...row, ours: failed, peers: [took("B", 1)] })).toMatchObject({
 			Althing: "failed (exit 1)",
 			"Althing / peer": "-",
+		});
+	});
+});
+
+describe("the check of the links", () => {
+	const links = { sites: 5, roundTripMs: 80, megabitsPerSecond: 100 };
+	const probed = { roundTripMs: 81, uplink: 96, downlink: 97 };
+
+	it("accepts what TCP gets on such links", () => {
+		expect(() => checkLinks(links, probed)).not.toThrow();
+	});
+
+	it.each([
+		["no delay", { ...probed, roundTripMs: 0.1 }],
+		["a late emulator", { ...probed, roundTripMs: 90 }],
+		["an uplink for each connection", { ...probed, uplink: 386 }],
+		["a slow downlink", { ...probed, downlink: 60 }],
+		["a failed probe", {}],
+	])("refuses %s", (_, figures) => {
+		expect(() => checkLinks(links, figures)).toThrow("The links should have 80 ms");
+	});
+});
+
+describe("steady rounds", () => {
+	afterEach(() => vi.restoreAllMocks());
+
+	/** Watches one round of warm-up and two timed ones. */
+	function watch(...rounds: { round: number; survivors?: number; atMs: number }[]) {
+		const now = vi.spyOn(performance, "now").mockReturnValue(0);
+		const next = async () => {
+			const report = rounds.shift();
+			if (report === undefined) return { event: "result", messages: 44 };
+			now.mockReturnValue(report.atMs);
+			return { event: "round", ...report };
+		};
+		return watchSteadyRounds({ pid: 0, home: "", startedMs: 0, next }, { warmUp: 1, timed: 2, stretched: 0 });
+	}
+
+	it("are timed without the warm-up", async () => {
+		const figures = await watch(
+			{ round: 1, atMs: 9000 },
+			{ round: 2, atMs: 10_000 },
+			{ round: 3, atMs: 13_000 },
+		);
+		expect(figures).toMatchObject({ seconds: 2, messages: 44 });
+	});
+
+	it.each([{ round: 3 }, { round: 2, survivors: 4 }])("fail after a report of %o", async (report) => {
+		await expect(watch({ round: 1, atMs: 1 }, { ...report, atMs: 2 })).rejects.toMatchObject({
+			code: "bench.wrong_result",
 		});
 	});
 });

@@ -9,13 +9,16 @@ import shutil
 import signal
 import subprocess
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 
 from federated_task import JOBS, SITES, TRAINED, check_models
-from measurement import FOLDER, SETTING, say, wait_until
+from measurement import FOLDER, LINKS, SETTING, address_of, at_site, say, wait_until
 
 NAMES = [f"site-{site + 1}" for site in range(SITES)]
 ADMIN = "admin@example.org"
+# A server named localhost listens on loopback only.
+SERVER = "server" if LINKS else "localhost"
 KITS = FOLDER / "workspace/bench/prod_00"
 
 
@@ -42,8 +45,8 @@ def write_job():
     return str(job)
 
 
-def start(module, *arguments):
-    return subprocess.Popen([sys.executable, "-m", f"nvflare.private.fed.app.{module}", *map(str, arguments)])
+def start(module: str, *arguments: object, prefix: Sequence[str] = ()) -> subprocess.Popen[bytes]:
+    return subprocess.Popen([*prefix, sys.executable, "-m", f"nvflare.private.fed.app.{module}", *map(str, arguments)])
 
 
 def provision():
@@ -54,7 +57,7 @@ def provision():
         "signature.SignatureBuilder",
     ]
     participants = [
-        {"name": "localhost", "type": "server", "fed_learn_port": 8002},
+        {"name": SERVER, "type": "server", "fed_learn_port": 8002, "default_host": address_of(SITES)},
         {"name": ADMIN, "type": "admin", "role": "project_admin"},
         *({"name": name, "type": "client"} for name in NAMES),
     ]
@@ -68,17 +71,17 @@ def provision():
     subprocess.run(["nvflare", "provision", "-p", "project.yml"], check=True)
 
 
-def start_kit(role, name):
+def start_kit(role: str, name: str, prefix: Sequence[str] = ()) -> subprocess.Popen[bytes]:
     """What the kit's start.sh runs, without its watchdog."""
     settings = ["secure_train=true", f"uid={name}", "org=bench", "config_folder=config"]
-    return start(f"{role}.{role}_train", "-m", KITS / name, "-s", f"fed_{role}.json", "--set", *settings)
+    return start(f"{role}.{role}_train", "-m", KITS / name, "-s", f"fed_{role}.json", "--set", *settings, prefix=prefix)
 
 
 def deploy():
     """The server's process, the clients' processes, and an admin's session once all clients are connected."""
     provision()
-    server = start_kit("server", "localhost")
-    clients = [start_kit("client", name) for name in NAMES]
+    server = start_kit("server", SERVER)
+    clients = [start_kit("client", name, at_site(site)) for site, name in enumerate(NAMES)]
     # Imported while the others start.
     from nvflare.fuel.flare_api.flare_api import new_secure_session
 

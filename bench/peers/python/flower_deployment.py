@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 from federated_task import JOBS, SITES, TRAINED, check_models
-from measurement import FOLDER, is_listening, say, wait_until
+from measurement import FOLDER, address_of, at_site, is_listening, say, wait_until
 
 PORT = 8000
 CONNECTION = f"""
@@ -30,9 +30,10 @@ clientapp = "flower_client:app"
 
 
 def start_node(site):
-    addresses = [f"--superlink=127.0.0.1:{PORT}", f"--port={PORT + 1 + site}"]
+    addresses = [f"--superlink={address_of(SITES)}:{PORT}", f"--port={PORT + 1 + site}"]
     with open(FOLDER / f"site-{site}.log", "w") as log:
-        return subprocess.Popen(["flower-supernode", "--insecure", *addresses, f"--node-config=site={site}"], stderr=log)
+        command = ["flower-supernode", "--insecure", *addresses, f"--node-config=site={site}"]
+        return subprocess.Popen([*at_site(site), *command], stderr=log)
 
 
 def submit():
@@ -48,7 +49,8 @@ def submit():
 
 if JOBS:
     os.environ["FLWR_SUPEREXEC_TASK_POLL_INTERVAL"] = "0.25"
-link = subprocess.Popen(["flower-superlink", "--insecure", f"--port={PORT}", "--disable-runtime-dependency-installation"])
+listening = ["--host=0.0.0.0", f"--port={PORT}"]
+link = subprocess.Popen(["flower-superlink", "--insecure", *listening, "--disable-runtime-dependency-installation"])
 nodes = [start_node(site) for site in range(SITES)]
 wait_until(lambda: is_listening(PORT), [link, *nodes])
 if JOBS:

@@ -7,11 +7,26 @@ import sys
 import time
 from pathlib import Path
 
-if [name for _, name in socket.if_nameindex()] != ["lo"] or "BENCH_SETTING" not in os.environ:
+# The device and the addresses of links.py. The subnet is reserved for benchmarks (RFC 2544).
+DEVICE = "emulated"
+SUBNET = "198.18.0."
+
+if [name for _, name in socket.if_nameindex() if name != DEVICE] != ["lo"] or "BENCH_SETTING" not in os.environ:
     sys.exit("Peers run only in a loopback-only network namespace. Use: npm run bench -- peers")
 
 SETTING = json.loads(os.environ["BENCH_SETTING"])
 FOLDER = Path(os.environ["HOME"])
+LINKS = json.loads(os.environ.get("BENCH_LINKS", "null"))
+
+
+def address_of(host: int) -> str:
+    """The address of a site. The host after the last site is the launcher's, where a server runs."""
+    return f"{SUBNET}{host + 1}" if LINKS else "127.0.0.1"
+
+
+def at_site(site: int) -> list[str]:
+    """The prefix that runs a command at a site."""
+    return ["nsenter", f"--net={FOLDER}/site-{site}.net"] if LINKS else []
 
 
 def say(event, **facts):

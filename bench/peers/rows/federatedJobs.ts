@@ -15,6 +15,8 @@ import { SITES } from "../limits.ts";
 
 /** Four times the accuracy of guessing, which even a short run reaches. */
 const MIN_ACCURACY = 0.4;
+/** How often FLARE's clients ask for a task; its default is 2 s. */
+export const FLARE_POLL_SECONDS = { deployed: 0.05, simulated: 0.1 };
 
 /** A job for python/federated_task.py. It also has the keys of the job file's `training` and `privacy`. */
 export interface FederatedJob {
@@ -31,10 +33,13 @@ export interface SharedJob {
 	readonly test: Dataset;
 }
 
+export async function readJobFile(name: string) {
+	return parse(await readFile(new URL(`../../../configs/jobs/${name}.yaml`, import.meta.url), "utf8"));
+}
+
 /** Reads the job of a shipped dataset, and writes each organization's records into `folder` as float32. */
 export async function shareJob(name: string, rounds: number, folder: string): Promise<SharedJob> {
-	const file = new URL(`../../../configs/jobs/${name}.yaml`, import.meta.url);
-	const { model, training, privacy } = parse(await readFile(file, "utf8"));
+	const { model, training, privacy } = await readJobFile(name);
 	const { sites, description, test } = await sliceDataset(name, SITES);
 	const records = join(folder, name);
 	for (const [site, slice] of sites.entries()) {

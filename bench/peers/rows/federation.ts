@@ -12,14 +12,18 @@ import { ALTHING, type Figures, type Outcome, type Runner } from "../runner.ts";
 import type { Program, Running } from "../sandbox.ts";
 import { inTurns } from "../turns.ts";
 import type { Comparison } from "./comparison.ts";
-import { checkTestnet, type FederatedJob, type SharedJob, shareJob } from "./federatedJobs.ts";
+import {
+	checkTestnet,
+	type FederatedJob,
+	FLARE_POLL_SECONDS,
+	type SharedJob,
+	shareJob,
+} from "./federatedJobs.ts";
 
 const [SMALL, LARGE] = ["digits-8x8", "mnist10k"];
 /** With more rounds, the testnet kills nodes. */
 const ROUNDS = MIN_ROUNDS_FOR_SCRIPT - 1;
 const MEMORY_SAMPLE_MS = 1000;
-/** How often FLARE's clients ask for a task; its default is 2 s. */
-const FLARE_POLL_SECONDS = { deployed: 0.05, simulated: 0.1 };
 
 export const federation: Comparison = {
 	needs: ["flower", "flare"],

@@ -1,0 +1,115 @@
+/** Trains one job on built daemons at default settings, at the emulated sites or on loopback. */
+import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { stringify } from "yaml";
+import type { JsonObject } from "../../../node/api/common.ts";
+import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { Daemon } from "../../../testnet/daemon.ts";
+import { recordFiles, sliceDataset } from "../../../testnet/dataSlices.ts";
+import { until } from "../../../testnet/deadline.ts";
+import { EventFeed, endOf, roundReport } from "../../../testnet/eventFeed.ts";
+import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
+import { foundOrganizations } from "../../../testnet/organizations.ts";
+import { createReporter } from "../../../testnet/reporter.ts";
+import { SITES } from "../limits.ts";
+import { addressOf, atSite } from "../links.ts";
+import { checkTestnet } from "../rows/federatedJobs.ts";
+import { readSetting, say } from "./measurement.ts";
+
+export interface TrainingSetting {
+	readonly data: string;
+	readonly spec: JsonObject;
+	readonly rounds: number;
+	readonly isDistant: boolean;
+	/** A large job has no privacy and need not learn. Its round ends when every node has the result. */
+	readonly isLarge?: boolean;
+	readonly countsMessages?: boolean;
+}
+
+const PROMISE = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 } as const;
+const FIRST_PORT = 4001;
+const COMPLETION_TIMEOUT_MS = 120_000;
+
+const { data, spec, rounds, isDistant, isLarge, countsMessages } = readSetting<TrainingSetting>();
+// The sandbox ends the daemons, so an error only has to end this process.
+const { signal } = new AbortController();
+const slices = await sliceDataset(data, SITES);
+const daemons = (await foundOrganizations(homedir(), recordFiles(slices))).map(
+	(organization, site) =>
+		new Daemon(organization, assert.ifError, {
+			program: builtProgram("althing.mjs"),
+			savesMemory: false,
+			launcher: isDistant ? atSite(homedir(), site) : [],
+		}),
+);
+
+await Promise.all(daemons.map(start));
+const silent = createReporter(true, { write: () => true });
+await foundFederation(daemons, { traits: { promise: isLarge ? undefined : PROMISE } }, silent, signal);
+await linkedUp(daemons, signal);
+const job = await train();
+await checkModels();
+say("result", countsMessages ? { messages: (await messagesSent()) / rounds } : {});
+
+/** Only the address, approvals and budgets are configured. */
+async function start(daemon: Daemon, site: number): Promise<void> {
+	const { name, configFile, dataFile: path } = daemon.organization;
+	const configuration = {
+		organization: { name },
+		network: { listen: [`/ip4/${isDistant ? addressOf(site) : "127.0.0.1"}/tcp/${FIRST_PORT + site}`] },
+		policy: { autoApproveJobs: true, autoApproveMembers: true },
+		budgets: { epsilon: 20, delta: 1e-5 },
+		health: { port: 0 },
+	};
+	await writeFile(configFile, stringify(configuration), { mode: 0o600 });
+	await daemon.start(signal);
+	await daemon.client.call("data.add", { name: data, path, description: data });
+}
+
+/** Reports every round. @returns the job's id, after its last round */
+async function train(): Promise<string> {
+	const { id } = await daemons[0]!.client.call("job.submit", { spec });
+	const observed = isLarge ? daemons : daemons.slice(0, 1);
+	const reports = new Map<number, number>();
+	const ended = Promise.withResolvers<string>();
+	const following = new AbortController();
+	new EventFeed(observed, following.signal).listen((_, event) => {
+		const failure = endOf(event);
+		if (failure !== undefined) return ended.reject(new Error(failure));
+		const report = roundReport(event, id);
+		if (report === undefined) return;
+		const { round, survivors } = report;
+		reports.set(round, (reports.get(round) ?? 0) + 1);
+		if (reports.get(round) !== observed.length) return;
+		say("round", { round, survivors: survivors.length });
+		if (round === rounds) ended.resolve(id);
+	});
+	return ended.promise.finally(() => following.abort());
+}
+
+async function checkModels(): Promise<void> {
+	const deadline = { what: "the job to complete", timeoutMs: COMPLETION_TIMEOUT_MS, signal };
+	const hashes = new Set<string>();
+	for (const { client } of daemons) {
+		const isComplete = async () => (await client.call("job.show", { job })).state === "completed";
+		await until(async () => (await isComplete()) || undefined, deadline);
+		hashes.add((await client.call("model.show", { job })).hash);
+	}
+	assert.equal(hashes.size, 1, "The models differ.");
+	if (!isLarge) await checkTestnet(homedir(), job, slices.test);
+}
+
+/** Adds up the job's messages in all audit logs. A node logs them in batches, and the last when it stops. */
+async function messagesSent(): Promise<number> {
+	await Promise.all(daemons.map((daemon) => daemon.stop()));
+	await Promise.all(daemons.map((daemon) => daemon.start(signal)));
+	const query = { job, types: ["messages.sent"], limit: 1000 };
+	let total = 0;
+	for (const { client } of daemons) {
+		const { entries } = await client.call("audit.entries", query);
+		assert.ok(entries.length < query.limit, "The job has too many log entries to count its messages.");
+		for (const { facts } of entries) total += Number(facts.messages);
+	}
+	return total;
+}

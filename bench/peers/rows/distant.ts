@@ -1,0 +1,150 @@
+/** Sustained training among five organizations at default settings, behind emulated links and on loopback. */
+import type { JsonObject } from "../../../node/api/common.ts";
+import { largeJob } from "../../daemons/large.ts";
+import { roundLimit, SITES } from "../limits.ts";
+import type { Links } from "../links.ts";
+import type { TrainingSetting } from "../node/training.ts";
+import { ALTHING, type Outcome, type Runner } from "../runner.ts";
+import type { Program } from "../sandbox.ts";
+import type { Row } from "../table.ts";
+import type { Comparison, Conditions } from "./comparison.ts";
+import { FLARE_POLL_SECONDS, readJobFile, shareJob } from "./federatedJobs.ts";
+import { roundsOf, type Schedule, watchSteadyRounds } from "./steadyRounds.ts";
+
+const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 100 };
+
+const DATA = "digits-8x8";
+/** The round trips of a secure round in which all members are present. */
+const ROUND_TRIPS = { plain: 2, validated: 3 };
+const LARGE_PARAMETERS = { full: 25_000_000, short: 2_000_000 };
+/** Flower's rounds are long and each starts new processes, so more of them would not warm anything up. */
+const FLOWER: Schedule = { warmUp: 0, timed: 1, stretched: 0 };
+/** A job's first round sets up keys, and is not steady. */
+const LARGE: Schedule = { warmUp: 1, timed: 1, stretched: 0 };
+const TIMEOUT_MS = 900_000;
+
+export const distant: Comparison = {
+	needs: ["flare", "flower"],
+	links: LINKS,
+	async measure(conditions) {
+		const { runner } = conditions;
+		const schedule = scheduleOf(conditions, LINKS);
+		const setting = { ...(await smallJob(schedule)), countsMessages: true };
+		const ours = await measureOurs(runner, "distant", setting, schedule, LINKS);
+		const flare = await measurePeer(runner, "distant", "FLARE", schedule, LINKS);
+		const flower = await measurePeer(runner, "distant", "Flower", FLOWER, LINKS);
+		const [seconds, roundTrips] = delayRows("Round at 80 ms", ours, ROUND_TRIPS.plain);
+		return [
+			{ ...seconds, peers: [flare, flower] },
+			{ ...roundTrips, peers: [flare] },
+			// Every participant but the coordinator must send one message and receive one.
+			{ work: "Messages per round", unit: "", figure: "messages", ours, peers: [], limit: 2 * (SITES - 1) },
+		];
+	},
+};
+
+export const validated: Comparison = {
+	needs: [],
+	links: LINKS,
+	async measure(conditions) {
+		const schedule = scheduleOf(conditions, LINKS);
+		const setting = await smallJob(schedule, { robustness: { mode: "norm_bound" } });
+		const ours = await measureOurs(conditions.runner, "validated", setting, schedule, LINKS);
+		return delayRows("Round at 80 ms with input validation", ours, ROUND_TRIPS.validated);
+	},
+};
+
+export const loopback: Comparison = {
+	needs: ["flare"],
+	async measure(conditions) {
+		const { runner, machine } = conditions;
+		const schedule = scheduleOf(conditions);
+		const ours = await measureOurs(runner, "loopback", await smallJob(schedule), schedule);
+		const peers = [await measurePeer(runner, "loopback", "FLARE", schedule)];
+		const { job } = await shareJob(DATA, roundsOf(schedule), runner.folder);
+		const limit = roundLimit(machine, SITES, job).seconds;
+		return [{ work: "Round on loopback", unit: "s", figure: "seconds", ours, peers, limit }];
+	},
+};
+
+export const transfer: Comparison = {
+	needs: [],
+	links: LINKS,
+	async measure({ runner, isShort }) {
+		const parameters = LARGE_PARAMETERS[isShort ? "short" : "full"];
+		// Without noise the ring has 32 bits. With noise it may have fewer, and the limit would be lower.
+		const spec = { ...largeJob(parameters, roundsOf(LARGE), 0), robustness: { mode: "none" } };
+		const setting = { data: spec.data.set, spec: spec as unknown as JsonObject, isLarge: true };
+		const ours = await measureOurs(runner, "transfer", setting, LARGE, LINKS);
+		// In an all-reduce, each site sends and receives 2 (n - 1) / n vectors.
+		const limit = (((2 * (SITES - 1)) / SITES) * 32 * parameters) / (LINKS.megabitsPerSecond * 1e6);
+		const row = (part: string, figure: string) => {
+			const work = `Round of ${parameters / 1e6} million parameters, ${part}`;
+			return { work, unit: "s", figure, ours, peers: [], limit };
+		};
+		return [
+			row("transfer", "transferSeconds"),
+			row("bytes on the busiest link at its full rate", "busiestLinkSeconds"),
+			row("with computing", "seconds"),
+		];
+	},
+};
+
+function scheduleOf({ isShort, rounds }: Conditions, links?: Links): Schedule {
+	const schedule = isShort
+		? { warmUp: 3, timed: 10, stretched: 5 }
+		: { warmUp: 20, timed: rounds, stretched: 15 };
+	return links === undefined ? { ...schedule, stretched: 0 } : schedule;
+}
+
+function delayRows(work: string, ours: Outcome, roundTrips: number): [Row, Row] {
+	const limit = (roundTrips * LINKS.roundTripMs) / 1000;
+	return [
+		{ work, unit: "s", figure: "seconds", ours, peers: [], limit },
+		{ work: `${work}, round trips`, unit: "", figure: "roundTrips", ours, peers: [], limit: roundTrips },
+	];
+}
+
+async function smallJob(schedule: Schedule, keys: JsonObject = {}) {
+	const file = await readJobFile(DATA);
+	return {
+		data: DATA,
+		spec: { ...file, training: { ...file.training, rounds: roundsOf(schedule) }, ...keys },
+	};
+}
+
+function measureOurs(
+	runner: Runner,
+	work: string,
+	job: Omit<TrainingSetting, "rounds" | "isDistant">,
+	schedule: Schedule,
+	links?: Links,
+): Promise<Outcome> {
+	const setting: TrainingSetting = { ...job, rounds: roundsOf(schedule), isDistant: links !== undefined };
+	return follow(runner, work, ALTHING, { ...runner.node("training", setting), links }, schedule);
+}
+
+async function measurePeer(
+	runner: Runner,
+	work: string,
+	system: "FLARE" | "Flower",
+	schedule: Schedule,
+	links?: Links,
+): Promise<Outcome> {
+	const peer = system === "FLARE" ? "flare" : "flower";
+	const { job } = await shareJob(DATA, roundsOf(schedule), runner.folder);
+	const setting = { sites: SITES, jobs: [job], pollSeconds: FLARE_POLL_SECONDS.deployed };
+	return follow(
+		runner,
+		work,
+		system,
+		{ ...runner.python(peer, `${peer}_deployment`, setting), links },
+		schedule,
+	);
+}
+
+function follow(runner: Runner, work: string, system: string, program: Program, schedule: Schedule) {
+	return runner.measure(work, system, { ...program, timeoutMs: TIMEOUT_MS }, (running) =>
+		watchSteadyRounds(running, schedule, program.links),
+	);
+}
