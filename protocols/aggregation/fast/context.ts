@@ -42,7 +42,7 @@ export class FastContext extends Context {
 	constructor(config: FastConfig) {
 		super(config);
 		const { graph, sidPre, selected: members } = this;
-		this.threshold = shareThreshold(config.electorate);
+		this.threshold = shareThreshold(config.electorate, members.length);
 		this.slices = slicesOf(config);
 		const sid = hashFields(`${DOMAIN}/fast`, sidPre, config.coordinator, this.slices.length);
 		this.sid = sid;

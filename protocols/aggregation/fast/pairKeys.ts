@@ -9,10 +9,13 @@ import { DOMAIN } from "../wire/sessionId.ts";
 /** 32 secret bytes for each other member, equal at both ends. */
 export type RoundKeys = ReadonlyMap<PeerId, Uint8Array>;
 
-/** At least one round in this many is a full one. It limits the rounds that a stolen key exposes. */
+/** The last round of this many is a full one. It limits the rounds that a stolen key exposes. */
 export const ROUNDS_PER_KEY = 100;
-/** After a failed fast session, rounds are full up to the next multiple of this, on which all members agree. */
-export const ROUNDS_PER_REST = 10;
+/**
+ * After a full round, rounds stay full up to the next multiple of this. A faulty member then cannot cost a timeout in
+ * every round, or have the leaders ranked anew before it makes a fast session fail.
+ */
+const ROUNDS_PER_REST = 10;
 
 const NO_SALT = new Uint8Array();
 
@@ -20,7 +23,6 @@ export class PairKeys {
 	#keys: RoundKeys | undefined;
 	/** The only round that the keys can be taken for. It never decreases. */
 	#round = 0;
-	#expiryRound = 0;
 	#restedRound = 0;
 
 	/** Keeps the keys of the full session whose sum was unmasked in this round. */
@@ -29,7 +31,8 @@ export class PairKeys {
 		this.#erase();
 		this.#keys = keys;
 		this.#round = round + 1;
-		this.#expiryRound = round + ROUNDS_PER_KEY;
+		// A job's first round is full in any case.
+		this.#restedRound = round === 0 ? 0 : ROUNDS_PER_REST * (Math.floor(round / ROUNDS_PER_REST) + 1);
 	}
 
 	/**
@@ -39,7 +42,7 @@ export class PairKeys {
 	take(round: number, mates: readonly PeerId[]): RoundKeys | undefined {
 		const keys = this.#keys;
 		if (round < this.#round) return undefined;
-		const isDue = round === this.#round && round >= this.#restedRound && round < this.#expiryRound;
+		const isDue = round === this.#round && round >= this.#restedRound && (round + 1) % ROUNDS_PER_KEY !== 0;
 		this.#round = round + 1;
 		if (keys === undefined || !isDue || !mates.every((mate) => keys.has(mate))) {
 			this.#erase();
@@ -49,11 +52,6 @@ export class PairKeys {
 			[...keys].map(([mate, key]) => [mate, deriveKey(key, NO_SALT, `${DOMAIN} ratchet`)]),
 		);
 		return keys;
-	}
-
-	/** Records a failed fast session, so that a faulty member cannot cost a timeout in every round. */
-	rest(round: number): void {
-		this.#restedRound = ROUNDS_PER_REST * (Math.floor(round / ROUNDS_PER_REST) + 1);
 	}
 
 	#erase(): void {

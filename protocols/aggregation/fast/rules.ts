@@ -14,12 +14,13 @@ import { smallestRoster } from "../cohort/cohort.ts";
 export const MAX_FAST_MEMBERS = 32;
 
 /**
- * t = q - f, the number of shares that rebuild a self seed. The voters of a notarized proposal include that many
- * honest holders.
+ * t, the number of shares that rebuild a self seed: a majority of the session as in a full one, but more than f and at
+ * most q - f. The voters of a notarized proposal include that many honest holders.
  * @throws AlthingError `decision.electorate`
  */
-export function shareThreshold(electorate: Electorate): number {
-	return quorum(electorate) - electorate.corruption;
+export function shareThreshold(electorate: Electorate, memberCount: number): number {
+	const { corruption } = electorate;
+	return Math.min(quorum(electorate) - corruption, Math.max(corruption, Math.floor(memberCount / 2)) + 1);
 }
 
 /**
@@ -31,7 +32,7 @@ export function canRunFast(electorate: Electorate, memberCount: number): boolean
 	return (
 		memberCount >= smallestRoster(quorum(electorate)) &&
 		memberCount <= Math.min(electorate.members.length, MAX_FAST_MEMBERS) &&
-		shareThreshold(electorate) > electorate.corruption
+		shareThreshold(electorate, memberCount) > electorate.corruption
 	);
 }
 

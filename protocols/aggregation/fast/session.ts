@@ -5,6 +5,7 @@
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { Effects, PeerId } from "../../contract.ts";
+import { quorum } from "../../decision/index.ts";
 import type { Wait } from "../../wait.ts";
 import type { AggregationOutput } from "../configuration/configuration.ts";
 import { STATE_WORK, validationScope } from "../inputValidation/index.ts";
@@ -148,13 +149,14 @@ export class FastSession {
 	}
 
 	connectivity(peer: PeerId, connected: boolean): FastEffects {
-		const { unreachable, mates } = this.#context;
+		const { unreachable, mates, isScattered } = this.#context;
 		if (connected) unreachable.delete(peer);
 		else unreachable.add(peer);
 		if (connected || !mates.includes(peer)) return {};
 		return this.#step((out) => {
 			if (this.#leads) this.#lose(peer, "lost its connection", out);
-			else this.#decline(out);
+			// Only slices need this link. Declining without need would let the peer get the leader replaced.
+			else if (isScattered) this.#decline(out);
 		});
 	}
 
@@ -257,7 +259,7 @@ export class FastSession {
 		}
 		if (!this.#voter.has(proposalHash)) return;
 		this.#voter.sum.keep(0, blob, from, this.#voter.proposed?.proposal);
-		if (isWanted && decided !== undefined) out.timer(REQUEST_TIMER, 0);
+		if (isWanted) this.#unmasker.proposalArrived(out);
 	}
 
 	/** Takes every step that the data allows. */
@@ -290,9 +292,9 @@ export class FastSession {
 
 	/** At the leader: a proposal needs every member, and its decision needs a quorum. */
 	#lose(member: PeerId, why: string, out: FastOutbox): void {
-		const { selected, threshold, config } = this.#context;
+		const { selected, config } = this.#context;
 		this.#gone.add(member);
-		const hasQuorum = selected.length - this.#gone.size >= threshold + config.electorate.corruption;
+		const hasQuorum = selected.length - this.#gone.size >= quorum(config.electorate);
 		if (this.accepted === undefined || !hasQuorum) this.#fail(`${member} ${why}`, out);
 	}
 

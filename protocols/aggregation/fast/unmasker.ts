@@ -74,7 +74,12 @@ export class FastUnmasker {
 
 	decide(proposalHash: Uint8Array, out: FastOutbox): void {
 		this.#decided = proposalHash;
-		out.timer(REQUEST_TIMER, FIRST_REQUEST_MS);
+		out.timer(REQUEST_TIMER, FIRST_REQUEST_MS + vectorTimeMs(this.#context.config, 1));
+	}
+
+	/** A node that had to ask for the proposal asks for the rest at once. */
+	proposalArrived(out: FastOutbox): void {
+		if (this.#requests > 0) out.timer(REQUEST_TIMER, 0);
 	}
 
 	addSeeds(from: PeerId, message: FastMessageOf<"seeds">, out: FastOutbox): void {
@@ -115,7 +120,9 @@ export class FastUnmasker {
 		const { shares, secrets } = this.#voter;
 		const seeds = new Seeds(this.#context, proposal, shares);
 		for (const [position, seed] of this.#early) seeds.addSeed(position, seed);
-		if (secrets !== undefined && seeds.addSeed(graph.positionOf(self), secrets.selfSeed)) this.reveal(out);
+		// A node that has given the sum up must not complete it with a seed that only it knows.
+		const seed = this.#isClosed ? undefined : secrets?.selfSeed;
+		if (seed !== undefined && seeds.addSeed(graph.positionOf(self), seed)) this.reveal(out);
 		return seeds;
 	}
 

@@ -137,9 +137,7 @@ export class FastPath {
 	/** Leaves the session, which has failed or whose iteration was skipped. */
 	leave(): void {
 		this.#session?.stop();
-		if (this.#state !== "running") return;
-		this.#state = "left";
-		this.#options.keys.rest(this.#config.round);
+		if (this.#state === "running") this.#state = "left";
 	}
 
 	/** Drops the session, because the sum of a full one is decided. */

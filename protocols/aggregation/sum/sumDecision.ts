@@ -275,9 +275,10 @@ export class SumDecision {
 		);
 	}
 
-	/** Postpones the first heartbeat, for a step that usually ends before it is due. */
+	/** Postpones the first heartbeat, for a step that usually ends before it is due. The leader gets that much longer. */
 	postponeHeartbeat(): void {
 		this.#beatMs = this.#nowMs;
+		this.#heardMs = this.#nowMs + this.#timing.heartbeatMs;
 	}
 
 	/** Records progress, which resets the stall timer. */

@@ -3,7 +3,6 @@
  * that result when the next round's decision names it.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { RoundEffects, RoundSum, SumOutput, SumValue } from "../../aggregation/index.ts";
@@ -18,6 +17,7 @@ import type { CatchUp } from "../recovery/catchUp.ts";
 import { type RoundResult, resultHash } from "../result.ts";
 import { encodeWriteAhead, type TrainingWriteAhead } from "../writeAhead.ts";
 import type { Consent } from "./consent.ts";
+import { EarlyMessages } from "./earlyMessages.ts";
 import type { OpenRounds, Round } from "./openRounds.ts";
 import { Outcomes } from "./outcomes.ts";
 import { OwnInput } from "./ownInput.ts";
@@ -25,15 +25,8 @@ import { OwnInput } from "./ownInput.ts";
 /** By default, a decided sum counts as lost after this many phase timeouts, and no earlier than the minimum. */
 const VOID_AFTER_PHASES = 20;
 const MIN_VOID_AFTER_MS = 600_000;
-/** The number of messages for the next round that are buffered per participant. */
-const MAX_EARLY = 8;
 
 type SumMessage = Extract<TrainingMessage, { kind: "sum" }>;
-
-interface Early {
-	readonly message: SumMessage;
-	readonly blob?: Uint8Array | undefined;
-}
 
 interface LifecycleParts {
 	readonly membership: Membership;
@@ -50,8 +43,7 @@ export class RoundLifecycle {
 	readonly outcomes: Outcomes;
 	readonly #options: TrainingJobOptions;
 	readonly #parts: LifecycleParts;
-	/** Messages for the next round that arrived while this node was still computing the current result. */
-	readonly #early = new Map<PeerId, readonly Early[]>();
+	readonly #early = new EarlyMessages();
 
 	constructor(options: TrainingJobOptions, parts: LifecycleParts) {
 		this.#options = options;
@@ -86,11 +78,8 @@ export class RoundLifecycle {
 		}
 		// A fast session asks for the input at once, so the input must have begun.
 		this.#relay(out, number, round.sum.startFrom(previous, nowMs), nowMs);
-		const early = [...this.#early];
-		this.#early.clear();
-		for (const [peer, messages] of early)
-			for (const { message, blob } of messages)
-				if (message.round === number) this.deliver(out, peer, message, nowMs, blob);
+		for (const { from, message, blob } of this.#early.take(number))
+			this.deliver(out, from, message, nowMs, blob);
 	}
 
 	#open(out: Collector, start: Checkpoint, nowMs: number): Round {
@@ -113,22 +102,9 @@ export class RoundLifecycle {
 			this.#relay(out, number, round.sum.receive(from, message.message, nowMs, blob), nowMs);
 			return;
 		}
-		if (number === chain.head.round + 1 && (blob === undefined || this.#isEarlyInput(message, blob))) {
-			const known = (this.#early.get(from) ?? []).filter(
-				(one) => blob === undefined || one.blob === undefined,
-			);
-			this.#early.set(from, [...known.slice(1 - MAX_EARLY), { message, blob }]);
-		} else catchUp.sendStatus(out, from, number > chain.head.round);
-	}
-
-	/** The members of a fast session send their inputs without an invitation. One vector is buffered for each. */
-	#isEarlyInput({ message }: SumMessage, blob: Uint8Array): boolean {
-		const { latest } = this.#parts.membership;
-		const rings = [latest, latest.evaluationRing ?? latest];
-		return (
-			message.kind === "fast" &&
-			rings.some(({ length, modulusBits }) => blob.length <= packedSize(length, modulusBits))
-		);
+		const isKept =
+			number === chain.head.round + 1 && this.#early.keep({ from, message, blob }, membership.latest);
+		if (!isKept) catchUp.sendStatus(out, from, number > chain.head.round);
 	}
 
 	connectivity(out: Collector, peer: PeerId, connected: boolean, nowMs: number): void {
@@ -283,8 +259,10 @@ export class RoundLifecycle {
 		// A fixed set has to wait for a missing participant anyway, and its shares may still unmask the sum.
 		if (this.#options.fixedSet && membership.others.some((peer) => !membership.connected.has(peer)))
 			round.decidedMs = nowMs;
-		if (!chain.hasInputs || nowMs - round.decidedMs < this.#voidAfterMs) return;
-		this.outcomes.lost(out, round, nowMs);
+		if (!chain.hasInputs) return;
+		const waitedMs = nowMs - round.decidedMs;
+		if (waitedMs >= this.#voidAfterMs) this.outcomes.lost(out, round, nowMs);
+		else if (waitedMs >= this.#voidAfterMs / 2) this.outcomes.late(out, round);
 	}
 
 	#askConsentIfStalled(out: Collector, nowMs: number): void {

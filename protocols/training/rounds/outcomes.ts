@@ -49,7 +49,7 @@ export class Outcomes {
 	released(out: Collector, round: Round, opened: Released, nowMs: number): void {
 		const { round: number, generation, state } = round.start;
 		if (round.released !== undefined) return;
-		const kept = this.#keptBeacon(round, opened.isFast);
+		const kept = this.#keptBeacon(round, opened.isFast && opened.screening?.sound !== false);
 		if (kept === undefined) requestBeacon(out, round);
 		const drawn = kept?.beacon ?? round.beacon;
 		if (drawn === "asked") {
@@ -84,6 +84,11 @@ export class Outcomes {
 	/** A participant is proven to have made the decided sum unusable. */
 	spoiled(out: Collector, round: Round, offender: PeerId, nowMs: number): void {
 		this.#voidWithBeacon(out, round, { ...lostSum(round), offenders: [offender] }, nowMs);
+	}
+
+	/** The decided sum may be lost. A fast one has not asked for the beacon that its void result would need. */
+	late(out: Collector, round: Round): void {
+		requestBeacon(out, round);
 	}
 
 	/** The decided sum was not unmasked in time. This node reveals no more shares of it, and continues without it. */

@@ -29,7 +29,7 @@ describe("the rules of a fast session", () => {
 		const electorate = electorateOf(expected.members, expected.corrupt);
 		const sizes = Array.from({ length: 64 }, (_, size) => size);
 		expect(sizes.filter((size) => canRunFast(electorate, size))).toEqual(expected.sizes);
-		expect(shareThreshold(electorate)).toBe(expected.threshold);
+		expect(shareThreshold(electorate, electorate.members.length)).toBe(expected.threshold);
 	});
 
 	it("keep the seed of a member that holds no proposal", () => {

@@ -106,10 +106,13 @@ describe("a steady round", () => {
 	});
 
 	test("renews its keys in a full round", { tags: "slow" }, () => {
-		const job = new FastJob({ members: 3, minimumSurvivors: 3, rounds: ROUNDS_PER_KEY + 2 });
+		const job = new FastJob({ members: 3, minimumSurvivors: 3, rounds: ROUNDS_PER_KEY + 1 });
 		job.run();
 		job.check();
-		expect(job.paths.flatMap((path, round) => (path === "fast" ? [] : [round]))).toEqual([0, ROUNDS_PER_KEY]);
+		expect(job.paths.flatMap((path, round) => (path === "fast" ? [] : [round]))).toEqual([
+			0,
+			ROUNDS_PER_KEY - 1,
+		]);
 	});
 
 	test("draws the federation's beacon only at an epoch's end", () => {
@@ -143,7 +146,7 @@ describe("a full round is run", () => {
 	});
 
 	test("while a connected member is missing from the last sum, but not for one that is away", () => {
-		const job = new FastJob({ rounds: 30 });
+		const job = new FastJob({ rounds: 12 });
 		const away = job.follower;
 		job.simulation.at(100, () => job.crash(away));
 		job.onSend("fast propose", () => job.restart(away), { round: 3 });

@@ -144,7 +144,7 @@ export class JobSimulation {
 				random: seededRandomForTests(`${settings.seed ?? 1}/${index}`),
 				timing: { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 20_000 },
 				voidAfterMs: 10_000,
-				...((settings.fast ?? process.env.FORCE_FAST) && { fast: { isSpokenBy: () => true } }),
+				...(settings.fast && { fast: { isSpokenBy: () => true } }),
 			};
 			return settings.configure?.(options, index) ?? options;
 		});

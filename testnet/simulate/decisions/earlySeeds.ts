@@ -137,7 +137,7 @@ export function exploreSeeds(setting: SeedSetting): SeedFindings {
 		return [...found.values()];
 	};
 	// With t shares, the corrupt members rebuild every seed themselves.
-	const hasShares = corruptInSession >= shareThreshold(electorateOf(setting));
+	const hasShares = corruptInSession >= shareThreshold(electorateOf(setting), inSession);
 	const runs = new Map<string, Run>([
 		["", { layers: [], closed: hasShares ? 0 : inSession - corruptInSession }],
 	]);

@@ -15,8 +15,6 @@ import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
 /** A global state of at least this size is kept on disk only, and read for each use. */
 const MIN_STORED_BYTES = 4 * 2 ** 20;
 
-const FAST_ROUNDS: Capability = "fast-rounds";
-
 /** The number of rounds after which the coordinator rotates. */
 const ROUNDS_PER_EPOCH = 10;
 /** A buffered round's coordinator can favor some ready participants, so it rotates after every round. */
@@ -48,7 +46,7 @@ export function isStored(state: Uint8Array, { answer }: SumPlan): boolean {
 
 export function machineOf(
 	job: StartedJob<SumPlan>,
-	{ self, charter, timing, mayHaveJoined, beacons, network }: RunSurroundings,
+	{ self, charter, timing, mayHaveJoined, beacons, network: { versions } }: RunSurroundings,
 	initialState: Uint8Array,
 	blobs: ReadonlyMap<string, Uint8Array>,
 ): TrainingJob {
@@ -78,7 +76,10 @@ export function machineOf(
 		random: randomBytes,
 		timing: patientTiming(spec, timing),
 		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
-		fast: { isSpokenBy: (peer) => lackedBy(network.versions?.of(peer) ?? {}, [FAST_ROUNDS]).length === 0 },
+		fast: {
+			isSpokenBy: (peer) =>
+				versions === undefined || lackedBy<Capability>(versions.of(peer), ["fast-rounds"]).length === 0,
+		},
 		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,
 	});
 }

@@ -1,0 +1,42 @@
+/** Buffers the messages for the next round that arrive while this node is still computing the current result. */
+import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { JobParticipants } from "../contract.ts";
+import type { TrainingMessage } from "../messages.ts";
+
+/** The number of messages that are buffered per participant, and again for its fast session. */
+const MAX_EARLY = 8;
+
+interface Early {
+	readonly from: PeerId;
+	readonly message: Extract<TrainingMessage, { kind: "sum" }>;
+	readonly blob: Uint8Array | undefined;
+}
+
+export class EarlyMessages {
+	/** A fast session's messages are not repeated, so they have their own queue, which no heartbeat can fill. */
+	readonly #queues = new Map<string, readonly Early[]>();
+
+	/**
+	 * Keeps a message. Only a fast session sends a vector without an invitation, so one is kept for each of its members.
+	 * @returns false if the message has any other payload
+	 */
+	keep(early: Early, participants: JobParticipants): boolean {
+		const { from, message, blob } = early;
+		const isFast = message.message.kind === "fast";
+		const rings = [participants, participants.evaluationRing ?? participants];
+		const vectorBytes = Math.max(...rings.map(({ length, modulusBits }) => packedSize(length, modulusBits)));
+		if (blob !== undefined && (!isFast || blob.length > vectorBytes)) return false;
+		const key = `${from} ${isFast}`;
+		const known = (this.#queues.get(key) ?? []).filter((one) => blob === undefined || one.blob === undefined);
+		this.#queues.set(key, [...known.slice(1 - MAX_EARLY), early]);
+		return true;
+	}
+
+	/** Empties the buffer, and returns the messages for this round. */
+	take(round: number): Early[] {
+		const all = [...this.#queues.values()].flat();
+		this.#queues.clear();
+		return all.filter(({ message }) => message.round === round);
+	}
+}
