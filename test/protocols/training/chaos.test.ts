@@ -2,63 +2,101 @@ import { expect, test } from "vitest";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation } from "./jobSimulation.ts";
+import { WatchedJob } from "./watchedJob.ts";
 
-/** Crashes, pairs of crashes, partitions and restarts of all, at random times for random spans. */
-function disturb(job: JobSimulation, seed: number, calmAtMs: number): void {
-	const random = seededRandomForTests(seed * 7919);
+/** Set it to try more seeds than the test suite has time for. */
+const SEEDS = Number(process.env.ALTHING_TEST_CHAOS_SEEDS ?? sampleSize(10));
+const CALM_AT_MS = 100_000;
+const FAST_KINDS = ["fast input", "fast propose", "vote", "fast seeds"];
+
+/** Returns a crash, a pair of crashes, a partition or a restart of all, for a random span. */
+function disturbance(job: JobSimulation, random: () => number): () => void {
 	const { simulation } = job;
 	const everybody = [...job.peers.keys()];
 	const below = (n: number) => Math.floor(random() * n);
-	const later = (spanMs: number, action: () => void) => simulation.at(simulation.nowMs + spanMs, action);
-	let atMs = 0;
-	for (let k = 0; k < 12; k++) {
-		atMs += below(1500) + 20;
-		const what = random();
-		const who = below(everybody.length);
-		const spanMs = below(random() < 0.3 ? 40_000 : 3000);
-		const cut = 1 + below(everybody.length - 1);
-		simulation.at(atMs, () => {
-			if (what < 0.2) {
-				job.partition([everybody.slice(0, cut), everybody.slice(cut)]);
-				later(spanMs, () => job.heal());
-			} else if (what < 0.3) {
-				for (const index of everybody) job.crash(index);
-				for (const index of everybody) job.restart(index);
-			} else {
-				const victims = what < 0.85 ? [who] : [who, (who + 1) % everybody.length];
-				for (const index of victims) job.crash(index);
-				later(spanMs, () => {
-					for (const index of victims) job.restart(index);
-				});
-			}
-		});
-	}
-	simulation.at(calmAtMs, () => {
+	const what = random();
+	const who = below(everybody.length);
+	const spanMs = below(random() < 0.3 ? 40_000 : 3000);
+	const cut = 1 + below(everybody.length - 1);
+	const later = (action: () => void) => simulation.at(simulation.nowMs + spanMs, action);
+	return () => {
+		if (what < 0.2) {
+			job.partition([everybody.slice(0, cut), everybody.slice(cut)]);
+			later(() => job.heal());
+		} else if (what < 0.3) {
+			for (const index of everybody) job.crash(index);
+			for (const index of everybody) job.restart(index);
+		} else {
+			const victims = what < 0.85 ? [who] : [who, (who + 1) % everybody.length];
+			for (const index of victims) job.crash(index);
+			later(() => {
+				for (const index of victims) job.restart(index);
+			});
+		}
+	};
+}
+
+function calm(job: JobSimulation, atMs: number): void {
+	job.simulation.at(atMs, () => {
 		job.heal();
-		for (const index of everybody) job.restart(index);
+		for (const index of job.peers.keys()) job.restart(index);
 	});
 }
 
-for (let seed = 1; seed <= sampleSize(10); seed++) {
-	test(`random disturbances (seed ${seed}): one chain of results, and it is completed once all is calm`, {
+/** Twelve disturbances at random times. */
+function disturb(job: JobSimulation, seed: number, calmAtMs: number): void {
+	const random = seededRandomForTests(seed * 7919);
+	let atMs = 0;
+	for (let k = 0; k < 12; k++) {
+		atMs += Math.floor(random() * 1500) + 20;
+		job.simulation.at(atMs, disturbance(job, random));
+	}
+	calm(job, calmAtMs);
+}
+
+/** A fast session is too short to be hit by chance, so three disturbances follow a random message of the first ones. */
+function disturbFastRounds(job: JobSimulation, seed: number, calmAtMs: number): void {
+	const random = seededRandomForTests(seed * 7919);
+	const { simulation } = job;
+	const kind = FAST_KINDS[Math.floor(random() * FAST_KINDS.length)] as string;
+	const nth = 1 + Math.floor(random() * (job.peers.length - 2));
+	const strike = () => {
+		for (const spanMs of [30, 200, 5000])
+			simulation.at(simulation.nowMs + random() * spanMs, disturbance(job, random));
+	};
+	job.onSend(kind, strike, { round: 1 + Math.floor(random() * 2), nth });
+	calm(job, calmAtMs);
+}
+
+for (let seed = 1; seed <= SEEDS; seed++) {
+	const fast = [1, 2, 4].includes(seed % 5);
+	const isScattered = seed % 5 === 2;
+	test(`random disturbances (seed ${seed}, ${fast ? "fast" : "full"} rounds): one chain of results, and it is completed once all is calm`, {
 		tags: "slow",
 	}, () => {
 		const members = [4, 5, 7][seed % 3] as number;
-		const job = new JobSimulation({
+		const watched = new WatchedJob({
 			members,
 			corruption: seed % 2 === 1 ? Math.floor(members / 5) : 0,
 			seed,
 			rounds: 4,
 			roundsPerEpoch: 2,
 			lossProbability: seed % 4 === 0 ? 0.05 : 0,
+			fast,
+			configure: (options) =>
+				isScattered ? { ...options, fast: { isSpokenBy: () => true, minimumScatteredLength: 1 } } : options,
 		});
-		disturb(job, seed, 100_000);
+		const { job } = watched;
+		(fast ? disturbFastRounds : disturb)(job, seed, CALM_AT_MS);
 		job.run(
-			200_000,
-			() => job.simulation.nowMs > 100_000 && job.running.every((index) => job.job(index).done),
+			2 * CALM_AT_MS,
+			() => job.simulation.nowMs > CALM_AT_MS && job.running.every((index) => job.job(index).done),
 		);
 		job.check();
 		expect(job.running).toHaveLength(members);
+		expect(watched.violations).toEqual([]);
+		// A lost message may leave a member out of a sum, which makes the next round a full one.
+		if (seed % 4 !== 0) expect([...job.sent.keys()].some((key) => key.endsWith("/fast input"))).toBe(fast);
 	});
 }
 
