@@ -40,6 +40,10 @@ it.each(ALL_CASES.filter(({ name }) => SAMPLED.test(name)).map(({ name }) => nam
 	},
 );
 
+it("compares the inputs of full and of fast sessions", () => {
+	expect(new Set(reports.flatMap(({ sessions }) => sessions))).toEqual(new Set(["full", "fast"]));
+});
+
 describe.each(
 	ALL_TECHNIQUES.map(({ name, modelKinds = [] }, index) => [[name, ...modelKinds].join(" "), index] as const),
 )("%s", (_, index) => {

@@ -72,6 +72,7 @@ try {
 					mechanisms: 0,
 					largestRatio: 0,
 					runs: 0,
+					sessions: [],
 					techniques: [],
 					personTechniques: [],
 					findings,

@@ -21,6 +21,8 @@ export interface CaseReport {
 	/** Largest distance between inputs over the declared sensitivity; at two nodes, privacy loss over the promise. */
 	readonly largestRatio: number;
 	readonly runs: number;
+	/** The kinds of session of secure aggregation whose masked inputs were compared. */
+	readonly sessions: readonly ("full" | "fast")[];
 	/** Of the jobs that ran: indices into the list of techniques. */
 	readonly techniques: readonly number[];
 	/** The same, of the jobs whose unit of privacy is the person. */
@@ -97,6 +99,7 @@ export class Audit {
 			mechanisms,
 			largestRatio,
 			runs,
+			sessions: [...new Set([...recordings.values()].flatMap(([recorded]) => [...recorded.sessions]))],
 			techniques: techniquesOf(specs),
 			personTechniques: techniquesOf(specs.filter((spec) => traitsOf(spec).promise?.person)),
 			findings,

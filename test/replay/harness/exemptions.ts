@@ -11,7 +11,7 @@ const TIMING = [
 	/^audit (messages\.(sent|received)|egress\.sent)\./,
 	// Votes, certificates and key shares are not sent where others' came first. They carry hashes and signatures.
 	// A session's masked inputs and public parts follow from records, and are compared.
-	/ sends (\S+ (?!\S*session\/(input|publicPart)\b)(\w+\/)*(decision|certified|session)|key-requests)/,
+	/ sends (\S+ (?!\S*(session|fast)\/(input|slice|publicPart)\b)(\w+\/)*(decision|certified|session|fast)|key-requests)/,
 	/^audit key\.used\./,
 	// Signs of life, and reminders to a peer that is late.
 	/ sends \S+ (\w+\/)*(heartbeat|working|want\w*) /,

@@ -28,6 +28,8 @@ export class Run {
 	readonly specs: Specification[] = [];
 	/** Why a job did not complete. */
 	readonly refusals: string[] = [];
+	/** The kinds of session in which a node sent a masked input. */
+	readonly sessions = new Set<"full" | "fast">();
 	nodes: readonly Node[] = [];
 	/** A data scientist at each node. */
 	readonly #scientists: RpcClient[] = [];
@@ -170,6 +172,8 @@ export class Run {
 			const copy = (copies.get(path + size) ?? 0) + (body.length + (blob?.length ?? 0) > 1024 ? 1 : 0);
 			copies.set(path + size, copy);
 			this.facts.add(path, `${size}, copy ${copy}`);
+			if (kind.includes("session/input")) this.sessions.add("full");
+			if (kind.includes("fast/input")) this.sessions.add("fast");
 			if (kind.endsWith("/publicPart")) this.facts.add(`${path}.content`, blob);
 		};
 	}

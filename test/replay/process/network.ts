@@ -5,6 +5,7 @@ import { rememberHash, sha256 } from "../../../crypto/primitives/hash.ts";
 import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import type { NetworkOptions } from "../../../node/network/libp2p/options.ts";
 import type { Network, Packet } from "../../../node/network/port.ts";
+import { SPOKEN } from "../../../protocols/version.ts";
 import { SimulatedWorld, type SimulationClock } from "../../../testnet/simulate/network.ts";
 import { observed } from "./taps.ts";
 
@@ -34,6 +35,8 @@ export async function createLibp2pNetwork({ identitySeed, membership }: NetworkO
 	};
 	const port: Network = {
 		self: network.self,
+		// With the capabilities, a job's first round is a full one and the later ones are fast where they can be.
+		versions: { of: () => SPOKEN, excuses: () => false },
 		async send(to, channel, packet) {
 			// The federation's signature of a model would race with the exports that carry it. It signs public hashes only.
 			if (channel === "key-requests" && kindOf(packet.body).includes("signature")) return;
@@ -71,8 +74,8 @@ function kindOf(body: Uint8Array): string {
 			? []
 			: Object.entries(value).flatMap(([key, inner]) => {
 					// A session's message is encoded by itself.
-					const isSession = key === "kind" && inner === "session" && "body" in value;
-					if (isSession) return ["session", kindOf(value.body as Uint8Array)];
+					const isSession = key === "kind" && (inner === "session" || inner === "fast") && "body" in value;
+					if (isSession) return [inner, kindOf(value.body as Uint8Array)];
 					return key === "kind" ? [`${inner}`] : kinds(inner);
 				});
 	try {
