@@ -165,7 +165,7 @@ class Campaign {
 const ENDS = new Set(["completed", "failed", "aborted", "rejected"]);
 
 /** Returns the job if it has ended at a node. A node that has just started may not have loaded it yet. */
-async function endOf(client: RpcClient, job: string): Promise<JobDetail | undefined> {
+export async function endOf(client: RpcClient, job: string): Promise<JobDetail | undefined> {
 	try {
 		const detail = await client.call("job.show", { job });
 		return ENDS.has(detail.state) ? detail : undefined;

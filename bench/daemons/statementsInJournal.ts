@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { decodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
 import { openStore } from "../../node/store/index.ts";
+import type { JournalRecord } from "../../node/store/journal.ts";
 import type { Kept } from "../../protocols/decision/index.ts";
 import type { Organization } from "../../testnet/organizations.ts";
 
@@ -24,25 +25,30 @@ export interface SignedStatements {
 	readonly contradictions: readonly string[];
 }
 
-export async function signedStatementsOf(organization: Organization): Promise<SignedStatements> {
+/** Yields every record of a stopped node's journal, in order. */
+export async function* journalOf(organization: Organization): AsyncGenerator<JournalRecord> {
 	const { dataDirectory: directory, passphraseFile } = organization;
 	const passphrase = (await readFile(passphraseFile, "utf8")).trim();
 	const { storeKey: key } = await openKeystore({ directory, passphrase });
 	const store = await openStore({ directory: join(directory, "store"), key, mustExist: true });
-	const said = new Map<string, Set<string>>();
-	let count = 0;
 	try {
-		for await (const { kind, body } of store.journal.replay()) {
-			for (const { slot, statement } of ownStatements(body)) {
-				count++;
-				const value = "value" in statement ? toHex(statement.value) : "";
-				const act = statement.kind === "vote" ? "vote" : "end";
-				const name = `${kind} ${slot} iteration ${statement.iteration}: ${act}`;
-				said.set(name, (said.get(name) ?? new Set()).add(`${statement.kind} ${value}`));
-			}
-		}
+		yield* store.journal.replay();
 	} finally {
 		await store.close();
+	}
+}
+
+export async function signedStatementsOf(organization: Organization): Promise<SignedStatements> {
+	const said = new Map<string, Set<string>>();
+	let count = 0;
+	for await (const { kind, body } of journalOf(organization)) {
+		for (const { slot, statement } of ownStatements(body)) {
+			count++;
+			const value = "value" in statement ? toHex(statement.value) : "";
+			const act = statement.kind === "vote" ? "vote" : "end";
+			const name = `${kind} ${slot} iteration ${statement.iteration}: ${act}`;
+			said.set(name, (said.get(name) ?? new Set()).add(`${statement.kind} ${value}`));
+		}
 	}
 	const contradictions = [...said].filter(([, values]) => values.size > 1).map(([name]) => name);
 	return { count, contradictions };
