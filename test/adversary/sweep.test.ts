@@ -32,7 +32,10 @@ test.each(TARGET_NAMES)(
 		rewindSeededBytes();
 		const target = await loadTarget(name);
 		rewindSeededBytes();
-		const { gaps, findings } = sweep(target, { sample: sampleSize(target.sampledRuns) });
+		const { gaps, findings } = sweep(target, {
+			sample: sampleSize(target.sampledRuns),
+			match: target.sampledCases,
+		});
 		expect([...gaps, ...findings.map((finding) => describeFinding(name, finding))]).toEqual([]);
 		const isRepeatable = isDeepStrictEqual(firstTrafficOf(target), firstTrafficOf(target));
 		expect(

@@ -98,5 +98,7 @@ export interface Target<Message> {
 	readonly deadlineMs: number;
 	/** Number of deviations that the test suite samples. */
 	readonly sampledRuns: number;
+	/** Limits that sample to the cases whose names match, if others cost too much. */
+	readonly sampledCases?: RegExp;
 	readonly scenarios: readonly Scenario<Message>[];
 }

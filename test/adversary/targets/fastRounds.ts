@@ -57,6 +57,7 @@ export const target: Target<Viewed> = {
 	},
 	deadlineMs: PHASE_MS,
 	sampledRuns: 4,
+	sampledCases: /^(plain|scattered)/,
 	scenarios: [
 		// A second fast round lets cheaters replay the first.
 		scenario("plain", eachRole({}), { job: { rounds: 3 }, options: { beaconKey: () => KEY } }),
