@@ -20,7 +20,7 @@ export const fastKills: Bench<Options> = {
 		rounds: { description: "rounds of each job; a completed one is followed by another", default: [200] },
 		kills: { description: "times that one node is killed and started again", default: [100] },
 		seed: { description: "seed for which node is killed, and when", default: [1] },
-		minutes: { description: "timeout in minutes", default: [30] },
+		minutes: { description: "timeout in minutes", default: [90] },
 	},
 	libraries: ["libp2p", "onnxruntime-node", "level"],
 	notes: [
