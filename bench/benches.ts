@@ -32,6 +32,8 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	robustness: async () => (await import("./robustness/robustness.ts")).robustness as unknown as AnyBench,
 	screening: async () => (await import("./robustness/screening.ts")).screening as unknown as AnyBench,
 	crashes: async () => (await import("./daemons/crashes.ts")).crashes as unknown as AnyBench,
+	"fast-kills": async () =>
+		(await import("./daemons/fastKills/fastKills.ts")).fastKills as unknown as AnyBench,
 	jobs: async () => (await import("./daemons/jobs.ts")).jobs as unknown as AnyBench,
 	dashboard: async () => (await import("./daemons/dashboard.ts")).dashboard as unknown as AnyBench,
 	large: async () => (await import("./daemons/large.ts")).large as unknown as AnyBench,
