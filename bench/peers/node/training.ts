@@ -52,13 +52,17 @@ const job = await train();
 await checkModels();
 say("result", countsMessages ? { messages: (await messagesSent()) / rounds } : {});
 
-/** Only the address, approvals and budgets are configured. */
+/** Only the address, approvals, budgets and the memory limit of a large job are configured. */
 async function start(daemon: Daemon, site: number): Promise<void> {
 	const { name, configFile, dataFile: path } = daemon.organization;
 	const configuration = {
 		organization: { name },
 		network: { listen: [`/ip4/${isDistant ? addressOf(site) : "127.0.0.1"}/tcp/${FIRST_PORT + site}`] },
-		policy: { autoApproveJobs: true, autoApproveMembers: true },
+		policy: {
+			autoApproveJobs: true,
+			autoApproveMembers: true,
+			...(isLarge && { maximumMemoryMiB: 2 ** 16 }),
+		},
 		budgets: { epsilon: 20, delta: 1e-5 },
 		health: { port: 0 },
 	};
