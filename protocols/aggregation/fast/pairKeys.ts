@@ -12,8 +12,8 @@ export type RoundKeys = ReadonlyMap<PeerId, Uint8Array>;
 /** The last round of this many is a full one. It limits the rounds that a stolen key exposes. */
 export const ROUNDS_PER_KEY = 100;
 /**
- * After a full round, rounds stay full up to the next multiple of this. A faulty member then cannot cost a timeout in
- * every round, or have the leaders ranked anew before it makes a fast session fail.
+ * After a full round, rounds stay full up to the next multiple of this. A faulty member then cannot make a fast
+ * session fail in every round, or have the leaders ranked anew before it does so.
  */
 const ROUNDS_PER_REST = 10;
 
@@ -27,7 +27,7 @@ export class PairKeys {
 
 	/** Keeps the keys of the full session whose sum was unmasked in this round. */
 	renew(round: number, keys: RoundKeys): void {
-		if (round + 1 < this.#round) return;
+		if (round + 1 < this.#round || keys === this.#keys) return;
 		this.#erase();
 		this.#keys = keys;
 		this.#round = round + 1;

@@ -74,7 +74,8 @@ export class FastUnmasker {
 
 	decide(proposalHash: Uint8Array, out: FastOutbox): void {
 		this.#decided = proposalHash;
-		out.timer(REQUEST_TIMER, FIRST_REQUEST_MS + vectorTimeMs(this.#context.config, 1));
+		const { config, isScattered, mates } = this.#context;
+		out.timer(REQUEST_TIMER, FIRST_REQUEST_MS + vectorTimeMs(config, isScattered ? 1 : mates.length));
 	}
 
 	/** A node that had to ask for the proposal asks for the rest at once. */
@@ -134,6 +135,8 @@ export class FastUnmasker {
 		const { config, members, self, selected } = this.#context;
 		const proposalHash = this.#decided;
 		if (proposalHash === undefined || this.#state !== "collecting") return;
+		// This node's own shares count too.
+		if (!this.#isClosed) this.#seeds?.add(self, this.#seeds.answer(this.#seeds.lacking), out);
 		const peers = this.#context.awaited(members).filter((peer) => peer !== self);
 		const holders = peers.filter((peer) => selected.includes(peer));
 		const proposal = this.#proposed?.proposal;

@@ -24,6 +24,7 @@ export class Holder {
 	/** This node's view of the decided proposal's session, once it is known to be the same session. */
 	#sharing: Sharing | undefined;
 	#reveal: Reveal | undefined;
+	#isClosed = false;
 
 	constructor(context: Context, contributor: Contributor, voter: Voter) {
 		this.#context = context;
@@ -36,11 +37,12 @@ export class Holder {
 	 * dropped member's mask key, never both: together they would expose the input.
 	 */
 	decide(hash: Uint8Array): void {
-		this.#decided = hash;
+		if (!this.#isClosed) this.#decided = hash;
 	}
 
 	/** Stops revealing, before this node votes that the sum is lost. */
 	close(): void {
+		this.#isClosed = true;
 		this.#decided = undefined;
 	}
 

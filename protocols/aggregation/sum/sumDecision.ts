@@ -127,6 +127,8 @@ export class SumDecision {
 	#progressMs = 0;
 	#beatMs = Number.NEGATIVE_INFINITY;
 	#linked = false;
+	/** How much longer the leader of iteration 0 may be silent. */
+	#graceMs = 0;
 
 	/** @throws AlthingError `decision.electorate` */
 	constructor(options: SumDecisionOptions, candidates: Candidates) {
@@ -278,7 +280,7 @@ export class SumDecision {
 	/** Postpones the first heartbeat, for a step that usually ends before it is due. The leader gets that much longer. */
 	postponeHeartbeat(): void {
 		this.#beatMs = this.#nowMs;
-		this.#heardMs = this.#nowMs + this.#timing.heartbeatMs;
+		this.#graceMs = this.#timing.heartbeatMs;
 	}
 
 	/** Records progress, which resets the stall timer. */
@@ -483,6 +485,7 @@ export class SumDecision {
 		if (this.#decision.leads && !this.#candidates.isMute(this.iteration)) return stalled;
 		// Longer timeouts help a slow leader, but not a disconnected one.
 		const patience = this.#alive.has(this.leader) ? factor : 1;
-		return stalled || this.#nowMs - Math.max(sinceMs, this.#heardMs) > suspicionMs * patience;
+		const graceMs = this.iteration === 0 && this.#alive.has(this.leader) ? this.#graceMs : 0;
+		return stalled || this.#nowMs - Math.max(sinceMs, this.#heardMs) > suspicionMs * patience + graceMs;
 	}
 }

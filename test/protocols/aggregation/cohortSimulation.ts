@@ -72,9 +72,7 @@ function encodeCohortMessage(message: CohortMessage): Uint8Array {
 const sumMessageSchema = z.discriminatedUnion("kind", [...sumMessages]);
 
 function decodeCohortMessage(bytes: Uint8Array): CohortMessage {
-	const message = sumMessageSchema.parse(decodeCanonical(bytes, 2 ** 26)) as SumMessage;
-	if (message.kind !== "session") return message;
-	return { ...decodeMessage(message.body), iteration: message.iteration };
+	return unpacked(sumMessageSchema.parse(decodeCanonical(bytes, 2 ** 26)) as SumMessage);
 }
 
 export function keysForTests(count: number, seed = 1): SigningKey[] {

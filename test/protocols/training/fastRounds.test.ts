@@ -3,15 +3,11 @@ import { describe, expect, test } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { ROUNDS_PER_KEY } from "../../../protocols/aggregation/fast/pairKeys.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { SCATTERED, VALIDATED } from "./fastOptions.ts";
 import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const DELAY_MS = 40;
 const KEY = new Uint8Array(32).fill(6);
-const SCATTERED = { fast: { isSpokenBy: () => true, minimumScatteredLength: 1 } };
-const VALIDATED = {
-	modulusBits: 32,
-	screening: () => ({ coordinates: 20, privateInputs: true, normBound: 255_000 * Math.sqrt(20) }),
-} as const;
 
 /** Five members on links with a fixed delay, whose tasks take no time. */
 class FastJob extends JobSimulation {
