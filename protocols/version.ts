@@ -18,6 +18,8 @@ const NODE_CAPABILITIES = [
 	"upgrade-notices",
 	// The node takes a payload on the control stream, its first bytes without a grant, and its message right behind.
 	"payloads-ahead",
+	// The node fetches a job's state in parts, so that the state need not fit in one payload.
+	"state-parts",
 	// The node takes part in fast sessions of secure aggregation, and can fetch their results.
 	"fast-rounds",
 ] as const;

@@ -16,7 +16,7 @@ import type {
 import type { Effects, PersistedStep, RandomBytes } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
 import type { EffectCollector } from "../effects.ts";
-import type { JobState, StoredState } from "./jobState.ts";
+import type { JobState } from "./jobState.ts";
 import type { TrainingMessage } from "./messages.ts";
 import type { RoundResult } from "./result.ts";
 
@@ -130,12 +130,13 @@ export type TrainingOutput =
 	| { readonly kind: "recovered"; readonly content: RoundResult }
 	/** Peers refer to an unknown generation, which the driver should request from `holder`. */
 	| { readonly kind: "generation_wanted"; readonly holder: PeerId }
-	/** A participant needs a result whose state is on disk. The driver sends both in a "state" message. */
+	/** A participant needs a state that is on disk or has several parts. The driver sends it, offers it, or sends the part. */
 	| {
 			readonly kind: "state_wanted";
 			readonly to: PeerId;
 			readonly content: RoundResult;
-			readonly state: StoredState;
+			readonly state: JobState;
+			readonly part?: number | undefined;
 	  }
 	/** The blobs with these hashes (hex) can be deleted. */
 	| { readonly kind: "obsolete"; readonly blobs: readonly string[] }

@@ -4,12 +4,17 @@ import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { sumMessages } from "../aggregation/index.ts";
 import { decodeMessageOf, hashBytes } from "../wire.ts";
 import { certifiedResultSchema } from "./certified.ts";
+import { MAX_STATE_PARTS, partCount } from "./recovery/stateParts.ts";
 import { roundResultSchema } from "./result.ts";
 
 /** Largest encoded message; the network refuses larger ones too. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
 
 const round = z.int().min(0).max(1_000_000);
+const partIndex = z
+	.int()
+	.min(0)
+	.max(MAX_STATE_PARTS - 1);
 
 export const trainingMessageSchema = z.discriminatedUnion("kind", [
 	/** A consensus or aggregation message for a round's sum. */
@@ -28,6 +33,19 @@ export const trainingMessageSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("state_request"), hash: hashBytes }),
 	/** The reply to a state request. The blob is the state whose hash the content names. */
 	z.strictObject({ kind: z.literal("state"), content: roundResultSchema }),
+	/** The reply instead if the state has several parts, to a peer with `state-parts`. It lists each part's SHA-256. */
+	z
+		.strictObject({
+			kind: z.literal("state_offer"),
+			content: roundResultSchema,
+			sizeBytes: z.int().min(1),
+			parts: z.array(hashBytes).max(MAX_STATE_PARTS),
+		})
+		.refine(({ sizeBytes, parts }) => parts.length === partCount(sizeBytes)),
+	/** Asks the sender of an offer for one part of the state after the result with this hash. */
+	z.strictObject({ kind: z.literal("state_part_request"), hash: hashBytes, index: partIndex }),
+	/** The blob is that part. */
+	z.strictObject({ kind: z.literal("state_part"), hash: hashBytes, index: partIndex }),
 ]);
 
 export type TrainingMessage = z.infer<typeof trainingMessageSchema>;

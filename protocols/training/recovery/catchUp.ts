@@ -11,6 +11,8 @@ import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
+import { StateFetch } from "./stateFetch.ts";
+import { STATE_PART_BYTES } from "./stateParts.ts";
 
 /** The interval between repeated requests. */
 export const ASK_MS = 1000;
@@ -49,6 +51,7 @@ export interface Proven {
 }
 
 export class CatchUp {
+	readonly fetch = new StateFetch();
 	readonly #job: JobMembers;
 	readonly #standing: () => Standing;
 	/** The last reported position of each other participant. */
@@ -108,7 +111,9 @@ export class CatchUp {
 	/** Requests the missing result, rotating through its holders. */
 	ask(out: Collector): void {
 		const wanted = this.#wanted;
-		const holder = wanted?.holders[this.#asked++ % wanted.holders.length];
+		this.fetch.keepOnly(wanted?.hash);
+		const holders = wanted?.holders.filter((peer) => this.fetch.prefers(peer));
+		const holder = holders?.[this.#asked++ % holders.length];
 		if (wanted !== undefined && holder !== undefined)
 			out.send(holder, { kind: "state_request", hash: wanted.hash });
 	}
@@ -138,13 +143,14 @@ export class CatchUp {
 		return this.#proven && equalBytes(this.#proven.hash, hash) ? this.#proven.proof : undefined;
 	}
 
-	/** Answers with a result and its state, if this node has them. */
-	serve(out: Collector, to: PeerId, hash: Uint8Array): void {
+	/** Answers with a result and its state, or with one part of that, if this node has them. */
+	serve(out: Collector, to: PeerId, hash: Uint8Array, part?: number): void {
 		const { certified, head } = this.#standing();
 		for (const { last, previous, state } of [head, certified]) {
 			if (last === undefined || !equalBytes(previous, hash)) continue;
-			if (state instanceof Uint8Array) out.send(to, { kind: "state", content: last }, state);
-			else out.output({ kind: "state_wanted", to, content: last, state });
+			const isShort = state instanceof Uint8Array && state.length <= STATE_PART_BYTES;
+			if (isShort && part === undefined) out.send(to, { kind: "state", content: last }, state);
+			else out.output({ kind: "state_wanted", to, content: last, state, part });
 			return;
 		}
 	}
@@ -155,9 +161,13 @@ export class CatchUp {
 	 */
 	take(content: RoundResult, state: Uint8Array | undefined): Fetched | "wrong" | undefined {
 		if (state === undefined || !equalBytes(sha256(state), content.stateHash)) return "wrong";
-		const hash = resultHash(content);
+		if (!this.wants(content)) return undefined;
+		this.fetch.keepOnly(undefined);
+		return { content, state, proof: this.proofOf(resultHash(content)) };
+	}
+
+	wants(content: RoundResult): boolean {
 		const wanted = this.#wanted;
-		if (wanted === undefined || !equalBytes(wanted.hash, hash)) return undefined;
-		return { content, state, proof: this.proofOf(hash) };
+		return wanted !== undefined && equalBytes(wanted.hash, resultHash(content));
 	}
 }

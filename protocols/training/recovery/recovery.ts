@@ -43,6 +43,11 @@ export class Recovery {
 		const { membership, catchUp, rounds } = this.#parts;
 		const blame = (code: string, what: string) =>
 			out.fault({ peer: from, code, message: `${from} ${what}`, proof: false });
+		const take = (sent: { content: RoundResult; state: Uint8Array | undefined } | "wrong" | undefined) => {
+			const fetched = typeof sent === "object" ? catchUp.take(sent.content, sent.state) : sent;
+			if (fetched === "wrong") blame("training.wrong_state", "sent a state that does not match its hash");
+			else if (fetched !== undefined) this.#adopt(out, fetched, nowMs);
+		};
 		switch (message.kind) {
 			case "status":
 				catchUp.compare(out, from, message);
@@ -55,11 +60,17 @@ export class Recovery {
 			case "state_request":
 				catchUp.serve(out, from, message.hash);
 				return;
-			case "state": {
-				const fetched = catchUp.take(message.content, blob);
-				if (fetched === "wrong") blame("training.wrong_state", "sent a state that does not match its hash");
-				else if (fetched !== undefined) this.#adopt(out, fetched, nowMs);
-			}
+			case "state_part_request":
+				catchUp.serve(out, from, message.hash, message.index);
+				return;
+			case "state":
+				take({ content: message.content, state: blob });
+				return;
+			case "state_offer":
+				if (catchUp.wants(message.content)) take(catchUp.fetch.offered(out, from, message, nowMs));
+				return;
+			case "state_part":
+				take(catchUp.fetch.received(out, from, message, blob, nowMs));
 		}
 	}
 
@@ -83,6 +94,7 @@ export class Recovery {
 		this.#lastPollMs = nowMs;
 		const { membership, chain, catchUp } = this.#parts;
 		const partner = membership.others[this.#polls++ % membership.others.length];
+		catchUp.fetch.poll(out, nowMs);
 		catchUp.ask(out);
 		const lacksGeneration = chain.head.generation >= membership.count;
 		const holder = membership.takeInformed() ?? (lacksGeneration ? partner : undefined);

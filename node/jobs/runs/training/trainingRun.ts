@@ -8,7 +8,6 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import {
 	blobsNeeded,
-	decodeTrainingMessage,
 	encodeTrainingMessage,
 	hashOfState,
 	type JobState,
@@ -20,6 +19,7 @@ import {
 	type TrainingTask,
 	type TrainingTaskResult,
 } from "../../../../protocols/training/index.ts";
+import { type Capability, lackedBy } from "../../../../protocols/version.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
@@ -48,6 +48,7 @@ import {
 import { failureOf, waitReason } from "./fixedSet.ts";
 import { lackedForCohorts, lackedForRounds, neededForRound } from "./roundMinimum.ts";
 import { roundOverlap } from "./roundOverlap.ts";
+import { decodeWithin, maximumStateBytes, StateSource } from "./stateSource.ts";
 import { trainingEvent } from "./trainingEvents.ts";
 import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
@@ -72,8 +73,12 @@ class TrainingRun implements Run {
 	readonly #work: TrainingWork;
 	readonly #machine: TrainingJob;
 	readonly #stopping = new AbortController();
-	/** The large states being sent to lagging peers, by hash. */
-	readonly #leaving = new Map<string, Promise<Uint8Array>>();
+	readonly #source = new StateSource({
+		read: async (state) => (await this.#read(state)).state,
+		send: (to, message, blob): Promise<void> => this.#channel.send(to, message, blob),
+		takesParts: (peer) =>
+			lackedBy<Capability>(this.#node.network.versions?.of(peer) ?? {}, ["state-parts"]).length === 0,
+	});
 	readonly #channel: JobChannel<
 		TrainingMessage,
 		TrainingTask,
@@ -120,7 +125,7 @@ class TrainingRun implements Run {
 		// served.
 		if (this.round < job.plan.rounds && !this.#machine.done)
 			traitsOf(job.spec).requireSafe?.(job.participants.length);
-		this.#channel = this.#open();
+		this.#channel = this.#open(maximumStateBytes(initialState.length, job.plan));
 	}
 
 	get round(): number {
@@ -233,6 +238,7 @@ class TrainingRun implements Run {
 	async stop(): Promise<void> {
 		this.#stopping.abort(new AlthingError("job.stopped", "the job has stopped on this node"));
 		await this.#channel.stop();
+		this.#source.stop();
 		// The next run can recompute the initial state, unless a void first round made it that round's result.
 		if (this.#machine.lastRound !== undefined || !this.#machine.isDecided(0)) await this.#forgetInitial();
 	}
@@ -270,19 +276,7 @@ class TrainingRun implements Run {
 		);
 	}
 
-	/** Sends a large state from disk. Concurrent requests share one read. */
-	async #give({ to, content, state }: Extract<TrainingOutput, { kind: "state_wanted" }>): Promise<void> {
-		const hash = toHex(state.hash);
-		const reading = this.#leaving.get(hash) ?? this.#read(state).then(({ state: bytes }) => bytes);
-		this.#leaving.set(hash, reading);
-		try {
-			await this.#channel.send(to, { kind: "state", content }, await reading);
-		} finally {
-			this.#leaving.delete(hash);
-		}
-	}
-
-	#open() {
+	#open(stateBytes: number) {
 		const { onFailed, onFatal } = this.#node;
 		return new JobChannel<
 			TrainingMessage,
@@ -295,7 +289,7 @@ class TrainingRun implements Run {
 			// A coordinator's messages must get through while it sends a large model.
 			anyOrder: true,
 			encode: encodeTrainingMessage,
-			decode: decodeTrainingMessage,
+			decode: (body) => decodeWithin(stateBytes, body),
 			execute: async (task) => {
 				if (task.kind === "beacon") return await this.#draw(task);
 				const job = this.#jobOf("generation" in task ? task.generation : 0);
@@ -379,9 +373,11 @@ class TrainingRun implements Run {
 				askWhoJoined(output.holder);
 				return;
 			case "state_wanted":
-				this.#give(output).catch((error: unknown) =>
-					log.debug({ err: error, peer: output.to }, "could not send the global state"),
-				);
+				this.#source
+					.give(output)
+					.catch((error: unknown) =>
+						log.debug({ err: error, peer: output.to }, "could not send the global state"),
+					);
 				return;
 			case "obsolete":
 				for (const hash of output.blobs) await blobs.delete(hash);
