@@ -83,18 +83,16 @@ class FileBlobs implements Blobs {
 		// An existing file may be damaged. The synchronous lookup is much faster than the thread pool.
 		if (existsSync(path) && (await this.#read(hash, NOTHING_KEPT)) !== undefined) return hash;
 		const temporary = join(this.#directory, `${TEMPORARY}${toHex(randomBytes(8))}`);
-		if (
-			!existsSync(dirname(path)) &&
-			(await mkdir(dirname(path), { recursive: true, mode: 0o700 })) !== undefined
-		) {
-			await syncDirectory(this.#directory);
-		}
+		const folder = this.#createFolder(dirname(path));
+		// A failure is reported below, once the file is written.
+		folder.catch(() => undefined);
 		try {
 			await writeNew(
 				temporary,
 				this.#sealed(hash, parts),
 				parts.reduce((sum, { length }) => sum + length, 0),
 			);
+			await folder;
 			await rename(temporary, path);
 			await syncDirectory(dirname(path));
 		} catch (cause) {
@@ -107,6 +105,11 @@ class FileBlobs implements Blobs {
 			);
 		}
 		return hash;
+	}
+
+	async #createFolder(path: string): Promise<void> {
+		if (existsSync(path)) return;
+		if ((await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(this.#directory);
 	}
 
 	*#sealed(hash: string, parts: readonly Uint8Array[]): Generator<Uint8Array, void> {
