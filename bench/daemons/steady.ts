@@ -35,7 +35,7 @@ export const steady: Bench<Options> = {
 	notes: [
 		"Requires Linux. Trains configs/jobs/digits-8x8.yaml, with differential privacy and secure aggregation. All daemons share this machine's cores.",
 		"Times are means since the previous row, or since round 1. CPU is that of one daemon with all its threads.",
-		"Memory is that of the daemon that uses the most. The peak is the kernel's high-water mark since the daemon started. Heap and external memory are the main thread's, from /metrics, and include garbage.",
+		"Memory is that of the daemon that uses the most. The resident set includes the code of Node.js, DuckDB and ONNX Runtime, which the proportional set divides among the processes that share it. The peak is the largest resident set since the daemon started. Heap and external memory are the main thread's, from /metrics, and include garbage.",
 	],
 	async run(options) {
 		const [nodes, rounds, every] = [options.nodes[0]!, options.rounds[0]!, options.every[0]!];
@@ -62,12 +62,14 @@ async function measure(fleet: DefaultFleet, rounds: number, every: number): Prom
 		if (round % every !== 0) return;
 		const [from, to] = [last, markOf(round)];
 		last = to;
+		const memories = pids.map((pid) => memoryOf([pid]));
 		const figures = {
 			round,
 			secondsPerRound: (to.seconds - from.seconds) / (round - from.round),
 			cpuSecondsPerRound: (to.cpu - from.cpu) / (round - from.round) / pids.length,
-			residentMiB: (Math.max(...pids.map((pid) => memoryOf([pid]).rssMB)) * 1e6) / MiB,
-			peakMiB: (Math.max(...pids.map(peakMBOf)) * 1e6) / MiB,
+			residentMiB: largestMiB(memories.map(({ rssMB }) => rssMB)),
+			proportionalMiB: largestMiB(memories.map(({ pssMB }) => pssMB)),
+			peakMiB: largestMiB(pids.map(peakMBOf)),
 		};
 		const row = heapOf(ports).then((heap) => ({ ...figures, ...heap }));
 		// A failed reading is reported below, after the job.
@@ -76,6 +78,8 @@ async function measure(fleet: DefaultFleet, rounds: number, every: number): Prom
 	});
 	return await Promise.all(rows);
 }
+
+const largestMiB = (megabytes: readonly number[]) => (Math.max(...megabytes) * 1e6) / MiB;
 
 async function heapOf(ports: readonly number[]): Promise<Row> {
 	const pages = await Promise.all(
