@@ -7,8 +7,6 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { useCompileCache } from "./compileCache.mjs";
 
 const MIN_NODE = [24, 7];
-/** By default, a busy daemon's young generation grows to over 100 MiB, nearly all of it garbage. */
-const SMALL_HEAP = "--max-semi-space-size=4";
 const isCheckout = existsSync(new URL("../node/cli/main.ts", import.meta.url));
 
 // The daemon sets this too, but the testnet's baseline and local analyses run ONNX Runtime without a daemon.
@@ -67,23 +65,9 @@ function installedNode() {
 export async function startCommand(script, args) {
 	requireSupportedSystem();
 	await requireNewNode(script);
-	if (args.includes("start")) restartWithSmallHeap();
 	useCompileCache(dirname(import.meta.dirname));
 	const { main } = await import(isCheckout ? "../node/cli/main.ts" : "../dist/althing.js");
 	return main(args, launchTestnet);
-}
-
-/**
- * Replaces this process with one that has {@link SMALL_HEAP}, which Node.js accepts only at startup. The process
- * id and the standard streams stay the same. Does nothing if the operator has chosen a size, or passed another
- * file descriptor, which would be closed.
- */
-function restartWithSmallHeap() {
-	const { execPath, execArgv, argv, env } = process;
-	const isChosen = /semi[-_]space[-_]size/.test([...execArgv, env.NODE_OPTIONS].join(" "));
-	const hasDescriptor = [...argv, ...Object.values(env)].some((value) => /\/fd\/\d/.test(value));
-	if (isChosen || hasDescriptor || process.channel !== undefined) return;
-	process.execve?.(execPath, [execPath, SMALL_HEAP, ...execArgv, ...argv.slice(1)], env);
 }
 
 /** Like {@link startCommand}, for the testnet. */

@@ -55,28 +55,6 @@ test.each([
 	expect(modules.filter((name) => ON_DEMAND.test(name) || lacks.test(name))).toEqual([]);
 });
 
-describe("the daemon's young generation", () => {
-	const REPORT = "data:text/javascript,process.on('exit', () => console.log(process.execArgv[0]))";
-
-	/** The first option of the Node.js process that ends up running the command. */
-	function firstOption(options: readonly string[], args: readonly string[]): string | undefined {
-		const command = [...options, "--import", REPORT, join(BUILT, "bin/althing.mjs"), ...args, "--help"];
-		return execFileSync(process.execPath, command, { env: {}, encoding: "utf8" }).trim().split("\n").at(-1);
-	}
-
-	test("is limited by default", () => {
-		expect(firstOption([], ["start"])).toBe("--max-semi-space-size=4");
-	});
-
-	test("keeps the operator's size", () => {
-		expect(firstOption(["--max-semi-space-size=32"], ["start"])).toBe("--max-semi-space-size=32");
-	});
-
-	test("is left alone if a restart would close the passphrase's descriptor", () => {
-		expect(firstOption([], ["start", "--passphrase-file", "/dev/fd/3"])).toBe("--import");
-	});
-});
-
 describe("the compile cache", () => {
 	let root: string;
 	let folder: string;
