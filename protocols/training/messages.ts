@@ -4,8 +4,8 @@ import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { sumMessages } from "../aggregation/index.ts";
 import { decodeMessageOf, hashBytes } from "../wire.ts";
 import { certifiedResultSchema } from "./certified.ts";
-import { MAX_STATE_PARTS, partCount } from "./recovery/stateParts.ts";
 import { roundResultSchema } from "./result.ts";
+import { MAX_STATE_PARTS, partCount } from "./stateParts.ts";
 
 /** Largest encoded message; the network refuses larger ones too. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;

@@ -11,8 +11,8 @@ import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
+import { STATE_PART_BYTES } from "../stateParts.ts";
 import { StateFetch } from "./stateFetch.ts";
-import { STATE_PART_BYTES } from "./stateParts.ts";
 
 /** The interval between repeated requests. */
 export const ASK_MS = 1000;

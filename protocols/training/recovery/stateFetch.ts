@@ -14,7 +14,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Collector } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
-import { PARTS_AT_ONCE, partOf } from "./stateParts.ts";
+import { PARTS_AT_ONCE, partOf } from "../stateParts.ts";
 
 type StateOffer = Extract<TrainingMessage, { kind: "state_offer" }>;
 type StatePart = Extract<TrainingMessage, { kind: "state_part" }>;

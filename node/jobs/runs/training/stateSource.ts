@@ -11,7 +11,7 @@ import {
 	type TrainingMessage,
 	type TrainingOutput,
 } from "../../../../protocols/training/index.ts";
-import { PARTS_AT_ONCE, partCount, partOf } from "../../../../protocols/training/recovery/stateParts.ts";
+import { PARTS_AT_ONCE, partCount, partOf } from "../../../../protocols/training/stateParts.ts";
 import type { JobPlan } from "../../../../src/jobs/jobPlan.ts";
 
 /** A state stays in memory this long after the last request for it. */

@@ -9,7 +9,6 @@ import { checkName, checkPacket, type Handlers } from "../../channels.ts";
 import type { Packet, Versions } from "../../port.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
-import type { AheadReceiver } from "../payloads/aheadReceiver.ts";
 import {
 	decodeFrame,
 	encodeFrame,
@@ -33,13 +32,23 @@ import {
 	VersionMismatch,
 } from "./hello.ts";
 
+/** Takes the payloads that arrive on control streams (payloads/aheadReceiver.ts). */
+interface PayloadIntake {
+	offer(peer: PeerId, wire: Wire, frame: Frame): void;
+	part(peer: PeerId, wire: Wire, frame: Frame): void;
+	claim(peer: PeerId, transfer: string): Uint8Array | Refusal | undefined;
+	wasDelivered(peer: PeerId, transfer: string): boolean;
+	noteDelivered(peer: PeerId, transfer: string): void;
+	streamEnded(peer: PeerId, wire: Wire): void;
+}
+
 export interface ServeDeps {
 	readonly limits: NetworkLimits;
 	readonly log: NetworkLog;
 	readonly handlers: Handlers;
 	readonly conduct: Conduct;
 	readonly versions: Versions;
-	readonly payloads: AheadReceiver;
+	readonly payloads: PayloadIntake;
 	readonly classify: (peer: PeerId) => PeerClass;
 	readonly hello: () => Hello;
 	/** Sends the payload of a response; resolves with its transfer id. */

@@ -19,7 +19,7 @@ import {
 	STATE_PART_BYTES as PART,
 	PARTS_AT_ONCE,
 	partOf,
-} from "../../../../protocols/training/recovery/stateParts.ts";
+} from "../../../../protocols/training/stateParts.ts";
 
 interface Sent {
 	readonly message: TrainingMessage;

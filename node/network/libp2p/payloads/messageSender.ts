@@ -4,12 +4,12 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { type Capability, lackedBy } from "../../../../protocols/version.ts";
 import { tooLarge } from "../../channels.ts";
 import type { Packet, SendOptions } from "../../port.ts";
+import type { Link } from "../links/link.ts";
 import type { NetworkLimits } from "../options.ts";
-import { AheadSender } from "../payloads/aheadSender.ts";
-import { payloadTimeoutMs } from "../payloads/payloadFormat.ts";
-import { offerOf, type PayloadSender, requireUnreleased } from "../payloads/payloadSender.ts";
 import { FRAME, type Frame, inlinePayload, MAX_INLINE_BYTES } from "../wire/frames.ts";
-import type { Link } from "./link.ts";
+import { AheadSender } from "./aheadSender.ts";
+import { payloadTimeoutMs } from "./payloadFormat.ts";
+import { offerOf, type PayloadSender, requireUnreleased } from "./payloadSender.ts";
 
 /** Messages up to this size always carry their payload inline. */
 const ALWAYS_INLINE_BYTES = 64 * 1024;
