@@ -22,7 +22,7 @@ export interface TrainingSetting {
 	readonly spec: JsonObject;
 	readonly rounds: number;
 	readonly isDistant: boolean;
-	/** A large job has no privacy and need not learn. Its round ends when every node has the result. */
+	/** A large job has no privacy and need not learn. Its last round ends when every node has the result. */
 	readonly isLarge?: boolean;
 	readonly countsMessages?: boolean;
 }
@@ -85,7 +85,8 @@ async function train(): Promise<string> {
 		if (report === undefined) return;
 		const { round, survivors } = report;
 		reports.set(round, (reports.get(round) ?? 0) + 1);
-		if (reports.get(round) !== observed.length) return;
+		// A node may report a round after the next one's vectors have left, so only the last waits for all nodes.
+		if (reports.get(round) !== (round === rounds ? observed.length : 1)) return;
 		say("round", { round, survivors: survivors.length });
 		if (round === rounds) ended.resolve(id);
 	});

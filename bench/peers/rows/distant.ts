@@ -75,9 +75,14 @@ export const transfer: Comparison = {
 		// Without noise the ring has 32 bits. With noise it may have fewer, and the limit would be lower.
 		const spec = { ...largeJob(parameters, roundsOf(LARGE), 0), robustness: { mode: "none" } };
 		const setting = { data: spec.data.set, spec: spec as unknown as JsonObject, isLarge: true };
-		const ours = await measureOurs(runner, "transfer", setting, LARGE, LINKS);
+		const measured = await measureOurs(runner, "transfer", setting, LARGE, LINKS);
 		// In an all-reduce, each site sends and receives 2 (n - 1) / n vectors.
 		const limit = (((2 * (SITES - 1)) / SITES) * 32 * parameters) / (LINKS.megabitsPerSecond * 1e6);
+		// No all-reduce needs fewer bytes, so some of them would have passed outside the timed round.
+		const isPartial = measured.figures.busiestLinkSeconds! < limit;
+		const ours = isPartial
+			? { ...measured, figures: {}, failure: "part of the transfer was not timed" }
+			: measured;
 		const row = (part: string, figure: string) => {
 			const work = `Round of ${parameters / 1e6} million parameters, ${part}`;
 			return { work, unit: "s", figure, ours, peers: [], limit };
