@@ -48,7 +48,7 @@ export const validated: Comparison = {
 	links: LINKS,
 	async measure(conditions) {
 		const schedule = scheduleOf(conditions, LINKS);
-		const setting = await smallJob(schedule, { robustness: { mode: "norm_bound" } });
+		const setting = await smallJob(schedule, { robustness: { mode: "norm_bound", clientMomentum: 0 } });
 		const ours = await measureOurs(conditions.runner, "validated", setting, schedule, LINKS);
 		return delayRows("Round at 80 ms with input validation", ours, ROUND_TRIPS.validated);
 	},
