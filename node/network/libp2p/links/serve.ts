@@ -36,7 +36,7 @@ import {
 interface PayloadIntake {
 	offer(peer: PeerId, wire: Wire, frame: Frame): void;
 	part(peer: PeerId, wire: Wire, frame: Frame): void;
-	claim(peer: PeerId, transfer: string): Uint8Array | Refusal | undefined;
+	claim(peer: PeerId, transfer: string): Uint8Array | Pick<Refusal, "code" | "message"> | undefined;
 	wasDelivered(peer: PeerId, transfer: string): boolean;
 	noteDelivered(peer: PeerId, transfer: string): void;
 	streamEnded(peer: PeerId, wire: Wire): void;
