@@ -156,14 +156,14 @@ describe("a broken link", () => {
 		expect(link.carriedBytes).toBeLessThan(7_000_000);
 	});
 
-	it("does not deliver a message twice whose acknowledgment was lost", async () => {
-		const node = new Receiving();
+	it.each(["acknowledged", "network.busy"])("repeats the lost answer %s, not the message", async (answer) => {
+		const node = Object.assign(new Receiving(), { isBusy: answer === "network.busy" });
 		const link = await SteppedLink.to(node);
 		const sent = link.send("once", filled(600_000));
 		await link.delaysUntil(1);
 		link.breakAndRelink();
 		await link.step(10);
-		expect([await sent, node.names, node.payloads.permitsTaken]).toEqual(["acknowledged", ["once"], 0]);
+		expect([await sent, node.names, node.payloads.permitsTaken]).toEqual([answer, ["once"], 0]);
 	});
 
 	it("lets a new message go on from the bytes of a payload that was given up", async () => {

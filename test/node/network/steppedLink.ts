@@ -1,6 +1,7 @@
 /** The real sending and serving ends of a link, joined by a wire that a test advances one delay at a time. */
 import type { Connection, Stream } from "@libp2p/interface";
 import { onTestFinished } from "vitest";
+import { AlthingError } from "../../../crypto/error.ts";
 import { Handlers } from "../../../node/network/channels.ts";
 import type { Conduct } from "../../../node/network/libp2p/limits/conduct.ts";
 import { Heartbeat } from "../../../node/network/libp2p/links/heartbeat.ts";
@@ -74,13 +75,18 @@ export class Receiving {
 	readonly server: ControlServer;
 	readonly hello;
 	members = 5;
+	/** Whether the handler refuses the messages that it sees. */
+	isBusy = false;
 
 	constructor(limits: Partial<NetworkLimits> = {}, capabilities = SPOKEN.capabilities) {
 		this.limits = { ...DEFAULT_LIMITS, ...limits };
 		const fault = (_: string, code: string) => this.faults.push(code);
 		const conduct = { message: () => true, fault } as never as Conduct;
 		const handlers = new Handlers();
-		handlers.onMessage("", (_, __, { body, blob }) => void this.arrived.push({ name: string(body), blob }));
+		handlers.onMessage("", (_, __, { body, blob }) => {
+			this.arrived.push({ name: string(body), blob });
+			if (this.isBusy) throw new AlthingError("network.busy", "the inbox is full.");
+		});
 		this.payloads = new PayloadReceiver({ limits: this.limits, log, conduct, accepts: () => true });
 		const { messagesPerSecond, maxBlobBytes } = this.limits;
 		this.hello = () => ({

@@ -32,13 +32,16 @@ import {
 	VersionMismatch,
 } from "./hello.ts";
 
+/** What a handler made of a message. */
+export type Outcome = "accepted" | { readonly busy: string };
+
 /** Takes the payloads that arrive on control streams (payloads/aheadReceiver.ts). */
 interface PayloadIntake {
 	offer(peer: PeerId, wire: Wire, frame: Frame): void;
 	part(peer: PeerId, wire: Wire, frame: Frame): void;
 	claim(peer: PeerId, transfer: string): Uint8Array | Pick<Refusal, "code" | "message"> | undefined;
-	wasDelivered(peer: PeerId, transfer: string): boolean;
-	noteDelivered(peer: PeerId, transfer: string): void;
+	earlierOutcome(peer: PeerId, transfer: string): Outcome | undefined;
+	noteOutcome(peer: PeerId, transfer: string, outcome: Outcome): void;
 	streamEnded(peer: PeerId, wire: Wire): void;
 }
 
@@ -202,25 +205,25 @@ export class ControlServer {
 			return;
 		}
 		const { payloads } = this.#deps;
-		if (payloads.wasDelivered(peer, frame.transfer)) {
-			this.#write(wire, encodeFrame(FRAME.acknowledge, frame.id));
-			return;
-		}
-		// Call handlers in arrival order and acknowledge immediately. Awaiting an asynchronous
-		// handler could deadlock two peers whose handlers send to each other.
-		try {
-			const running = handler(peer, frame.name, packet);
-			if (running !== undefined) running.catch((error) => this.#handlerFailed(peer, frame.name, error));
-		} catch (error) {
-			if (error instanceof AlthingError && error.code === "network.busy") {
-				this.#fail(wire, frame.id, error.code, error.message);
-				return;
-			}
-			this.#handlerFailed(peer, frame.name, error);
-		}
-		if (frame.transfer !== "") payloads.noteDelivered(peer, frame.transfer);
-		if (frame.type === FRAME.unhurriedMessage) this.#streams.get(wire)?.delayed.add(frame.id);
+		const outcome =
+			payloads.earlierOutcome(peer, frame.transfer) ??
+			this.#call(peer, frame.name, () => handler(peer, frame.name, packet));
+		if (frame.transfer !== "") payloads.noteOutcome(peer, frame.transfer, outcome);
+		if (outcome !== "accepted") this.#fail(wire, frame.id, "network.busy", outcome.busy);
+		else if (frame.type === FRAME.unhurriedMessage) this.#streams.get(wire)?.delayed.add(frame.id);
 		else this.#write(wire, encodeFrame(FRAME.acknowledge, frame.id));
+	}
+
+	/** Does not await an asynchronous handler, which could deadlock two peers whose handlers send to each other. */
+	#call(peer: PeerId, channel: string, handler: () => void | Promise<void>): Outcome {
+		try {
+			const running = handler();
+			if (running !== undefined) running.catch((error) => this.#handlerFailed(peer, channel, error));
+		} catch (error) {
+			if (error instanceof AlthingError && error.code === "network.busy") return { busy: error.message };
+			this.#handlerFailed(peer, channel, error);
+		}
+		return "accepted";
 	}
 
 	async #request(peer: PeerId, peerClass: PeerClass, frame: Frame, wire: Wire): Promise<void> {

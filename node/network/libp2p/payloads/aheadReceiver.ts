@@ -3,6 +3,7 @@ import { encodeCanonical, equalBytes, toHex } from "../../../../crypto/encoding/
 import { rememberHash, sha256 } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
+import type { Outcome } from "../links/serve.ts";
 import { encodeFrame, FRAME, type Frame, malformed } from "../wire/frames.ts";
 import type { Wire } from "../wire/wire.ts";
 import { type AheadOffer, allowanceBytes, MAX_OPEN_OFFERS, readAheadOffer } from "./aheadFormat.ts";
@@ -10,7 +11,7 @@ import { type Answer, ATTEMPTS, type Refused, transferDeadlineMs } from "./paylo
 import type { Intake, PayloadReceiver } from "./payloadReceiver.ts";
 
 /** Far more messages than the windows of a link can hold unacknowledged. */
-const REMEMBERED_DELIVERIES = 1024;
+const REMEMBERED_OUTCOMES = 1024;
 
 const refused = (code: string, message: string): Refused => ({ kind: "refused", code, message });
 const BUSY = refused("network.busy", "there is no room for bytes without a grant.");
@@ -52,7 +53,7 @@ interface Deps {
 export class AheadReceiver {
 	readonly #deps: Deps;
 	readonly #senders = new Map<PeerId, Sender>();
-	readonly #delivered = new Map<PeerId, Set<string>>();
+	readonly #outcomes = new Map<PeerId, Map<string, Outcome>>();
 	#reservedBytes = 0;
 
 	constructor(deps: Deps) {
@@ -121,15 +122,18 @@ export class AheadReceiver {
 		return early;
 	}
 
-	/** A sender whose link broke before the acknowledgment sends the message again. It must not be handled twice. */
-	wasDelivered(peer: PeerId, id: string): boolean {
-		return this.#delivered.get(peer)?.has(id) ?? false;
+	/**
+	 * A sender whose link broke before the answer sends the message again. Its handler must not see it twice, even if
+	 * it refused it, because reconciliation would dispute the second copy.
+	 */
+	earlierOutcome(peer: PeerId, id: string): Outcome | undefined {
+		return this.#outcomes.get(peer)?.get(id);
 	}
 
-	noteDelivered(peer: PeerId, id: string): void {
-		const ids = this.#delivered.get(peer) ?? new Set();
-		this.#delivered.set(peer, ids.add(id));
-		if (ids.size > REMEMBERED_DELIVERIES) ids.delete(ids.values().next().value as string);
+	noteOutcome(peer: PeerId, id: string, outcome: Outcome): void {
+		const outcomes = this.#outcomes.get(peer) ?? new Map<string, Outcome>();
+		this.#outcomes.set(peer, outcomes.set(id, outcome));
+		if (outcomes.size > REMEMBERED_OUTCOMES) outcomes.delete(outcomes.keys().next().value as string);
 	}
 
 	/** Frees the allowance that a stream used. Payloads with a permit are kept for resumption. */
