@@ -9,6 +9,7 @@ import type { Electorate, QuorumRule } from "../../decision/index.ts";
 import { type CertifiedResult, isCertifiedResult, type JobName } from "../certified.ts";
 import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
+import type { JobState } from "../jobState.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
 import { STATE_PART_BYTES } from "../stateParts.ts";
@@ -112,7 +113,9 @@ export class CatchUp {
 	ask(out: Collector): void {
 		const wanted = this.#wanted;
 		this.fetch.keepOnly(wanted?.hash);
-		const holders = wanted?.holders.filter((peer) => this.fetch.prefers(peer));
+		// A short state needs no turn, so a false offer must not stop the requests for it.
+		const mayBeShort = isShort(this.#standing().head.state);
+		const holders = wanted?.holders.filter((peer) => mayBeShort || this.fetch.prefers(peer));
 		const holder = holders?.[this.#asked++ % holders.length];
 		if (wanted !== undefined && holder !== undefined)
 			out.send(holder, { kind: "state_request", hash: wanted.hash });
@@ -148,8 +151,7 @@ export class CatchUp {
 		const { certified, head } = this.#standing();
 		for (const { last, previous, state } of [head, certified]) {
 			if (last === undefined || !equalBytes(previous, hash)) continue;
-			const isShort = state instanceof Uint8Array && state.length <= STATE_PART_BYTES;
-			if (isShort && part === undefined) out.send(to, { kind: "state", content: last }, state);
+			if (isShort(state) && part === undefined) out.send(to, { kind: "state", content: last }, state);
 			else out.output({ kind: "state_wanted", to, content: last, state, part });
 			return;
 		}
@@ -170,4 +172,9 @@ export class CatchUp {
 		const wanted = this.#wanted;
 		return wanted !== undefined && equalBytes(wanted.hash, resultHash(content));
 	}
+}
+
+/** Whether a state travels in one message. */
+function isShort(state: JobState): state is Uint8Array {
+	return state instanceof Uint8Array && state.length <= STATE_PART_BYTES;
 }

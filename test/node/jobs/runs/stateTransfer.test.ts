@@ -52,7 +52,7 @@ class Fetching {
 	#held!: Checkpoint;
 
 	constructor(state: Uint8Array) {
-		const start = checkpointAfter(resultOf(HASH, 0), HASH);
+		const start = checkpointAfter(resultOf(HASH, 0), state);
 		const advance = (_: unknown, __: unknown, next: Checkpoint) => (this.adopted = next.state as Uint8Array);
 		[this.#behind, this.#catchUp] = recoveryOf("behind", () => start, advance);
 		this.certify(state, 3);
@@ -192,6 +192,16 @@ it("a holder with a false list is blamed at the end, and only its false part is 
 	await job.run();
 	expect([job.has(state), job.faults]).toEqual([true, ["first: training.wrong_state"]]);
 	expect(job.parts).toEqual({ first: [0, 1, 2], second: [1] });
+});
+
+it("a false offer does not hold up a state that fits in one message", async () => {
+	const state = stateOf(100);
+	const job = new Fetching(state);
+	const parts = [HASH, HASH];
+	const offer = { kind: "state_offer", content: resultOf(state), sizeBytes: 2 * PART, parts } as const;
+	job.tamper = (holder, sent) => (holder === "first" ? { message: offer } : sent);
+	await job.run(2 * ASK_MS);
+	expect(job.has(state)).toBe(true);
 });
 
 it("a transfer is given up for a later result", async () => {
