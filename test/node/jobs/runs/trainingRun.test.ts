@@ -45,6 +45,7 @@ function open(jobId: string, records: readonly Uint8Array[] = []) {
 		{
 			...node,
 			timing: { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 60_000 },
+			network: {},
 		} as unknown as RunSurroundings,
 	);
 }
