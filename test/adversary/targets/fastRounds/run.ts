@@ -51,26 +51,37 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 	const keys = job.keys.filter((_, index) => cheaters.includes(index));
 	const isDone = (index: number) => job.running.includes(index) && job.job(index).done;
 	setting.script?.(job, cheaters);
+	const simulation = networkView(job.simulation, unwrap, wrap);
+	// This hook sees a message before the sweep does, and `noteShifts` sees what travels instead.
+	let latest: Envelope<Viewed> | undefined;
+	simulation.intercept((envelope) => {
+		latest = envelope;
+		return undefined;
+	});
+	const noteShifts = (changed: Envelope<Viewed>) => {
+		for (const [place, by] of shiftsOf(job, changed, latest ?? changed))
+			shifts.set(place, (shifts.get(place) ?? new Set()).add(by));
+		return undefined;
+	};
 	return {
-		simulation: networkView(job.simulation, unwrap, wrap),
+		simulation,
 		members: job.peers,
 		keys: job.keys,
 		signers: [
 			decisionSigner(({ round }) => stepSlot(options, round)),
 			(unsigned, key: SigningKey) => signStatement(key, unsigned).signature,
 		],
-		amend(changed, original) {
-			// Where inputs are validated, no shift may reach a sum.
-			if (options.screening === undefined)
-				for (const [place, by] of shiftsOf(job, changed, original))
-					shifts.set(place, (shifts.get(place) ?? new Set()).add(by));
-			return { ...changed, message: withFittingHashes(changed.message, original.message, keys) };
-		},
+		amend: (changed, original) => ({
+			...changed,
+			message: withFittingHashes(changed.message, original.message, keys),
+		}),
 		restart(index) {
 			job.crash(index);
 			job.restart(index);
 		},
 		run() {
+			// Where inputs are validated, no shift may reach a sum.
+			if (options.screening === undefined) simulation.intercept(noteShifts);
 			job.run(BOUND_MS, () => honest.every(isDone));
 			// One chain of results, whose states are the survivors' sums, and no journal that contradicts itself.
 			if (shifts.size === 0) job.check({ done: false });
