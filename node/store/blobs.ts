@@ -109,7 +109,8 @@ class FileBlobs implements Blobs {
 
 	async #createFolder(path: string): Promise<void> {
 		if (existsSync(path)) return;
-		if ((await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(this.#directory);
+		if ((await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined)
+			await syncDirectory(this.#directory);
 	}
 
 	*#sealed(hash: string, parts: readonly Uint8Array[]): Generator<Uint8Array, void> {
