@@ -113,10 +113,8 @@ export class CatchUp {
 	ask(out: Collector): void {
 		const wanted = this.#wanted;
 		this.fetch.keepOnly(wanted?.hash);
-		// A short state needs no turn, so a false offer must not stop the requests for it.
-		const mayBeShort = isShort(this.#standing().head.state);
-		const holders = wanted?.holders.filter((peer) => mayBeShort || this.fetch.prefers(peer));
-		const holder = holders?.[this.#asked++ % holders.length];
+		// The requests continue during a transfer in parts, so that a false offer cannot keep a whole state away.
+		const holder = wanted?.holders[this.#asked++ % wanted.holders.length];
 		if (wanted !== undefined && holder !== undefined)
 			out.send(holder, { kind: "state_request", hash: wanted.hash });
 	}

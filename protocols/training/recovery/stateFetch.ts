@@ -51,7 +51,7 @@ export class StateFetch {
 	readonly #unfinishedTurns = new Map<PeerId, number>();
 
 	/** Whether an offer from this holder would be taken now. */
-	prefers(holder: PeerId): boolean {
+	#prefers(holder: PeerId): boolean {
 		const current = this.#turn === undefined ? Number.POSITIVE_INFINITY : this.#unfinished(this.#turn.holder);
 		return this.#unfinished(holder) < current;
 	}
@@ -67,7 +67,7 @@ export class StateFetch {
 	offered(out: Collector, holder: PeerId, offer: StateOffer, nowMs: number): Outcome | undefined {
 		const hash = resultHash(offer.content);
 		this.keepOnly(hash);
-		if (!this.prefers(holder)) return undefined;
+		if (!this.#prefers(holder)) return undefined;
 		const before = this.#transfer?.offer.sizeBytes === offer.sizeBytes ? this.#transfer : undefined;
 		const isHeld = (index: number) =>
 			before?.missing.has(index) === false && equalBytes(before.offer.parts[index]!, offer.parts[index]!);

@@ -1,7 +1,7 @@
-/** Sends a job's global state to participants that are behind: in parts, or whole to a build without `state-parts`. */
+/** Sends a job's global state to participants that are behind: whole, or in parts if it exceeds the payload limit. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import {
@@ -59,15 +59,16 @@ export class StateSource {
 			if (part !== undefined) {
 				if (part < partCount(bytes.length))
 					await send(to, { kind: "state_part", hash, index: part }, partOf(bytes, part));
-			} else if (takesParts(to) && partCount(bytes.length) > 1) {
+				return;
+			}
+			try {
+				await send(to, { kind: "state", content }, bytes);
+			} catch (error) {
+				if (!hasCode(error, "network.too_large") || !takesParts(to)) throw error;
 				kept.partHashes ??= hashParts(bytes);
-				await send(to, {
-					kind: "state_offer",
-					content,
-					sizeBytes: bytes.length,
-					parts: await kept.partHashes,
-				});
-			} else await send(to, { kind: "state", content }, bytes);
+				const parts = await kept.partHashes;
+				await send(to, { kind: "state_offer", content, sizeBytes: bytes.length, parts });
+			}
 		} finally {
 			sending.delete(name);
 		}

@@ -1,5 +1,6 @@
 /** A participant that is behind fetches a state that exceeds the payload limit, from holders that may lie or stop. */
 import { expect, it, onTestFinished } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import { decodeWithin, StateSource } from "../../../../node/jobs/runs/training/stateSource.ts";
 import { EffectCollector } from "../../../../protocols/effects.ts";
@@ -42,6 +43,7 @@ class Fetching {
 	/** Changes or drops what a holder sends. */
 	tamper: (holder: string, sent: Sent) => Sent | undefined = (_, sent) => sent;
 	takesParts = true;
+	payloadBytes = PART;
 	reads = 0;
 	adopted: Uint8Array | undefined;
 	nowMs = 0;
@@ -72,7 +74,9 @@ class Fetching {
 					holder.receive(out, "behind", message as never, 0),
 				);
 				for (const sent of send) this.#answer(name, sent);
-				return Promise.all(output.map((one) => one.kind === "state_wanted" && source.give(one)));
+				return Promise.all(
+					output.map((one) => one.kind === "state_wanted" && source.give(one).catch(() => undefined)),
+				);
 			});
 		}
 	}
@@ -87,7 +91,7 @@ class Fetching {
 	async run(forMs = 60_000): Promise<void> {
 		for (const endMs = this.nowMs + forMs; this.nowMs < endMs && !this.adopted; this.nowMs += ASK_MS) {
 			this.#step((out) => this.#behind.poll(out, this.nowMs));
-			while (this.#underWay.length > 0) await this.#underWay.shift()?.();
+			while (this.#underWay.length > 0 && !this.adopted) await this.#underWay.shift()?.();
 		}
 	}
 
@@ -97,7 +101,9 @@ class Fetching {
 
 	#answer(holder: string, honest: Sent): void {
 		const sent = this.tamper(holder, honest);
-		if (sent === undefined || (sent.blob?.length ?? 0) > PART) return;
+		if (sent === undefined) return;
+		if ((sent.blob?.length ?? 0) > this.payloadBytes)
+			throw new AlthingError("network.too_large", "too large");
 		const message = decodeTrainingMessage(encodeTrainingMessage(sent.message));
 		if (message.kind === "state_part") this.parts[holder]?.push(message.index);
 		this.#underWay.push(() =>
@@ -184,7 +190,7 @@ it("a holder with a false list is blamed at the end, and only its false part is 
 	const job = new Fetching(state);
 	job.tamper = (holder, sent) => {
 		const { message } = sent;
-		if (holder === "second") return sent;
+		if (holder === "second" || message.kind === "state") return sent;
 		if (message.kind === "state_part") return { message, blob: partOf(forged, message.index) };
 		const parts = indices(0, 3).map((index) => sha256(partOf(forged, index)));
 		return { message: { ...message, parts } as TrainingMessage };
@@ -194,9 +200,10 @@ it("a holder with a false list is blamed at the end, and only its false part is 
 	expect(job.parts).toEqual({ first: [0, 1, 2], second: [1] });
 });
 
-it("a false offer does not hold up a state that fits in one message", async () => {
-	const state = stateOf(100);
+it("a false offer does not hold up a state that fits in one payload", async () => {
+	const state = stateOf(3 * PART);
 	const job = new Fetching(state);
+	job.payloadBytes = state.length;
 	const parts = [HASH, HASH];
 	const offer = { kind: "state_offer", content: resultOf(state), sizeBytes: 2 * PART, parts } as const;
 	job.tamper = (holder, sent) => (holder === "first" ? { message: offer } : sent);
