@@ -16,6 +16,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	trainers: async () => (await import("./training/trainers.ts")).trainers as unknown as AnyBench,
 	trees: async () => (await import("./trees/accuracy.ts")).treeAccuracy as unknown as AnyBench,
 	untuned: async () => (await import("./training/untuned.ts")).untuned as unknown as AnyBench,
+	mnist: async () => (await import("./training/mnist.ts")).mnist as unknown as AnyBench,
 	forecast: async () => (await import("./privacy/forecast.ts")).forecastBench as unknown as AnyBench,
 	persons: async () => (await import("./privacy/persons.ts")).persons as unknown as AnyBench,
 	study: async () => (await import("./studies/study.ts")).study as unknown as AnyBench,

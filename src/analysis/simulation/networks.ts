@@ -29,7 +29,7 @@ interface Member {
 /**
  * Simulates all rounds of a job, with every participant honest and present.
  * @param beacon determines the initial parameters, but neither sampling nor noise
- * @returns the final state, and the metrics of the last training round
+ * @returns the initial parameters, the final state, and the metrics of the last training round
  * @throws AlthingError `job.batch_too_small`, or `learning.not_finite` if the model diverges
  */
 export async function trainNetwork(
@@ -37,6 +37,7 @@ export async function trainNetwork(
 	sites: readonly LocalData[],
 	beacon: Uint8Array,
 ): Promise<{
+	readonly start: Float32Array;
 	readonly state: GlobalState;
 	readonly members: readonly Member[];
 	readonly metrics: RoundMetrics;
@@ -48,6 +49,7 @@ export async function trainNetwork(
 		memory: {},
 	}));
 	let state = initialState(spec, plan, "simulation", beacon);
+	const start = state.parameters;
 	let metrics: RoundMetrics = {};
 	for (let round = 0; round < spec.training.rounds; round++) {
 		const contributions: Contribution[] = [];
@@ -59,7 +61,7 @@ export async function trainNetwork(
 		const sum = opened(plan, state, contributions, derived(`round ${round}`));
 		({ state, metrics } = applyRelease({ spec, plan, round, state, ...sum }));
 	}
-	return { state, members, metrics };
+	return { start, state, members, metrics };
 }
 
 /**
