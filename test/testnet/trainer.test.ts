@@ -133,6 +133,19 @@ describe("the trainer's job", () => {
 		expect(traits.promise).toMatchObject({ epsilon: 3 });
 	});
 
+	it("takes many small steps, unless its file chooses any of them", async () => {
+		const promised = await file("promise.yaml", "privacy: { epsilon: 2 }\n");
+		expect((await trainerJob({ ...request, file: promised })).training).toMatchObject({
+			training: { rounds: 200, serverLearningRate: 0.014, momentum: 0.5, expectedBatch: 80 },
+			privacy: { epsilon: 2, samplingRate: 0.1 },
+		});
+		const clipped = await file("clipped.yaml", "privacy: { clippingNorm: 2 }\n");
+		expect((await trainerJob({ ...request, file: clipped })).training).toMatchObject({
+			training: { rounds: 40, serverLearningRate: 0.02, momentum: 0.9, evaluateEveryRounds: 1 },
+			privacy: { samplingRate: 0.25 },
+		});
+	});
+
 	it("keeps the usual promise where its file changes single privacy settings", async () => {
 		const path = await file("job.yaml", "privacy: { clippingNorm: 2, samplingRate: 0.5 }\n");
 		const { training } = await trainerJob({ ...request, file: path });

@@ -6,25 +6,37 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import {
+	TRAINER_ROUNDS,
+	TRAINER_SAMPLING_RATE,
+	trainerSteps,
+} from "../../src/techniques/training/job/trainerDefaults.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 import type { TestnetJob } from "../job.ts";
 import type { TestnetOptions } from "../options.ts";
 
 type Keys = Readonly<Record<string, unknown>>;
 
-const PRIVACY = {
-	mechanism: "distributed_gaussian",
-	epsilon: 8,
-	delta: 1e-6,
-	clippingNorm: 1,
-	samplingRate: 0.25,
+/** The defaults of DP-SGD. */
+interface Defaults {
+	readonly samplingRate: number;
+	readonly rounds: number;
+	readonly steps: Keys;
+}
+
+const PRIVACY = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, clippingNorm: 1 };
+/** What a node gives an untuned job. */
+const UNTUNED: Defaults = {
+	samplingRate: TRAINER_SAMPLING_RATE,
+	rounds: TRAINER_ROUNDS,
+	steps: trainerSteps(TRAINER_ROUNDS),
 };
-const PRIVATE_TRAINING = { algorithm: "fedsgd", rounds: 40 };
-/**
- * These defaults suit both small networks and adapters of large ones, because clipping normalizes the
- * gradients' scale.
- */
-const PRIVATE_STEPS = { optimizer: "adam", serverLearningRate: 0.02, momentum: 0.9 };
+/** Completes a job that chooses some of its steps. Job files are tuned against these values, so they must not change. */
+const PARTLY_TUNED: Defaults = {
+	samplingRate: 0.25,
+	rounds: 40,
+	steps: { optimizer: "adam", serverLearningRate: 0.02, momentum: 0.9 },
+};
 /** Each round runs the script's own training loop once. */
 const PLAIN_TRAINING = { algorithm: "fedavg", rounds: 20, localBatch: 32 };
 /** The processes of all organizations share this machine. */
@@ -48,7 +60,16 @@ export interface TrainerJobRequest {
 export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob & { training: JobSpec }> {
 	const { trainer, records, description, file, options } = request;
 	const written = file === undefined ? {} : await keysOf(file);
-	const privacy = withEpsilon(privacyOf(keysAt(written, "privacy") ?? {}), options.epsilon);
+	const stated = keysAt(written, "privacy") ?? {};
+	const choices = [
+		written.training,
+		options.rounds,
+		stated.samplingRate,
+		stated.clippingNorm,
+		stated.mechanism,
+	];
+	const defaults = choices.every((choice) => choice === undefined) ? UNTUNED : PARTLY_TUNED;
+	const privacy = withEpsilon(privacyOf(stated, defaults), options.epsilon);
 	const spec = checkJobSpec({
 		name: trainer,
 		technique: "federated_learning",
@@ -63,7 +84,7 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob
 			layout: [["unknown", [1]]],
 		},
 		training: {
-			...trainingOf(keysAt(written, "training") ?? {}, privacy, records),
+			...trainingOf(keysAt(written, "training") ?? {}, privacy, records, defaults),
 			...(options.rounds === undefined ? {} : { rounds: options.rounds }),
 		},
 		privacy,
@@ -75,17 +96,18 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob
 /**
  * A job file that names a mechanism must give all of its settings. Otherwise its keys override the defaults.
  */
-function privacyOf(given: Keys): Keys {
-	return given.mechanism === undefined ? { ...PRIVACY, ...given } : given;
+function privacyOf(given: Keys, { samplingRate }: Defaults): Keys {
+	return given.mechanism === undefined ? { ...PRIVACY, samplingRate, ...given } : given;
 }
 
-function trainingOf(given: Keys, privacy: Keys, records: number): Keys {
+function trainingOf(given: Keys, privacy: Keys, records: number, { rounds, steps }: Defaults): Keys {
 	const { mechanism, unit = "record", samplingRate = 1 } = privacy;
 	const isPrivate = mechanism === "distributed_gaussian" && unit === "record";
 	const expectedBatch = Math.ceil(Number(samplingRate) * (1 - HELD_OUT_FRACTION) * records);
 	const isOpen = given.optimizer === undefined && given.serverLearningRate === undefined;
-	const steps = isOpen ? PRIVATE_STEPS : {};
-	const usual: Keys = isPrivate ? { ...PRIVATE_TRAINING, ...steps, expectedBatch } : PLAIN_TRAINING;
+	const usual: Keys = isPrivate
+		? { algorithm: "fedsgd", rounds, ...(isOpen && steps), expectedBatch }
+		: PLAIN_TRAINING;
 	const { algorithm = usual.algorithm } = given;
 	return algorithm === usual.algorithm ? { ...usual, ...given } : given;
 }

@@ -7,6 +7,7 @@ import {
 	unitContradiction,
 	unitKeys,
 } from "../../../jobs/keys/privacyUnit.ts";
+import { TRAINER_SAMPLING_RATE } from "./trainerDefaults.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
 const epsilon = z
@@ -89,7 +90,7 @@ const distributedGaussianSchema = z.strictObject({
 	samplingRate: samplingRate
 		.optional()
 		.describe(
-			`The probability that each record (or person) is sampled in a round; ${DEFAULT_SAMPLING_RATE} by default, unless the job states \`training.expectedBatch\`. Not allowed with \`unit: client\` or correlated noise.`,
+			`The probability that each record (or person) is sampled in a round; ${DEFAULT_SAMPLING_RATE} by default, unless the job states \`training.expectedBatch\`. A trainer's job that sets neither \`training.rounds\` nor optimizer keys gets ${TRAINER_SAMPLING_RATE}. Not allowed with \`unit: client\` or correlated noise.`,
 		),
 	noiseSchedule: z
 		.enum(["constant", "linear", "geometric", "adaptive"])

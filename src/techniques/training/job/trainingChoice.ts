@@ -19,7 +19,7 @@ export const trainingSchema = z.strictObject({
 		.max(100_000)
 		.default(100)
 		.describe(
-			"The number of training rounds; 200 by default for a perceptron with the `automatic` optimizer.",
+			"The number of training rounds; 200 by default for a perceptron with the `automatic` optimizer, and for DP-SGD in a trainer if the job sets no optimizer keys.",
 		),
 	records: z
 		.enum(["train", "all"])

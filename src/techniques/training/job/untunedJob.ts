@@ -6,6 +6,7 @@ import { z } from "zod";
 import { isMapping } from "../../../yaml/schemaForms.ts";
 import { automaticNeeds, isAutomatic, type JobKeys, type Keys, USUAL_MOMENTUM } from "./automaticChoice.ts";
 import { DEFAULT_SAMPLING_RATE } from "./privacyChoice.ts";
+import { TRAINER_ROUNDS, TRAINER_SAMPLING_RATE, trainerSteps } from "./trainerDefaults.ts";
 
 /** A job that states one of these chooses its own server optimizer. */
 const OPTIMIZER_KEYS = [
@@ -45,10 +46,12 @@ function completed(job: unknown): unknown {
 		model: isMapping(model) ? model : {},
 		robustness: isMapping(robustness) ? robustness : undefined,
 	};
+	const takesSmallSteps = isUntunedTrainer(written) && training.rounds === undefined;
+	const samplingRate = takesSmallSteps ? TRAINER_SAMPLING_RATE : DEFAULT_SAMPLING_RATE;
 	return {
 		...job,
 		training: { ...trainingDefaults(written), ...training },
-		privacy: samples ? { samplingRate: DEFAULT_SAMPLING_RATE, ...privacy } : privacy,
+		privacy: samples ? { samplingRate, ...privacy } : privacy,
 	};
 }
 
@@ -56,10 +59,26 @@ function clipsSharedExamples({ mechanism, unit }: Keys): boolean {
 	return mechanism === "distributed_gaussian" && unit !== "client";
 }
 
+function choosesOptimizer({ training }: JobKeys): boolean {
+	return OPTIMIZER_KEYS.some((key) => training[key] !== undefined);
+}
+
+/** Whether a job runs DP-SGD in a custom trainer, and leaves the optimizer open. */
+function isUntunedTrainer(job: JobKeys): boolean {
+	const isSynchronous = (job.training.schedule ?? "synchronous") === "synchronous";
+	return (
+		job.model.kind === "trainer" &&
+		clipsSharedExamples(job.privacy) &&
+		isSynchronous &&
+		!choosesOptimizer(job)
+	);
+}
+
 function trainingDefaults(job: JobKeys): Keys {
-	const { algorithm = "fedsgd", schedule } = job.training;
+	const { algorithm = "fedsgd", schedule, rounds = TRAINER_ROUNDS } = job.training;
 	if (isAutomatic(job)) return automaticDefaults(job);
-	if (OPTIMIZER_KEYS.some((key) => job.training[key] !== undefined)) return {};
+	if (choosesOptimizer(job)) return {};
+	if (isUntunedTrainer(job)) return typeof rounds === "number" && rounds >= 1 ? trainerSteps(rounds) : {};
 	if (automaticNeeds(job) === undefined) return automaticDefaults(job);
 	return algorithm === "fedsgd" && schedule !== "gossip" ? SCALE_FREE : {};
 }

@@ -67,6 +67,37 @@ describe("an untuned job", () => {
 	});
 });
 
+describe("an untuned job with a trainer", () => {
+	const hash = `"${"0".repeat(64)}"`;
+	const trainer = `trainer, name: ward, code: ${hash}, base: ${hash}, start: ${hash}, layout: [[w, [1]]]`;
+
+	it.each([
+		["{}", { rounds: 200, serverLearningRate: 0.014, momentum: 0.5, evaluateEveryRounds: 20 }, 0.1],
+		["{rounds: 1600}", { optimizer: "adam", serverLearningRate: 0.005, evaluateEveryRounds: 160 }, 0.2],
+		["{rounds: 4}", { serverLearningRate: 0.02, evaluateEveryRounds: 1 }, 0.2],
+		["{momentum: 0.9}", { rounds: 100, optimizer: "sgd", serverLearningRate: 1 }, 0.2],
+	])("with training %s gets %o, and samples %d", (keys, chosen, samplingRate) => {
+		const spec = proposed(`training: ${keys}\nprivacy: {epsilon: 2}`, trainer);
+		expect(spec).toMatchObject({ training: chosen, privacy: { samplingRate } });
+		expect(checkSignedJob(spec)).toEqual(spec);
+	});
+
+	it("gets nothing if it states its rounds and batch", () => {
+		const keys = "training: {rounds: 30, expectedBatch: 400}\nprivacy: {epsilon: 2, samplingRate: 0.1}";
+		expect(proposed(keys, trainer).training).toMatchObject({
+			optimizer: "sgd",
+			serverLearningRate: 1,
+			momentum: 0,
+			evaluateEveryRounds: 1,
+		});
+	});
+
+	it.each(["0", "many"])("is refused with %s rounds", (rounds) => {
+		const keys = `training: {rounds: ${rounds}}\nprivacy: {epsilon: 2}`;
+		expect(() => proposed(keys, trainer)).toThrow(/training.rounds/);
+	});
+});
+
 describe("a job that states its rounds and batch", () => {
 	it("gets no untuned settings", () => {
 		const spec = proposed(
