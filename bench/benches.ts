@@ -17,6 +17,8 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	trees: async () => (await import("./trees/accuracy.ts")).treeAccuracy as unknown as AnyBench,
 	untuned: async () => (await import("./training/untuned.ts")).untuned as unknown as AnyBench,
 	mnist: async () => (await import("./training/mnist.ts")).mnist as unknown as AnyBench,
+	"mnist-distant": async () =>
+		(await import("./training/mnistDistant.ts")).mnistDistant as unknown as AnyBench,
 	forecast: async () => (await import("./privacy/forecast.ts")).forecastBench as unknown as AnyBench,
 	persons: async () => (await import("./privacy/persons.ts")).persons as unknown as AnyBench,
 	study: async () => (await import("./studies/study.ts")).study as unknown as AnyBench,

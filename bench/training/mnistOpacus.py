@@ -44,8 +44,9 @@ def network(start: Tensor) -> nn.Module:
 def train(model: nn.Module, records: Records, settings: dict[str, Any], noise_multiplier: float) -> None:
     images, labels = records
     private = opacus.GradSampleModule(model)
+    adam = settings["learningRate"], tuple(settings["betas"]), settings["adamEpsilon"]
     optimizer = DPOptimizer(
-        torch.optim.Adam(private.parameters(), settings["learningRate"], tuple(settings["betas"]), settings["adamEpsilon"]),
+        torch.optim.Adam(private.parameters(), *adam),
         noise_multiplier=noise_multiplier,
         max_grad_norm=settings["clippingNorm"],
         expected_batch_size=settings["expectedBatch"],

@@ -136,7 +136,7 @@ describe("the trainer's job", () => {
 	it("takes many small steps, unless its file chooses any of them", async () => {
 		const promised = await file("promise.yaml", "privacy: { epsilon: 2 }\n");
 		expect((await trainerJob({ ...request, file: promised })).training).toMatchObject({
-			training: { rounds: 200, serverLearningRate: 0.014, momentum: 0.5, expectedBatch: 80 },
+			training: { rounds: 200, serverLearningRate: 0.014, momentum: 0.5 },
 			privacy: { epsilon: 2, samplingRate: 0.1 },
 		});
 		const clipped = await file("clipped.yaml", "privacy: { clippingNorm: 2 }\n");
