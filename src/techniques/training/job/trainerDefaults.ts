@@ -14,7 +14,7 @@ export const TRAINER_SAMPLING_RATE = 0.1;
 const NOISE_DISTANCE = 0.2;
 /** Short jobs would otherwise take steps as large as the initial weights. */
 const MAX_LEARNING_RATE = 0.02;
-/** With 0.9, the direction lags ten rounds behind, and short jobs overshoot. */
+/** With 0.9, the direction lags ten rounds behind. That cost the digits example up to a point and a half. */
 const MOMENTUM = 0.5;
 /** A point of the learning curve costs a pass over the test set, and a share of its budget. */
 const CURVE_POINTS = 10;
