@@ -8,7 +8,7 @@ import { builtProgram } from "../../../scripts/builtPackage.ts";
 import { Daemon } from "../../../testnet/daemon.ts";
 import { recordFiles, sliceDataset } from "../../../testnet/dataSlices.ts";
 import { until } from "../../../testnet/deadline.ts";
-import { EventFeed, endOf, roundReport } from "../../../testnet/eventFeed.ts";
+import { EventFeed, endOf, inputPhaseOf, roundReport } from "../../../testnet/eventFeed.ts";
 import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
 import { foundOrganizations } from "../../../testnet/organizations.ts";
 import { createReporter } from "../../../testnet/reporter.ts";
@@ -22,7 +22,7 @@ export interface TrainingSetting {
 	readonly spec: JsonObject;
 	readonly rounds: number;
 	readonly isDistant: boolean;
-	/** A large job has no privacy and need not learn. Its last round ends when every node has the result. */
+	/** A large job has no privacy and need not learn. It has two rounds, and the second is timed until every node has seen its decision. */
 	readonly isLarge?: boolean;
 	readonly countsMessages?: boolean;
 }
@@ -75,20 +75,22 @@ async function start(daemon: Daemon, site: number): Promise<void> {
 async function train(): Promise<string> {
 	const { id } = await daemons[0]!.client.call("job.submit", { spec });
 	const observed = isLarge ? daemons : daemons.slice(0, 1);
-	const reports = new Map<number, number>();
+	let [entered, reported] = [0, 0];
 	const ended = Promise.withResolvers<string>();
 	const following = new AbortController();
 	new EventFeed(observed, following.signal).listen((_, event) => {
 		const failure = endOf(event);
 		if (failure !== undefined) return ended.reject(new Error(failure));
 		const report = roundReport(event, id);
-		if (report === undefined) return;
-		const { round, survivors } = report;
-		reports.set(round, (reports.get(round) ?? 0) + 1);
-		// A node may report a round after the next one's vectors have left, so only the last waits for all nodes.
-		if (reports.get(round) !== (round === rounds ? observed.length : 1)) return;
-		say("round", { round, survivors: survivors.length });
-		if (round === rounds) ended.resolve(id);
+		if (isLarge) {
+			// A round is reported when the next is decided, so the second round's vectors travel before the first report.
+			if (inputPhaseOf(event, id) === 2 && entered++ === 0) say("round", { round: 1 });
+			if (report?.round === 1 && ++reported === observed.length) say("round", { round: 2 });
+			if (report !== undefined && report.survivors.length < SITES)
+				ended.reject(new Error("A site missed a round."));
+		} else if (report !== undefined)
+			say("round", { round: report.round, survivors: report.survivors.length });
+		if (report?.round === rounds) ended.resolve(id);
 	});
 	return ended.promise.finally(() => following.abort());
 }
