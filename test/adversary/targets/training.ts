@@ -72,9 +72,13 @@ function start(cheaters: readonly number[], isAway = false): Run<TrainingMessage
 	};
 }
 
+const IN_PARTS =
+	"Only for a state above the payload limit. test/node/jobs/runs/stateTransfer.test.ts has its cheaters.";
+
 export const target: Target<TrainingMessage> = {
 	machines: ["training/job.ts"],
 	schemas: [trainingMessageSchema],
+	unsent: { state_offer: IN_PARTS, state_part_request: IN_PARTS, state_part: IN_PARTS },
 	deadlineMs: 3000,
 	sampledRuns: 8,
 	scenarios: [
