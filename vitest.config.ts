@@ -37,7 +37,11 @@ const ISOLATED_TESTS = [
 	"test/src/techniques/psi/lists.test.ts",
 ];
 /** Includes tests with fake timers, which would capture timers left by the stopped nodes of earlier files. */
-const ISOLATED_PROCESS_TESTS = filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\(/, PROCESS_TESTS);
+const ISOLATED_PROCESS_TESTS = [
+	...filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\(/, PROCESS_TESTS),
+	// libp2p registers each of its metrics once per process, in the first registry that it is given.
+	"test/node/network/libp2p.test.ts",
+];
 
 const COMMON = {
 	setupFiles: ["test/seededProperties.ts"],

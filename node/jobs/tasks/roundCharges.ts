@@ -2,6 +2,7 @@
  * Charges the privacy budget for each round's contribution before it leaves the node, and finalizes or
  * refunds the charge once the round is decided.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -116,7 +117,9 @@ export class RoundCharges {
 		const { promise } = traitsOf(spec);
 		if (promise === undefined) return;
 		// The input leaves first. A failure recurs, and is reported, when the round is recorded.
-		setImmediate(() => this.#options.budgets.spentBy(spec.data.set, jobId, promise).catch(() => undefined));
+		nextTurn()
+			.then(() => this.#options.budgets.spentBy(spec.data.set, jobId, promise))
+			.catch(() => undefined);
 	}
 
 	/**
