@@ -40,7 +40,7 @@ const ISOLATED_TESTS = [
 const ISOLATED_PROCESS_TESTS = [
 	...filesMatching(/\bvi\.(mock|doMock|useFakeTimers)\(/, PROCESS_TESTS),
 	// libp2p registers each of its metrics once per process, in the first registry that it is given.
-	"test/node/network/libp2p.test.ts",
+	"test/node/network/metrics.test.ts",
 ];
 
 const COMMON = {

@@ -2,7 +2,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type Socket, connect as tcpConnect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Registry } from "prom-client";
 import { expect, it, onTestFinished } from "vitest";
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { requireListenable } from "../../../node/network/libp2p/index.ts";
@@ -267,16 +266,6 @@ it("reaches a member that cannot be dialled through a relay", { tags: "slow" }, 
 	const answer = await c.request(hidden.self, "echo", { body: bytes("r"), blob });
 	expect(answer.blob?.length).toBe(500_000);
 	expect(hidden.status().notes.join()).toContain("Reachable through a relay.");
-});
-
-it("counts faults and libp2p's own figures in the registry it is given", async () => {
-	const metrics = new Registry();
-	const a = await startNode("a", new TestMembership(["a"]), { metrics });
-	const stranger = await startNode("m", new TestMembership(["a"]), { bootstrap: a.addresses() });
-	expect(await codeOf(stranger.request(a.self, "inner", { body: bytes("") }))).toBe("network.refused");
-	const text = await metrics.metrics();
-	expect(text).toMatch(/althing_network_faults_total\{code="network.not_a_member"\} [1-9]/);
-	expect(text).toContain("libp2p_data_transfer_bytes_total");
 });
 
 it("stops twice, and reaches nobody afterwards", async () => {
