@@ -29,12 +29,7 @@ export { PairKeys } from "./fast/pairKeys.ts";
 export { lacksKeyHolders } from "./sum/beaconKey.ts";
 export type { FastOptions } from "./sum/fastPath.ts";
 export type { RoundEffects, RoundSum, SumOutput } from "./sum/roundSum.ts";
-export {
-	SecureSum,
-	type SecureSumOptions,
-	type SessionRules,
-	type SumEffects,
-} from "./sum/secureSum.ts";
+export { SecureSum, type SumEffects } from "./sum/secureSum.ts";
 export {
 	DEFAULT_TIMING,
 	type LeaderTiming,
@@ -49,6 +44,7 @@ export {
 	sumMessages,
 	sumRecordSchema,
 } from "./sum/sumMessages.ts";
+export type { SecureSumOptions, SessionRules } from "./sum/sumOptions.ts";
 export { type SumValue, sumValueSchema, valueHash } from "./sum/sumValue.ts";
 export { buffersOf, type PieceResult, runPiece, type VectorPiece } from "./tasks/pieces.ts";
 export {
