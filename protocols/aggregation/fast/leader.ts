@@ -39,6 +39,10 @@ export class FastLeader {
 		return { step: "input", awaited: this.#context.selected.filter((peer) => !this.#inputs.has(peer)) };
 	}
 
+	get inputCount(): number {
+		return this.#inputs.size;
+	}
+
 	hasInputOf(member: PeerId): boolean {
 		return this.#inputs.has(member);
 	}

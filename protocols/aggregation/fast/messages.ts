@@ -50,7 +50,7 @@ export const fastMessageSchema = z.discriminatedUnion("kind", [
 		seeds: perMember(z.strictObject({ dealer: position, seed: hashBytes })),
 		shares: z.array(openedPart).max(MAX_FAST_MEMBERS * MAX_FAST_MEMBERS),
 	}),
-	/** Asks for what the sender lacks to unmask a decided sum. */
+	/** Asks for what the sender lacks to unmask a decided sum, or asks the leader for the slices that it needs to vote. */
 	z.strictObject({
 		kind: z.literal("request"),
 		proposalHash: hashBytes,

@@ -24,6 +24,7 @@ export class PairKeys {
 	/** The only round that the keys can be taken for. It never decreases. */
 	#round = 0;
 	#restedRound = 0;
+	#isForgone = false;
 
 	/** Keeps the keys of the full session whose sum was unmasked in this round. */
 	renew(round: number, keys: RoundKeys): void {
@@ -35,6 +36,11 @@ export class PairKeys {
 		this.#restedRound = round === 0 ? 0 : ROUNDS_PER_REST * (Math.floor(round / ROUNDS_PER_REST) + 1);
 	}
 
+	/** Keeps all later rounds of the job full, until this node restarts. */
+	forgo(): void {
+		this.#isForgone = true;
+	}
+
 	/**
 	 * Returns a round's keys, at most once, and ratchets them for the next round. The caller erases them.
 	 * @returns undefined if the round must be a full one
@@ -44,7 +50,7 @@ export class PairKeys {
 		if (round < this.#round) return undefined;
 		const isDue = round === this.#round && round >= this.#restedRound && (round + 1) % ROUNDS_PER_KEY !== 0;
 		this.#round = round + 1;
-		if (keys === undefined || !isDue || !mates.every((mate) => keys.has(mate))) {
+		if (keys === undefined || this.#isForgone || !isDue || !mates.every((mate) => keys.has(mate))) {
 			this.#erase();
 			return undefined;
 		}

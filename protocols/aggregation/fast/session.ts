@@ -20,6 +20,7 @@ import { FastLeader, STATEMENTS_WORK } from "./leader.ts";
 import type { FastMessage } from "./messages.ts";
 import type { RoundKeys } from "./pairKeys.ts";
 import type { Proposed } from "./proposal.ts";
+import { FETCH_TIMER, QUOTA_TIMER, SliceRelay } from "./sliceRelay.ts";
 import { SLICE_WORK, SliceSum } from "./sliceSum.ts";
 import { FastUnmasker, REQUEST_TIMER, UNMASK_WORK } from "./unmasker.ts";
 import { FastValidation, PROOFS_WORK } from "./validation.ts";
@@ -37,6 +38,7 @@ export class FastSession {
 	readonly #contributor: FastContributor | undefined;
 	readonly #validation: FastValidation | undefined;
 	readonly #voter: FastVoter;
+	readonly #relay: SliceRelay;
 	readonly #unmasker: FastUnmasker;
 	/** The roles that end with the proposal. */
 	#leader: FastLeader | undefined;
@@ -55,6 +57,7 @@ export class FastSession {
 		this.#contributor = contributor;
 		this.#validation = scope && new FastValidation(context, scope, contributor);
 		this.#voter = new FastVoter(context, this.#validation);
+		this.#relay = new SliceRelay(context, this.#voter);
 		this.#unmasker = new FastUnmasker(context, this.#voter, this.#validation);
 		this.#isActive = contributor !== undefined;
 		if (origin && "held" in origin) this.#voter.restore(decodeHeldFast(origin.held));
@@ -72,6 +75,11 @@ export class FastSession {
 	/** The hash of the proposal that this node has stored and can vote for. */
 	get accepted(): Uint8Array | undefined {
 		return this.#voter.accepted;
+	}
+
+	/** Whether a member has dealt this node a share that does not verify. */
+	get hasBadShare(): boolean {
+		return this.#voter.hasBadShare;
 	}
 
 	/** Whether this node knows the proposal, and so that it is a fast one. */
@@ -149,14 +157,14 @@ export class FastSession {
 	}
 
 	connectivity(peer: PeerId, connected: boolean): FastEffects {
-		const { unreachable, mates, isScattered } = this.#context;
+		const { unreachable, mates } = this.#context;
 		if (connected) unreachable.delete(peer);
 		else unreachable.add(peer);
 		if (connected || !mates.includes(peer)) return {};
 		return this.#step((out) => {
 			if (this.#leads) this.#lose(peer, "lost its connection", out);
-			// Only slices need this link. Declining without need would let the peer get the leader replaced.
-			else if (isScattered) this.#decline(out);
+			// No proposal exists without this node's slice. Declining later would let the peer get the leader replaced.
+			else if (this.#owned?.inputs.has(peer) === false) this.#fail(`${peer} lost its connection`, out);
 		});
 	}
 
@@ -167,7 +175,9 @@ export class FastSession {
 	expired(timerId: string): FastEffects {
 		return this.#step((out) => {
 			if (timerId === REQUEST_TIMER) this.#unmasker.request(out);
-			else this.#fail("a member did not answer in time", out);
+			else if (timerId === QUOTA_TIMER) this.#relay.renewQuota();
+			else if (timerId === DEADLINE_TIMER) this.#fail("a member did not answer in time", out);
+			else if (timerId === FETCH_TIMER && this.#isActive) this.#relay.fetch(out);
 		});
 	}
 
@@ -206,6 +216,7 @@ export class FastSession {
 		switch (message.kind) {
 			case "request":
 				this.#unmasker.serve(from, message, out);
+				this.#relay.serve(from, message, this.#unmasker.decided, out);
 				return;
 			case "seeds":
 				this.#unmasker.addSeeds(from, message, out);
@@ -228,7 +239,7 @@ export class FastSession {
 
 	/** Handles a member's message to the leader or to a slice's owner. */
 	#collect(from: PeerId, message: FastMessage, blob: Uint8Array | undefined, out: FastOutbox): void {
-		const { isScattered } = this.#context;
+		const { isScattered, selected } = this.#context;
 		const leader = this.#leader;
 		let isSound = true;
 		if (message.kind === "decline" && this.#leads) this.#lose(from, "declined", out);
@@ -238,7 +249,8 @@ export class FastSession {
 			isSound =
 				(isScattered || this.#owned?.add(from, blob, out) === true) &&
 				leader.addInput(from, message, blob, out);
-			this.#extendDeadline(out);
+			// If every input extended it, corrupt members could take turns until the leader seemed stalled.
+			if (leader.inputCount === 1 || leader.inputCount === selected.length) this.#extendDeadline(out);
 		}
 		if (!isSound) this.#fail(`the input of ${from} was refused`, out);
 	}
@@ -259,7 +271,9 @@ export class FastSession {
 		}
 		if (!this.#voter.has(proposalHash)) return;
 		this.#voter.sum.keep(0, blob, from, this.#voter.proposed?.proposal);
-		if (isWanted) this.#unmasker.proposalArrived(out);
+		if (!isWanted) return;
+		if (decided === undefined) this.#relay.proposalArrived(out);
+		else this.#unmasker.proposalArrived(out);
 	}
 
 	/** Takes every step that the data allows. */

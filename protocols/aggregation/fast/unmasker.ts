@@ -152,15 +152,11 @@ export class FastUnmasker {
 		out.timer(REQUEST_TIMER, waitMs + (slices.length > 0 ? vectorTimeMs(config, 1) : 0));
 	}
 
-	/** Answers a request, if it is for the decided proposal. */
+	/** Answers a request for the decided proposal or its seeds. sliceRelay.ts serves its slices. */
 	serve(to: PeerId, request: FastMessageOf<"request">, out: FastOutbox): void {
 		const proposed = this.#proposed;
 		if (proposed === undefined || !equalBytes(request.proposalHash, proposed.origin.proposalHash)) return;
 		if (request.proposal) out.send(to, proposed);
-		for (const slice of new Set(request.slices)) {
-			const packed = this.#voter.sum.sliceOf(proposed.proposal, slice);
-			if (packed !== undefined) out.send(to, { kind: "summed", slice }, packed);
-		}
 		// Seeds of a sum that this node has unmasked let the others agree with it, even after it gave the sum up.
 		const mayReveal = !this.#isClosed || this.#state !== "collecting";
 		if (request.seeds.length > 0 && this.#seeds !== undefined && mayReveal)

@@ -17,6 +17,8 @@ export class FastVoter {
 	shares: readonly (DealtShare | undefined)[] = [];
 	/** Absent if this node did not begin the session, or lost them in a restart. */
 	secrets: FastSecrets | undefined;
+	/** Whether a member has dealt this node a share that does not verify. */
+	hasBadShare = false;
 
 	readonly #context: FastContext;
 	readonly #validation: FastValidation | undefined;
@@ -64,9 +66,10 @@ export class FastVoter {
 
 	#areValid(shares: FastVoter["shares"], out: FastOutbox): boolean {
 		const dealer = this.#context.selected[shares.indexOf(undefined)];
-		if (dealer !== undefined)
-			out.fault(dealer, "bad_share", `${dealer} sent this node a share that does not verify.`);
-		return dealer === undefined;
+		if (dealer === undefined) return true;
+		this.hasBadShare = true;
+		out.fault(dealer, "bad_share", `${dealer} sent this node a share that does not verify.`);
+		return false;
 	}
 
 	/** Whether this node has the masked sum and has validated the inputs; undefined while that is pending. */

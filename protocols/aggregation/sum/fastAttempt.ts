@@ -66,6 +66,8 @@ export class FastAttempt {
 		for (const { to, message, blob } of effects.send ?? [])
 			if (this.#options.fast?.isSpokenBy(to)) out.send(to, { kind: "fast", body: canonical(message) }, blob);
 		relayLocal(out, FAST, effects);
+		// The leader cannot check this node's shares, so their dealer could get one leader after another replaced.
+		if (this.#path?.session?.hasBadShare) this.#options.fast?.keys.forgo();
 		for (const output of effects.output ?? []) this.#heed(out, output);
 	}
 
