@@ -20,6 +20,8 @@ const NODE_CAPABILITIES = [
 	"payloads-ahead",
 	// The node fetches a job's state in parts, so that the state need not fit in one payload.
 	"state-parts",
+	// A false offer of a state cannot delay the node, so it is also offered large states that would fit in one payload.
+	"state-offers",
 	// The node takes part in fast sessions of secure aggregation, and can fetch their results.
 	"fast-rounds",
 ] as const;

@@ -13,6 +13,7 @@ import type { JobState } from "../jobState.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
 import { STATE_PART_BYTES } from "../stateParts.ts";
+import type { StateOffer } from "./partTransfer.ts";
 import { StateFetch } from "./stateFetch.ts";
 
 /** The interval between repeated requests. */
@@ -52,7 +53,7 @@ export interface Proven {
 }
 
 export class CatchUp {
-	readonly fetch = new StateFetch();
+	readonly fetch = new StateFetch(() => this.#electorate.corruption);
 	readonly #job: JobMembers;
 	readonly #standing: () => Standing;
 	/** The last reported position of each other participant. */
@@ -88,10 +89,14 @@ export class CatchUp {
 		this.ask(out);
 	}
 
+	get #electorate(): Electorate {
+		return (this.#job.participants() as Participants).electorate;
+	}
+
 	/** The result that this node needs in order to continue, and the peers that have it. */
 	get #wanted(): { readonly hash: Uint8Array; readonly holders: readonly PeerId[] } | undefined {
 		const { head, certified } = this.#standing();
-		const { members, corruption } = (this.#job.participants() as Participants).electorate;
+		const { members, corruption } = this.#electorate;
 		const everybody = members.filter((peer) => peer !== this.#job.self);
 		const proven = this.#proven;
 		if (proven !== undefined && proven.round > certified.round && !equalBytes(proven.hash, head.previous))
@@ -113,10 +118,23 @@ export class CatchUp {
 	ask(out: Collector): void {
 		const wanted = this.#wanted;
 		this.fetch.keepOnly(wanted?.hash);
-		// The requests continue during a transfer in parts, so that a false offer cannot keep a whole state away.
-		const holder = wanted?.holders[this.#asked++ % wanted.holders.length];
+		// The requests continue during a transfer in parts, because the offers so far may be false.
+		const holders = wanted?.holders.filter((peer) => this.fetch.awaits(peer));
+		const holder = holders?.[this.#asked++ % holders.length];
 		if (wanted !== undefined && holder !== undefined)
 			out.send(holder, { kind: "state_request", hash: wanted.hash });
+	}
+
+	/** Takes an offer of the missing state. After the first, all other holders are asked for theirs at once. */
+	offered(out: Collector, from: PeerId, offer: StateOffer, nowMs: number): void {
+		const wanted = this.#wanted;
+		if (wanted === undefined || !equalBytes(wanted.hash, resultHash(offer.content))) return;
+		this.fetch.keepOnly(wanted.hash);
+		const isFirst = !this.fetch.hasOffer && this.fetch.awaits(from);
+		this.fetch.offered(out, from, offer, nowMs);
+		if (!isFirst) return;
+		for (const holder of wanted.holders)
+			if (this.fetch.awaits(holder)) out.send(holder, { kind: "state_request", hash: wanted.hash });
 	}
 
 	/**
@@ -161,12 +179,12 @@ export class CatchUp {
 	 */
 	take(content: RoundResult, state: Uint8Array | undefined): Fetched | "wrong" | undefined {
 		if (state === undefined || !equalBytes(sha256(state), content.stateHash)) return "wrong";
-		if (!this.wants(content)) return undefined;
+		if (!this.#wants(content)) return undefined;
 		this.fetch.keepOnly(undefined);
 		return { content, state, proof: this.proofOf(resultHash(content)) };
 	}
 
-	wants(content: RoundResult): boolean {
+	#wants(content: RoundResult): boolean {
 		const wanted = this.#wanted;
 		return wanted !== undefined && equalBytes(wanted.hash, resultHash(content));
 	}

@@ -9,6 +9,7 @@ import type { TrainingMessage } from "../messages.ts";
 import type { RoundResult } from "../result.ts";
 import type { TrainingWriteAhead } from "../writeAhead.ts";
 import { ASK_MS, type CatchUp, type Fetched } from "./catchUp.ts";
+import { blameForState } from "./stateFetch.ts";
 
 /** The part of the round lifecycle that moves the head. */
 interface Rounds {
@@ -41,11 +42,9 @@ export class Recovery {
 		blob?: Uint8Array,
 	): void {
 		const { membership, catchUp, rounds } = this.#parts;
-		const blame = (code: string, what: string) =>
-			out.fault({ peer: from, code, message: `${from} ${what}`, proof: false });
-		const take = (sent: { content: RoundResult; state: Uint8Array | undefined } | "wrong" | undefined) => {
-			const fetched = typeof sent === "object" ? catchUp.take(sent.content, sent.state) : sent;
-			if (fetched === "wrong") blame("training.wrong_state", "sent a state that does not match its hash");
+		const take = (sent: { content: RoundResult; state: Uint8Array | undefined } | undefined) => {
+			const fetched = sent && catchUp.take(sent.content, sent.state);
+			if (fetched === "wrong") blameForState(out, from);
 			else if (fetched !== undefined) this.#adopt(out, fetched, nowMs);
 		};
 		switch (message.kind) {
@@ -55,7 +54,10 @@ export class Recovery {
 			case "certified":
 				if (!membership.noteGeneration(from, message.result.content.generation)) return;
 				if (catchUp.learn(message.result)) rounds.certifyIfProven(out);
-				else blame("training.bad_certificate", "sent a result without a valid certificate");
+				else {
+					const what = `${from} sent a result without a valid certificate`;
+					out.fault({ peer: from, code: "training.bad_certificate", message: what, proof: false });
+				}
 				return;
 			case "state_request":
 				catchUp.serve(out, from, message.hash);
@@ -67,7 +69,7 @@ export class Recovery {
 				take({ content: message.content, state: blob });
 				return;
 			case "state_offer":
-				if (catchUp.wants(message.content)) take(catchUp.fetch.offered(out, from, message, nowMs));
+				catchUp.offered(out, from, message, nowMs);
 				return;
 			case "state_part":
 				take(catchUp.fetch.received(out, from, message, blob, nowMs));
@@ -94,8 +96,8 @@ export class Recovery {
 		this.#lastPollMs = nowMs;
 		const { membership, chain, catchUp } = this.#parts;
 		const partner = membership.others[this.#polls++ % membership.others.length];
-		catchUp.fetch.poll(out, nowMs);
 		catchUp.ask(out);
+		catchUp.fetch.poll(out, nowMs);
 		const lacksGeneration = chain.head.generation >= membership.count;
 		const holder = membership.takeInformed() ?? (lacksGeneration ? partner : undefined);
 		if (holder !== undefined) out.output({ kind: "generation_wanted", holder });

@@ -1,142 +1,137 @@
 /**
- * Fetches a state in parts, from one holder at a time, into one buffer.
+ * Decides which offer of a state to believe, and fetches that state.
  *
- * A holder lists the hashes of the parts, and each part is checked against that list. Only the whole state can be
- * checked against the result, so a false list shows at the end, and convicts the holder that sent it. A holder that
- * takes over need not send the parts on which its list agrees.
- *
- * A holder with fewer unfinished turns replaces the current one. Holders that stall can therefore not keep an honest
- * one from its turn.
+ * An offer lists the hashes of the parts, but only the whole state can be checked against the result. So an offer gets
+ * memory only if f + 1 holders made it, or if it has passed a check: a first pass that hashes the parts and drops them.
+ * Different offers proceed side by side, so a false one cannot make the true one wait.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { rememberHash, sha256 } from "../../../crypto/primitives/hash.ts";
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { hashFields, rememberHash } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Collector } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
-import { PARTS_AT_ONCE, partOf } from "../stateParts.ts";
+import { PARTS_AT_ONCE } from "../stateParts.ts";
+import { PartTransfer, type StateOffer } from "./partTransfer.ts";
 
-type StateOffer = Extract<TrainingMessage, { kind: "state_offer" }>;
 type StatePart = Extract<TrainingMessage, { kind: "state_part" }>;
 
-/** A holder's turn ends after this long without a part. */
-export const STALL_MS = 15_000;
-/** Each part extends the turn by at most this time, which demands 256 KiB/s, as the network does. */
-const PART_MS = 4000;
-/** Requests are repeated after this long without a part. */
-const REPEAT_MS = 2000;
+/** An offer waits this long for f + 1 holders before it is checked, which doubles the transfer. */
+export const CHECK_AFTER_MS = 2000;
 
-interface Turn {
-	readonly holder: PeerId;
-	readonly asked: Set<number>;
-	activeMs: number;
-	deadlineMs: number;
-}
-
-interface Transfer {
-	/** The hash of the result. */
-	readonly hash: Uint8Array;
+/** One size and list of hashes, with the holders that offered it. */
+interface Candidate {
 	readonly offer: StateOffer;
-	readonly state: Uint8Array;
-	readonly missing: Set<number>;
+	readonly holders: Set<PeerId>;
+	readonly offeredMs: number;
+	transfer?: PartTransfer;
 }
-
-/** The whole state, or "wrong" if the sender of the last message has lied. */
-type Outcome = { readonly content: RoundResult; readonly state: Uint8Array } | "wrong";
 
 export class StateFetch {
-	#transfer: Transfer | undefined;
-	#turn: Turn | undefined;
-	/** Infinite for a holder that has lied. */
-	readonly #unfinishedTurns = new Map<PeerId, number>();
+	readonly #corruption: () => number;
+	/** The hash of the result that the candidates are for. */
+	#hash: Uint8Array | undefined;
+	/** By the hash of their size and list. Each holder backs at most one. */
+	readonly #candidates = new Map<string, Candidate>();
+	readonly #liars = new Set<PeerId>();
 
-	/** Whether an offer from this holder would be taken now. */
-	#prefers(holder: PeerId): boolean {
-		const current = this.#turn === undefined ? Number.POSITIVE_INFINITY : this.#unfinished(this.#turn.holder);
-		return this.#unfinished(holder) < current;
+	/** @param corruption returns f, the number of participants that may be corrupt */
+	constructor(corruption: () => number) {
+		this.#corruption = corruption;
 	}
 
-	/** Gives up the transfer unless it is for the result with this hash. */
+	get hasOffer(): boolean {
+		return this.#candidates.size > 0;
+	}
+
+	/** Whether an offer from this holder would count. */
+	awaits(holder: PeerId): boolean {
+		return !this.#liars.has(holder) && this.#backedBy(holder) === undefined;
+	}
+
+	/** Gives up all offers unless they are for the result with this hash. */
 	keepOnly(hash: Uint8Array | undefined): void {
-		if (this.#transfer === undefined || (hash !== undefined && equalBytes(hash, this.#transfer.hash))) return;
-		this.#endTurn(1);
-		this.#transfer = undefined;
+		if (hash === undefined || this.#hash === undefined || !equalBytes(hash, this.#hash))
+			this.#candidates.clear();
+		this.#hash = hash;
 	}
 
 	/** @param offer of the result that this node wants */
-	offered(out: Collector, holder: PeerId, offer: StateOffer, nowMs: number): Outcome | undefined {
-		const hash = resultHash(offer.content);
-		this.keepOnly(hash);
-		if (!this.#prefers(holder)) return undefined;
-		const before = this.#transfer?.offer.sizeBytes === offer.sizeBytes ? this.#transfer : undefined;
-		const isHeld = (index: number) =>
-			before?.missing.has(index) === false && equalBytes(before.offer.parts[index]!, offer.parts[index]!);
-		const missing = new Set([...offer.parts.keys()].filter((index) => !isHeld(index)));
-		this.#transfer = { hash, offer, missing, state: before?.state ?? new Uint8Array(offer.sizeBytes) };
-		this.#turn = { holder, asked: new Set(), activeMs: nowMs, deadlineMs: nowMs + STALL_MS };
-		return this.#proceed(out, this.#transfer, this.#turn);
+	offered(out: Collector, holder: PeerId, offer: StateOffer, nowMs: number): void {
+		this.keepOnly(resultHash(offer.content));
+		if (!this.awaits(holder)) return;
+		const name = toHex(hashFields("althing/state-offer/1", offer.sizeBytes, ...offer.parts));
+		const candidate = this.#candidates.get(name) ?? { offer, holders: new Set(), offeredMs: nowMs };
+		candidate.holders.add(holder);
+		this.#candidates.set(name, candidate);
+		this.#proceed(out, nowMs);
 	}
 
+	/** @returns the state, once it is whole and matches the result */
 	received(
 		out: Collector,
 		from: PeerId,
 		{ hash, index }: StatePart,
 		bytes: Uint8Array | undefined,
 		nowMs: number,
-	): Outcome | undefined {
-		const [transfer, turn] = [this.#transfer, this.#turn];
-		if (transfer === undefined || turn?.holder !== from) return undefined;
-		if (!equalBytes(hash, transfer.hash) || !turn.asked.delete(index)) return undefined;
-		const place = partOf(transfer.state, index);
-		if (bytes?.length !== place.length || !equalBytes(sha256(bytes), transfer.offer.parts[index]!))
-			return this.#convict();
-		place.set(bytes);
-		transfer.missing.delete(index);
-		turn.activeMs = nowMs;
-		turn.deadlineMs = Math.min(turn.deadlineMs + PART_MS, nowMs + STALL_MS);
-		return this.#proceed(out, transfer, turn);
+	): { readonly content: RoundResult; readonly state: Uint8Array } | undefined {
+		const candidate = this.#backedBy(from);
+		if (candidate?.transfer === undefined || !equalBytes(hash, this.#hash!)) return undefined;
+		const { transfer, offer, holders } = candidate;
+		if (!transfer.take(from, index, bytes, nowMs)) this.#convict(out, [from]);
+		else if (transfer.isComplete && !transfer.finish()) this.#convict(out, [...holders]);
+		else if (transfer.isComplete) {
+			// A state has only one list.
+			for (const other of this.#candidates.values())
+				if (other !== candidate) this.#convict(out, [...other.holders]);
+			if (transfer.state !== undefined) {
+				rememberHash(transfer.state, offer.content.stateHash);
+				this.keepOnly(undefined);
+				return { content: offer.content, state: transfer.state };
+			}
+			candidate.transfer = new PartTransfer(offer, "keep");
+		}
+		this.#proceed(out, nowMs);
+		return undefined;
 	}
 
-	/** Ends the turn of a holder that is too slow, or repeats requests that may have been lost. */
+	/** Starts the checks that are due, and repeats requests that may have been lost. */
 	poll(out: Collector, nowMs: number): void {
-		const [transfer, turn] = [this.#transfer, this.#turn];
-		if (transfer === undefined || turn === undefined) return;
-		if (nowMs >= turn.deadlineMs) this.#endTurn(1);
-		else if (nowMs - turn.activeMs >= REPEAT_MS) {
-			turn.activeMs = nowMs;
-			for (const index of turn.asked)
-				out.send(turn.holder, { kind: "state_part_request", hash: transfer.hash, index });
+		for (const { transfer, holders } of this.#candidates.values()) transfer?.repeat(out, holders, nowMs);
+		this.#proceed(out, nowMs);
+	}
+
+	#proceed(out: Collector, nowMs: number): void {
+		const candidates = [...this.#candidates.values()];
+		const believed =
+			candidates.find(({ transfer }) => transfer?.state !== undefined) ??
+			candidates.find(({ holders }) => holders.size > this.#corruption());
+		if (believed !== undefined && believed.transfer?.state === undefined)
+			believed.transfer = new PartTransfer(believed.offer, "keep");
+		for (const candidate of candidates) {
+			if (nowMs - candidate.offeredMs >= CHECK_AFTER_MS)
+				candidate.transfer ??= new PartTransfer(candidate.offer, "check");
+			// An outvoted offer is still checked, slowly, so that one honest holder suffices even if more than f lie.
+			const window = believed === undefined || candidate === believed ? PARTS_AT_ONCE : 1;
+			candidate.transfer?.request(out, candidate.holders, window, nowMs);
 		}
 	}
 
-	#proceed(out: Collector, { hash, offer, state, missing }: Transfer, turn: Turn): Outcome | undefined {
-		for (const index of missing) {
-			if (turn.asked.size >= PARTS_AT_ONCE) break;
-			if (turn.asked.has(index)) continue;
-			turn.asked.add(index);
-			out.send(turn.holder, { kind: "state_part_request", hash, index });
+	#backedBy(holder: PeerId): Candidate | undefined {
+		return [...this.#candidates.values()].find(({ holders }) => holders.has(holder));
+	}
+
+	#convict(out: Collector, liars: readonly PeerId[]): void {
+		for (const liar of liars) {
+			this.#liars.add(liar);
+			blameForState(out, liar);
+			for (const [name, { holders }] of this.#candidates)
+				if (holders.delete(liar) && holders.size === 0) this.#candidates.delete(name);
 		}
-		if (missing.size > 0) return undefined;
-		// A false state will be overwritten, so its hash must not be cached.
-		if (!equalBytes(sha256(state), offer.content.stateHash)) return this.#convict();
-		rememberHash(state, offer.content.stateHash);
-		this.#endTurn(0);
-		this.#transfer = undefined;
-		return { content: offer.content, state };
 	}
+}
 
-	#convict(): Outcome {
-		this.#endTurn(Number.POSITIVE_INFINITY);
-		return "wrong";
-	}
-
-	#endTurn(penalty: number): void {
-		const holder = this.#turn?.holder;
-		if (holder !== undefined) this.#unfinishedTurns.set(holder, this.#unfinished(holder) + penalty);
-		this.#turn = undefined;
-	}
-
-	#unfinished(holder: PeerId): number {
-		return this.#unfinishedTurns.get(holder) ?? 0;
-	}
+export function blameForState(out: Collector, peer: PeerId): void {
+	const message = `${peer} sent or offered a state that does not match its hash`;
+	out.fault({ peer, code: "training.wrong_state", message, proof: false });
 }

@@ -1,4 +1,4 @@
-/** Sends a job's global state to participants that are behind: whole, or in parts if it exceeds the payload limit. */
+/** Sends a job's global state to participants that are behind: whole, or in parts if it is large. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
@@ -11,9 +11,20 @@ import {
 	type TrainingMessage,
 	type TrainingOutput,
 } from "../../../../protocols/training/index.ts";
-import { PARTS_AT_ONCE, partCount, partOf } from "../../../../protocols/training/stateParts.ts";
+import {
+	PARTS_AT_ONCE,
+	partCount,
+	partOf,
+	STATE_PART_BYTES,
+} from "../../../../protocols/training/stateParts.ts";
+import type { Capability } from "../../../../protocols/version.ts";
 import type { JobPlan } from "../../../../src/jobs/jobPlan.ts";
 
+/**
+ * A longer state is offered in parts even if it fits in one payload. A peer asks several holders, and would otherwise get
+ * a copy from each. For a shorter one, the offers' round trips cost more than the copies.
+ */
+export const MAX_WHOLE_BYTES = PARTS_AT_ONCE * STATE_PART_BYTES;
 /** A state stays in memory this long after the last request for it. */
 const KEPT_MS = 20_000;
 /** A job serves only its head and its certified checkpoint. */
@@ -26,7 +37,7 @@ const GROWTH_BYTES = 2 ** 29;
 interface Deps {
 	readonly read: (state: JobState) => Promise<Uint8Array>;
 	readonly send: (to: PeerId, message: TrainingMessage, blob?: Uint8Array) => Promise<void>;
-	readonly takesParts: (peer: PeerId) => boolean;
+	readonly announces: (peer: PeerId, capability: Capability) => boolean;
 }
 
 interface Kept {
@@ -47,7 +58,7 @@ export class StateSource {
 
 	/** Answers a request. It is dropped if the same answer, or too many, are still on their way to that peer. */
 	async give({ to, content, state, part }: Extract<TrainingOutput, { kind: "state_wanted" }>): Promise<void> {
-		const { send, takesParts } = this.#deps;
+		const { send, announces } = this.#deps;
 		const hash = resultHash(content);
 		const name = `${toHex(hash)}/${part}`;
 		const sending = this.#sending.get(to) ?? new Set();
@@ -61,14 +72,16 @@ export class StateSource {
 					await send(to, { kind: "state_part", hash, index: part }, partOf(bytes, part));
 				return;
 			}
-			try {
-				await send(to, { kind: "state", content }, bytes);
-			} catch (error) {
-				if (!hasCode(error, "network.too_large") || !takesParts(to)) throw error;
-				kept.partHashes ??= hashParts(bytes);
-				const parts = await kept.partHashes;
-				await send(to, { kind: "state_offer", content, sizeBytes: bytes.length, parts });
+			if (bytes.length <= MAX_WHOLE_BYTES || !announces(to, "state-offers")) {
+				try {
+					return await send(to, { kind: "state", content }, bytes);
+				} catch (error) {
+					if (!hasCode(error, "network.too_large") || !announces(to, "state-parts")) throw error;
+				}
 			}
+			kept.partHashes ??= hashParts(bytes);
+			const parts = await kept.partHashes;
+			await send(to, { kind: "state_offer", content, sizeBytes: bytes.length, parts });
 		} finally {
 			sending.delete(name);
 		}
@@ -98,7 +111,7 @@ export class StateSource {
 }
 
 /**
- * Returns a bound on the size of a job's states, and thus on the memory that a false offer can take. Later rounds add
+ * Returns a bound on the size of a job's states, and thus on the transfer that a false offer can cause. Later rounds add
  * the last aggregate, at twice the size of a message, and parts that the plan limits, such as past sums.
  */
 export function maximumStateBytes(initialStateBytes: number, plan: Pick<JobPlan, "messageBytes">): number {

@@ -76,8 +76,8 @@ class TrainingRun implements Run {
 	readonly #source = new StateSource({
 		read: async (state) => (await this.#read(state)).state,
 		send: (to, message, blob): Promise<void> => this.#channel.send(to, message, blob),
-		takesParts: (peer) =>
-			lackedBy<Capability>(this.#node.network.versions?.of(peer) ?? {}, ["state-parts"]).length === 0,
+		announces: (peer, capability) =>
+			lackedBy<Capability>(this.#node.network.versions?.of(peer) ?? {}, [capability]).length === 0,
 	});
 	readonly #channel: JobChannel<
 		TrainingMessage,

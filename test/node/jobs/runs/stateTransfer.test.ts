@@ -1,8 +1,13 @@
-/** A participant that is behind fetches a state that exceeds the payload limit, from holders that may lie or stop. */
+/** A participant that is behind fetches a large state, from holders that may lie or stop. */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import { decodeWithin, StateSource } from "../../../../node/jobs/runs/training/stateSource.ts";
+import {
+	decodeWithin,
+	MAX_WHOLE_BYTES,
+	StateSource,
+} from "../../../../node/jobs/runs/training/stateSource.ts";
 import { EffectCollector } from "../../../../protocols/effects.ts";
 import { type Checkpoint, checkpointAfter } from "../../../../protocols/training/checkpoint.ts";
 import type { Collector } from "../../../../protocols/training/contract.ts";
@@ -14,13 +19,16 @@ import {
 	type TrainingMessage,
 } from "../../../../protocols/training/index.ts";
 import { ASK_MS, CatchUp } from "../../../../protocols/training/recovery/catchUp.ts";
+import { REPEAT_MS } from "../../../../protocols/training/recovery/partTransfer.ts";
 import { Recovery } from "../../../../protocols/training/recovery/recovery.ts";
-import { STALL_MS } from "../../../../protocols/training/recovery/stateFetch.ts";
+import { CHECK_AFTER_MS } from "../../../../protocols/training/recovery/stateFetch.ts";
 import {
 	STATE_PART_BYTES as PART,
 	PARTS_AT_ONCE,
+	partCount,
 	partOf,
 } from "../../../../protocols/training/stateParts.ts";
+import type { Capability } from "../../../../protocols/version.ts";
 
 interface Sent {
 	readonly message: TrainingMessage;
@@ -28,6 +36,7 @@ interface Sent {
 }
 
 const HASH = new Uint8Array(32);
+const HOLDERS = ["a", "b", "c"];
 const stateOf = (sizeBytes: number) => Buffer.alloc(sizeBytes, "model");
 
 function resultOf(state: Uint8Array, round = 3): RoundResult {
@@ -35,38 +44,47 @@ function resultOf(state: Uint8Array, round = 3): RoundResult {
 	return { ...named, survivors: [], stateHash: sha256(state), beacon: HASH, metrics: {}, previous: HASH };
 }
 
-/** The node `behind` and two holders, on a network whose payload limit is the smallest there is. */
+/** The node `behind` and three holders, of which `corruption` may be corrupt, on a network whose payload limit is the smallest there is. */
 class Fetching {
 	readonly faults: string[] = [];
 	/** The indices of the parts that arrived, by holder. */
-	readonly parts: Record<string, number[]> = { first: [], second: [] };
+	readonly parts: Record<string, number[]> = { a: [], b: [], c: [] };
 	/** Changes or drops what a holder sends. */
 	tamper: (holder: string, sent: Sent) => Sent | undefined = (_, sent) => sent;
-	takesParts = true;
+	/** What the node announces. */
+	capabilities: Capability[] = ["state-parts", "state-offers"];
+	/** Whether a message stays on the link until `flush`, with its sender waiting for the acknowledgment. */
+	isLinkBusy: (holder: string, sent: Sent) => boolean = () => false;
+	wholeStates = 0;
 	payloadBytes = PART;
-	reads = 0;
+	readonly reads: string[] = [];
 	adopted: Uint8Array | undefined;
 	nowMs = 0;
 	readonly #catchUp: CatchUp;
 	readonly #behind: Recovery;
 	readonly #holders = new Map<string, (message: TrainingMessage) => Promise<unknown>>();
 	readonly #underWay: (() => unknown)[] = [];
+	readonly #heldBack: (() => void)[] = [];
 	#held!: Checkpoint;
 
-	constructor(state: Uint8Array) {
+	constructor(state: Uint8Array, corruption = 1) {
 		const start = checkpointAfter(resultOf(HASH, 0), state);
 		const advance = (_: unknown, __: unknown, next: Checkpoint) => (this.adopted = next.state as Uint8Array);
-		[this.#behind, this.#catchUp] = recoveryOf("behind", () => start, advance);
+		[this.#behind, this.#catchUp] = recoveryOf("behind", () => start, corruption, advance);
 		this.certify(state, 3);
-		for (const name of ["first", "second"]) {
-			const [holder] = recoveryOf(name, () => this.#held);
+		for (const name of HOLDERS) {
+			const [holder] = recoveryOf(name, () => this.#held, corruption);
 			const source = new StateSource({
 				read: async (held) => {
-					this.reads += 1;
+					this.reads.push(name);
 					return held as Uint8Array;
 				},
-				send: async (_, message, blob) => this.#answer(name, { message, blob }),
-				takesParts: () => this.takesParts,
+				send: async (_, message, blob) => {
+					const sent = { message, blob };
+					if (this.isLinkBusy(name, sent)) await new Promise<void>((go) => this.#heldBack.push(go));
+					this.#answer(name, sent);
+				},
+				announces: (_, capability) => this.capabilities.includes(capability),
 			});
 			onTestFinished(() => source.stop());
 			this.#holders.set(name, (message) => {
@@ -74,9 +92,11 @@ class Fetching {
 					holder.receive(out, "behind", message as never, 0),
 				);
 				for (const sent of send) this.#answer(name, sent);
-				return Promise.all(
+				const given = Promise.all(
 					output.map((one) => one.kind === "state_wanted" && source.give(one).catch(() => undefined)),
 				);
+				// A part needs no turn of the event loop unless it is held back.
+				return message.kind === "state_part_request" ? nextTurn() : given;
 			});
 		}
 	}
@@ -95,6 +115,16 @@ class Fetching {
 		}
 	}
 
+	/** Lets the messages on the link arrive. */
+	async flush(): Promise<void> {
+		for (const go of this.#heldBack.splice(0)) go();
+		await nextTurn();
+	}
+
+	get partCount(): number {
+		return Object.values(this.parts).flat().length;
+	}
+
 	has(state: Uint8Array): boolean {
 		return this.adopted !== undefined && Buffer.compare(this.adopted, state) === 0;
 	}
@@ -105,6 +135,7 @@ class Fetching {
 		if ((sent.blob?.length ?? 0) > this.payloadBytes)
 			throw new AlthingError("network.too_large", "too large");
 		const message = decodeTrainingMessage(encodeTrainingMessage(sent.message));
+		if (message.kind === "state") this.wholeStates += 1;
 		if (message.kind === "state_part") this.parts[holder]?.push(message.index);
 		this.#underWay.push(() =>
 			this.#step((out) => this.#behind.receive(out, holder, message as never, this.nowMs, sent.blob)),
@@ -124,8 +155,13 @@ function effectsOf(step: (out: Collector) => void) {
 	return out.effects();
 }
 
-function recoveryOf(self: string, head: () => Checkpoint, advance?: unknown): [Recovery, CatchUp] {
-	const participants = () => ({ electorate: { members: ["behind", "first", "second"], corruption: 0 } });
+function recoveryOf(
+	self: string,
+	head: () => Checkpoint,
+	corruption: number,
+	advance?: unknown,
+): [Recovery, CatchUp] {
+	const participants = () => ({ electorate: { members: ["behind", ...HOLDERS], corruption } });
 	const standing = () => ({ head: head(), certified: head(), proof: undefined });
 	const catchUp = new CatchUp({ self, participants } as never, standing);
 	const membership = { others: [], count: 1, takeInformed() {} };
@@ -135,89 +171,225 @@ function recoveryOf(self: string, head: () => Checkpoint, advance?: unknown): [R
 const indices = (from: number, end: number) => Array.from({ length: end - from }, (_, at) => from + at);
 const isPart = ({ message }: Sent, from = 0) => message.kind === "state_part" && message.index >= from;
 
+const LARGE = 2 * PARTS_AT_ONCE;
+const wrongState = (...holders: string[]) => holders.map((holder) => `${holder}: training.wrong_state`);
+
+/** Returns what a holder of `forged` sends instead, under the true result. */
+function forging(forged: Uint8Array): (sent: Sent) => Sent {
+	const parts = indices(0, partCount(forged.length)).map((index) => sha256(partOf(forged, index)));
+	return (sent) => {
+		const { message } = sent;
+		if (message.kind === "state_part") return { message, blob: partOf(forged, message.index) };
+		return message.kind === "state_offer"
+			? { message: { ...message, sizeBytes: forged.length, parts } }
+			: sent;
+	};
+}
+
+/** Replaces an offer by one of 512 MiB, whose parts are zeros. */
+function inflating(sent: Sent): Sent {
+	const { message } = sent;
+	const zeros = new Uint8Array(PART);
+	if (message.kind === "state_part") return { message, blob: zeros };
+	const parts = Array(512).fill(sha256(zeros));
+	return message.kind === "state_offer" ? { message: { ...message, sizeBytes: 512 * PART, parts } } : sent;
+}
+
 it.each([
 	[PART, 0],
 	[PART + 1, 2],
 	[2 * PART, 2],
 	[(PARTS_AT_ONCE + 1) * PART + 1, PARTS_AT_ONCE + 2],
-])("a state of %i bytes comes in %i parts, from one holder and one read", async (sizeBytes, parts) => {
+])("a state of %i bytes comes in %i parts, and no holder reads it twice", async (sizeBytes, parts) => {
 	const state = stateOf(sizeBytes);
 	const job = new Fetching(state);
 	await job.run(ASK_MS);
-	expect([job.has(state), job.faults, job.reads]).toEqual([true, [], Math.min(parts, 1)]);
-	expect(job.parts).toEqual({ first: indices(0, parts), second: [] });
+	expect([job.has(state), job.faults, job.reads]).toEqual([true, [], parts === 0 ? [] : HOLDERS]);
+	expect(new Set(Object.values(job.parts).flat())).toEqual(new Set(indices(0, parts)));
 });
 
-it("a build without the capability is sent the whole state, as its only answer", async () => {
-	const job = new Fetching(stateOf(PART + 1));
-	job.takesParts = false;
-	const sent: unknown[] = [];
-	job.tamper = (_, { message, blob }) => void sent.push([message.kind, blob?.length]);
+it.each<[number, Capability[], string]>([
+	[MAX_WHOLE_BYTES, ["state-parts", "state-offers"], "state"],
+	[MAX_WHOLE_BYTES + 1, ["state-parts", "state-offers"], "state_offer"],
+	[MAX_WHOLE_BYTES + 1, ["state-parts"], "state"],
+	[MAX_WHOLE_BYTES + 1, [], "state"],
+])(
+	"a request for %i bytes from a build with %j is answered with `%s`",
+	async (sizeBytes, capabilities, kind) => {
+		const job = new Fetching(stateOf(sizeBytes));
+		job.capabilities = capabilities;
+		const sent: string[] = [];
+		job.tamper = (_, { message }) => void sent.push(message.kind);
+		await job.run(ASK_MS);
+		expect(sent).toEqual([kind]);
+	},
+);
+
+it.each<[Capability[], boolean]>([
+	[["state-parts"], true],
+	[[], false],
+])("above the payload limit, a build with %j is offered parts: %s", async (capabilities, isOffered) => {
+	const state = stateOf(PART + 1);
+	const job = new Fetching(state);
+	job.capabilities = capabilities;
 	await job.run(ASK_MS);
-	expect(sent).toEqual([["state", PART + 1]]);
+	expect(job.has(state)).toBe(isOffered);
+});
+
+it("a slow link carries a state that fits in one payload once, apart from its last parts", {
+	tags: "slow",
+}, async () => {
+	const parts = 2 * LARGE;
+	const state = stateOf(parts * PART);
+	const job = new Fetching(state);
+	job.payloadBytes = state.length;
+	job.isLinkBusy = (_, sent) => isPart(sent);
+	for (let flushes = 0; flushes < parts && !job.adopted; flushes++) {
+		await job.run(30_000);
+		await job.flush();
+		await job.run(ASK_MS);
+	}
+	expect([job.has(state), job.faults, job.wholeStates]).toEqual([true, [], 0]);
+	expect(job.partCount).toBeLessThanOrEqual(parts + 2 * PARTS_AT_ONCE);
 });
 
 it("a lost part is asked for again", async () => {
 	const state = stateOf(3 * PART);
 	const job = new Fetching(state);
 	job.tamper = (_, sent) => (isPart(sent, 2) && job.nowMs === 0 ? undefined : sent);
-	await job.run();
-	expect([job.has(state), job.parts]).toEqual([true, { first: [0, 1, 2], second: [] }]);
+	await job.run(REPEAT_MS);
+	expect(job.has(state)).toBe(false);
+	await job.run(ASK_MS);
+	expect(job.has(state)).toBe(true);
 });
 
-it("the next holder goes on where one has stopped, although that one keeps offering", async () => {
-	const state = stateOf(4 * PART);
+it("a holder that never answers costs one poll", async () => {
+	const state = stateOf(3 * PART);
 	const job = new Fetching(state);
-	job.tamper = (holder, sent) => (holder === "first" && isPart(sent, 2) ? undefined : sent);
-	await job.run(STALL_MS);
-	expect(job.parts).toEqual({ first: [0, 1], second: [] });
+	job.tamper = (holder, sent) => (holder === "a" ? undefined : sent);
 	await job.run(2 * ASK_MS);
-	expect([job.has(state), job.faults, job.parts.second]).toEqual([true, [], [2, 3]]);
+	expect([job.has(state), job.faults]).toEqual([true, []]);
 });
 
-it("a holder that sends a part which its own list contradicts is blamed", async () => {
+it.each([
+	["sends no part", 0],
+	["dies midway", 4],
+])("a holder that makes the true offer and %s costs no time", async (_, delivered) => {
+	const state = stateOf(LARGE * PART);
+	const job = new Fetching(state);
+	job.tamper = (holder, sent) =>
+		holder === "a" && isPart(sent) && job.parts.a!.length >= delivered ? undefined : sent;
+	await job.run(ASK_MS);
+	expect([job.has(state), job.faults, job.parts.a!.length]).toEqual([true, [], delivered]);
+});
+
+it("one holder finishes what the others began", async () => {
+	const state = stateOf(LARGE * PART);
+	const job = new Fetching(state);
+	job.tamper = (holder, sent) => (holder !== "c" && isPart(sent, 5) ? undefined : sent);
+	await job.run(ASK_MS);
+	expect([job.has(state), job.faults, job.partCount]).toEqual([true, [], LARGE]);
+});
+
+it.each([
+	["other bytes", new Uint8Array(PART)],
+	["no bytes", undefined],
+])("a holder that sends %s for a part of its offer is blamed once", async (_, blob) => {
+	const state = stateOf(LARGE * PART);
+	const job = new Fetching(state);
+	job.tamper = (holder, sent) => (holder === "a" && isPart(sent) ? { ...sent, blob } : sent);
+	await job.run(ASK_MS);
+	expect([job.has(state), job.faults]).toEqual([true, wrongState("a")]);
+});
+
+it("f + 1 equal offers outvote an earlier false one, which is never asked for a part", async () => {
 	const state = stateOf(3 * PART);
 	const job = new Fetching(state);
-	job.tamper = (holder, sent) => (holder === "first" && isPart(sent, 1) ? { ...sent, blob: HASH } : sent);
-	await job.run();
-	expect([job.has(state), job.faults]).toEqual([true, ["first: training.wrong_state"]]);
-	expect(job.parts.second).toEqual([1, 2]);
+	job.tamper = (holder, sent) => (holder === "a" ? inflating(sent) : sent);
+	await job.run(ASK_MS);
+	expect([job.has(state), job.faults, job.parts.a]).toEqual([true, wrongState("a"), []]);
 });
 
-it("a holder with a false list is blamed at the end, and only its false part is fetched again", async () => {
+it("a false offer that stands alone gets no memory, and does not delay a holder that comes later", async () => {
 	const state = stateOf(3 * PART);
-	const forged = Buffer.from(state).fill(0, PART, PART + 1);
 	const job = new Fetching(state);
-	job.tamper = (holder, sent) => {
-		const { message } = sent;
-		if (holder === "second" || message.kind === "state") return sent;
-		if (message.kind === "state_part") return { message, blob: partOf(forged, message.index) };
-		const parts = indices(0, 3).map((index) => sha256(partOf(forged, index)));
-		return { message: { ...message, parts } as TrainingMessage };
-	};
-	await job.run();
-	expect([job.has(state), job.faults]).toEqual([true, ["first: training.wrong_state"]]);
-	expect(job.parts).toEqual({ first: [0, 1, 2], second: [1] });
+	job.tamper = (holder, sent) => (holder === "a" && !isPart(sent, 1) ? inflating(sent) : undefined);
+	const before = process.memoryUsage().arrayBuffers;
+	await job.run(CHECK_AFTER_MS + ASK_MS);
+	expect(job.parts.a).toEqual([0]);
+	expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(256 * PART);
+	job.tamper = (holder, sent) => (holder === "b" ? sent : undefined);
+	await job.run(CHECK_AFTER_MS + 2 * ASK_MS);
+	expect([job.has(state), job.faults]).toEqual([true, wrongState("a")]);
 });
 
-it("a false offer does not hold up a state that fits in one payload", async () => {
+it("a check asks for no more parts than it may hold while the first is missing", async () => {
+	const job = new Fetching(stateOf(LARGE * PART));
+	job.tamper = (holder, sent) => (holder === "a" && (!isPart(sent) || isPart(sent, 1)) ? sent : undefined);
+	await job.run();
+	expect(job.parts.a).toEqual(indices(1, PARTS_AT_ONCE));
+});
+
+it("a lone honest holder suffices: its offer is checked, and then fetched", async () => {
+	const state = stateOf(3 * PART);
+	const job = new Fetching(state);
+	job.tamper = (holder, sent) => (holder === "a" ? sent : undefined);
+	await job.run(CHECK_AFTER_MS);
+	expect(job.partCount).toBe(0);
+	await job.run(ASK_MS);
+	expect([job.has(state), job.faults, job.parts.a]).toEqual([true, [], [0, 1, 2, 0, 1, 2]]);
+});
+
+it("a lone false offer fails its check, and its holder is not heard again", async () => {
+	const state = stateOf(3 * PART);
+	const job = new Fetching(state);
+	const forge = forging(Buffer.from(state).fill(0, PART, PART + 1));
+	job.tamper = (holder, sent) => (holder === "a" ? forge(sent) : undefined);
+	await job.run();
+	expect([job.adopted, job.faults, job.parts.a]).toEqual([undefined, wrongState("a"), [0, 1, 2]]);
+});
+
+it.each([
+	[1, [0, 1, 2]],
+	[2, [0, 1, 2, 0, 1, 2]],
+])("with f = %i, two equal offers bring the parts %j", async (corruption, parts) => {
+	const state = stateOf(3 * PART);
+	const job = new Fetching(state, corruption);
+	job.tamper = (holder, sent) => (holder === "c" || (holder === "b" && isPart(sent)) ? undefined : sent);
+	await job.run();
+	expect([job.has(state), job.parts.a!.toSorted()]).toEqual([true, parts.toSorted()]);
+});
+
+it.each([
+	["deliver it", () => true],
+	["stall", (sent: Sent) => !isPart(sent)],
+])("one honest holder suffices if more than f agree on a false state and %s", async (_, sends) => {
+	const state = stateOf(3 * PART);
+	const job = new Fetching(state);
+	const forge = forging(new Uint8Array(2 * PART));
+	job.tamper = (holder, sent) => (holder === "c" ? sent : sends(sent) ? forge(sent) : undefined);
+	await job.run(CHECK_AFTER_MS + ASK_MS);
+	expect([job.has(state), job.faults]).toEqual([true, wrongState("a", "b")]);
+});
+
+it("a false offer does not hold up a state that comes whole", async () => {
 	const state = stateOf(3 * PART);
 	const job = new Fetching(state);
 	job.payloadBytes = state.length;
 	const parts = [HASH, HASH];
 	const offer = { kind: "state_offer", content: resultOf(state), sizeBytes: 2 * PART, parts } as const;
-	job.tamper = (holder, sent) => (holder === "first" ? { message: offer } : sent);
-	await job.run(2 * ASK_MS);
+	job.tamper = (holder, sent) => (holder === "a" ? { message: offer } : sent);
+	await job.run(ASK_MS);
 	expect(job.has(state)).toBe(true);
 });
 
 it("a transfer is given up for a later result", async () => {
 	const job = new Fetching(stateOf(2 * PART));
-	job.tamper = (holder, sent) => (holder === "first" && isPart(sent, 1) ? undefined : sent);
+	job.tamper = (_, sent) => (isPart(sent, 1) && job.nowMs === 0 ? undefined : sent);
 	await job.run(ASK_MS);
 	const later = Buffer.alloc(2 * PART, "later");
 	job.certify(later, 4);
-	await job.run(2 * ASK_MS);
+	await job.run(ASK_MS);
 	expect([job.has(later), job.faults]).toEqual([true, []]);
 });
 
@@ -241,7 +413,7 @@ it("a holder queues a bounded number of parts for a peer that takes none", async
 	const content = { ...resultOf(HASH), stateHash: HASH };
 	const queued: TrainingMessage[] = [];
 	const send = (_: string, message: TrainingMessage) => new Promise<void>(() => queued.push(message));
-	const source = new StateSource({ read: async () => state, send, takesParts: () => true });
+	const source = new StateSource({ read: async () => state, send, announces: () => true });
 	onTestFinished(() => source.stop());
 	for (const part of [0, ...indices(0, 3 * PARTS_AT_ONCE)])
 		void source.give({ kind: "state_wanted", to: "greedy", content, state, part });
