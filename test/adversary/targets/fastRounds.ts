@@ -42,6 +42,7 @@ function eachRole(setting: Setting): number[][] {
 }
 
 const [LEADER, FOLLOWER, VICTIM] = rolesIn({});
+const [SCATTERING_LEADER, OWNER] = rolesIn(SCATTERED);
 
 function scenario(name: string, coalitions: number[][], setting: Setting): Scenario<Viewed> {
 	return { name, coalitions, guarantees: "result", start: (cheaters) => runOf(setting, cheaters) };
@@ -70,6 +71,7 @@ export const target: Target<Viewed> = {
 		// The others rebuild the victim's seed from shares. It returns, because a cheater could otherwise deny the quorum.
 		scenario("lost-seed", eachRole({}), {
 			mayLack: [VICTIM],
+			hasHonestFailure: true,
 			script: (job) =>
 				job.onSend("fast propose", () => {
 					job.crash(VICTIM);
@@ -78,8 +80,24 @@ export const target: Target<Viewed> = {
 		}),
 		// The victim must fetch the decided proposal and its masked sum.
 		scenario("lost-proposal", [[FOLLOWER]], {
+			hasHonestFailure: true,
 			script: (job) =>
 				job.rewriteFast(LEADER, "propose", (proposal, to) => (to === VICTIM ? null : proposal)),
+		}),
+		// An owner sends its slice to the leader alone, so the voters must fetch it. The leader may cheat too.
+		scenario("starved", [[OWNER], [SCATTERING_LEADER]], {
+			...SCATTERED,
+			script: (job) =>
+				job.rewriteFast(OWNER, "summed", (summed, to) => (to === SCATTERING_LEADER ? summed : null)),
+		}),
+		scenario("bad-shares", [[FOLLOWER]], {
+			script: (job, _, dealer) =>
+				dealer.spoilShares(job, FOLLOWER, (leader) =>
+					[...job.peers.keys()].filter((index) => index !== leader && index !== FOLLOWER),
+				),
+		}),
+		scenario("wrong-seed", [[FOLLOWER]], {
+			script: (job, _, dealer) => dealer.shareWrongSeed(job, FOLLOWER),
 		}),
 	],
 };

@@ -5,6 +5,7 @@ import { signStatement } from "../../../../protocols/aggregation/wire/statements
 import { stepSlot } from "../../../../protocols/training/certified.ts";
 import type { RoundResult, TrainingJobOptions } from "../../../../protocols/training/index.ts";
 import type { Envelope } from "../../../../testnet/simulate/machines.ts";
+import { CorruptDealer } from "../../../protocols/training/corruptDealer.ts";
 import {
 	contributionOf,
 	type JobSimulation,
@@ -25,7 +26,9 @@ export interface Setting {
 	readonly job?: JobSimulationOptions;
 	readonly options?: Partial<TrainingJobOptions>;
 	/** Sets up the scenario's crashes and losses. */
-	readonly script?: (job: JobSimulation, cheaters: readonly number[]) => void;
+	readonly script?: (job: JobSimulation, cheaters: readonly number[], dealer: CorruptDealer) => void;
+	/** Set if the script makes an honest member fail, so that cheaters can deny an honest leader its quorum. */
+	readonly hasHonestFailure?: boolean;
 	/** Honest members that an honest coordinator's sum may lack; none by default. */
 	readonly mayLack?: readonly number[];
 }
@@ -35,11 +38,12 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 	const sums = new Map<string, Uint32Array>();
 	/** What cheaters added to a masked vector, by `round coordinate`. */
 	const shifts = new Map<string, Set<number>>();
+	const dealer = new CorruptDealer();
 	const watched = new WatchedJob(
 		{
 			rounds: 2,
 			...setting.job,
-			configure: (options) => ({ ...options, ...setting.options }),
+			configure: (options) => dealer.configure({ ...options, ...setting.options }),
 			execute: (index, task) =>
 				void (task.kind === "apply" && sums.set(`${index} ${task.round}`, task.sum.slice())),
 		},
@@ -50,7 +54,7 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 	const honest = [...job.peers.keys()].filter((index) => !cheaters.includes(index));
 	const keys = job.keys.filter((_, index) => cheaters.includes(index));
 	const isDone = (index: number) => job.running.includes(index) && job.job(index).done;
-	setting.script?.(job, cheaters);
+	setting.script?.(job, cheaters, dealer);
 	const simulation = networkView(job.simulation, unwrap, wrap);
 	// This hook sees a message before the sweep does, and `noteShifts` sees what travels instead.
 	let latest: Envelope<Viewed> | undefined;
@@ -106,7 +110,11 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 				return allowed.some((shift) => (expected + shift) % 2 ** options.modulusBits === value);
 			});
 		},
-		violations: () => [...watched.violations, ...omissions(job, honest, setting.mayLack ?? [])],
+		violations: () => [
+			...watched.violations,
+			...omissions(job, honest, setting.mayLack ?? []),
+			...(setting.hasHonestFailure ? [] : replacements(job, honest)),
+		],
 	};
 }
 
@@ -127,6 +135,20 @@ function shiftsOf(
 		const by = (value + 2 ** bits - (before[at] as number)) % 2 ** bits;
 		return by === 0 ? [] : [[`${message.round} ${slice * SLICE_LENGTH + at}`, by]];
 	});
+}
+
+/** Only an invalid share can get an honest leader replaced, and only once. */
+function replacements(job: JobSimulation, honest: readonly number[]): string[] {
+	const witness = honest[0] as number;
+	const leaders = job.outputs(witness, "coordinator");
+	const replaced = job.outputs(witness, "round").filter(({ content: { round, attempt } }) => {
+		const first = leaders.find((one) => one.round === round)?.coordinator;
+		return attempt > 0 && honest.some((index) => job.peer(index) === first);
+	});
+	const hadBadShare = honest.some((index) => job.faultCodes(index).includes("aggregation.bad_share"));
+	return replaced
+		.slice(hadBadShare ? 1 : 0)
+		.map(({ content }) => `the honest leader of round ${content.round} was replaced`);
 }
 
 /** Cheaters that do not coordinate cannot push an honest member out of a sum. */
