@@ -19,7 +19,7 @@ import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
 import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions } from "./options.ts";
 import type { Relays } from "./relays/relays.ts";
-import { transports } from "./transports/transports.ts";
+import { TCP_IDLE_MS, transports } from "./transports/transports.ts";
 import type { FederationNames } from "./wire/names.ts";
 
 const MiB = 1024 * 1024;
@@ -54,8 +54,9 @@ export function multiplexer(): ReturnType<typeof yamux> {
 		// The initial window stays at its default: it is never advertised, so mixed
 		// settings break links (peerbit #1100). Keep-alive feeds the window's growth.
 		enableKeepAlive: true,
-		// Links have pings of their own (link.ts).
-		keepAliveInterval: 300_000,
+		// A link's own pings (link.ts) use one connection. A second one to the same peer may carry the gossip
+		// streams, and if it idled out, mending them would cut the link and its transfers.
+		keepAliveInterval: TCP_IDLE_MS / 2,
 		streamOptions: {
 			maxStreamWindowSize: 8 * MiB,
 			// At least twice the window, or a paused stream is reset (measured at 8 MiB).

@@ -22,7 +22,7 @@ import { requestWebSocket } from "./webSocket.ts";
 import { WebSocketListener } from "./webSocketListener.ts";
 
 /** The limit that libp2p's listener applies at the other end. */
-const TCP_IDLE_MS = 120_000;
+export const TCP_IDLE_MS = 120_000;
 
 interface TransportSettings {
 	/** The default uses no proxy and no private authority. */

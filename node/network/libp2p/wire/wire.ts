@@ -4,7 +4,9 @@ import { FrameCutter } from "./frames.ts";
 
 /** Smaller slices only cost CPU: 6.5 s/GB at 16 KiB, 2.4 s/GB at 4 MiB (measured). */
 export const SLICE_BYTES = 4 * 1024 * 1024;
-/** The stream fails if the remote does not accept a write for this long. */
+/** Small writes gather up to this size without waiting, so that answers leave together when the connection has room. */
+const GATHERED_BYTES = 64 * 1024;
+/** The stream fails if none of its waiting bytes leave for this long. */
 const STALL_MS = 30_000;
 
 /**
@@ -14,10 +16,15 @@ const STALL_MS = 30_000;
  * every later wait returns immediately and the buffer grows without bound. This function waits for the
  * `drain` and `idle` events and then checks the buffer, because a drain may leave part of an earlier slice
  * behind.
+ *
+ * `writableNeedsDrain` is set on all streams of a full connection, and another stream's payload can keep it set
+ * for minutes. So an empty stream waits for one drain at most, which gives the others their turn.
  */
 function waitDrain(stream: Stream, signal?: AbortSignal): Promise<void> {
 	return new Promise((resolve, reject) => {
+		let isFinished = false;
 		const finish = (error?: unknown): void => {
+			isFinished = true;
 			clearTimeout(stall);
 			stream.removeEventListener("drain", onDrain);
 			stream.removeEventListener("idle", onDrain);
@@ -26,12 +33,17 @@ function waitDrain(stream: Stream, signal?: AbortSignal): Promise<void> {
 			if (error === undefined) resolve();
 			else reject(error);
 		};
+		let waitingBytes = stream.writeBufferLength;
 		const clear = (): boolean => !stream.writableNeedsDrain && stream.writeBufferLength === 0;
 		// The stream's own drain listener sends the rest in a microtask, so check afterward.
-		const onDrain = (): void => {
+		const onDrain = ({ type }: Event): void => {
+			const hasYielded = type === "drain" && stream.writeBufferLength === 0;
 			setImmediate(() => {
+				if (isFinished) return;
 				if (stream.status !== "open") onClose();
-				else if (clear()) finish();
+				else if (hasYielded || clear()) finish();
+				else if (stream.writeBufferLength < waitingBytes) stall.refresh();
+				waitingBytes = stream.writeBufferLength;
 			});
 		};
 		const onClose = (): void => finish(new Error("the stream closed while data was waiting to be sent"));
@@ -108,9 +120,9 @@ export class Wire {
 			for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
 				signal?.throwIfAborted();
 				// send() throws synchronously on a closed stream; here that rejects the turn.
-				if (!this.stream.send(bytes.subarray(at, at + SLICE_BYTES))) {
-					await waitDrain(this.stream, signal);
-				}
+				if (this.stream.send(bytes.subarray(at, at + SLICE_BYTES))) continue;
+				const isGathered = Math.max(bytes.length, this.stream.writeBufferLength) <= GATHERED_BYTES;
+				if (!isGathered || this.stream.status !== "open") await waitDrain(this.stream, signal);
 			}
 		});
 		this.#writing = turn.catch(() => {});
@@ -123,7 +135,12 @@ export class Wire {
 
 	async close(): Promise<void> {
 		await this.#writing;
-		await this.stream.close({ signal: AbortSignal.timeout(2_000) }).catch((error) => this.abort(error));
+		try {
+			if (this.stream.writeBufferLength > 0) await waitDrain(this.stream);
+			await this.stream.close({ signal: AbortSignal.timeout(2_000) });
+		} catch (error) {
+			this.abort(error as Error);
+		}
 	}
 
 	#take(chunk: Uint8Array): void {
