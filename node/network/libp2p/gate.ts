@@ -12,6 +12,7 @@ import type { Conduct } from "./limits/conduct.ts";
 import type { TrafficMeter } from "./limits/traffic.ts";
 import type { PeerClass } from "./options.ts";
 import type { Relays } from "./relays/relays.ts";
+import { TCP_IDLE_MS } from "./transports/transports.ts";
 
 /** The part of libp2p's registrar that the gate wraps. */
 interface Registrar {
@@ -35,6 +36,7 @@ export class Gate {
 	readonly #maxStrangers: number;
 	readonly #open: ReadonlySet<string>;
 	readonly #isLinked: (peer: PeerId) => boolean;
+	readonly #connections: () => readonly Connection[];
 	readonly #strangers = new Map<PeerId, number>();
 	readonly #waiting = new Map<PeerId, { topology: Topology; connection: Connection }[]>();
 
@@ -46,6 +48,7 @@ export class Gate {
 		maxStrangers: number;
 		open: readonly string[];
 		isLinked: (peer: PeerId) => boolean;
+		connections: () => readonly Connection[];
 	}) {
 		this.#classify = deps.classify;
 		this.#conduct = deps.conduct;
@@ -54,6 +57,7 @@ export class Gate {
 		this.#maxStrangers = deps.maxStrangers;
 		this.#open = new Set(deps.open);
 		this.#isLinked = deps.isLinked;
+		this.#connections = deps.connections;
 	}
 
 	/** In Node, libp2p's default gater allows everything. */
@@ -97,7 +101,7 @@ export class Gate {
 	strangers(): number {
 		let count = 0;
 		for (const [peer, connections] of this.#strangers) {
-			if (this.#classify(peer) !== "member" && !this.#relays.carries(peer)) count += connections;
+			if (this.#takesSlot(peer)) count += connections;
 		}
 		return count;
 	}
@@ -160,6 +164,24 @@ export class Gate {
 	#refuses(peer: PeerId, inbound: boolean): boolean {
 		if (this.#conduct.banned(peer)) return true;
 		// Only inbound connections count, because a node without a charter sees every peer as a stranger.
-		return inbound && this.#classify(peer) !== "member" && this.strangers() >= this.#maxStrangers;
+		if (!inbound || this.#classify(peer) === "member" || this.strangers() < this.#maxStrangers) return false;
+		return !this.#makeRoom();
+	}
+
+	#takesSlot(peer: PeerId): boolean {
+		return this.#classify(peer) !== "member" && !this.#relays.carries(peer);
+	}
+
+	/** Keep-alive pings hold unused connections open, so these would otherwise shut out candidates for good. */
+	#makeRoom(): boolean {
+		const unused = this.#connections().find(
+			({ status, streams, timeline, remotePeer }) =>
+				status === "open" &&
+				streams.length === 0 &&
+				Date.now() - timeline.open >= TCP_IDLE_MS &&
+				this.#takesSlot(remotePeer.toString()),
+		);
+		unused?.abort(new Error("a newcomer needs the slot of this unused connection"));
+		return unused !== undefined;
 	}
 }

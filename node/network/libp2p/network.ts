@@ -152,6 +152,7 @@ export class Libp2pNetwork implements Network {
 			traffic: this.#traffic,
 			relays: this.relays,
 			maxStrangers: limits.maxStrangers,
+			connections: () => this.#node?.getConnections() ?? [],
 			open: [...open, names.control, names.payload],
 			isLinked: (peer) => this.#links.has(peer),
 		});

@@ -1,6 +1,6 @@
 import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { encodeHello, type Hello } from "../../../node/network/libp2p/links/hello.ts";
 import {
@@ -8,6 +8,7 @@ import {
 	encodeOffer,
 	readAnswer,
 } from "../../../node/network/libp2p/payloads/payloadFormat.ts";
+import { TCP_IDLE_MS } from "../../../node/network/libp2p/transports/transports.ts";
 import { encodeFrame, FRAME } from "../../../node/network/libp2p/wire/frames.ts";
 import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
 import { Wire } from "../../../node/network/libp2p/wire/wire.ts";
@@ -195,6 +196,27 @@ it("limits the connections of strangers", async () => {
 		await rogue.dial(multiaddr(a.addresses()[0] as string)).catch(() => {});
 	}
 	await until(() => rogues.filter((rogue) => rogue.getConnections().length > 0).length === 2, "two are left");
+});
+
+it("gives the slot of an old, unused connection of a stranger to a newcomer", async () => {
+	const a = await startNode("a", new TestMembership(["a"]), { limits: { maxStrangers: 2 } });
+	const [busy, idle, newcomer] = await Promise.all([startRogue("m"), startRogue("n"), startRogue("o")]);
+	const address = multiaddr(a.addresses()[0] as string);
+	const stream = await rogueStream(busy, a, names.kad);
+	const unused = await idle.dial(address);
+	await until(() => a.status().strangers === 2, "the slots are taken");
+	vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + TCP_IDLE_MS, shouldAdvanceTime: true });
+	onTestFinished(() => void vi.useRealTimers());
+	await vi.waitFor(
+		async () => {
+			await newcomer.dial(address);
+			expect(unused.status).not.toBe("open");
+		},
+		{ timeout: 5_000 },
+	);
+	await until(() => a.status().strangers === 2, "the newcomer is connected");
+	expect(newcomer.getConnections()).toHaveLength(1);
+	expect(stream.status).toBe("open");
 });
 
 it("accepts more simultaneous connections from one address than libp2p's five per second", async () => {
