@@ -1,6 +1,5 @@
 /** Sustained training among five organizations at default settings, behind emulated links and on loopback. */
 import type { JsonObject } from "../../../node/api/common.ts";
-import { largeJob } from "../../daemons/large.ts";
 import { roundLimit, SITES } from "../limits.ts";
 import type { Links } from "../links.ts";
 import type { TrainingSetting } from "../node/training.ts";
@@ -11,16 +10,13 @@ import type { Comparison, Conditions } from "./comparison.ts";
 import { FLARE_POLL_SECONDS, readJobFile, shareJob } from "./federatedJobs.ts";
 import { roundsOf, type Schedule, watchSteadyRounds } from "./steadyRounds.ts";
 
-const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 100 };
+export const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 100 };
 
 const DATA = "digits-8x8";
 /** The round trips of a secure round in which all members are present. */
 const ROUND_TRIPS = { plain: 2, validated: 3 };
-const LARGE_PARAMETERS = { full: 25_000_000, short: 2_000_000 };
 /** Flower's rounds are long and each starts new processes, so more of them would not warm anything up. */
 const FLOWER: Schedule = { warmUp: 0, timed: 1, stretched: 0 };
-/** A job's first round sets up keys, and is not steady. */
-const LARGE: Schedule = { warmUp: 1, timed: 1, stretched: 0 };
 const TIMEOUT_MS = 900_000;
 
 export const distant: Comparison = {
@@ -67,34 +63,6 @@ export const loopback: Comparison = {
 	},
 };
 
-export const transfer: Comparison = {
-	needs: [],
-	links: LINKS,
-	async measure({ runner, isShort }) {
-		const parameters = LARGE_PARAMETERS[isShort ? "short" : "full"];
-		// Without noise the ring has 32 bits. With noise it may have fewer, and the limit would be lower.
-		const spec = { ...largeJob(parameters, roundsOf(LARGE), 0), robustness: { mode: "none" } };
-		const setting = { data: spec.data.set, spec: spec as unknown as JsonObject, isLarge: true };
-		const measured = await measureOurs(runner, "transfer", setting, LARGE, LINKS);
-		// In an all-reduce, each site sends and receives 2 (n - 1) / n vectors.
-		const limit = (((2 * (SITES - 1)) / SITES) * 32 * parameters) / (LINKS.megabitsPerSecond * 1e6);
-		// No all-reduce needs fewer bytes, so some of them would have passed outside the timed round.
-		const isPartial = measured.figures.busiestLinkSeconds! < limit;
-		const ours = isPartial
-			? { ...measured, figures: {}, failure: "part of the transfer was not timed" }
-			: measured;
-		const row = (part: string, figure: string) => {
-			const work = `Round of ${parameters / 1e6} million parameters, ${part}`;
-			return { work, unit: "s", figure, ours, peers: [], limit };
-		};
-		return [
-			row("transfer", "transferSeconds"),
-			row("bytes on the busiest link at its full rate", "busiestLinkSeconds"),
-			row("with computing", "seconds"),
-		];
-	},
-};
-
 function scheduleOf({ isShort, rounds }: Conditions, links?: Links): Schedule {
 	const schedule = isShort
 		? { warmUp: 3, timed: 10, stretched: 5 }
@@ -118,7 +86,7 @@ async function smallJob(schedule: Schedule, keys: JsonObject = {}) {
 	};
 }
 
-function measureOurs(
+export function measureOurs(
 	runner: Runner,
 	work: string,
 	job: Omit<TrainingSetting, "rounds" | "isDistant">,
