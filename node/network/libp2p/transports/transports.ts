@@ -19,7 +19,7 @@ import type { ServerCertificate } from "../../../outbound/serverCertificate.ts";
 import { type Endpoint, endpointOf, targetOf } from "./endpoint.ts";
 import { StreamConnection } from "./streamConnection.ts";
 import { requestWebSocket } from "./webSocket.ts";
-import { WebSocketListener } from "./webSocketListener.ts";
+import { SocketListener } from "./socketListener.ts";
 
 /** The limit that libp2p's listener applies at the other end. */
 export const TCP_IDLE_MS = 120_000;
@@ -94,6 +94,6 @@ class ConnectorTransport implements Transport {
 
 	createListener({ upgrader }: CreateListenerOptions): Listener {
 		const { certificate, maxConnections } = this.#settings;
-		return new WebSocketListener({ upgrader, certificate, maxConnections, log: this.#log });
+		return new SocketListener({ upgrader, certificate, maxConnections, log: this.#log });
 	}
 }

@@ -28,7 +28,7 @@ interface ListenerParts {
 	readonly maxConnections: number;
 }
 
-export class WebSocketListener extends TypedEventEmitter<ListenerEvents> implements Listener {
+export class SocketListener extends TypedEventEmitter<ListenerEvents> implements Listener {
 	readonly #parts: ListenerParts;
 	readonly #server: Server = createServer({ pauseOnConnect: true, noDelay: true, keepAlive: true });
 	/** It only parses requests. `#server` owns the port. */
