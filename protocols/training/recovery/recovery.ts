@@ -20,7 +20,7 @@ interface Rounds {
 
 interface RecoveryParts {
 	readonly membership: Membership;
-	readonly chain: Pick<CheckpointChain, "head" | "replaced" | "done">;
+	readonly chain: Pick<CheckpointChain, "head" | "certified" | "replaced" | "done">;
 	readonly catchUp: CatchUp;
 	readonly rounds: Rounds;
 }
@@ -29,6 +29,8 @@ export class Recovery {
 	readonly #parts: RecoveryParts;
 	#lastPollMs = Number.NEGATIVE_INFINITY;
 	#polls = 0;
+	/** The round after the last certified one, at the previous poll. */
+	#polledRound: number | undefined;
 
 	constructor(parts: RecoveryParts) {
 		this.#parts = parts;
@@ -101,6 +103,9 @@ export class Recovery {
 		const lacksGeneration = chain.head.generation >= membership.count;
 		const holder = membership.takeInformed() ?? (lacksGeneration ? partner : undefined);
 		if (holder !== undefined) out.output({ kind: "generation_wanted", holder });
-		if (partner !== undefined && !chain.done) catchUp.sendStatus(out, partner, true);
+		// A node whose rounds are being certified is not stuck, and a peer that is stuck asks by itself.
+		const isAdvancing = chain.certified.round > (this.#polledRound ?? Infinity);
+		this.#polledRound = chain.certified.round;
+		if (partner !== undefined && !chain.done && !isAdvancing) catchUp.sendStatus(out, partner, true);
 	}
 }
