@@ -323,17 +323,19 @@ export class JobProgress {
 		this.#diverged.progressed(job.jobId);
 		// Stated at the job's delta, like its mechanism executions.
 		const epsilonSpent = await budgets.spentBy(job.spec.data.set, job.jobId, promise);
+		const view: RoundView = roundViewOf(finished, epsilonSpent);
+		// The next round's charge waits for these records, so they share their writes. The journal keeps the release
+		// first, and a restart completes the others.
 		await Promise.all([
 			entries.released(job, finished, epsilonSpent),
 			isEvaluation
 				? keeping.executed(job, { ...finished, seconds: usage.seconds }, finished.payment)
 				: keeping.round(job, finished),
+			history.put(job.jobId, view),
+			onRound(job, finished),
 		]);
-		const view: RoundView = roundViewOf(finished, epsilonSpent);
-		await history.put(job.jobId, view);
 		if (!isEvaluation) this.#measure(finished);
 		if (usage.coordinator === self.peer) this.#announceRound(job.jobId, round, round + 1 >= rounds);
-		await onRound(job, finished);
 		const { cpuSeconds } = usage;
 		const data = { ...view, outcome, stateHash: toHex(stateHash), cpuSeconds, rounds };
 		this.#publish(job, isEvaluation ? evaluatedEvent(view) : { type: "job.round", data });
