@@ -20,7 +20,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { multiplexer, pingService, privateKeyOf } from "../network/libp2p/config.ts";
 import { listenError } from "../network/libp2p/discovery/addresses.ts";
 import type { NetworkLog } from "../network/libp2p/options.ts";
-import { transports } from "../network/libp2p/transports/transports.ts";
+import { transport } from "../network/libp2p/transports/transports.ts";
 import { federationNames } from "../network/libp2p/wire/names.ts";
 import type { ServerCertificate } from "../outbound/serverCertificate.ts";
 
@@ -111,7 +111,7 @@ async function createRelayNode(options: RelayOptions, limits: typeof DEFAULT_LIM
 		start: false,
 		privateKey: privateKeyOf(options.identitySeed),
 		addresses: { listen: [...options.listen], announce: [...(options.announce ?? [])] },
-		transports: transports({ certificate: options.certificate, maxConnections }),
+		transports: [transport({ certificate: options.certificate, maxConnections })],
 		connectionEncrypters: [noise({ prologueBytes: prologue })],
 		streamMuxers: [multiplexer()],
 		connectionGater: {

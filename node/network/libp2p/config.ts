@@ -19,7 +19,7 @@ import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
 import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions } from "./options.ts";
 import type { Relays } from "./relays/relays.ts";
-import { TCP_IDLE_MS, transports } from "./transports/transports.ts";
+import { TCP_IDLE_MS, transport } from "./transports/transports.ts";
 import type { FederationNames } from "./wire/names.ts";
 
 const MiB = 1024 * 1024;
@@ -94,10 +94,7 @@ export async function createNode(
 			announceFilter: (own) =>
 				[...new Set([...own.map(String), ...relays.circuitsTo(self)])].map((text) => multiaddr(text)),
 		},
-		transports: [
-			...transports({ ...options, maxConnections: limits.maxConnections + 32 }),
-			relays.transport(),
-		],
+		transports: [transport({ ...options, maxConnections: limits.maxConnections + 32 }), relays.transport()],
 		// Noise only, with no plaintext fallback on any transport.
 		connectionEncrypters: [noise({ prologueBytes: names.prologue })],
 		streamMuxers: [multiplexer()],

@@ -1,4 +1,4 @@
-/** Accepts WebSockets, with or without TLS. Each TLS connection gets the certificate that is current when it arrives. */
+/** Accepts plain TCP or WebSockets. Each TLS connection gets the certificate that is current when it arrives. */
 import { once, setMaxListeners } from "node:events";
 import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
@@ -21,11 +21,15 @@ import { webSocketAcceptor } from "./webSocket.ts";
 /** The time for TLS and the HTTP upgrade together, so that idle sockets cannot hold every slot. */
 const OPENING_MS = 10_000;
 
+const SUFFIXES = { tcp: "", ws: "/ws", wss: "/tls/ws" };
+
 interface ListenerParts {
 	readonly upgrader: Upgrader;
 	readonly log: Logger;
 	readonly certificate: ServerCertificate | undefined;
 	readonly maxConnections: number;
+	/** A plain TCP connection is closed after this long without traffic. */
+	readonly idleMs: number;
 }
 
 export class SocketListener extends TypedEventEmitter<ListenerEvents> implements Listener {
@@ -47,7 +51,7 @@ export class SocketListener extends TypedEventEmitter<ListenerEvents> implements
 		setMaxListeners(0, this.#closing.signal);
 		this.#http.on(
 			"upgrade",
-			webSocketAcceptor((stream, { socket }) => void this.#upgrade(stream, socket)),
+			webSocketAcceptor((stream, { socket }) => void this.#upgrade(stream, socket, SUFFIXES.ws)),
 		);
 	}
 
@@ -56,10 +60,13 @@ export class SocketListener extends TypedEventEmitter<ListenerEvents> implements
 		const { kind, host, port, family } = endpointOf(address) as Endpoint;
 		const certificate = kind === "wss" ? this.#parts.certificate : undefined;
 		if (kind === "wss" && certificate === undefined) throw noCertificate(`${address}`);
-		this.#server.on("connection", (socket) => void this.#accept(socket, certificate));
+		this.#server.on("connection", (socket) => {
+			this.#sockets.add(socket.on("error", () => {}).once("close", () => this.#sockets.delete(socket)));
+			void (kind === "tcp" ? this.#acceptTcp(socket) : this.#acceptWebSocket(socket, certificate));
+		});
 		await once(this.#server.listen({ host, port, ipv6Only: family === 6 }), "listening");
 		this.#server.on("error", (error) => this.#parts.log.error("could not accept a connection - %e", error));
-		this.#listening = { address, suffix: kind === "wss" ? "/tls/ws" : "/ws" };
+		this.#listening = { address, suffix: SUFFIXES[kind] };
 		this.safeDispatchEvent("listening");
 	}
 
@@ -81,13 +88,14 @@ export class SocketListener extends TypedEventEmitter<ListenerEvents> implements
 		this.safeDispatchEvent("close");
 	}
 
-	async #accept(plain: Socket, certificate: ServerCertificate | undefined): Promise<void> {
+	#acceptTcp(socket: Socket): Promise<void> {
+		socket.setTimeout(this.#parts.idleMs, () => socket.destroy());
+		return this.#upgrade(socket.resume(), socket, SUFFIXES.tcp);
+	}
+
+	async #acceptWebSocket(plain: Socket, certificate: ServerCertificate | undefined): Promise<void> {
 		const deadline = setTimeout(() => plain.destroy(), OPENING_MS);
-		this.#sockets.add(plain.on("error", () => {}));
-		plain.once("close", () => {
-			clearTimeout(deadline);
-			this.#sockets.delete(plain);
-		});
+		plain.once("close", () => clearTimeout(deadline));
 		const secureContext = await certificate?.context();
 		if (plain.destroyed) return;
 		const socket = secureContext ? new TLSSocket(plain, { isServer: true, secureContext }) : plain;
@@ -96,14 +104,14 @@ export class SocketListener extends TypedEventEmitter<ListenerEvents> implements
 		socket.resume();
 	}
 
-	async #upgrade(stream: Duplex, socket: Socket): Promise<void> {
+	async #upgrade(stream: Duplex, socket: Socket, suffix: string): Promise<void> {
 		const { upgrader, log } = this.#parts;
 		const { remoteAddress, remotePort } = socket;
 		clearTimeout(this.#deadlines.get(socket));
 		stream.on("error", () => {});
 		try {
 			// This throws if the socket has already closed.
-			const remoteAddr = ipPortToMultiaddr(remoteAddress ?? "", remotePort ?? 0).encapsulate("/ws");
+			const remoteAddr = ipPortToMultiaddr(remoteAddress ?? "", remotePort ?? 0).encapsulate(suffix);
 			const connection = new StreamConnection(stream, { remoteAddr, direction: "inbound", log });
 			await upgrader.upgradeInbound(connection, { signal: this.#closing.signal });
 		} catch (error) {

@@ -1,5 +1,4 @@
 /** Presents a Node.js byte stream to libp2p as a raw connection. */
-import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { finished } from "node:stream/promises";
 import type { AbortOptions } from "@libp2p/interface";
@@ -23,9 +22,9 @@ export class StreamConnection extends AbstractMultiaddrConnection {
 	}
 
 	sendData(data: Iterable<Uint8Array>): SendResult {
-		// libp2p writes every header and window update on its own, twice over inside a relay's circuit. A WebSocket
-		// sends what one tick has written as one message.
-		if (!(this.#stream instanceof Socket) && this.#stream.writableCorked === 0) {
+		// libp2p writes every header and window update on its own, twice over inside a relay's circuit. What one
+		// tick has written leaves in one system call, or as one WebSocket message.
+		if (this.#stream.writableCorked === 0) {
 			this.#stream.cork();
 			process.nextTick(() => this.#stream.uncork());
 		}
@@ -47,6 +46,8 @@ export class StreamConnection extends AbstractMultiaddrConnection {
 	}
 
 	sendReset(): void {
+		// The last write may tell the peer why.
+		this.#stream.uncork();
 		this.#stream.destroy();
 	}
 

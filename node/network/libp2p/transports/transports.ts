@@ -1,6 +1,6 @@
 /**
- * The transports for TCP and WebSockets. libp2p's own cannot dial through a proxy or trust a private authority, so
- * every dial goes through the node's connector. The library only accepts TCP connections.
+ * The transport for TCP and WebSockets. libp2p's own cannot dial through a proxy or trust a private authority, so
+ * every dial goes through the node's connector. Their TCP connections also send each short message in three packets.
  */
 import {
 	type ComponentLogger,
@@ -12,16 +12,15 @@ import {
 	type Transport,
 	transportSymbol,
 } from "@libp2p/interface";
-import { type TCPComponents, tcp } from "@libp2p/tcp";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import { Connector } from "../../../outbound/connector.ts";
 import type { ServerCertificate } from "../../../outbound/serverCertificate.ts";
 import { type Endpoint, endpointOf, targetOf } from "./endpoint.ts";
+import { SocketListener } from "./socketListener.ts";
 import { StreamConnection } from "./streamConnection.ts";
 import { requestWebSocket } from "./webSocket.ts";
-import { SocketListener } from "./socketListener.ts";
 
-/** The limit that libp2p's listener applies at the other end. */
+/** A TCP connection is closed after this long without traffic, as by libp2p's own listener. */
 export const TCP_IDLE_MS = 120_000;
 
 interface TransportSettings {
@@ -32,23 +31,10 @@ interface TransportSettings {
 	readonly maxConnections: number;
 }
 
-export function transports(settings: TransportSettings): ((components: TCPComponents) => Transport)[] {
-	return [
-		({ logger }) => new ConnectorTransport(settings, logger),
-		(components) => listeningOnly(tcp({ maxConnections: settings.maxConnections, backlog: 64 })(components)),
-	];
-}
-
-/** The library would dial addresses that the connector does not accept, such as a Unix socket that a peer announces. */
-function listeningOnly(library: Transport): Transport {
-	return {
-		[transportSymbol]: true,
-		[Symbol.toStringTag]: library[Symbol.toStringTag],
-		dialFilter: () => [],
-		dial: () => Promise.reject(new Error("This transport only listens.")),
-		listenFilter: (addresses) => library.listenFilter(addresses),
-		createListener: (options) => library.createListener(options),
-	};
+export function transport(
+	settings: TransportSettings,
+): (components: { logger: ComponentLogger }) => Transport {
+	return ({ logger }) => new ConnectorTransport(settings, logger);
 }
 
 class ConnectorTransport implements Transport {
@@ -70,7 +56,7 @@ class ConnectorTransport implements Transport {
 	}
 
 	listenFilter(addresses: Multiaddr[]): Multiaddr[] {
-		return this.dialFilter(addresses).filter((address) => endpointOf(address)?.kind !== "tcp");
+		return this.dialFilter(addresses);
 	}
 
 	/** @throws OutboundError until the connection is open, and then the errors of libp2p's handshake */
@@ -94,6 +80,6 @@ class ConnectorTransport implements Transport {
 
 	createListener({ upgrader }: CreateListenerOptions): Listener {
 		const { certificate, maxConnections } = this.#settings;
-		return new SocketListener({ upgrader, certificate, maxConnections, log: this.#log });
+		return new SocketListener({ upgrader, certificate, maxConnections, idleMs: TCP_IDLE_MS, log: this.#log });
 	}
 }
