@@ -27,6 +27,7 @@ const INDIRECT = [
 	"every sum over the other participants, by subtracting one's own part. The disclosure guards test pooled counts only, so such a sum can cover a single organization or record",
 	"the values of a few records, if two analyses cover nearly the same ones, as when one of them drops a record with a missing value; and an organization's own totals, if only its records have some level. The disclosure guards test neither",
 	"for each sum, whether another participant's values exceeded its range, and from its repetitions the order of magnitude of the largest",
+	"for each sum in high precision, also the total of the participants' coarsely rounded and randomly blurred parts. Like the last digits of any total of rounded parts, it depends slightly on how the sum is split among the participants",
 ];
 
 type Numbered = readonly [index: number, spec: AnalysisSpec];
@@ -52,7 +53,7 @@ export function studyDisclosure({ privacy, analyses }: ResolvedStudyJob): Disclo
 			),
 			item(
 				"indirect",
-				"small counts, the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record",
+				"small counts, totals of coarsely rounded parts, the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record",
 				INDIRECT,
 			),
 			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },

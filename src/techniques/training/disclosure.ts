@@ -15,6 +15,7 @@ import {
 } from "../../jobs/commonDisclosures.ts";
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
+import type { EvaluationKeys } from "./evaluation/evaluationBudget.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
@@ -72,6 +73,20 @@ export function lossReports(privacy: StatedPrivacy, selection: SelectionChoice |
 	return [assuming(individual(privacy, "reported_loss", what), ONE_DRAW)];
 }
 
+/**
+ * Names the coarse totals of an exact final evaluation (evaluation/finalEvaluation.ts). With noise, epsilon covers them.
+ */
+export function finalTotals({
+	privacy,
+	training,
+}: {
+	readonly privacy: StatedPrivacy;
+	readonly training: EvaluationKeys;
+}): string {
+	if (privacy.mechanism !== "none" || training.finalEvaluationShare === undefined) return "";
+	return "; for the final model, also the totals of each participant's coarsely rounded sums, which depend on how the sums are split among the participants";
+}
+
 /** An item that is attributed to one organization, so that secure aggregation does not protect it. */
 function individual(privacy: StatedPrivacy, id: string, what: string, to = PARTICIPANTS): DisclosedItem {
 	return { id, what, to, protection: protectionOf(privacy), assumes: [] };
@@ -122,6 +137,9 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	const summed = summedOver(aggregation);
 	// Quantized jobs sum each metric in limbs, and the sums of the limbs reveal more than their total.
 	const figures = isExact && compression?.bits !== undefined ? `${summed} in pieces of a few bits` : summed;
+	// MPC opens the sums of the metrics' words without reducing them.
+	const carries =
+		isExact && robustness?.mode === "secret_sharing" ? "; and how often these sums carry beyond 32 bits" : "";
 	const isWeighted =
 		!weighsAlike(spec) || (robustness?.mode === "norm_bound" && robustness.largestWeight !== undefined);
 	const ownCount = isExact ? OWN_COUNT : "";
@@ -135,7 +153,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 			: [
 					aggregated(
 						"held_out_metrics",
-						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}`,
+						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec)}${carries}`,
 						privacy,
 					),
 				]),

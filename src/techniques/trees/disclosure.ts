@@ -9,10 +9,16 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../../jobs/disclosure.ts";
-import { lossReports } from "../training/disclosure.ts";
+import { finalTotals, lossReports } from "../training/disclosure.ts";
 import { DECLARED_CAP, type ResolvedTreeJob } from "./job/treeJob.ts";
 
-export function treesDisclosure({ data, privacy, aggregation, selection }: ResolvedTreeJob): Disclosure {
+export function treesDisclosure({
+	data,
+	privacy,
+	aggregation,
+	selection,
+	training,
+}: ResolvedTreeJob): Disclosure {
 	const summed = summedOver(aggregation);
 	const isExact = privacy.mechanism === "none";
 	const onePerson =
@@ -25,7 +31,7 @@ export function treesDisclosure({ data, privacy, aggregation, selection }: Resol
 			aggregated("aggregate", `the global model and each round's histograms, ${summed}${singles}`, privacy),
 			aggregated(
 				"held_out_metrics",
-				`the loss, accuracy and number of held-out ${heldOut}, ${summed}${isExact ? OWN_COUNT : ""}`,
+				`the loss, accuracy and number of held-out ${heldOut}, ${summed}${isExact ? OWN_COUNT : ""}${finalTotals({ privacy, training })}`,
 				privacy,
 			),
 			...lossReports(privacy, selection),

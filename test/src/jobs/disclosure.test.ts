@@ -268,3 +268,17 @@ it("every job can be presented before it has an answer", () => {
 		expect(JSON.stringify(presented), spec.name).not.toMatch(/undefined|\[object/);
 	}
 });
+
+it("names the coarse totals of exact studies and exact final evaluations, and of no other job", () => {
+	const names = (spec: Specification) =>
+		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
+	const named = new Set<unknown>();
+	for (const stored of ALL) {
+		const spec = techniqueOf(stored).proposed?.(stored as never) ?? stored;
+		const hasTotals = spec.technique === "study" || JSON.stringify(spec).includes("finalEvaluationShare");
+		expect(names(spec), spec.name).toBe(hasTotals && traitsOf(spec).promise === undefined);
+		if (names(spec)) named.add(techniqueOf(spec));
+	}
+	// Studies, networks and trees.
+	expect(named.size).toBe(3);
+});
