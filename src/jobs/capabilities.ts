@@ -19,6 +19,7 @@ export const JOB_CAPABILITIES = {
 		what: "model.growth or a declared record cap",
 		avoid: "set privacy.mechanism and privacy.delta, and leave out model.growth and `declared`",
 	},
+	"large-test-sets": { what: "training.testRecordsPerSite", avoid: "leave out that key" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

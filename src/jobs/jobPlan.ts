@@ -19,6 +19,8 @@ export interface JobPlan {
 	footprintBytes(facts: FootprintFacts): number;
 	/** The size of the largest message that every participant must accept: an update, or the model. */
 	readonly messageBytes: number;
+	/** The most test records that one participant may have, or the final evaluation could wrap around its ring. */
+	readonly testRecordRoom?: number | undefined;
 	/** How the job reads a dataset that does not fit in memory. */
 	readonly passes: Passes;
 	/**

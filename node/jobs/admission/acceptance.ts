@@ -15,6 +15,7 @@ import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { refusalByMemory, requireMessageRoom } from "./resourceLimits.ts";
+import { oversizedTestSet } from "./testSetRoom.ts";
 
 /**
  * Returns this organization's answer to a job. Its own jobs need no further approval, unless a rule requires
@@ -27,7 +28,8 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	let plan: JobPlan;
 	try {
 		requireAmendedRules(input, input.currentCharter ?? charter);
-		const ownSize = declaredSize(spec, input.dataset(spec.data.set), input.self);
+		const dataset = input.dataset(spec.data.set);
+		const ownSize = declaredSize(spec, dataset, input.self);
 		const who = sizedFor(requireCharter(spec, charter), ownSize);
 		const refusal =
 			refusalByPolicy(spec, policy) ??
@@ -36,6 +38,8 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 		if (refusal !== undefined) return refusal;
 		plan = await input.plan(spec, who);
 		requireMessageRoom(plan, input.messageBytes);
+		const oversized = dataset && oversizedTestSet(spec, plan, dataset);
+		if (oversized !== undefined) return refuse(oversized.code, oversized.reason);
 		const tooLarge = refusalByMemory(input, plan, who);
 		if (tooLarge !== undefined) return tooLarge;
 	} catch (error) {

@@ -5,15 +5,18 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { unfitFor } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { withPublicSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { outgrown } from "./declaredSize.ts";
+import { oversizedTestSet } from "./testSetRoom.ts";
 
 interface AcceptedJob {
 	readonly spec: ResolvedSpecification;
 	readonly submitter: PeerId;
+	readonly plan: Pick<JobPlan, "testRecordRoom">;
 	readonly isOfOldRelease?: boolean;
 	readonly participation?: Participation;
 }
@@ -31,7 +34,9 @@ export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, 
 	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
 	const unfit =
 		mismatch === undefined
-			? (unfitFor(spec, own) ?? outgrown(spec, own, job.participation))
+			? (unfitFor(spec, own) ??
+				outgrown(spec, own, job.participation) ??
+				oversizedTestSet(spec, job.plan, own))
 			: { code: "policy.unit", reason: "its person column was added or removed" };
 	if (unfit === undefined) return;
 	throw new AlthingError(

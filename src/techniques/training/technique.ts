@@ -18,7 +18,7 @@ import { parameterCount } from "../../learning/model.ts";
 import type { ChargeView } from "../../privacy/budget/charges.ts";
 import { trainingDisclosure } from "./disclosure.ts";
 import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
-import { FINAL_RING, finalMechanism } from "./evaluation/finalEvaluation.ts";
+import { FINAL_RING, finalMechanism, testRecordRoom } from "./evaluation/finalEvaluation.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
@@ -65,6 +65,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			"automatic-optimizer": isAutomatic(spec),
 			"declared-batch": followsDeclaredSizes(spec),
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
+			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
 		}),
 	disclosure: trainingDisclosure,
 	present: (spec) => ({
@@ -174,6 +175,7 @@ function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPla
 		rounds: protocolRounds(spec.training),
 		hash: planHash(jobSpecHash(spec), plan, who),
 		planned: plan,
+		testRecordRoom: plan.final && testRecordRoom(spec.privacy, who, spec.training.testRecordsPerSite),
 		initialState: (jobId: string, seed: Uint8Array, start?: Float32Array) =>
 			encodeGlobalState(initialState(spec, plan, jobId, seed, start)),
 		charges: (facts) => trainingCharges(spec, plan, who, facts),

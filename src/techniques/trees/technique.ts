@@ -22,7 +22,7 @@ import {
 	protocolRounds,
 	withFinalEvaluation,
 } from "../training/evaluation/evaluationBudget.ts";
-import { FINAL_RING, finalMechanism } from "../training/evaluation/finalEvaluation.ts";
+import { FINAL_RING, finalMechanism, testRecordRoom } from "../training/evaluation/finalEvaluation.ts";
 import { contributorsOf } from "../training/selection/cohort.ts";
 import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
@@ -61,8 +61,11 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	schema: withUntunedTrees(treeJobSchema),
 	validated: validatedTreeJob,
 	proposed: withFinalEvaluation,
-	capabilities: ({ model, data }) =>
-		capabilitiesWhere({ "untuned-trees": "growth" in model || data.maximumRecordsPerSite === DECLARED_CAP }),
+	capabilities: ({ model, data, training }) =>
+		capabilitiesWhere({
+			"untuned-trees": "growth" in model || data.maximumRecordsPerSite === DECLARED_CAP,
+			"large-test-sets": training.testRecordsPerSite !== undefined,
+		}),
 	resolved(spec, own) {
 		const resolved = described(spec, own);
 		const { length } = largestStep(tableOf(resolved));
@@ -136,6 +139,7 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 			encodeCanonical({ ...hashedParticipation(who), ...plan } as never),
 		),
 		planned: plan,
+		testRecordRoom: plan.final && testRecordRoom(spec.privacy, who, spec.training.testRecordsPerSite),
 		initialState: (_, beacon) => encodeTreeState(initialTreeState(table, beacon)),
 		charges: (facts) => roundCharges(spec, plan, who, facts),
 		total: totalCharges(spec, plan),

@@ -22,6 +22,15 @@ export const finalEvaluationShare = z
 		`The share of the test set's privacy budget that evaluates the final model; ${DEFAULT_SHARE} by default. The rest pays for the learning curve, so 1 means no curve.`,
 	);
 
+export const testRecordsPerSite = z
+	.int()
+	.min(1)
+	.max(1e11)
+	.optional()
+	.describe(
+		"Makes room in the final evaluation for this many test records at each participant, by rounding its sums more coarsely. By default, the participants share room for 532 million equally.",
+	);
+
 /** The keys of `training` that decide when a job evaluates. */
 export interface EvaluationKeys {
 	readonly rounds: number;

@@ -7,7 +7,8 @@
  *
  * Nothing is clamped, so every record has the same weight however large its organization is. A sum may wrap around the
  * ring instead, which is post-processing. Each sum is therefore sent a second time on a coarse grid, which adds almost no
- * sensitivity and says how often the fine one wrapped.
+ * sensitivity and says how often the fine one wrapped. Nothing would show that a coarse sum wrapped, so a participant whose
+ * public size exceeds {@link testRecordRoom} refuses the job.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -28,7 +29,7 @@ const SUMS = 3;
 /** The vector is [ three fine sums | the same three on the coarse grid ]. */
 export const FINAL_RING = { length: 2 * SUMS, modulusBits: 32 } as const;
 const MODULUS = 2 ** FINAL_RING.modulusBits;
-/** Integer units per record. With {@link COARSE_STEP}, the coarse sums have room for 2^29 held-out records. */
+/** Integer units per record. */
 const FINEST_SCALE = 2 ** 10;
 /** Fine units per coarse unit. */
 const COARSE_STEP = 2 ** 8;
@@ -37,6 +38,8 @@ const COARSE_STEP = 2 ** 8;
  * the ring on the fine one.
  */
 const MAX_DEVIATION = MODULUS / 2 / COARSE_STEP / 16;
+/** In fine units. The rest of the ring's positive half holds 16 standard deviations of noise, and as much for rounding. */
+const MAX_TOTAL = (MODULUS / 2 - 32 * MAX_DEVIATION) * COARSE_STEP;
 /** The minimum standard deviation for a sum of discrete Gaussian shares (noiseShares.ts). */
 const MIN_SIGMA = 4;
 /**
@@ -66,21 +69,43 @@ function protectsOrganizations(privacy: Privacy): boolean {
 }
 
 /**
- * Plans the finest grid on which the noise fits the ring.
+ * Returns the most test records, or persons where those are protected, that each participant may add to the sums. It
+ * ignores a plan's spare room, so it never shrinks if a job starts with fewer participants than it was accepted for.
+ */
+export function testRecordRoom(privacy: Privacy, who: Participation, testRecordsPerSite?: number): number {
+	if (protectsOrganizations(privacy)) return Number.POSITIVE_INFINITY;
+	return testRecordsPerSite ?? roomAt(FINEST_SCALE, who);
+}
+
+function roomAt(scale: number, { participants }: Participation): number {
+	return Math.floor(MAX_TOTAL / scale / participants);
+}
+
+/**
+ * Plans the finest grid on which the records and the noise fit the ring.
  * @param noiseMultiplier 0 without privacy
  * @throws AlthingError `privacy.no_headroom`, `privacy.no_honest_noise`
  */
 export function planFinalEvaluation(
-	{ mechanism }: Privacy,
+	privacy: Privacy,
 	who: Participation,
 	noiseMultiplier: number,
+	testRecordsPerSite = 0,
 ): FinalEvaluationPlan {
+	const largest = roomAt(1, who);
+	const units = protectsOrganizations(privacy) ? 1 : testRecordsPerSite;
+	if (units > largest)
+		throw new AlthingError(
+			"privacy.no_headroom",
+			`The final evaluation has room for at most ${largest} test records at each of ${who.participants} participants. Lower training.testRecordsPerSite.`,
+		);
 	const { participants, minimumSurvivors, cohorts = 1 } = who;
 	const counts =
-		mechanism === "site_gaussian"
+		privacy.mechanism === "site_gaussian"
 			? { minimumSurvivors: 1, knownShares: 0, maximumContributors: 1 }
 			: { minimumSurvivors, knownShares: knownShares(who), maximumContributors: participants };
 	for (let scale = FINEST_SCALE; scale >= 1; scale /= 2) {
+		if (units > roomAt(scale, who)) continue;
 		const [fine, coarse] = [reachAt(scale), reachAt(scale / COARSE_STEP)];
 		const reach = Math.sqrt(fine * fine + coarse * coarse);
 		if (noiseMultiplier === 0) return { scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0 };

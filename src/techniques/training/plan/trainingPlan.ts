@@ -147,10 +147,10 @@ export const METRICS = 3;
 export function plannedEvaluations(
 	{ evaluations }: PlanOutline,
 	{ hasCurve, finalMultiplier }: EvaluationBudget,
-	privacy: ResolvedJobSpec["privacy"],
+	{ privacy, training }: Pick<ResolvedJobSpec, "privacy" | "training">,
 	who: Participation,
 ): Pick<TrainingPlan, "evaluations" | "final"> {
 	if (finalMultiplier === undefined) return { evaluations };
-	const final = planFinalEvaluation(privacy, who, finalMultiplier);
+	const final = planFinalEvaluation(privacy, who, finalMultiplier, training.testRecordsPerSite);
 	return { evaluations: hasCurve ? evaluations : 0, final };
 }

@@ -22,7 +22,7 @@ import {
 import { recordCap } from "../../../jobs/keys/recordCap.ts";
 import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../jobs/participation.ts";
-import { finalEvaluationShare } from "../../training/evaluation/evaluationBudget.ts";
+import { finalEvaluationShare, testRecordsPerSite } from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
@@ -212,6 +212,7 @@ export const treeJobSchema = z.strictObject({
 					"The number of rounds between points of the learning curve. The final model is evaluated separately.",
 				),
 			finalEvaluationShare,
+			testRecordsPerSite,
 		})
 		.prefault({}),
 	privacy: privacySchema,

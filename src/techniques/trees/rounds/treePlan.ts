@@ -95,7 +95,9 @@ export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
 	const plan = {
 		step: planPart(spec, who, largestStep(tableOf(spec)), sampled, ofStep),
 		evaluation: planPart(spec, who, figures, records, even * curveFactor),
-		...(finalMultiplier !== undefined && { final: planFinalEvaluation(spec.privacy, who, finalMultiplier) }),
+		...(finalMultiplier !== undefined && {
+			final: planFinalEvaluation(spec.privacy, who, finalMultiplier, spec.training.testRecordsPerSite),
+		}),
 		coordinateBound: Math.floor(ROOM / who.participants),
 		report,
 	};

@@ -80,7 +80,7 @@ export function planLocalNoise(
 		metricSigma: sigmaAt(metricUnit),
 		metricUnit,
 	};
-	const evaluations = plannedEvaluations(outline, budget, privacy, who);
+	const evaluations = plannedEvaluations(outline, budget, spec, who);
 	return { ...plan, ...evaluations, noise: [noise], noiseMultiplier, withinUnit: 0, localSteps };
 }
 

@@ -108,7 +108,7 @@ export function planSharedNoise(
 	});
 	return {
 		...plan,
-		...plannedEvaluations(outline, budget, privacy, who),
+		...plannedEvaluations(outline, budget, { privacy, training }, who),
 		encoding,
 		noise,
 		noiseMultiplier: noise[0]!.noiseMultiplier,

@@ -44,7 +44,7 @@ export function planWithoutNoise(
 	const budget = divideEvaluationBudget(spec.training.finalEvaluationShare, [0]);
 	return {
 		...withLocalEncoding(outline, spec, who, fineGrid),
-		...plannedEvaluations(outline, budget, spec.privacy, who),
+		...plannedEvaluations(outline, budget, spec, who),
 		noise: [noise],
 		noiseMultiplier: 0,
 		withinUnit: 0,

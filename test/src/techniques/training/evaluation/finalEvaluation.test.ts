@@ -7,6 +7,7 @@ import {
 	finalContribution,
 	finalMetrics,
 	planFinalEvaluation,
+	testRecordRoom,
 } from "../../../../../src/techniques/training/evaluation/finalEvaluation.ts";
 import {
 	LOSS_BOUND,
@@ -29,8 +30,13 @@ function held(examples: number, accuracy: number, loss = 0.6): Evaluation {
 }
 
 /** Evaluates again and again, with fresh seeded noise. */
-function evaluator(privacy: typeof SHARED | typeof NONE, who: Participation, multiplier: number) {
-	const plan = planFinalEvaluation(privacy, who, multiplier);
+function evaluator(
+	privacy: typeof SHARED | typeof NONE,
+	who: Participation,
+	multiplier: number,
+	records?: number,
+) {
+	const plan = planFinalEvaluation(privacy, who, multiplier, records);
 	const words = seededWordsForTests(1);
 	return (sites: readonly Evaluation[], largestError?: number): RoundMetrics => {
 		const sum = sites
@@ -112,6 +118,34 @@ describe("the vector", () => {
 		const sites = [held(30_000_000, 0.9), held(10_000_000, 0.5), held(0, 0)];
 		expect(evaluator(NONE, THREE, 0)(sites)).toEqual({ accuracy: 0.8, loss: expect.closeTo(0.6, 6) });
 		expect(evaluator(SHARED, THREE, 50)(sites).accuracy).toBeCloseTo(0.8, 4);
+	});
+
+	it.each([undefined, 355_117_738, 11_363_767_637, 90_910_141_098])(
+		"is right when every participant fills its room (testRecordsPerSite %s)",
+		(records) => {
+			for (const [privacy, multiplier] of [
+				[NONE, 0],
+				[SHARED, 50],
+			] as const) {
+				const room = testRecordRoom(privacy, THREE, records);
+				expect(room).toBeGreaterThanOrEqual(records ?? 532e6 / 3);
+				const evaluate = evaluator(privacy, THREE, multiplier, records);
+				const at = (examples: number) => evaluate(new Array(3).fill(held(examples, 0.999, LOSS_BOUND)));
+				expect(at(room)).toMatchObject({
+					accuracy: expect.closeTo(0.999, 5),
+					loss: expect.closeTo(LOSS_BOUND, 4),
+				});
+				expect(at(1.01 * room).accuracy).toBeUndefined();
+			}
+		},
+	);
+
+	it("cannot be planned for more records than its coarsest grid holds", () => {
+		const who = { ...THREE, participants: 64 };
+		expect(planFinalEvaluation(NONE, who, 0, 8_522_825_728).scale).toBe(1);
+		expect(() => planFinalEvaluation(NONE, who, 0, 8_522_825_729)).toThrow(
+			/Lower training.testRecordsPerSite/,
+		);
 	});
 
 	it("weighs every organization alike where those are protected", () => {
