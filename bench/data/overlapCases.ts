@@ -152,10 +152,10 @@ export async function compareTables(
 	const key = Uint8Array.from({ length: 32 }, () => 256 * random());
 	const sketch = stored(sketchOf(key, earlier));
 	let rereads = 0;
-	const [overlaps = false] = await overlapping(key, sketchOf(key, added), [sketch], async (visit) => {
+	const [relation] = await overlapping(key, sketchOf(key, added), [sketch], async (visit) => {
 		const { layout, raw } = asSource(added);
 		rereads++;
 		visit({ rows: rowsOf(added), raw, columns: [], labels: new Float64Array(0) }, layout);
 	});
-	return { overlaps, rereads };
+	return { overlaps: relation === "overlaps", rereads };
 }

@@ -43,7 +43,7 @@ export const registeredSchema = z.strictObject({
 	account: z.string().optional(),
 	/** The overlapping dataset whose account this dataset joined. Absent for an exact copy of the original. */
 	overlaps: z.string().optional(),
-	/** The datasets that this one could not be compared with when it got a new account. */
+	/** The datasets that this one could not be compared with conclusively when it got a new account. */
 	uncompared: z.array(z.string()).optional(),
 	/** Set if the operator chose the account with `--budget-of`. */
 	budgetChosen: z.literal(true).optional(),

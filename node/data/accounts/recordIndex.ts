@@ -24,7 +24,7 @@ export interface RecordIndexOptions {
 export interface Found {
 	/** One for each account. */
 	readonly matches: readonly Match[];
-	/** Datasets with which the new one could not be compared. */
+	/** Datasets with which the new one could not be compared, or from which it may have grown. */
 	readonly uncompared: readonly string[];
 }
 
@@ -84,6 +84,11 @@ export class RecordIndex {
 		};
 		for (const other of opaque) if (hasSameSource(other, added)) note(other.name, accountOf(other));
 		for (const { dataset, account } of await this.withSamePersons(sketch)) note(dataset, account);
+		const atSource = registered().filter((other) => hasSameSource(other, added));
+		const doubts = [...opaque, ...atSource].map((other) => ({
+			dataset: other.name,
+			account: accountOf(other),
+		}));
 		const batch: (Match & { readonly sketch: Sketch })[] = [];
 		const compareBatch = async () => {
 			const compared = batch.splice(0);
@@ -94,7 +99,12 @@ export class RecordIndex {
 				earlier: compared.map((one) => one.sketch),
 				set: isHeld ? undefined : sourceOf(added),
 			});
-			for (const [i, { dataset, account }] of compared.entries()) if (found[i]) note(dataset, account);
+			for (const [i, { dataset, account }] of compared.entries()) {
+				if (found[i] === "distinct") continue;
+				// A source that still has all its earlier rows has grown, however common they are.
+				if (found[i] === "overlaps" || atSource.some(({ name }) => name === dataset)) note(dataset, account);
+				else doubts.push({ dataset, account });
+			}
 		};
 		for await (const { content, fingerprint, ...earlier } of this.#sketches.all()) {
 			const { dataset, account } = earlier;
@@ -106,8 +116,8 @@ export class RecordIndex {
 		for (const other of registered())
 			if (!matches.has(accountOf(other)) && (await this.#isResaved(other, added)))
 				note(other.name, accountOf(other));
-		const uncompared = opaque.filter((other) => !matches.has(accountOf(other))).map(({ name }) => name);
-		return { matches: [...matches.values()], uncompared };
+		const uncompared = doubts.filter(({ account }) => !matches.has(account)).map(({ dataset }) => dataset);
+		return { matches: [...matches.values()], uncompared: [...new Set(uncompared)] };
 	}
 
 	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
@@ -230,6 +240,7 @@ function recordsOf(dataset: RegisteredDataset): SketchedRecords {
 function hasSameSource(one: RegisteredDataset, other: RegisteredDataset): boolean {
 	const tableOf = (dataset: RegisteredDataset) => {
 		const location = locationOf(dataset);
+		if (location?.kind === "csv") return location.format?.sheet?.name;
 		return location?.kind === "postgres" ? `${location.schema}.${location.table}` : undefined;
 	};
 	return one.path === other.path && tableOf(one) === tableOf(other);

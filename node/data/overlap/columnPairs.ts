@@ -73,7 +73,7 @@ export function informative(profiles: readonly ColumnProfile[]): number {
 	return profiles.filter(({ shares, isCounter }) => shares.length > 1 && !isCounter).length;
 }
 
-function pairedBy(earlier: Sketch, added: Sketch, trait: "name" | "place"): Pair[] {
+export function pairedBy(earlier: Sketch, added: Sketch, trait: "name" | "place"): Pair[] {
 	const indices = new Map(added.columns.map((column, index) => [column[trait], index]));
 	return earlier.columns.flatMap((column, a) => {
 		const b = indices.get(column[trait]);

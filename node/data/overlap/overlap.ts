@@ -6,6 +6,7 @@ import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
 import { containment, countsAgree } from "./evidence.ts";
+import { growthTest } from "./growth.ts";
 import { keyReader, Projection } from "./projection.ts";
 import { DIGEST_RANGE, rowHash, type Sketch, type SourceLayout, Tokenizer } from "./sketch.ts";
 
@@ -16,21 +17,24 @@ const MIN_EXPECTED_MATCHES = 100;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
 
+/** `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance. */
+export type Relation = "overlaps" | "contains" | "distinct";
+
 /** Reads all rows of the added table again. */
 export type Reread = (visit: (chunk: ColumnChunk, layout: SourceLayout) => void) => Promise<void>;
 
 /**
  * @param key the node's secret 32-byte key, with which all sketches were made
- * @param reread called at most once: if large tables have similar but not identical columns, their samples are
- *   independent and too small to meet, so the added table's rows are looked up in the earlier samples
- * @returns for each earlier table, whether the added one overlaps it
+ * @param reread called at most once: if large tables differ in their columns or much in size, their samples are
+ *   too small to meet, so the added table's rows are looked up in the earlier samples
+ * @returns the added table's relation to each earlier one
  */
 export async function overlapping(
 	key: Uint8Array,
 	added: Sketch,
 	earlier: readonly Sketch[],
 	reread?: Reread,
-): Promise<boolean[]> {
+): Promise<Relation[]> {
 	const hash = rowHash(key);
 	const screens: { readonly index: number; readonly screen: Screen }[] = [];
 	const found = earlier.map((sketch, index) => {
@@ -42,17 +46,24 @@ export async function overlapping(
 			if (comparison.needsPass) screens.push({ index, screen: comparison.screen() });
 		return false;
 	});
-	if (screens.length === 0 || reread === undefined) return found;
+	const growth = earlier.map((sketch, index) => (found[index] ? undefined : growthTest(hash, sketch, added)));
+	const relations = () =>
+		found.map((overlaps, index) => (overlaps ? "overlaps" : growth[index]?.passes ? "contains" : "distinct"));
+	const readers = [
+		...screens.map(({ screen }) => screen),
+		...growth.flatMap((test) => (test?.needsPass ? [test] : [])),
+	];
+	if (readers.length === 0 || reread === undefined) return relations();
 	let tokenizer: Tokenizer | undefined;
 	await reread(({ raw = [], rows }, layout) => {
 		tokenizer ??= new Tokenizer(key, layout, raw.length);
 		for (let row = 0; row < rows; row++) {
 			const tokens = tokenizer.tokens(raw, row);
-			for (const { screen } of screens) screen.add(tokens);
+			for (const reader of readers) reader.add(tokens);
 		}
 	});
 	for (const { index, screen } of screens) found[index] ||= screen.overlap() >= MIN_OVERLAP;
-	return found;
+	return relations();
 }
 
 /** Looks up every row of the added table in the sample of an earlier one. */
@@ -82,8 +93,14 @@ class Comparison {
 
 	get needsPass(): boolean {
 		const [earlier, added] = [this.#earlier, this.#added];
+		// Of a table that has grown much, few of the earlier rows are still in the sample.
+		if (this.#isCoordinated)
+			return (
+				2 * rateOf(added) < rateOf(earlier) &&
+				MIN_OVERLAP * this.#smallerRows * rateOf(added) < MIN_EXPECTED_MATCHES
+			);
 		const expected = MIN_OVERLAP * this.#smallerRows * rateOf(earlier) * rateOf(added);
-		return !this.#isCoordinated && rateOf(added) < 1 && expected < MIN_EXPECTED_MATCHES;
+		return rateOf(added) < 1 && expected < MIN_EXPECTED_MATCHES;
 	}
 
 	/** Estimated fraction of the smaller table's records that are in both. */

@@ -17,6 +17,7 @@ import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
+import type { Relation } from "../overlap/overlap.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
@@ -112,7 +113,7 @@ export interface Surveyed {
 
 export type StreamResult =
 	| { readonly kind: "surveyed"; readonly surveyed: Surveyed }
-	| { readonly kind: "overlap"; readonly found: readonly boolean[] }
+	| { readonly kind: "overlap"; readonly found: readonly Relation[] }
 	| { readonly kind: "collected"; readonly parts: SplitDataset }
 	| { readonly kind: "records"; readonly records: CodedRecords }
 	| { readonly kind: "round"; readonly round: StreamedRound }

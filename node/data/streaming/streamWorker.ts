@@ -12,6 +12,7 @@ import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localD
 import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
+import type { Relation } from "../overlap/overlap.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { openWithSplit, readingWithSplit, withCohortSizes } from "./cohortSet.ts";
@@ -102,7 +103,7 @@ async function compare({
 	added,
 	earlier,
 	set,
-}: Extract<StreamTask, { kind: "overlap" }>): Promise<boolean[]> {
+}: Extract<StreamTask, { kind: "overlap" }>): Promise<Relation[]> {
 	const { overlapping } = await import("../overlap/overlap.ts");
 	if (set === undefined) return overlapping(key, added, earlier);
 	return overlapping(key, added, earlier, (visit) => {

@@ -15,6 +15,7 @@ import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/k
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
+import type { Relation } from "../overlap/overlap.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type {
 	RegisteredStream,
@@ -103,10 +104,10 @@ export class DataStreams {
 		return answer(await this.#once({ kind: "survey", set }), "surveyed").surveyed;
 	}
 
-	/** For each earlier sketch, whether the added dataset overlaps it. @throws AlthingError `data.*` */
+	/** The added dataset's relation to each earlier sketch. @throws AlthingError `data.*` */
 	async overlapping(
 		task: Omit<Extract<StreamTask, { kind: "overlap" }>, "kind">,
-	): Promise<readonly boolean[]> {
+	): Promise<readonly Relation[]> {
 		return answer(await this.#once({ kind: "overlap", ...task }), "overlap").found;
 	}
 

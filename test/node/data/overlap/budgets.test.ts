@@ -527,3 +527,61 @@ it("lets the operator join an account after the warning that records could not b
 		code: "data.several_budgets",
 	});
 });
+
+const measured = (): Row => ({ x: Math.floor(4e6 * random()) / 1e4, ill: random() < 0.5 });
+const answers = (): Row => ({ smoker: random() < 0.3, ill: random() < 0.5 });
+
+it.each([
+	[300, 30_000],
+	[30, 100_000],
+])(
+	"shares the budget of %i records that grew to %i under another name and path",
+	{ tags: "slow" },
+	async (before, after) => {
+		const rows = Array.from({ length: after }, () => ({ ...measured(), y: measured().x! }));
+		await add(
+			"unrelated",
+			Array.from({ length: before }, () => ({ ...measured(), y: measured().x! })),
+		);
+		await add("january", rows.slice(0, before));
+		await datasets.remove({ name: "january" });
+		await add("february", rows.toReversed());
+		expect(accountOf("february")).toBe("january");
+	},
+);
+
+it.each([
+	["common rows", answers, 300, 30_000],
+	["five rows", measured, 5, 20_000],
+])(
+	"shares the budget of a file of %s that grew in place",
+	{ tags: "slow" },
+	async (_, draw, before, after) => {
+		const rows = Array.from({ length: after }, draw);
+		const { path } = await add("january", rows.slice(0, before), { accept: true });
+		await add("february", rows, { path: await csv(rows, path) });
+		expect(accountOf("february")).toBe("january");
+	},
+);
+
+it("warns of a new budget if a file may have grown, also with a new column and after an erasure", {
+	tags: "slow",
+}, async () => {
+	const rows = Array.from({ length: 20_000 }, answers);
+	await add("january", rows.slice(0, 300));
+	await erase("january");
+	expect((await add("smaller", rows.slice(300, 400))).warnings).toBeUndefined();
+	const grown = rows.map((row) => ({ ...measured(), ...row }));
+	expect((await add("february", grown)).warnings).toEqual([
+		expect.stringMatching(/january.*may have grown.*new privacy budget/),
+	]);
+	await add("march", grown, { budgetOf: "january", reason: "it has grown" });
+	expect(["february", "march"].map(accountOf)).toEqual(["february", "january"]);
+});
+
+it("warns of a new budget for other records at a known path", { tags: "slow" }, async () => {
+	const { path } = await add("first", A);
+	const { warnings } = await add("second", B, { path: await csv(B, path) });
+	expect(warnings).toEqual([expect.stringMatching(/first.*may have grown/)]);
+	expect(accountOf("second")).toBe("second");
+});
