@@ -20,7 +20,7 @@ import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
 import { otherUnitError, requiredUnit, requireSame } from "./requirements.ts";
 
-/** The number of consecutive failed rounds after which an operator must intervene. */
+/** The number of consecutive failures after which an operator must intervene. */
 const MAX_FAILURES = 3;
 /** How long a failed process gets to print its error. */
 const LAST_WORDS_MS = 10_000;
@@ -77,7 +77,7 @@ export class AttachedJobs {
 	readonly #models = new Map<string, () => void>();
 	/** The jobs for which each attachment passed the clipping test. Another job may clip differently. */
 	readonly #checked = new WeakMap<Attached, Set<string>>();
-	/** By job: the number of consecutive rounds in which the process failed. */
+	/** By job: the number of consecutive tasks in which the process failed. */
 	readonly #failures = new Map<string, number>();
 	/** Jobs whose failing records have already been logged. */
 	readonly #withFailedRecords = new Set<string>();
@@ -171,6 +171,11 @@ export class AttachedJobs {
 		if ((this.#failures.get(job.jobId) ?? 0) >= MAX_FAILURES) throw keepsFailing(name);
 		this.#attachments.of(name).beginRound(job.jobId, job.round);
 		await this.#attachments.forRound(name, job, onAway);
+	}
+
+	/** See {@link Attachments.nextAttachment}. */
+	nextAttachment(name: string): Promise<void> {
+		return this.#attachments.nextAttachment(name);
 	}
 
 	/**
@@ -308,7 +313,7 @@ export class AttachedJobs {
 		this.#options.log.warn(
 			{ err: error, trainer: name, jobId },
 			sitsOut
-				? "the trainer failed, so this organization skips the round"
+				? "the trainer failed, so this organization skips the round unless the round needs it"
 				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged",
 		);
 		// A hung or exiting process would look alive, so stop it. The next round restarts it.
@@ -318,6 +323,6 @@ export class AttachedJobs {
 }
 
 function keepsFailing(name: string): AlthingError {
-	const message = `trainer ${name} has failed in ${MAX_FAILURES} rounds in a row; check its output and the node's log, then run \`althing job resume\``;
+	const message = `trainer ${name} has failed ${MAX_FAILURES} times in a row; check its output and the node's log, then run \`althing job resume\``;
 	return new AlthingError("trainer.keeps_failing", message, { trainer: name });
 }

@@ -63,6 +63,7 @@ export class Attachments implements TrainerRequests {
 	readonly #onAttached: () => void;
 	readonly #attachments = new Map<string, Attachment>();
 	readonly #processes = new Map<string, TrainerProcess>();
+	readonly #arrivals = new Map<string, PromiseWithResolvers<void>>();
 	/** Each process's initial parameters, kept until it works on a job, and their hashes. */
 	readonly #parameters = new WeakMap<Attached, Float32Array>();
 	readonly #starts = new WeakMap<Attached, string>();
@@ -130,6 +131,13 @@ export class Attachments implements TrainerRequests {
 			onAway?.();
 			return await this.of(name).forRound(jobId, round);
 		}
+	}
+
+	/** Resolves when a process next attaches, even if one is attached now or the trainer is approved anew. */
+	nextAttachment(name: string): Promise<void> {
+		const arrival = this.#arrivals.get(name) ?? Promise.withResolvers<void>();
+		this.#arrivals.set(name, arrival);
+		return arrival.promise;
 	}
 
 	/**
@@ -237,6 +245,8 @@ export class Attachments implements TrainerRequests {
 		const attached = { session, layout, base, formerBase, records, jobs, clipsLayers, unclipped };
 		this.#parameters.set(attached, parameters);
 		this.of(name).attach(attached);
+		this.#arrivals.get(name)?.resolve();
+		this.#arrivals.delete(name);
 		this.#onAttached();
 		return session;
 	}

@@ -203,6 +203,8 @@ export interface TrainingJobOptions extends JobParticipants {
 	 * later generations, selection, buffered rounds and cohort trees.
 	 */
 	readonly fixedSet?: boolean | undefined;
+	/** Whether training that failed with this error is repeated when an iteration of its round fails. By default none is. */
+	readonly isTransient?: ((error: Error) => boolean) | undefined;
 	/** The number of rounds after which the coordinator rotates. */
 	readonly roundsPerEpoch: number;
 	readonly phaseTimeoutMs: number;

@@ -3,6 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
+import { NO_ANSWER } from "../../../src/techniques/training/local/attachedTrainer.ts";
 
 /**
  * Errors that end a job of any technique: divergence, exceeded resource limits, and a lost state that
@@ -36,6 +37,27 @@ export function isOwnFailure({ code }: AlthingError, spec: ResolvedSpecification
  */
 export function endsJobHere(code: string): boolean {
 	return ["workers.memory", "training.diverged", "trainer.keeps_failing"].includes(code);
+}
+
+/** The trainer is gone, or came back with other code, records or weights. */
+const UNTIL_RESTARTED = [
+	NO_ANSWER,
+	"trainer.away",
+	"trainer.cannot_start",
+	"trainer.changed",
+	"trainer.other_base",
+	"trainer.other_layout",
+	"trainer.other_unit",
+	"trainer.no_layers",
+	"data.changed",
+];
+
+/**
+ * Whether a failed contribution may succeed once its trainer is back. A failed clipping test is not among these: it
+ * must not be repeated until it passes.
+ */
+export function isTransient(error: unknown): error is AlthingError {
+	return error instanceof AlthingError && UNTIL_RESTARTED.includes(error.code);
 }
 
 /** The number of phases within which the others finish a round without this node, if they can. */

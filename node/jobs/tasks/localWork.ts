@@ -274,6 +274,15 @@ export class LocalWork {
 		return datasets.streams.overKeys(datasets.source(job.spec.data.set, this.#schemaOf(job)), pass);
 	}
 
+	/**
+	 * Resolves when the job's trainer next attaches. Undefined if no trainer holds its records.
+	 * @throws AlthingError `job.no_data`
+	 */
+	nextAttachment(job: Pick<ChargedJob, "spec">): Promise<void> | undefined {
+		const held = this.#held(job);
+		return held && this.#options.datasets.attachedJobs.nextAttachment(held.trainer);
+	}
+
 	/** Returns the directory for a job's working files, which are deleted when it ends. */
 	directoryOf(jobId: string): string {
 		return join(this.#options.resultsDirectory, ".under-way", jobId);

@@ -146,6 +146,7 @@ export class RoundLifecycle {
 				return;
 			case "skipped":
 				out.output({ kind: "retry", round: number, attempt: output.iteration, reason: output.reason });
+				if (isCurrent) this.input.skipped(out);
 				return;
 			case "input_wanted":
 				if (isCurrent) this.input.wanted(out, output.iteration, nowMs);

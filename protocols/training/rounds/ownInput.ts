@@ -10,16 +10,18 @@ import { Preparation } from "./preparation.ts";
 type Relay = (out: Collector, round: number, effects: RoundEffects, nowMs: number) => void;
 
 export class OwnInput {
-	readonly #options: Pick<TrainingJobOptions, "self" | "fixedSet">;
+	readonly #options: Pick<TrainingJobOptions, "self" | "fixedSet" | "isTransient">;
 	readonly #chain: Pick<CheckpointChain, "head" | "hasInputs">;
 	readonly #rounds: Pick<OpenRounds, "get">;
 	readonly #relay: Relay;
 	readonly #contribution = new Contribution();
 	/** Only in buffered rounds. */
 	readonly #preparation: Preparation | undefined;
+	/** Whether training has failed in this round for a reason that may have passed. */
+	#mayRetry = false;
 
 	constructor(
-		options: Pick<TrainingJobOptions, "self" | "fixedSet" | "buffer">,
+		options: Pick<TrainingJobOptions, "self" | "fixedSet" | "buffer" | "isTransient">,
 		chain: Pick<CheckpointChain, "head" | "hasInputs">,
 		rounds: Pick<OpenRounds, "get">,
 		relay: Relay,
@@ -35,6 +37,7 @@ export class OwnInput {
 	begin(out: Collector, { rules, sum }: Round, nowMs: number): void {
 		const { head } = this.#chain;
 		const { peer } = this.#options.self;
+		this.#mayRetry = false;
 		if (this.#preparation !== undefined) {
 			this.#contribution.begin(head, undefined);
 			this.#preparation.begin(out, head, rules.buffer?.oldestVersion(peer) ?? 0);
@@ -55,11 +58,22 @@ export class OwnInput {
 		this.#reportAbsence(out, nowMs);
 	}
 
+	/**
+	 * An iteration has failed, so the round may need this node. Training that failed gave no vector, and the next one is
+	 * charged like any other.
+	 */
+	skipped(out: Collector): void {
+		if (!this.#mayRetry || !this.#chain.hasInputs) return;
+		this.#mayRetry = false;
+		if (this.#preparation === undefined) this.#contribution.rejoin();
+		else this.#preparation.ensure(out);
+	}
+
 	/** A training or charge task of the current round has finished. @param iteration the one that a charge was for */
 	completed(out: Collector, result: TrainingTaskResult | Error, iteration: number, nowMs: number): void {
 		if (result instanceof Error) {
 			this.#preparation?.spend();
-			this.#contribution.withdraw(out, result);
+			this.#withdraw(out, result);
 			this.#reportAbsence(out, nowMs);
 			return;
 		}
@@ -73,7 +87,7 @@ export class OwnInput {
 		if (!this.#chain.hasInputs) return;
 		if (result instanceof Error) {
 			this.#preparation?.failed();
-			this.#contribution.withdraw(out, result);
+			this.#withdraw(out, result);
 		} else if (this.#preparation?.prepared(out, version) === true) this.#offer(out, nowMs);
 	}
 
@@ -81,6 +95,11 @@ export class OwnInput {
 	absent(out: Collector, nowMs: number): void {
 		this.#contribution.absent();
 		this.#reportAbsence(out, nowMs);
+	}
+
+	#withdraw(out: Collector, error: Error): void {
+		this.#mayRetry = this.#options.isTransient?.(error) ?? false;
+		this.#contribution.withdraw(out, error);
 	}
 
 	/** Buffered rounds: offers the update that is ready, if any. */

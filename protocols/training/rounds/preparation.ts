@@ -39,7 +39,7 @@ export class Preparation {
 		this.#newest = { version: round, state };
 		if (this.#handedOver || this.#tooStale(this.#ready)) this.#ready = undefined;
 		this.#handedOver = false;
-		if (this.#ready === undefined && this.#running === undefined) this.#start(out);
+		this.ensure(out);
 	}
 
 	/**
@@ -60,6 +60,11 @@ export class Preparation {
 	/** Records that training failed. The next round retries. */
 	failed(): void {
 		this.#running = undefined;
+	}
+
+	/** Starts training, unless an update is in progress or was made. */
+	ensure(out: Collector): void {
+		if (this.#ready === undefined && this.#running === undefined) this.#start(out);
 	}
 
 	/** Marks the update as used: it was sent to this round's sum, or lost on the way. */

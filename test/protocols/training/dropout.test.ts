@@ -1,4 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { AlthingError } from "../../../crypto/error.ts";
+import { isTransient } from "../../../node/jobs/runs/failures.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** A non-coordinator's messages, one for each phase of an aggregation. */
@@ -85,5 +87,49 @@ describe("a participant out of budget", () => {
 			expect(job.outputs(index, "retry").length).toBeGreaterThan(0);
 			expect(job.sent.has(`${index}/reveal`)).toBe(false);
 		}
+	});
+});
+
+describe.each([
+	["synchronous", undefined],
+	["buffered", { capacity: 5, maximumStaleness: 1 }],
+])("a participant whose training fails twice in a %s round", (_, buffer) => {
+	function run(code: string, minimumSurvivors: number) {
+		let tries = 0;
+		const job = new JobSimulation({
+			members: 5,
+			rounds: 1,
+			minimumSurvivors,
+			configure: (options) => ({
+				...options,
+				isTransient,
+				...(buffer && { buffer: { ...buffer, capacity: minimumSurvivors } }),
+			}),
+			execute: (index, { kind }) => {
+				if (index === 1 && (kind === "contribute" || kind === "prepare") && ++tries <= 2)
+					throw new AlthingError(code, "failed");
+				return undefined;
+			},
+		});
+		job.run(120_000);
+		return { job, tries };
+	}
+
+	test("rejoins it if the round needs it", () => {
+		const { job, tries } = run("trainer.no_answer", 5);
+		expect(job.check()[0]?.survivors).toHaveLength(5);
+		expect(tries).toBe(3);
+	});
+
+	test("does not train again if the others finish it", () => {
+		const { job, tries } = run("trainer.no_answer", 4);
+		expect(job.check()[0]?.survivors).toHaveLength(4);
+		expect(tries).toBe(1);
+	});
+
+	test("stays out after a failed clipping test", { tags: "slow" }, () => {
+		const { job, tries } = run("trainer.not_clipped", 5);
+		expect(job.check({ done: false })).toEqual([]);
+		expect(tries).toBe(1);
 	});
 });

@@ -2,6 +2,8 @@
  * Executes the tasks of training under MPC: runs the party in a dedicated thread, trains locally and charges
  * the budget.
  */
+
+import { hasCode } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import {
 	type MpcTaskResult,
@@ -10,6 +12,7 @@ import {
 	roundsIn,
 } from "../../../../protocols/mpc/index.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
+import { NO_ANSWER } from "../../../../src/techniques/training/local/attachedTrainer.ts";
 import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import type { WorkerPool } from "../../../workers/workerPool.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
@@ -148,7 +151,13 @@ export class SharedTrainingWork {
 		state: Uint8Array,
 	): Promise<Contribution> {
 		const task = { kind: "contribute", round, generation: 0, state } as const;
-		const made = await this.#training.execute({ ...job, plan: job.whole }, progress, task);
+		const made = await this.#training
+			.execute({ ...job, plan: job.whole }, progress, task)
+			.catch((error: unknown) => {
+				if (!hasCode(error, NO_ANSWER)) throw error;
+			});
+		// The computation needs every party. The next try waits for the trainer, or ends the job if it keeps failing.
+		if (made === undefined) return await this.#contribute(job, progress, round, state);
 		const { vector, publicPart } = made as Extract<typeof made, { kind: "contribution" }>;
 		const attempt = this.#site.charges.attempts(job.jobId, round);
 		await this.#site.charges.charge({ ...job, plan: job.whole }, round, attempt);

@@ -1,4 +1,5 @@
 /** Configures the training protocol's state machine for a started job. */
+
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
 import { type Charter, charterHash, corruptionOf } from "../../../../protocols/federation/index.ts";
@@ -10,6 +11,7 @@ import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { cohortTreeOf } from "../../admission/cohortTree.ts";
 import { patientTiming, selectionFor } from "../../admission/selection.ts";
+import { isTransient } from "../failures.ts";
 import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
 
 /** A global state of at least this size is kept on disk only, and read for each use. */
@@ -63,6 +65,7 @@ export function machineOf(
 		tree: cohortTreeOf(spec, charter, participants.length),
 		rounds: plan.rounds,
 		fixedSet: traitsOf(spec).fixedSet,
+		isTransient,
 		roundsPerEpoch: buffered ? BUFFERED_ROUNDS_PER_EPOCH : ROUNDS_PER_EPOCH,
 		phaseTimeoutMs: spec.aggregation.phaseTimeoutMs,
 		contributionTimeoutMs: contributionMsOf(spec.aggregation),
