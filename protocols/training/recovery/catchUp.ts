@@ -6,6 +6,7 @@ import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Electorate, QuorumRule } from "../../decision/index.ts";
+import { ReplyQuota } from "../../replyQuota.ts";
 import { type CertifiedResult, isCertifiedResult, type JobName } from "../certified.ts";
 import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
@@ -15,6 +16,7 @@ import { type RoundResult, resultHash } from "../result.ts";
 import { STATE_PART_BYTES } from "../stateParts.ts";
 import type { StateOffer } from "./partTransfer.ts";
 import { StateFetch } from "./stateFetch.ts";
+import { Vouching, type Wanted } from "./vouching.ts";
 
 /** The interval between repeated requests. */
 export const ASK_MS = 1000;
@@ -56,8 +58,8 @@ export class CatchUp {
 	readonly fetch = new StateFetch(() => this.#electorate.corruption);
 	readonly #job: JobMembers;
 	readonly #standing: () => Standing;
-	/** The last reported position of each other participant. */
-	readonly #others = new Map<PeerId, { readonly round: number; readonly from: Uint8Array }>();
+	readonly #vouching = new Vouching();
+	readonly #quota = new ReplyQuota();
 	/** The latest result that is proven certified, with the round that starts from it. */
 	#proven: Proven | undefined;
 	#asked = 0;
@@ -80,13 +82,13 @@ export class CatchUp {
 		{ round, from, asks }: Extract<TrainingMessage, { kind: "status" }>,
 	): void {
 		const { certified, proof, head } = this.#standing();
-		this.#others.set(peer, { round, from });
+		this.#vouching.report(peer, { round, from });
 		const { last } = certified;
 		// The peer may have computed this result already, in which case the proof certifies it.
 		if (last !== undefined && proof !== undefined && round <= certified.round && asks)
 			out.send(peer, { kind: "certified", result: { content: last, proof } });
 		if (asks) this.sendStatus(out, peer, round > head.round);
-		this.ask(out);
+		this.#ask(out);
 	}
 
 	get #electorate(): Electorate {
@@ -94,28 +96,25 @@ export class CatchUp {
 	}
 
 	/** The result that this node needs in order to continue, and the peers that have it. */
-	get #wanted(): { readonly hash: Uint8Array; readonly holders: readonly PeerId[] } | undefined {
+	get #wanted(): Wanted | undefined {
 		const { head, certified } = this.#standing();
 		const { members, corruption } = this.#electorate;
 		const everybody = members.filter((peer) => peer !== this.#job.self);
 		const proven = this.#proven;
 		if (proven !== undefined && proven.round > certified.round && !equalBytes(proven.hash, head.previous))
 			return { hash: proven.hash, holders: everybody };
-		const votes = new Map<string, PeerId[]>();
-		for (const [peer, { round, from }] of this.#others) {
-			// A node that unmasked the last sum itself ignores claims that it was lost.
-			const isDoubtful = round === head.round && head.last?.outcome !== "released";
-			const further = round > head.round || (isDoubtful && !equalBytes(from, head.previous));
-			if (further) votes.set(toHex(from), [...(votes.get(toHex(from)) ?? []), peer]);
-		}
-		// Any f + 1 participants with the same result include an honest one.
-		const vouched = [...votes.values()].find((peers) => peers.length > corruption);
-		const first = vouched?.[0] && this.#others.get(vouched[0]);
-		return first && vouched ? { hash: first.from, holders: vouched } : undefined;
+		return this.#vouching.choose(head, certified.round >= head.round, corruption);
+	}
+
+	/** Repeats the open requests. Call it every {@link ASK_MS}. */
+	poll(out: Collector, nowMs: number): void {
+		this.#vouching.poll();
+		this.#ask(out);
+		this.fetch.poll(out, nowMs);
 	}
 
 	/** Requests the missing result, rotating through its holders. */
-	ask(out: Collector): void {
+	#ask(out: Collector): void {
 		const wanted = this.#wanted;
 		this.fetch.keepOnly(wanted?.hash);
 		// The requests continue during a transfer in parts, because the offers so far may be false.
@@ -163,10 +162,11 @@ export class CatchUp {
 	}
 
 	/** Answers with a result and its state, or with one part of that, if this node has them. */
-	serve(out: Collector, to: PeerId, hash: Uint8Array, part?: number): void {
+	serve(out: Collector, to: PeerId, hash: Uint8Array, nowMs: number, part?: number): void {
 		const { certified, head } = this.#standing();
 		for (const { last, previous, state } of [head, certified]) {
 			if (last === undefined || !equalBytes(previous, hash)) continue;
+			if (!this.#quota.take(to, `${toHex(hash)} ${part}`, nowMs)) return;
 			if (isShort(state) && part === undefined) out.send(to, { kind: "state", content: last }, state);
 			else out.output({ kind: "state_wanted", to, content: last, state, part });
 			return;

@@ -62,10 +62,10 @@ export class Recovery {
 				}
 				return;
 			case "state_request":
-				catchUp.serve(out, from, message.hash);
+				catchUp.serve(out, from, message.hash, nowMs);
 				return;
 			case "state_part_request":
-				catchUp.serve(out, from, message.hash, message.index);
+				catchUp.serve(out, from, message.hash, nowMs, message.index);
 				return;
 			case "state":
 				take({ content: message.content, state: blob });
@@ -98,8 +98,7 @@ export class Recovery {
 		this.#lastPollMs = nowMs;
 		const { membership, chain, catchUp } = this.#parts;
 		const partner = membership.others[this.#polls++ % membership.others.length];
-		catchUp.ask(out);
-		catchUp.fetch.poll(out, nowMs);
+		catchUp.poll(out, nowMs);
 		const lacksGeneration = chain.head.generation >= membership.count;
 		const holder = membership.takeInformed() ?? (lacksGeneration ? partner : undefined);
 		if (holder !== undefined) out.output({ kind: "generation_wanted", holder });

@@ -1,0 +1,75 @@
+/**
+ * Chooses the uncertified result to fetch, from the positions that other participants report.
+ *
+ * Any f + 1 participants that name a result include an honest one, and that stays true if one of them recants. So a choice
+ * stands until another result replaces it. Corrupt participants can lend their voices to two results in turn, so a
+ * replacement stands for as long as all choices before it together, and soon one outlasts the transfer.
+ */
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { Checkpoint } from "../checkpoint.ts";
+
+/** A participant's round, and the hash of the result that the round starts from. */
+interface Position {
+	readonly round: number;
+	readonly from: Uint8Array;
+}
+
+/** The hash of a result, and the peers to ask for it. */
+export interface Wanted {
+	readonly hash: Uint8Array;
+	readonly holders: readonly PeerId[];
+}
+
+export class Vouching {
+	readonly #positions = new Map<PeerId, Position>();
+	/** This node's own position. The choice and the counts start anew when it changes. */
+	#own = "";
+	#chosen: Wanted | undefined;
+	/** The number of polls since the first choice. */
+	#polls = 0;
+	#keptUntilPoll = 0;
+
+	report(peer: PeerId, position: Position): void {
+		this.#positions.set(peer, position);
+	}
+
+	poll(): void {
+		if (this.#chosen !== undefined) this.#polls++;
+	}
+
+	/** @param corruption f, the number of participants that may be corrupt */
+	choose(head: Checkpoint, isCertified: boolean, corruption: number): Wanted | undefined {
+		// A node that unmasked the last sum itself ignores claims that it was lost.
+		const isDoubtful = !isCertified && head.last?.outcome !== "released";
+		const own = `${toHex(head.previous)} ${isDoubtful} ${corruption}`;
+		if (own !== this.#own) {
+			this.#own = own;
+			this.#chosen = undefined;
+			this.#polls = 0;
+			this.#keptUntilPoll = 0;
+		}
+		const named = this.#namedBeyond(head, isDoubtful);
+		const vouched = named.find(({ holders }) => holders.length > corruption);
+		const chosen = this.#chosen ?? vouched;
+		if (chosen === undefined) return undefined;
+		const loyal = named.find(({ hash }) => equalBytes(hash, chosen.hash))?.holders ?? [];
+		if (vouched !== undefined && loyal.length <= corruption && this.#polls >= this.#keptUntilPoll) {
+			this.#chosen = vouched;
+			this.#keptUntilPoll = 2 * this.#polls + 1;
+		} else this.#chosen = { hash: chosen.hash, holders: [...new Set([...chosen.holders, ...loyal])] };
+		return this.#chosen;
+	}
+
+	/** Returns the results that would extend or replace the head, each with the peers that name it now. */
+	#namedBeyond(head: Checkpoint, isDoubtful: boolean): Wanted[] {
+		const named = new Map<string, Wanted>();
+		for (const [peer, { round, from }] of this.#positions) {
+			const isRival = isDoubtful && round === head.round && !equalBytes(from, head.previous);
+			if (round <= head.round && !isRival) continue;
+			const key = toHex(from);
+			named.set(key, { hash: from, holders: [...(named.get(key)?.holders ?? []), peer] });
+		}
+		return [...named.values()];
+	}
+}
