@@ -13,7 +13,7 @@ import { shareThreshold } from "./rules.ts";
 export type FastOutbox = Outbox<FastMessage>;
 
 /** From this many coordinates on, a second delay costs less than sending every vector through the leader. */
-const MIN_SCATTERED_LENGTH = 2 ** 20;
+export const MIN_SCATTERED_LENGTH = 2 ** 20;
 
 export interface FastConfig extends AggregationConfig {
 	/** U, sorted: the members that must all contribute. */

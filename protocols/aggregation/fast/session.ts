@@ -20,7 +20,7 @@ import { FastLeader, STATEMENTS_WORK } from "./leader.ts";
 import type { FastMessage } from "./messages.ts";
 import type { RoundKeys } from "./pairKeys.ts";
 import type { Proposed } from "./proposal.ts";
-import { FETCH_TIMER, QUOTA_TIMER, SliceRelay } from "./sliceRelay.ts";
+import { FETCH_TIMER, SliceRelay } from "./sliceRelay.ts";
 import { SLICE_WORK, SliceSum } from "./sliceSum.ts";
 import { FastUnmasker, REQUEST_TIMER, UNMASK_WORK } from "./unmasker.ts";
 import { FastValidation, PROOFS_WORK } from "./validation.ts";
@@ -168,14 +168,17 @@ export class FastSession {
 		});
 	}
 
-	receive(from: PeerId, message: FastMessage, blob?: Uint8Array): FastEffects {
-		return this.#step((out) => this.#deliver(from, message, blob, out));
+	receive(from: PeerId, message: FastMessage, nowMs: number, blob?: Uint8Array): FastEffects {
+		if (message.kind !== "request") return this.#step((out) => this.#deliver(from, message, blob, out));
+		return this.#step((out) => {
+			this.#unmasker.serve(from, message, nowMs, out);
+			this.#relay.serve(from, message, this.#unmasker.decided, nowMs, out);
+		});
 	}
 
 	expired(timerId: string): FastEffects {
 		return this.#step((out) => {
 			if (timerId === REQUEST_TIMER) this.#unmasker.request(out);
-			else if (timerId === QUOTA_TIMER) this.#relay.renewQuota();
 			else if (timerId === DEADLINE_TIMER) this.#fail("a member did not answer in time", out);
 			else if (timerId === FETCH_TIMER && this.#isActive) this.#relay.fetch(out);
 		});
@@ -214,10 +217,6 @@ export class FastSession {
 		const { coordinator, graph } = this.#context;
 		const isMember = graph.positionOf(from) >= 0;
 		switch (message.kind) {
-			case "request":
-				this.#unmasker.serve(from, message, out);
-				this.#relay.serve(from, message, this.#unmasker.decided, out);
-				return;
 			case "seeds":
 				this.#unmasker.addSeeds(from, message, out);
 				return;
@@ -295,7 +294,8 @@ export class FastSession {
 		out.output({ kind: "proposed", hash });
 		out.output({ kind: "confirmed", hash });
 		for (const mate of mates) out.send(mate, proposed, isScattered ? undefined : this.#voter.sum.whole());
-		this.#extendDeadline(out);
+		// Giving up now would cost the leader its place, so it waits for slow voters as long as in a full session.
+		out.timer(DEADLINE_TIMER, null);
 	}
 
 	/** Members train at similar speeds, and one that does not loses nothing in a full session. */

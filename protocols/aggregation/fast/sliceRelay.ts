@@ -4,26 +4,26 @@
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
+import { ReplyQuota } from "../../replyQuota.ts";
 import { vectorTimeMs } from "../runtime/vectorTime.ts";
 import type { FastContext, FastOutbox } from "./context.ts";
 import type { FastMessageOf } from "./messages.ts";
 import type { FastVoter } from "./voter.ts";
 
 export const FETCH_TIMER = "fetch";
-export const QUOTA_TIMER = "quota";
 /** The owners' slices are usually still on their way when the proposal arrives. */
 const MAX_GRACE_MS = 500;
 
 export class SliceRelay {
 	readonly #context: FastContext;
 	readonly #voter: FastVoter;
-	/** The (peer, slice) pairs that were served. A short request must not cost a vector each time. */
-	readonly #served = new Set<string>();
-	#isRenewing = false;
+	readonly #beforeDecision = new ReplyQuota(1, Number.POSITIVE_INFINITY);
+	readonly #afterDecision: ReplyQuota;
 
 	constructor(context: FastContext, voter: FastVoter) {
 		this.#context = context;
 		this.#voter = voter;
+		this.#afterDecision = new ReplyQuota(1, context.config.phaseTimeoutMs + vectorTimeMs(context.config, 1));
 	}
 
 	get #lacking(): number[] {
@@ -56,26 +56,19 @@ export class SliceRelay {
 		to: PeerId,
 		request: FastMessageOf<"request">,
 		decided: Uint8Array | undefined,
+		nowMs: number,
 		out: FastOutbox,
 	): void {
-		const { self, coordinator, mates, config } = this.#context;
+		const { self, coordinator, mates } = this.#context;
 		const { proposed, accepted, sum } = this.#voter;
 		const offered = decided ?? (self === coordinator && mates.includes(to) ? accepted : undefined);
 		if (offered === undefined || proposed === undefined || !this.#voter.has(offered)) return;
 		if (!equalBytes(request.proposalHash, offered)) return;
+		const quota = decided === undefined ? this.#beforeDecision : this.#afterDecision;
 		for (const slice of request.slices) {
 			const packed = sum.sliceOf(proposed.proposal, slice);
-			if (packed === undefined || this.#served.has(`${to} ${slice}`)) continue;
-			this.#served.add(`${to} ${slice}`);
-			out.send(to, { kind: "summed", slice }, packed);
+			if (packed !== undefined && quota.take(to, slice, nowMs))
+				out.send(to, { kind: "summed", slice }, packed);
 		}
-		if (decided === undefined || this.#isRenewing || this.#served.size === 0) return;
-		this.#isRenewing = true;
-		out.timer(QUOTA_TIMER, config.phaseTimeoutMs + vectorTimeMs(config, 1));
-	}
-
-	renewQuota(): void {
-		this.#served.clear();
-		this.#isRenewing = false;
 	}
 }

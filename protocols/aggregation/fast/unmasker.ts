@@ -4,6 +4,7 @@
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
+import { ReplyQuota } from "../../replyQuota.ts";
 import type { ValidationOutcome } from "../configuration/validationRules.ts";
 import { validatedNorm } from "../configuration/validationRules.ts";
 import { vectorTimeMs } from "../runtime/vectorTime.ts";
@@ -27,6 +28,7 @@ export class FastUnmasker {
 	readonly #validation: FastValidation | undefined;
 	/** The members' own seeds that arrived before the decision. */
 	readonly #early = new Map<number, Uint8Array>();
+	readonly #quota = new ReplyQuota();
 	#decided: Uint8Array | undefined;
 	/** Exists once the decided proposal is known. No share is revealed without it. */
 	#seeds: Seeds | undefined;
@@ -153,14 +155,14 @@ export class FastUnmasker {
 	}
 
 	/** Answers a request for the decided proposal or its seeds. sliceRelay.ts serves its slices. */
-	serve(to: PeerId, request: FastMessageOf<"request">, out: FastOutbox): void {
+	serve(to: PeerId, request: FastMessageOf<"request">, nowMs: number, out: FastOutbox): void {
 		const proposed = this.#proposed;
 		if (proposed === undefined || !equalBytes(request.proposalHash, proposed.origin.proposalHash)) return;
-		if (request.proposal) out.send(to, proposed);
+		if (request.proposal && this.#quota.take(to, "proposal", nowMs)) out.send(to, proposed);
 		// Seeds of a sum that this node has unmasked let the others agree with it, even after it gave the sum up.
 		const mayReveal = !this.#isClosed || this.#state !== "collecting";
-		if (request.seeds.length > 0 && this.#seeds !== undefined && mayReveal)
-			out.send(to, this.#seeds.answer(request.seeds));
+		if (request.seeds.length === 0 || this.#seeds === undefined || !mayReveal) return;
+		if (this.#quota.take(to, "seeds", nowMs)) out.send(to, this.#seeds.answer(request.seeds));
 	}
 
 	/** Handles the unmasked sum, then the projections that input validation compares with the statements. */

@@ -118,9 +118,9 @@ export class FastPath {
 		return { send: [{ to: coordinator, message: { kind: "decline", isSpent: this.isSpent } }] };
 	}
 
-	receive(from: PeerId, message: FastMessage, blob: Uint8Array | undefined): FastEffects {
+	receive(from: PeerId, message: FastMessage, nowMs: number, blob: Uint8Array | undefined): FastEffects {
 		if (message.kind === "decline" && message.isSpent) this.#spent.add(from);
-		return this.#session?.receive(from, message, blob) ?? {};
+		return this.#session?.receive(from, message, nowMs, blob) ?? {};
 	}
 
 	/** Whether a full session could not replace a failed fast one, so that only a later iteration can have a sum. */

@@ -3,6 +3,7 @@ import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
+import { ReplyQuota } from "../../replyQuota.ts";
 import { smallestRoster } from "../cohort/cohort.ts";
 import { type AggregationEffects, AggregationSession } from "../session.ts";
 import { type AggregationMessage, encodeMessage } from "../wire/messages.ts";
@@ -28,6 +29,7 @@ export class FullSessions {
 	readonly #sessions = new Map<number, AggregationSession>();
 	/** Invitations to iterations that this member has not reached yet. */
 	readonly #early = new Map<PeerId, { readonly iteration: number; readonly message: AggregationMessage }>();
+	readonly #quota = new ReplyQuota();
 	#isClosed = false;
 	/** Whether the session of the decided sum has been notified that it may open the sum. */
 	#opening = false;
@@ -155,7 +157,14 @@ export class FullSessions {
 			this.#offerTo(out, iteration, session);
 			this.openDecided(out);
 		}
-		this.relay(out, iteration, session.receive(from, message, blob));
+		const effects = session.receive(from, message, blob);
+		// Any participant can ask for the masked sum, its secrets or a public part, and the coordinator for the input.
+		const send = effects.send?.filter(({ to, message: reply, blob: payload }) => {
+			if (to !== from || payload === undefined) return true;
+			const item = `${iteration} ${reply.kind === "publicPart" ? reply.author : reply.kind}`;
+			return this.#quota.take(to, item, this.#decision.nowMs);
+		});
+		this.relay(out, iteration, { ...effects, send });
 	}
 
 	takeEarly(out: SumCollector): void {

@@ -160,7 +160,7 @@ export class SecureSum implements RoundSum {
 			this.#decision.heard(from);
 			if (message.kind === "fast") {
 				const body = this.#fast.path && out.read(from, () => decodeFastMessage(message.body));
-				if (body !== undefined) this.#fast.relay(out, this.#fast.path?.receive(from, body, blob));
+				if (body !== undefined) this.#fast.relay(out, this.#fast.path?.receive(from, body, nowMs, blob));
 				if (message.decision) this.#decision.receive(from, { kind: "decision", ...message.decision }, out);
 				return;
 			}

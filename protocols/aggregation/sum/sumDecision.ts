@@ -227,6 +227,11 @@ export class SumDecision {
 		return this.#decision.certificate === undefined && this.#decision.isFree;
 	}
 
+	/** The time of the current step. */
+	get nowMs(): number {
+		return this.#nowMs;
+	}
+
 	/** The time since this member entered its iteration. */
 	get waitedMs(): number {
 		return this.#nowMs - this.#enteredMs;

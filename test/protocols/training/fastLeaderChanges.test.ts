@@ -85,7 +85,31 @@ describe("a member that keeps asking for everything", () => {
 	test("gets each slice once in a phase after the decision", () => {
 		const { job, corrupt, slices } = askedJob(() => false);
 		job.run(5500);
-		expect(relayed(job, job.leader, corrupt)).toEqual([...slices, ...slices]);
+		// The first copy precedes the decision.
+		expect(relayed(job, job.leader, corrupt)).toEqual([...slices, ...slices, ...slices]);
+	});
+});
+
+describe.each([
+	["fast", true],
+	["full", false],
+])("if a corrupt member withholds its votes, the leader of a %s session", (_, fast) => {
+	function withSlowVoter(delayMs: number): AttackedJob {
+		const job = new AttackedJob({ fast });
+		const [corrupt, slow] = job.followers;
+		const isWithheld = (from: number) =>
+			from === corrupt || (from === slow && job.simulation.nowMs < delayMs);
+		// The slow voter gets no vote either, so it signs nothing that it could not skip.
+		job.drop(1, (kind, from, to) => VOTING.includes(kind) && (isWithheld(from) || isWithheld(to)));
+		job.run();
+		return job;
+	}
+
+	test("waits several phases for a slow voter", () => expectKeptLeader(withSlowVoter(12_000)));
+
+	test("is replaced once it stalls", () => {
+		const job = withSlowVoter(40_000);
+		expect(job.check()[1]!.attempt).toBeGreaterThan(0);
 	});
 });
 
