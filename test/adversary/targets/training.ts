@@ -72,8 +72,7 @@ function start(cheaters: readonly number[], isAway = false): Run<TrainingMessage
 	};
 }
 
-const IN_PARTS =
-	"Only for a state above the payload limit. test/node/jobs/runs/stateTransfer.test.ts has its cheaters.";
+const IN_PARTS = "Only for a large state. The stateTransfer target sends it.";
 
 export const target: Target<TrainingMessage> = {
 	machines: ["training/job.ts"],
