@@ -11,6 +11,7 @@ import {
 	type SessionRules,
 	type SumOutput,
 } from "../../protocols/aggregation/index.ts";
+import type { SecureSumOptions } from "../../protocols/aggregation/sum/sumOptions.ts";
 import type { Effects, Machine, PeerId } from "../../protocols/contract.ts";
 import { MachineSimulation } from "../../testnet/simulate/machines.ts";
 import { decodeSumMessage, encodeSumMessage } from "./secaggSetting.ts";
@@ -28,6 +29,10 @@ export interface SumSetting {
 		SessionRules,
 		"federationId" | "jobId" | "configHash" | "graphSeed" | "phaseTimeoutMs" | "random"
 	>;
+	readonly phaseTimeoutMs?: number;
+	/** A fixed one-way latency, instead of the simulator's random one. */
+	readonly latencyMs?: number;
+	readonly optionsOf?: (member: PeerId) => Pick<SecureSumOptions, "fast" | "timing">;
 	/** A member's input. */
 	readonly input: (index: number) => Uint32Array;
 	/** Called before the members start, to watch what they send. */
@@ -36,11 +41,12 @@ export interface SumSetting {
 
 /** @returns each member's released sum, in order; undefined for a member that released none */
 export function sumInOneProcess(setting: SumSetting): (ReleasedSum | undefined)[] {
-	const { keys, corruption, rules, input, watch } = setting;
+	const { keys, corruption, rules, input, watch, optionsOf, latencyMs, phaseTimeoutMs = 60_000 } = setting;
 	const peers = keys.map(({ peer }) => peer);
 	const federationId = "ab".repeat(32);
 	const simulation: Simulation = new MachineSimulation({
 		seed: 1,
+		...(latencyMs !== undefined && { latencyMs: [latencyMs, latencyMs] }),
 		encode: encodeSumMessage,
 		decode: decodeSumMessage,
 		runTask: runAggregationTask,
@@ -55,13 +61,14 @@ export function sumInOneProcess(setting: SumSetting): (ReleasedSum | undefined)[
 			linked: peers,
 			records: [],
 			held: new Map(),
+			...optionsOf?.(self.peer),
 			rulesOf: () => ({
 				...rules,
 				federationId,
 				jobId: "bench",
 				configHash: new Uint8Array(32),
 				graphSeed: new Uint8Array(32),
-				phaseTimeoutMs: 60_000,
+				phaseTimeoutMs,
 				random: randomBytes,
 			}),
 		});
