@@ -42,7 +42,7 @@ function eachRole(setting: Setting): number[][] {
 }
 
 const [LEADER, FOLLOWER, VICTIM] = rolesIn({});
-const [SCATTERING_LEADER, OWNER] = rolesIn(SCATTERED);
+const [SCATTERING_LEADER, OWNER, VOTER] = rolesIn(SCATTERED);
 
 function scenario(name: string, coalitions: number[][], setting: Setting): Scenario<Viewed> {
 	return { name, coalitions, guarantees: "result", start: (cheaters) => runOf(setting, cheaters) };
@@ -84,8 +84,8 @@ export const target: Target<Viewed> = {
 			script: (job) =>
 				job.rewriteFast(LEADER, "propose", (proposal, to) => (to === VICTIM ? null : proposal)),
 		}),
-		// An owner sends its slice to the leader alone, so the voters must fetch it. The leader may cheat too.
-		scenario("starved", [[OWNER], [SCATTERING_LEADER]], {
+		// An owner sends its slice to the leader alone, so the voters must fetch it. The leader or a voter may cheat too.
+		scenario("starved", [[OWNER], [SCATTERING_LEADER], [VOTER]], {
 			...SCATTERED,
 			script: (job) =>
 				job.rewriteFast(OWNER, "summed", (summed, to) => (to === SCATTERING_LEADER ? summed : null)),
