@@ -20,7 +20,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { multiplexer, pingService, privateKeyOf } from "../network/libp2p/config.ts";
 import { listenError } from "../network/libp2p/discovery/addresses.ts";
 import type { NetworkLog } from "../network/libp2p/options.ts";
-import { transport } from "../network/libp2p/transports/transports.ts";
+import { isUnused, transport } from "../network/libp2p/transports/transports.ts";
 import { federationNames } from "../network/libp2p/wire/names.ts";
 import type { ServerCertificate } from "../outbound/serverCertificate.ts";
 
@@ -101,9 +101,14 @@ async function createRelayNode(options: RelayOptions, limits: typeof DEFAULT_LIM
 		if (only !== undefined && !only.includes(peer)) return "it is not listed in --only";
 		const others = node.getConnections().filter(({ remotePeer }) => remotePeer.toString() !== peer);
 		if (others.length < limits.peers) return undefined;
-		const evicted = crowding(others, from);
+		// A peer with a reservation needs no stream, because it waits to be dialed.
+		const { reservations } = node.services.relay;
+		const idle = others.find((other) => isUnused(other) && !reservations.has(other.remotePeer));
+		const evicted = idle ?? crowding(others, from);
 		if (evicted === undefined) return "the relay is full";
-		log.warn({ peer: evicted.remotePeer.toString() }, "dropped a peer whose address holds too many slots");
+		const facts = { peer: evicted.remotePeer.toString() };
+		if (evicted === idle) log.info(facts, "dropped an idle peer to make room");
+		else log.warn(facts, "dropped a peer whose address holds too many slots");
 		evicted.abort(new Error("the relay is full"));
 		return undefined;
 	};

@@ -12,7 +12,7 @@ import type { Conduct } from "./limits/conduct.ts";
 import type { TrafficMeter } from "./limits/traffic.ts";
 import type { PeerClass } from "./options.ts";
 import type { Relays } from "./relays/relays.ts";
-import { TCP_IDLE_MS } from "./transports/transports.ts";
+import { isUnused } from "./transports/transports.ts";
 
 /** The part of libp2p's registrar that the gate wraps. */
 interface Registrar {
@@ -175,11 +175,7 @@ export class Gate {
 	/** Keep-alive pings hold unused connections open, so these would otherwise shut out candidates for good. */
 	#makeRoom(): boolean {
 		const unused = this.#connections().find(
-			({ status, streams, timeline, remotePeer }) =>
-				status === "open" &&
-				streams.length === 0 &&
-				Date.now() - timeline.open >= TCP_IDLE_MS &&
-				this.#takesSlot(remotePeer.toString()),
+			(connection) => isUnused(connection) && this.#takesSlot(connection.remotePeer.toString()),
 		);
 		unused?.abort(new Error("a newcomer needs the slot of this unused connection"));
 		return unused !== undefined;

@@ -4,8 +4,9 @@ import { RELAY_V2_HOP_CODEC, RELAY_V2_STOP_CODEC } from "@libp2p/circuit-relay-v
 import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { Registry } from "prom-client";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Libp2pNetwork } from "../../../node/network/libp2p/index.ts";
+import { TCP_IDLE_MS } from "../../../node/network/libp2p/transports/transports.ts";
 import { circuitTo } from "../../../node/network/libp2p/wire/circuits.ts";
 import {
 	bytes,
@@ -261,6 +262,22 @@ describe("the relay's rights and limits", () => {
 		await expect(second.dialProtocol(multiaddr(relay.address), RELAY_V2_HOP_CODEC)).rejects.toThrow();
 		await a.stop();
 		await reserved(await hidden("b", [relay.address]));
+	});
+
+	it("gives an idle peer's slot to a newcomer, but not that of a reservation or a stream", slow, async () => {
+		const relay = await relayNamed("r", { limits: { peers: 3 } });
+		const address = multiaddr(relay.address);
+		const enter = async (name: string) => (await startRogue(name)).dialProtocol(address, RELAY_V2_HOP_CODEC);
+		await reserved(await hidden("a", [relay.address]));
+		await enter("busy");
+		await (await startRogue("idle")).dial(address);
+		await until(() => relay.node.getPeers().length === 3, "the slots are taken");
+		await expect(enter("early")).rejects.toThrow();
+		vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + TCP_IDLE_MS, shouldAdvanceTime: true });
+		onTestFinished(() => void vi.useRealTimers());
+		await enter("newcomer");
+		await expect(enter("late")).rejects.toThrow();
+		expect(relay.node.getPeers().map(String)).toEqual(["a", "busy", "newcomer"].map(peerOf));
 	});
 
 	// Only Linux has a second loopback address by default.

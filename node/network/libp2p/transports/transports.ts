@@ -23,6 +23,11 @@ import { requestWebSocket } from "./webSocket.ts";
 /** A TCP connection is closed after this long without traffic, as by libp2p's own listener. */
 export const TCP_IDLE_MS = 120_000;
 
+/** Whether a connection has no streams, and is old enough to have idled out but for the multiplexer's pings. */
+export function isUnused({ status, streams, timeline }: Connection): boolean {
+	return status === "open" && streams.length === 0 && Date.now() - timeline.open >= TCP_IDLE_MS;
+}
+
 interface TransportSettings {
 	/** The default uses no proxy and no private authority. */
 	readonly connector?: Connector | undefined;
