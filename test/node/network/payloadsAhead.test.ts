@@ -84,6 +84,18 @@ describe("limits", () => {
 		expect([await sent, node.names]).toEqual(["network.timeout", []]);
 	});
 
+	it("two payloads can share the slowest supported link", async () => {
+		vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+		onTestFinished(() => void vi.useRealTimers());
+		const link = await SteppedLink.to(new Receiving());
+		const sent = ["one", "two"].map((channel) => link.send(channel, filled(16 * MiB, channel), { channel }));
+		for (let delay = 0; delay < 75; delay++) {
+			await link.step();
+			vi.advanceTimersByTime((1000 * BYTES_PER_DELAY) / (256 * 1024));
+		}
+		expect(await Promise.all(sent)).toEqual(["acknowledged", "acknowledged"]);
+	});
+
 	it.each([600_000, 2 * MiB])("%i bytes that do not match their hash are not delivered", async (size) => {
 		const node = new Receiving(TIGHT);
 		const link = await SteppedLink.to(node);

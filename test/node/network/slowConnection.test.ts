@@ -1,21 +1,31 @@
-/** The real multiplexer over a slow connection, in simulated time. */
+/** The real encryption and multiplexer over a slow connection, in simulated time. */
 import { Duplex } from "node:stream";
+import { noise } from "@chainsafe/libp2p-noise";
 import type { Logger, Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { multiplexer } from "../../../node/network/libp2p/config.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { multiplexer, privateKeyOf } from "../../../node/network/libp2p/config.ts";
+import { DEFAULT_LIMITS as limits } from "../../../node/network/libp2p/options.ts";
+import { payloadTimeoutMs } from "../../../node/network/libp2p/payloads/payloadFormat.ts";
+import { PayloadReceiver } from "../../../node/network/libp2p/payloads/payloadReceiver.ts";
+import { PayloadSender } from "../../../node/network/libp2p/payloads/payloadSender.ts";
 import { StreamConnection } from "../../../node/network/libp2p/transports/streamConnection.ts";
 import { TCP_IDLE_MS } from "../../../node/network/libp2p/transports/transports.ts";
 import { PART_BYTES } from "../../../node/network/libp2p/wire/frames.ts";
-import { SLICE_BYTES, Wire } from "../../../node/network/libp2p/wire/wire.ts";
+import { Wire } from "../../../node/network/libp2p/wire/wire.ts";
+import { seedOf, silentLog } from "./fixtures.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
+/** Long enough for the windows to grow to their maximum. */
+const DELAY_MS = 150;
+const LONG_BYTES = 4 * 2 ** 20;
 const log: Logger = Object.assign(() => {}, { error() {}, trace() {}, enabled: false, newScope: () => log });
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000);
 
-function connect(bytesPerSecond: number) {
+async function connect(bytesPerSecond: number) {
 	const line = { isCut: false, writtenMs: Date.now(), receivedBytes: 0, accepted: [] as Stream[] };
 	const sockets: Duplex[] = [0, 1].map(
 		(side) =>
@@ -25,17 +35,29 @@ function connect(bytesPerSecond: number) {
 					line.writtenMs = Date.now();
 					const arrive = () => {
 						if (line.isCut) return;
-						sockets[1 - side]!.push(bytes);
+						setTimeout(() => sockets[1 - side]!.push(bytes), DELAY_MS);
 						done();
 					};
-					setTimeout(arrive, 1 + (1000 * bytes.length) / bytesPerSecond);
+					setTimeout(arrive, Math.round((1000 * bytes.length) / bytesPerSecond));
 				},
 			}),
 	);
-	const [near, far] = (["outbound", "inbound"] as const).map((direction, side) => {
-		const init = { remoteAddr: multiaddr("/ip4/127.0.0.1/tcp/1"), log };
-		return multiplexer()().createStreamMuxer(new StreamConnection(sockets[side]!, { ...init, direction }));
+	const ends = (["outbound", "inbound"] as const).map(async (direction, side) => {
+		const raw = new StreamConnection(sockets[side]!, {
+			remoteAddr: multiaddr("/ip4/127.0.0.1/tcp/1"),
+			log,
+			direction,
+		});
+		const cipher = noise()({
+			privateKey: privateKeyOf(seedOf(direction)),
+			logger: { forComponent: () => log },
+		} as never);
+		const secure = direction === "outbound" ? "secureOutbound" : "secureInbound";
+		const { connection } = await cipher[secure](raw, { skipStreamMuxerNegotiation: true });
+		return multiplexer()().createStreamMuxer(connection);
 	});
+	await pass(2);
+	const [near, far] = await Promise.all(ends);
 	far!.addEventListener("stream", ({ detail }) => {
 		line.accepted.push(detail);
 		detail.addEventListener("message", ({ data }) => {
@@ -43,7 +65,7 @@ function connect(bytesPerSecond: number) {
 		});
 	});
 	const open = async () => new Wire(await near!.createStream(), 0, { onFrame() {}, onEnd() {} });
-	return { line, open };
+	return { line, open, near: near!, far: far! };
 }
 
 /** Writes one part after another, as a link does. */
@@ -61,7 +83,7 @@ function write(wire: Wire, parts: number, sizeBytes: number) {
 it.each([10, PART_BYTES])(
 	"writes answers of %i bytes while a payload fills the connection",
 	async (sizeBytes) => {
-		const { line, open } = connect(PART_BYTES);
+		const { line, open } = await connect(PART_BYTES);
 		const [payloads, answers] = [await open(), await open()];
 		const payload = write(payloads, 100, PART_BYTES);
 		await pass(10);
@@ -75,8 +97,51 @@ it.each([10, PART_BYTES])(
 	},
 );
 
+it("shares a connection evenly among busy streams", async () => {
+	const { open } = await connect(PART_BYTES);
+	const wires = [await open(), await open(), await open(), await open()];
+	const payloads = wires.map((wire) => write(wire, 100, 4 * PART_BYTES));
+	await pass(60);
+	expect(payloads).toEqual(Array(4).fill({ parts: 3, failure: "" }));
+});
+
+it("keeps no backlog ahead of a short message", async () => {
+	const { line, open } = await connect(PART_BYTES);
+	const [payloads, answers] = [await open(), await open()];
+	write(payloads, 10, LONG_BYTES);
+	await pass(40);
+	const onAnswer = vi.fn();
+	line.accepted[1]!.addEventListener("message", onAnswer);
+	write(answers, 1, 10);
+	await pass(2);
+	expect(onAnswer).toHaveBeenCalled();
+});
+
+it.each([
+	[PART_BYTES, "whole"],
+	[PART_BYTES / 4, "network.unreachable"],
+])("two payloads that share %i bytes per second end as %s", { tags: "slow" }, async (rate, expected) => {
+	const { near, far } = await connect(rate);
+	const receiver = new PayloadReceiver({ limits, log: silentLog, conduct: {} as never, accepts: () => true });
+	far.addEventListener("stream", ({ detail }) => receiver.handle(detail, { remotePeer: "near" } as never));
+	const connection = async () => ({ newStream: () => near.createStream() }) as never;
+	const sender = new PayloadSender({ limits, log: silentLog, protocol: "payload", connection });
+	const length = 4 * LONG_BYTES;
+	const outcomes: string[] = [];
+	for (const value of [1, 2]) {
+		const blob = new Uint8Array(length).fill(value);
+		const offer = { transfer: blob.slice(0, 16), length, sha256: sha256(blob), replyTo: 0 };
+		sender.send("far", offer, blob, new AbortController().signal).then(
+			() => outcomes.push("whole"),
+			({ code }) => outcomes.push(code),
+		);
+	}
+	await pass((payloadTimeoutMs(limits, length) / 1000) * (PART_BYTES / rate));
+	expect(outcomes).toEqual([expected, expected]);
+});
+
 it("closes a stream only after its last bytes have left", async () => {
-	const { line, open } = connect(PART_BYTES / 5);
+	const { line, open } = await connect(PART_BYTES / 5);
 	const [payloads, answers] = [await open(), await open()];
 	await pass(1);
 	write(payloads, 2, PART_BYTES);
@@ -87,18 +152,18 @@ it("closes a stream only after its last bytes have left", async () => {
 	expect(line.receivedBytes).toBe(2 * PART_BYTES + 10);
 });
 
-it("lets a slice take longer than a stall, as long as it advances", async () => {
-	const { line, open } = connect(SLICE_BYTES / 100);
+it("lets a write take longer than a stall, as long as it advances", async () => {
+	const { line, open } = await connect(LONG_BYTES / 100);
 	const wire = await open();
 	await pass(1);
-	const payload = write(wire, 1, SLICE_BYTES);
+	const payload = write(wire, 1, LONG_BYTES);
 	await pass(110);
 	expect(payload).toEqual({ parts: 1, failure: "" });
-	expect(line.receivedBytes).toBe(SLICE_BYTES);
+	expect(line.receivedBytes).toBe(LONG_BYTES);
 });
 
 it("gives up on a connection that takes nothing", async () => {
-	const { line, open } = connect(PART_BYTES);
+	const { line, open } = await connect(PART_BYTES);
 	const payload = write(await open(), 100, PART_BYTES);
 	await pass(10);
 	line.isCut = true;
@@ -109,18 +174,18 @@ it("gives up on a connection that takes nothing", async () => {
 });
 
 it("gives up on a stream that is not read, although its connection advances", async () => {
-	const { line, open } = connect(PART_BYTES);
+	const { line, open } = await connect(PART_BYTES);
 	const [payloads, unread] = [await open(), await open()];
 	await pass(1);
 	line.accepted[1]!.pause();
-	const [payload, stalled] = [write(payloads, 100, PART_BYTES), write(unread, 1, SLICE_BYTES)];
+	const [payload, stalled] = [write(payloads, 100, PART_BYTES), write(unread, 1, LONG_BYTES)];
 	await pass(110);
 	expect(stalled.failure).toContain("took no data");
 	expect(payload).toEqual({ parts: 100, failure: "" });
 });
 
 it("never leaves a connection without streams idle for as long as its socket allows", async () => {
-	const { line } = connect(PART_BYTES);
+	const { line } = await connect(PART_BYTES);
 	for (let seconds = 0; seconds < 600; seconds += 10) {
 		await pass(10);
 		expect(Date.now() - line.writtenMs).toBeLessThanOrEqual(TCP_IDLE_MS / 2);

@@ -185,13 +185,10 @@ export class AheadReceiver {
 	/** Ends a transfer that stalls. One that advances gets as many deadlines as a sender on its own stream would take. */
 	#watch(transfer: Transfer, intake: Intake, attempt = 1): void {
 		const before = intake.received();
-		const timer = setTimeout(
-			() => {
-				if (attempt < ATTEMPTS && intake.received() > before) this.#watch(transfer, intake, attempt + 1);
-				else this.#fail(transfer, LATE);
-			},
-			transferDeadlineMs(transfer.offer.length - before),
-		);
+		const timer = setTimeout(() => {
+			if (attempt < ATTEMPTS && intake.received() > before) this.#watch(transfer, intake, attempt + 1);
+			else this.#fail(transfer, LATE);
+		}, transferDeadlineMs(transfer.offer.length));
 		transfer.ended.signal.addEventListener("abort", () => clearTimeout(timer));
 	}
 

@@ -14,12 +14,17 @@ export const MAX_OFFER_BYTES = 1024;
 const HEADER_VERSION = 1;
 const KIND_BLOB = 1;
 const FLAG_RESUMED = 1;
-/** A sender slower than this is cut off: 256 KiB/s. */
+/** The slowest supported link: 256 KiB/s. */
 const MIN_BYTES_PER_SECOND = 256 * 1024;
 const MIN_DEADLINE_MS = 10_000;
 /** How often a payload is offered before its sender gives up. */
 export const ATTEMPTS = 4;
 
+/**
+ * Returns the time for one attempt.
+ * @param sizeBytes of the whole payload, also when it resumes. Two payloads that share the slowest link would never
+ *   finish in the time for their remainders.
+ */
 export function transferDeadlineMs(sizeBytes: number): number {
 	return Math.max(MIN_DEADLINE_MS, Math.ceil((sizeBytes / MIN_BYTES_PER_SECOND) * 1000));
 }

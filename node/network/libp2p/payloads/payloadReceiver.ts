@@ -204,7 +204,7 @@ export class PayloadReceiver {
 		const have = intake.received();
 		const deadline = setTimeout(
 			() => wire.abort(new Error("the payload missed its deadline")),
-			transferDeadlineMs(offer.length - have),
+			transferDeadlineMs(offer.length),
 		);
 		// Install the sink before sending the grant, because bytes may follow immediately.
 		const header = new Uint8Array(HEADER_BYTES);

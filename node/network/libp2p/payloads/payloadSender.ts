@@ -11,7 +11,7 @@ import { PermitPool } from "../limits/permits.ts";
 import { unreachable } from "../links/link.ts";
 import type { NetworkLimits, NetworkLog } from "../options.ts";
 import { malformed } from "../wire/frames.ts";
-import { SLICE_BYTES, Wire } from "../wire/wire.ts";
+import { Wire } from "../wire/wire.ts";
 import {
 	ATTEMPTS,
 	encodeHeader,
@@ -23,6 +23,9 @@ import {
 	readVerdict,
 	transferDeadlineMs,
 } from "./payloadFormat.ts";
+
+/** The bytes hashed in one turn of the event loop. */
+const HASHED_BYTES = 4 * 2 ** 20;
 
 /**
  * Sends payloads. Makes an offer, waits for the grant, sends from the receiver's offset, and resumes after a
@@ -104,10 +107,7 @@ export class PayloadSender {
 			const answer = readAnswer(await frames.next(grantWait));
 			if (answer.kind === "refused") throw refusal(answer.code, answer.message);
 			if (answer.have > blob.length) throw malformed("a grant beyond the end of the payload");
-			const deadline = AbortSignal.any([
-				signal,
-				AbortSignal.timeout(transferDeadlineMs(blob.length - answer.have)),
-			]);
+			const deadline = AbortSignal.any([signal, AbortSignal.timeout(transferDeadlineMs(blob.length))]);
 			await wire.write(encodeHeader(offer.length, offer.sha256, answer.have > 0), deadline);
 			await wire.write(blob.subarray(answer.have), deadline);
 			if (readVerdict(await frames.next(deadline)).kind === "corrupt") {
@@ -137,9 +137,9 @@ async function hashInSlices(blob: Uint8Array): Promise<Uint8Array> {
 	const known = rememberedHash(blob);
 	if (known !== undefined) return known;
 	const hash = createHash("sha256");
-	for (let at = 0; at < blob.length; at += SLICE_BYTES) {
+	for (let at = 0; at < blob.length; at += HASHED_BYTES) {
 		if (at > 0) await nextTurn();
-		hash.update(blob.subarray(at, at + SLICE_BYTES));
+		hash.update(blob.subarray(at, at + HASHED_BYTES));
 	}
 	const digest = hash.digest();
 	rememberHash(blob, digest);

@@ -1,63 +1,14 @@
 /** Framing and backpressure on top of a libp2p stream. */
 import type { Stream } from "@libp2p/interface";
 import { FrameCutter } from "./frames.ts";
-
-/** Smaller slices only cost CPU: 6.5 s/GB at 16 KiB, 2.4 s/GB at 4 MiB (measured). */
-export const SLICE_BYTES = 4 * 1024 * 1024;
-/** Small writes gather up to this size without waiting, so that answers leave together when the connection has room. */
-const GATHERED_BYTES = 64 * 1024;
-/** The stream fails if none of its waiting bytes leave for this long. */
-const STALL_MS = 30_000;
+import { inTurn, isBlocked } from "./turns.ts";
 
 /**
- * Resolves when the stream's write buffer has drained enough to accept the next slice.
- *
- * `stream.onDrain()` is unusable: @libp2p/utils 7.4.6 resolves its promise once and never replaces it, so
- * every later wait returns immediately and the buffer grows without bound. This function waits for the
- * `drain` and `idle` events and then checks the buffer, because a drain may leave part of an earlier slice
- * behind.
- *
- * `writableNeedsDrain` is set on all streams of a full connection, and another stream's payload can keep it set
- * for minutes. So an empty stream waits for one drain at most, which gives the others their turn.
+ * What a stream writes in one turn. It fits in one Noise message, which is the least that a full socket passes on
+ * before it reports a drain. Noise forwards that report however much still waits for the socket, so larger slices would
+ * pile up there, ahead of every other stream and of the window updates for the opposite direction.
  */
-function waitDrain(stream: Stream, signal?: AbortSignal): Promise<void> {
-	return new Promise((resolve, reject) => {
-		let isFinished = false;
-		const finish = (error?: unknown): void => {
-			isFinished = true;
-			clearTimeout(stall);
-			stream.removeEventListener("drain", onDrain);
-			stream.removeEventListener("idle", onDrain);
-			stream.removeEventListener("close", onClose);
-			signal?.removeEventListener("abort", onAbort);
-			if (error === undefined) resolve();
-			else reject(error);
-		};
-		let waitingBytes = stream.writeBufferLength;
-		const clear = (): boolean => !stream.writableNeedsDrain && stream.writeBufferLength === 0;
-		// The stream's own drain listener sends the rest in a microtask, so check afterward.
-		const onDrain = ({ type }: Event): void => {
-			const hasYielded = type === "drain" && stream.writeBufferLength === 0;
-			setImmediate(() => {
-				if (isFinished) return;
-				if (stream.status !== "open") onClose();
-				else if (hasYielded || clear()) finish();
-				else if (stream.writeBufferLength < waitingBytes) stall.refresh();
-				waitingBytes = stream.writeBufferLength;
-			});
-		};
-		const onClose = (): void => finish(new Error("the stream closed while data was waiting to be sent"));
-		const onAbort = (): void => finish(signal?.reason ?? new Error("aborted"));
-		const stall = setTimeout(() => finish(new Error(`the peer took no data for ${STALL_MS} ms`)), STALL_MS);
-		stream.addEventListener("drain", onDrain);
-		stream.addEventListener("idle", onDrain);
-		stream.addEventListener("close", onClose);
-		signal?.addEventListener("abort", onAbort);
-		if (signal?.aborted) onAbort();
-		else if (stream.status !== "open") onClose();
-		else if (clear()) finish();
-	});
-}
+export const SLICE_BYTES = 60 * 1024;
 
 export interface WireEvents {
 	/** Receives one frame without its length prefix. Throwing aborts the stream. */
@@ -114,15 +65,17 @@ export class Wire {
 		this.#raw = sink;
 	}
 
-	/** Writes after all earlier writes, and resolves when the stream can take more. */
+	/** Writes after all earlier writes, and resolves when the stream has taken the last slice. */
 	write(bytes: Uint8Array, signal?: AbortSignal): Promise<void> {
 		const turn = this.#writing.then(async () => {
 			for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
 				signal?.throwIfAborted();
 				// send() throws synchronously on a closed stream; here that rejects the turn.
-				if (this.stream.send(bytes.subarray(at, at + SLICE_BYTES))) continue;
-				const isGathered = Math.max(bytes.length, this.stream.writeBufferLength) <= GATHERED_BYTES;
-				if (!isGathered || this.stream.status !== "open") await waitDrain(this.stream, signal);
+				const send = () => this.stream.send(bytes.subarray(at, at + SLICE_BYTES));
+				// Small writes gather in the stream, so that answers leave together and ahead of payloads.
+				const isGathered = this.stream.writeBufferLength + bytes.length <= SLICE_BYTES;
+				if (isGathered || !isBlocked(this.stream)) send();
+				else await inTurn(this.stream, send, signal);
 			}
 		});
 		this.#writing = turn.catch(() => {});
@@ -136,8 +89,8 @@ export class Wire {
 	async close(): Promise<void> {
 		await this.#writing;
 		try {
-			if (this.stream.writeBufferLength > 0) await waitDrain(this.stream);
-			await this.stream.close({ signal: AbortSignal.timeout(2_000) });
+			const close = () => this.stream.close({ signal: AbortSignal.timeout(2_000) });
+			await (isBlocked(this.stream) ? inTurn(this.stream, close) : close());
 		} catch (error) {
 			this.abort(error as Error);
 		}
