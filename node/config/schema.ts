@@ -43,7 +43,9 @@ const limits = z
 			.min(1)
 			.max(1024)
 			.default(128)
-			.describe("The maximum size of a model update or masked vector, in MiB."),
+			.describe(
+				"The maximum size of one payload, in MiB. A job is refused unless its whole update fits, and its model at 4 bytes per parameter, even if they travel in parts.",
+			),
 		payloadsInMemory: z
 			.int()
 			.min(1)
