@@ -4,31 +4,13 @@ import socket
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
-from ctypes import CDLL
 
-from measurement import FOLDER, LINKS, address_of, say
+from measurement import LINKS, say
+from site_sockets import connect
 
-CLONE_NEWNET = 0x40000000
 PINGS = 7
 # The rate is measured after TCP's slow start.
 WARM_UP_SECONDS, SECONDS = 1.5, 1.5
-
-
-def socket_at(site: int) -> socket.socket:
-    """Moves this thread to the site. A socket stays in the namespace that it was created in."""
-    with open(FOLDER / f"site-{site}.net") as namespace:
-        if CDLL(None).setns(namespace.fileno(), CLONE_NEWNET) != 0:
-            raise OSError(f"cannot enter site {site}")
-    return socket.socket()
-
-
-def connect(sender: int, receiver: int) -> tuple[socket.socket, socket.socket]:
-    with socket_at(receiver) as listener:
-        listener.bind((address_of(receiver), 0))
-        listener.listen()
-        near = socket_at(sender)
-        near.connect(listener.getsockname())
-        return near, listener.accept()[0]
 
 
 def round_trip_ms() -> float:
