@@ -2,6 +2,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { Bench, Table } from "../bench.ts";
 import { cpuSecondsOf, memoryOf } from "../peers/processes.ts";
+import { amount, type Cells, describeRun, record } from "../results/results.ts";
 import { withDaemons } from "./builtDaemons.ts";
 import {
 	addExampleData,
@@ -16,6 +17,7 @@ type Options = {
 	readonly nodes: readonly number[];
 	readonly rounds: readonly number[];
 	readonly every: readonly number[];
+	readonly record: string;
 };
 
 type Row = Table["rows"][number];
@@ -30,6 +32,7 @@ export const steady: Bench<Options> = {
 		nodes: { description: "daemons, 3 to 20", default: [5] },
 		rounds: { description: "rounds of the job", default: [2000] },
 		every: { description: "rounds between two readings, at least 2", default: [100] },
+		record: { description: "update the benchmarks page", default: "no", choices: ["no", "yes"] },
 	},
 	libraries: ["libp2p", "onnxruntime-node", "level"],
 	notes: [
@@ -43,12 +46,27 @@ export const steady: Bench<Options> = {
 			throw new AlthingError("bench.bad_option", "--every must be between 2 and --rounds.");
 		// Without a handler, SIGTERM would skip the exit hook that kills the daemons.
 		process.once("SIGTERM", () => process.exit(1));
+		const run = describeRun();
 		const rows = await withDaemons("steady", DATASET, nodes, (daemons, signal) =>
 			measure({ daemons, signal }, rounds, every),
 		);
+		if (options.record === "yes")
+			await record("steady", { run, setting: `${nodes} nodes`, rows: published(rows) });
 		return [{ title: `${nodes} nodes`, rows }];
 	},
 };
+
+/** Returns the memory of the first reading, of every fifth, and of the last. */
+function published(rows: readonly Row[]): Cells[] {
+	return rows
+		.filter((_, index) => index === 0 || index % 5 === 4 || index === rows.length - 1)
+		.map((row) => ({
+			Round: Number(row.round).toLocaleString("en"),
+			Resident: amount(Number(row.residentMiB), "MiB"),
+			"Peak so far": amount(Number(row.peakMiB), "MiB"),
+			"Main thread's heap, with garbage": amount(Number(row.heapMiB), "MiB"),
+		}));
+}
 
 async function measure(fleet: DefaultFleet, rounds: number, every: number): Promise<Row[]> {
 	const ports = await federate(fleet);

@@ -32,6 +32,7 @@ export interface Recording {
 const SECTIONS = {
 	defaults: ["defaults"],
 	peers: ["peers"],
+	steady: ["steady"],
 	sustained: ["distant", "validated", "loopback", "transfer"],
 } as const;
 export type Sustained = (typeof SECTIONS.sustained)[number];
