@@ -12,14 +12,13 @@ import type { Bench, Cell } from "../bench.ts";
 import { SITES } from "../peers/limits.ts";
 import type { Links } from "../peers/links.ts";
 import type { TrainingSetting } from "../peers/node/training.ts";
-import { readJobFile } from "../peers/rows/federatedJobs.ts";
 import { watchSteadyRounds } from "../peers/rows/steadyRounds.ts";
 import { inSandbox, type Running, requireSandbox } from "../peers/sandbox.ts";
+import { JOB_OPTIONS, type JobOptions, jobFiles } from "./mnistJob.ts";
 
-type Options = { epsilons: readonly number[]; rounds: readonly number[] };
+type Options = JobOptions & { rounds: readonly number[] };
 
 const DATA = "mnist10k";
-const JOB = "mnist10k-small-steps";
 const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 100 };
 const PROGRAM = join(import.meta.dirname, "../peers/node/training.ts");
 const LOGS = join(import.meta.dirname, "../../reports/mnist-distant");
@@ -29,7 +28,8 @@ export const mnistDistant: Bench<Options> = {
 	name: "mnist-distant",
 	summary: "duration and accuracy of the `mnist` job on five daemons, behind links of 80 ms and 100 Mbit/s",
 	options: {
-		epsilons: { description: "for the whole job, at most 8", default: [2, 8] },
+		...JOB_OPTIONS,
+		epsilons: { ...JOB_OPTIONS.epsilons, description: "for the whole job, at most 8" },
 		rounds: { description: "to try the set-up with fewer; 0 for the job file's", default: [0] },
 	},
 	libraries: ["libp2p", "onnxruntime-node"],
@@ -38,17 +38,18 @@ export const mnistDistant: Bench<Options> = {
 		"Round times leave out the first round. The total runs from the daemons' start to the completed job.",
 		"Accuracy comes from one run, and is measured without noise on 2,000 records that no organization holds.",
 	],
-	async run({ epsilons, rounds: [shortened] }) {
+	async run({ rounds: [shortened], ...options }) {
 		await requireSandbox();
 		await buildPackage();
 		await mkdir(LOGS, { recursive: true });
-		const file = await readJobFile(JOB);
-		const rounds = shortened || file.training.rounds;
+		const files = await jobFiles(options);
+		const rounds = shortened || files[0].training.rounds;
 		if (!Number.isInteger(rounds) || rounds < 2)
 			throw new AlthingError("bench.bad_option", "--rounds must be 0, or an integer of at least 2.");
 		const rows: Record<string, Cell>[] = [];
-		for (const epsilon of epsilons) {
-			const spec = { ...file, training: { ...file.training, rounds }, privacy: { ...file.privacy, epsilon } };
+		for (const file of files) {
+			const { epsilon } = file.privacy;
+			const spec = { ...file, training: { ...file.training, rounds } };
 			const setting: TrainingSetting = { data: DATA, spec, rounds, isDistant: true };
 			const measured = await inSandbox(
 				{ command: [process.execPath, PROGRAM], setting, links: LINKS },

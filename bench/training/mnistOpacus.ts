@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { optimizerOf } from "../../src/techniques/training/job/trainingChoice.ts";
+import { modelOf } from "../../src/techniques/training/plan/plan.ts";
 
 export interface Outcome {
 	/** The standard deviation of the noise on a step's sum, in clipping norms. */
@@ -15,34 +16,33 @@ export interface Outcome {
 	readonly accuracy: number;
 }
 
-interface Request {
+export interface Run {
 	readonly spec: ResolvedJobSpec;
-	readonly train: readonly Dataset[];
-	readonly test: Dataset;
 	/** Althing's initial parameters. */
 	readonly start: Float32Array;
 	/** Althing's mean test loss at `start`. Opacus must find the same, or the networks differ. */
 	readonly startLoss: number;
 	readonly seed: number;
-	/** The noise multiplier of a second run. Opacus calibrates that of the first. */
-	readonly otherMultiplier: number;
 }
 
 interface Report {
 	readonly versions: string;
-	readonly startLoss: number;
-	readonly calibrated: Outcome;
-	readonly other: Outcome;
+	/** In the order of the runs. */
+	readonly outcomes: readonly Outcome[];
 }
 
 const SCRIPT = join(import.meta.dirname, "mnistOpacus.py");
-const LOSS_TOLERANCE = 1e-4;
 
-export async function trainWithOpacus(python: string, request: Request): Promise<Report> {
-	const { train, test, start, startLoss } = request;
+/** @param runs of the same network */
+export async function trainWithOpacus(
+	python: string,
+	runs: readonly Run[],
+	train: readonly Dataset[],
+	test: Dataset,
+): Promise<Report> {
 	const files = {
-		"settings.json": JSON.stringify(settingsOf(request)),
-		start,
+		"runs.json": JSON.stringify(runs.map(settingsOf)),
+		starts: runs.map(({ start }) => start),
 		"train-features": train.map(({ features }) => features),
 		"train-labels": train.map(({ labels }) => labels),
 		"test-features": test.features,
@@ -52,23 +52,20 @@ export async function trainWithOpacus(python: string, request: Request): Promise
 	try {
 		for (const [name, contents] of Object.entries(files)) await writeFile(join(folder, name), contents);
 		const env = { ...process.env, OMP_NUM_THREADS: "1", PYTHONWARNINGS: "ignore" };
-		const report: Report = JSON.parse((await promisify(execFile)(python, [SCRIPT, folder], { env })).stdout);
-		assert(
-			Math.abs(report.startLoss - startLoss) < LOSS_TOLERANCE,
-			`The networks differ: the initial loss is ${startLoss} in Althing and ${report.startLoss} in PyTorch.`,
-		);
-		return report;
+		return JSON.parse((await promisify(execFile)(python, [SCRIPT, folder], { env })).stdout);
 	} finally {
 		await rm(folder, { recursive: true, force: true });
 	}
 }
 
-function settingsOf({ spec, seed, otherMultiplier }: Request): object {
+function settingsOf({ spec, seed, startLoss }: Run): object {
 	const { privacy, training } = spec;
-	const { learningRate, momentum, adaptive } = optimizerOf(spec);
+	const optimizer = optimizerOf(spec);
 	assert(
-		privacy.mechanism === "distributed_gaussian" && privacy.clipping === "flat" && adaptive?.rule === "adam",
-		"The Opacus script needs a job with distributed noise, flat clipping and Adam.",
+		privacy.mechanism === "distributed_gaussian" &&
+			privacy.clipping === "flat" &&
+			["sgd", "adam"].includes(training.optimizer),
+		"The Opacus script needs a job with distributed noise, flat clipping, and SGD or Adam.",
 	);
 	const { epsilon, delta, clippingNorm, samplingRate } = privacy;
 	return {
@@ -78,10 +75,9 @@ function settingsOf({ spec, seed, otherMultiplier }: Request): object {
 		samplingRate,
 		steps: training.rounds,
 		expectedBatch: training.expectedBatch,
-		learningRate,
-		betas: [momentum, adaptive.secondMomentDecay],
-		adamEpsilon: adaptive.epsilon,
+		optimizer,
+		layers: modelOf(spec).layers,
 		seed,
-		otherMultiplier,
+		startLoss,
 	};
 }

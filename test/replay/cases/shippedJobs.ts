@@ -35,6 +35,7 @@ const NEEDS: Readonly<Record<string, CaseOptions & { readonly changes?: JobFile 
 	"letter-recognition-utility": { members: 5, movesShares: false },
 	"mnist10k-convolutional": { isSlow: true },
 	"mnist10k-five-million": { isSlow: true, changes: { training: { rounds: 1 } } },
+	"mnist10k-shallow": { isSlow: true },
 	"mnist10k-small-steps": { isSlow: true },
 	mnist10k: { isSlow: true },
 	"mpc-logistic-regression": { isSlow: true },
