@@ -16,7 +16,7 @@ import { watchSteadyRounds } from "../peers/rows/steadyRounds.ts";
 import { inSandbox, type Running, requireSandbox } from "../peers/sandbox.ts";
 import { JOB_OPTIONS, type JobOptions, jobFiles } from "./mnistJob.ts";
 
-type Options = JobOptions & { rounds: readonly number[] };
+type Options = JobOptions & { tolerance: string; rounds: readonly number[] };
 
 const DATA = "mnist10k";
 const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 100 };
@@ -30,15 +30,16 @@ export const mnistDistant: Bench<Options> = {
 	options: {
 		...JOB_OPTIONS,
 		epsilons: { ...JOB_OPTIONS.epsilons, description: "for the whole job, at most 8" },
+		tolerance: { description: "of dropouts", default: "default", choices: ["default", "none"] },
 		rounds: { description: "to try the set-up with fewer; 0 for the job file's", default: [0] },
 	},
 	libraries: ["libp2p", "onnxruntime-node"],
 	notes: [
-		"The daemons have default settings and the default tolerance, and share this machine's cores. bench/peers/README.md describes the links.",
+		"The daemons have default settings, and share this machine's cores. bench/peers/README.md describes the links.",
 		"Round times leave out the first round. The total runs from the daemons' start to the completed job.",
 		"Accuracy comes from one run, and is measured without noise on 2,000 records that no organization holds.",
 	],
-	async run({ rounds: [shortened], ...options }) {
+	async run({ tolerance, rounds: [shortened], ...options }) {
 		await requireSandbox();
 		await buildPackage();
 		await mkdir(LOGS, { recursive: true });
@@ -49,7 +50,8 @@ export const mnistDistant: Bench<Options> = {
 		const rows: Record<string, Cell>[] = [];
 		for (const file of files) {
 			const { epsilon } = file.privacy;
-			const spec = { ...file, training: { ...file.training, rounds } };
+			const aggregation = { ...file.aggregation, ...(tolerance === "none" && { minimumSurvivors: SITES }) };
+			const spec = { ...file, aggregation, training: { ...file.training, rounds } };
 			const setting: TrainingSetting = { data: DATA, spec, rounds, isDistant: true };
 			const measured = await inSandbox(
 				{ command: [process.execPath, PROGRAM], setting, links: LINKS },
