@@ -24,7 +24,7 @@ training:
   rounds: 100 # ten epochs
   serverLearningRate: 0.1 # 0.05 at epsilon 2
   momentum: 0.8
-  # Room for 3,400 training records at one organization, the most on a small testnet. A small value lowers
+  # Room for 3,400 training records at one organization, enough for a small testnet. A small value lowers
   # the noise. For larger organizations, raise it and the learning rate by the same factor.
   expectedBatch: 340
   evaluateEveryRounds: 25
