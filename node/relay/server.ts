@@ -112,6 +112,11 @@ async function createRelayNode(options: RelayOptions, limits: typeof DEFAULT_LIM
 		evicted.abort(new Error("the relay is full"));
 		return undefined;
 	};
+	const denies = (peer: Connection["remotePeer"], { remoteAddr }: { remoteAddr: Multiaddr }): boolean => {
+		const reason = refusal(peer.toString(), remoteAddr);
+		if (reason !== undefined) log.warn({ peer: peer.toString(), reason }, "refused a peer");
+		return reason !== undefined;
+	};
 	const node: RelayNode = await createLibp2p({
 		start: false,
 		privateKey: privateKeyOf(options.identitySeed),
@@ -123,11 +128,9 @@ async function createRelayNode(options: RelayOptions, limits: typeof DEFAULT_LIM
 			// Nothing that a peer sends can make the relay open a connection.
 			denyDialPeer: () => true,
 			denyDialMultiaddr: () => true,
-			denyInboundEncryptedConnection: (peer, { remoteAddr }) => {
-				const reason = refusal(peer.toString(), remoteAddr);
-				if (reason !== undefined) log.warn({ peer: peer.toString(), reason }, "refused a peer");
-				return reason !== undefined;
-			},
+			denyInboundEncryptedConnection: denies,
+			// A peer can delay the step after encryption, and holds no slot meanwhile.
+			denyInboundUpgradedConnection: denies,
 		},
 		// See ../network/libp2p/config.ts for these values.
 		connectionMonitor: { enabled: false },

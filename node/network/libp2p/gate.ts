@@ -66,13 +66,15 @@ export class Gate {
 			denyDialPeer: (peer) => this.#conduct.banned(peer.toString()),
 			denyInboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
-				if (this.#refuses(id, true)) return true;
+				if (this.#conduct.banned(id) || (this.#isFullFor(id) && this.#unused() === undefined)) return true;
 				this.#traffic.track(id, connection);
 				return false;
 			},
+			// A peer can delay the step after encryption, and holds no slot meanwhile.
+			denyInboundUpgradedConnection: (peer) => this.#isFullFor(peer.toString()) && !this.#makeRoom(),
 			denyOutboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
-				if (this.#refuses(id, false)) return true;
+				if (this.#conduct.banned(id)) return true;
 				if (this.#classify(id) === "member") this.#relays.reachedMember(connection.remoteAddr.toString());
 				this.#traffic.track(id, connection);
 				return false;
@@ -161,11 +163,9 @@ export class Gate {
 		};
 	}
 
-	#refuses(peer: PeerId, inbound: boolean): boolean {
-		if (this.#conduct.banned(peer)) return true;
-		// Only inbound connections count, because a node without a charter sees every peer as a stranger.
-		if (!inbound || this.#classify(peer) === "member" || this.strangers() < this.#maxStrangers) return false;
-		return !this.#makeRoom();
+	/** Only inbound connections are refused, because a node without a charter sees every peer as a stranger. */
+	#isFullFor(peer: PeerId): boolean {
+		return this.#classify(peer) !== "member" && this.strangers() >= this.#maxStrangers;
 	}
 
 	#takesSlot(peer: PeerId): boolean {
@@ -173,10 +173,14 @@ export class Gate {
 	}
 
 	/** Keep-alive pings hold unused connections open, so these would otherwise shut out candidates for good. */
-	#makeRoom(): boolean {
-		const unused = this.#connections().find(
+	#unused(): Connection | undefined {
+		return this.#connections().find(
 			(connection) => isUnused(connection) && this.#takesSlot(connection.remotePeer.toString()),
 		);
+	}
+
+	#makeRoom(): boolean {
+		const unused = this.#unused();
 		unused?.abort(new Error("a newcomer needs the slot of this unused connection"));
 		return unused !== undefined;
 	}
