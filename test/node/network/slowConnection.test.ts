@@ -162,6 +162,22 @@ it("lets a write take longer than a stall, as long as it advances", async () => 
 	expect(line.receivedBytes).toBe(LONG_BYTES);
 });
 
+it("writes nothing behind a frame that was cut short, and passes its turn on", async () => {
+	const { open } = await connect(PART_BYTES);
+	const [wire, other] = [await open(), await open()];
+	const canceled = new AbortController();
+	const writes = Promise.allSettled([
+		wire.write(new Uint8Array(LONG_BYTES), canceled.signal),
+		wire.write(new Uint8Array(10)),
+	]);
+	const payload = write(other, 4, PART_BYTES);
+	await pass(2);
+	canceled.abort();
+	await pass(8);
+	expect(await writes).toMatchObject([{ status: "rejected" }, { status: "rejected" }]);
+	expect(payload).toEqual({ parts: 4, failure: "" });
+});
+
 it("gives up on a connection that takes nothing", async () => {
 	const { line, open } = await connect(PART_BYTES);
 	const payload = write(await open(), 100, PART_BYTES);

@@ -14,8 +14,12 @@ import { StreamConnection } from "../../../node/network/libp2p/transports/stream
 const log = Object.assign(() => {}, { trace() {}, error() {}, newScope: () => log }) as unknown as Logger;
 const LOOPBACK = multiaddr("/ip4/127.0.0.1/tcp/0");
 
-async function listening(upgrade: (connection: MultiaddrConnection) => unknown, idleMs = 600_000) {
-	const upgrader = { upgradeInbound: upgrade } as unknown as Upgrader;
+async function listening(
+	upgrade: (connection: MultiaddrConnection, listener: SocketListener) => unknown,
+	idleMs = 600_000,
+) {
+	const upgradeInbound = (connection: MultiaddrConnection): unknown => upgrade(connection, listener);
+	const upgrader = { upgradeInbound } as unknown as Upgrader;
 	const listener = new SocketListener({ upgrader, log, certificate: undefined, maxConnections: 1, idleMs });
 	await listener.listen(LOOPBACK);
 	onTestFinished(() => listener.close());
@@ -47,6 +51,14 @@ it("delivers what was sent just before an abort", async () => {
 		connection.abort(new Error("refused"));
 	});
 	expect(await text(dial())).toMatch(/^\/ip4\/127\.0\.0\.1\/tcp\/\d+$/);
+});
+
+it("delivers what was sent just before the listener closes", async () => {
+	const dial = await listening((connection, listener) => {
+		connection.send(Buffer.from("goodbye"));
+		return listener.close();
+	});
+	expect(await text(dial())).toBe("goodbye");
 });
 
 it.each([

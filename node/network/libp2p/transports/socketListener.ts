@@ -83,7 +83,11 @@ export class SocketListener extends TypedEventEmitter<ListenerEvents> implements
 		this.#listening = undefined;
 		this.#closing.abort();
 		const closed = new Promise((resolve) => this.#server.close(resolve));
-		for (const socket of this.#sockets) socket.destroy();
+		for (const socket of this.#sockets) {
+			// This tick's writes are still gathered.
+			socket.uncork();
+			socket.destroy();
+		}
 		await closed;
 		this.safeDispatchEvent("close");
 	}

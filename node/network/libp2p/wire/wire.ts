@@ -65,10 +65,14 @@ export class Wire {
 		this.#raw = sink;
 	}
 
-	/** Writes after all earlier writes, and resolves when the stream has taken the last slice. */
+	/**
+	 * Writes after all earlier writes, and resolves when the stream has taken the last slice. A write that fails midway
+	 * aborts the stream, because the peer would read the next frame as its remainder.
+	 */
 	write(bytes: Uint8Array, signal?: AbortSignal): Promise<void> {
+		let at = 0;
 		const turn = this.#writing.then(async () => {
-			for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
+			for (; at < bytes.length; at += SLICE_BYTES) {
 				signal?.throwIfAborted();
 				// send() throws synchronously on a closed stream; here that rejects the turn.
 				const send = () => this.stream.send(bytes.subarray(at, at + SLICE_BYTES));
@@ -78,7 +82,9 @@ export class Wire {
 				else await inTurn(this.stream, send, signal);
 			}
 		});
-		this.#writing = turn.catch(() => {});
+		this.#writing = turn.catch((error) => {
+			if (at > 0) this.abort(error);
+		});
 		return turn;
 	}
 
