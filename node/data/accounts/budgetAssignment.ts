@@ -57,13 +57,18 @@ export async function assignBudget(
 	const others = matches.map(({ dataset }) => dataset).filter((other) => other !== name);
 	const overlaps = original === undefined ? (before?.overlaps ?? others[0]) : original.overlaps;
 	const isChosen = budgetOf !== undefined || (before?.budgetChosen ?? false);
-	const unchecked =
-		(original ?? before)?.uncompared ?? (before === undefined && account === name ? uncompared : []);
+	// A name keeps its budget, which is new to records that come from another account.
+	const isNewToRecords = before === undefined ? account === name : matches.length === 0;
+	const doubts = isNewToRecords ? uncompared.filter((other) => other.account !== account) : [];
+	const unchecked = new Set([
+		...((original ?? before)?.uncompared ?? []),
+		...doubts.map(({ dataset }) => dataset),
+	]);
 	const dataset: RegisteredDataset = {
 		...read.dataset,
 		...(account === name ? {} : { account }),
 		...(account === name || isChosen || overlaps === undefined ? {} : { overlaps }),
-		...(isChosen || unchecked.length === 0 ? {} : { uncompared: [...unchecked] }),
+		...(isChosen || unchecked.size === 0 ? {} : { uncompared: [...unchecked] }),
 		...(isChosen ? { budgetChosen: true } : {}),
 	};
 	const facts = { account, overlaps: others, reason };

@@ -25,7 +25,7 @@ export interface Found {
 	/** One for each account. */
 	readonly matches: readonly Match[];
 	/** Datasets with which the new one could not be compared, or from which it may have grown. */
-	readonly uncompared: readonly string[];
+	readonly uncompared: readonly Match[];
 }
 
 export class RecordIndex {
@@ -116,8 +116,8 @@ export class RecordIndex {
 		for (const other of registered())
 			if (!matches.has(accountOf(other)) && (await this.#isResaved(other, added)))
 				note(other.name, accountOf(other));
-		const uncompared = doubts.filter(({ account }) => !matches.has(account)).map(({ dataset }) => dataset);
-		return { matches: [...matches.values()], uncompared: [...new Set(uncompared)] };
+		const uncompared = doubts.filter(({ account }) => !matches.has(account));
+		return { matches: [...matches.values()], uncompared };
 	}
 
 	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */

@@ -585,3 +585,22 @@ it("warns of a new budget for other records at a known path", { tags: "slow" }, 
 	expect(warnings).toEqual([expect.stringMatching(/first.*may have grown/)]);
 	expect(accountOf("second")).toBe("second");
 });
+
+it("warns of a grown file under a name that already has another budget", { tags: "slow" }, async () => {
+	const rows = Array.from({ length: 20_000 }, answers);
+	await add(
+		"current",
+		A.map(({ age, weight, ill }) => ({ age: age!, weight: weight!, ill: ill! })),
+	);
+	await datasets.remove({ name: "current" });
+	await add("january", rows.slice(0, 300));
+	const { warnings } = await add("current", rows);
+	expect(accountOf("current")).toBe("current");
+	expect(warnings).toEqual([expect.stringMatching(/with january conclusively, and may have grown/)]);
+});
+
+it("does not warn of a name's own budget when its file is replaced", { tags: "slow" }, async () => {
+	const { path } = await add("current", A);
+	await datasets.remove({ name: "current" });
+	expect((await add("current", B, { path: await csv(B, path) })).warnings).toBeUndefined();
+});
