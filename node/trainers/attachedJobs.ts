@@ -314,7 +314,7 @@ export class AttachedJobs {
 			{ err: error, trainer: name, jobId },
 			sitsOut
 				? "the trainer failed, so this organization skips the round unless the round needs it"
-				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged",
+				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged; a failed evaluation without noise skips the round instead",
 		);
 		// A hung or exiting process would look alive, so stop it. The next round restarts it.
 		if (error.code === "trainer.silent") this.#attachments.stopProcess(name);

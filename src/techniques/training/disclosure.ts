@@ -209,6 +209,10 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 		privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&
 			"no restart of your node: its records then take part in a cycle twice, which is charged beyond this epsilon",
+		isTrainer &&
+			privacy.mechanism === "distributed_gaussian" &&
+			privacy.correlation !== "none" &&
+			"no failure of your trainer in mid-round, which is charged beyond this epsilon like a restart",
 		privacy.mechanism === "site_gaussian" && chargesEachDraw && ONE_DRAW,
 		isExact &&
 			!hasRule &&

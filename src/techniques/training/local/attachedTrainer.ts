@@ -9,7 +9,7 @@
  * - Record or person: the node skips the round. Zeros would differ from the true sum by all its records, which noise
  *   that is calibrated to one record does not hide.
  * - Organization, or none: zeros replace the answer. They are within the sensitivity, so the failure stays
- *   hidden.
+ *   hidden. Without noise, a failed evaluation skips the round instead, because its metrics are reported as exact.
  */
 
 import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
@@ -53,7 +53,7 @@ export interface OwnLoop {
  * data.
  */
 const SHOWN = new Set(["trainer.late", "trainer.not_clipped"]);
-/** The single error code for every failure of the process in a job that protects records. */
+/** The single error code for every failure of the process that makes the node skip the round. */
 export const NO_ANSWER = "trainer.no_answer";
 /** Relative tolerance for rounding in a sum of metrics that are all at their bound. */
 const METRIC_ROUNDING = 1e-6;
@@ -67,6 +67,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly backend = "own trainer";
 	readonly #model: Model;
 	readonly #protectsRecords: boolean;
+	readonly #hasNoise: boolean;
 	/** Signals to the process that it must keep running even if every record fails. */
 	readonly #privateFacts: TrainerMessage["facts"];
 	/** Part of every request, so that the clipping is tested as it is used. */
@@ -93,6 +94,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.parameterCount = parameterCount(model);
 		this.#records = numbersOf(trainingRecords);
 		this.#protectsRecords = clipsExamples(privacy);
+		this.#hasNoise = privacy.mechanism !== "none";
 		this.#privateFacts = this.#protectsRecords ? { private: true } : {};
 		const person = personBounds(privacy);
 		this.#personFacts = person === undefined ? {} : { rowsPerPerson: person.rowsPerPerson };
@@ -185,7 +187,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	}
 
 	/**
-	 * If zeros replace the trainer's answer, every prediction counts as wrong.
+	 * If the trainer fails in a job that protects organizations, every prediction counts as wrong.
 	 * @throws AlthingError as {@link clippedGradientSum}
 	 */
 	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
@@ -198,7 +200,10 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 				const lossSum = countIn(answer, "lossSum", examples * lossBound);
 				return { lossSum, correct: countIn(answer, "correct", examples), examples };
 			},
-			() => ({ lossSum: examples * lossBound, correct: 0, examples }),
+			() => {
+				if (!this.#hasNoise) throw noAnswer();
+				return { lossSum: examples * lossBound, correct: 0, examples };
+			},
 		);
 	}
 

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { createTrainer, type Trainer } from "../../../../../src/learning/trainer.ts";
 import { decode, fromRing } from "../../../../../src/privacy/fixedPoint.ts";
+import { trainingDisclosure } from "../../../../../src/techniques/training/disclosure.ts";
 import {
 	AttachedTrainer,
 	type Questioning,
@@ -348,4 +349,20 @@ describe("clipping of each record by itself", () => {
 			code: "trainer.other_sum",
 		});
 	});
+});
+
+it("reports no made-up metrics if the trainer fails while it evaluates in a job without noise", async () => {
+	const exact = withSmallModel(NONE, { expectedBatch: undefined });
+	const evaluate = (answer: () => TrainerMessage) =>
+		asking(answer, {}, exact).trainer.evaluate(START, SIX, 8);
+	expect(await evaluate(() => valued([], { lossSum: 1, correct: 5 }))).toMatchObject({ correct: 5 });
+	for (const answer of [failing("trainer.failed"), failing("trainer.silent"), () => valued([], {})])
+		await expect(evaluate(answer)).rejects.toMatchObject({ code: "trainer.no_answer" });
+});
+
+it("states that a trainer's failure costs extra budget with correlated noise only", () => {
+	const states = ({ spec }: typeof small) =>
+		JSON.stringify(trainingDisclosure(spec)).includes("no failure of your trainer");
+	const banded = { ...RECORDS, samplingRate: undefined, correlation: "banded", minimumSeparation: 4 };
+	expect([withSmallModel(banded), small].map(states)).toEqual([true, false]);
 });
