@@ -179,7 +179,7 @@ export class FastSession {
 	expired(timerId: string): FastEffects {
 		return this.#step((out) => {
 			if (timerId === REQUEST_TIMER) this.#unmasker.request(out);
-			else if (timerId === DEADLINE_TIMER) this.#fail("a member did not answer in time", out);
+			else if (timerId === DEADLINE_TIMER) this.#overdue(out);
 			else if (timerId === FETCH_TIMER && this.#isActive) this.#relay.fetch(out);
 		});
 	}
@@ -294,8 +294,19 @@ export class FastSession {
 		out.output({ kind: "proposed", hash });
 		out.output({ kind: "confirmed", hash });
 		for (const mate of mates) out.send(mate, proposed, isScattered ? undefined : this.#voter.sum.whole());
-		// Giving up now would cost the leader its place, so it waits for slow voters as long as in a full session.
-		out.timer(DEADLINE_TIMER, null);
+		this.#extendDeadline(out);
+	}
+
+	/**
+	 * Giving up after the proposal would cost the leader its place, so it repeats the proposal until the iteration ends. A
+	 * voter that missed the masked sum requests it.
+	 */
+	#overdue(out: FastOutbox): void {
+		if (this.accepted === undefined) this.#fail("a member did not answer in time", out);
+		else if (this.#isActive) {
+			for (const mate of this.#context.mates) out.send(mate, this.#voter.proposed as Proposed);
+			this.#extendDeadline(out);
+		}
 	}
 
 	/** Members train at similar speeds, and one that does not loses nothing in a full session. */

@@ -145,3 +145,32 @@ test("members that send their inputs late, one after another, cannot make the le
 	job.run();
 	expectKeptLeader(job);
 });
+
+describe.each([
+	["whole", {}],
+	["scattered", SCATTERED],
+])("a needed voter that misses the proposal of a %s sum", (_, options) => {
+	function withLostProposals(lost: number): AttackedJob {
+		const job = new AttackedJob({}, options);
+		const [corrupt, voter] = job.followers;
+		let sent = 0;
+		job.drop(1, (kind, from) => from === corrupt && VOTING.includes(kind));
+		job.drop(1, (kind, _from, to) => kind === "fast propose" && to === voter && sent++ < lost);
+		job.run();
+		return job;
+	}
+
+	test.each([1, 2])("%i times gets it again, and the others get no second vector", (lost) => {
+		const job = withLostProposals(lost);
+		expectKeptLeader(job);
+		const vectors = job.seen.filter(
+			({ from, to, body, blob }) =>
+				from === job.leader && to === job.followers[2] && body.kind !== "slice" && blob,
+		);
+		expect(vectors.length).toBeLessThanOrEqual(1);
+	});
+
+	test("every time does not keep a stalled leader in place", () => {
+		expect(withLostProposals(Infinity).check()[1]!.attempt).toBeGreaterThan(0);
+	});
+});
