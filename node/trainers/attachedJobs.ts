@@ -7,8 +7,7 @@ import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
-import { clipsExamples } from "../../src/techniques/training/job/privacyChoice.ts";
-import { NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
+import { hidesFailures, NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import type { Logger } from "../logging/logger.ts";
@@ -226,7 +225,7 @@ export class AttachedJobs {
 			onChecked: () => void checked.add(jobId),
 			onFailure: (error) => {
 				hasFailed = true;
-				this.#onFailure(name, jobId, error, clipsExamples(spec.privacy));
+				this.#onFailure(name, jobId, error, !hidesFailures(spec.privacy));
 			},
 		};
 		const here = { ...job, records: { kind: "parts", ...records.dealt(split), slots } } as const;
@@ -314,7 +313,7 @@ export class AttachedJobs {
 			{ err: error, trainer: name, jobId },
 			sitsOut
 				? "the trainer failed, so this organization skips the round unless the round needs it"
-				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged; a failed evaluation without noise skips the round instead",
+				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged",
 		);
 		// A hung or exiting process would look alive, so stop it. The next round restarts it.
 		if (error.code === "trainer.silent") this.#attachments.stopProcess(name);

@@ -8,8 +8,8 @@
  * crash, a timeout or an invalid answer), the outcome depends on the unit of privacy:
  * - Record or person: the node skips the round. Zeros would differ from the true sum by all its records, which noise
  *   that is calibrated to one record does not hide.
- * - Organization, or none: zeros replace the answer. They are within the sensitivity, so the failure stays
- *   hidden. Without noise, a failed evaluation skips the round instead, because its metrics are reported as exact.
+ * - Organization: zeros replace the answer. They are within the sensitivity, so the failure stays hidden.
+ * - None: the node skips the round. Zeros would pass for its part of an exact result.
  */
 
 import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
@@ -67,7 +67,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly backend = "own trainer";
 	readonly #model: Model;
 	readonly #protectsRecords: boolean;
-	readonly #hasNoise: boolean;
+	readonly #hidesFailures: boolean;
 	/** Signals to the process that it must keep running even if every record fails. */
 	readonly #privateFacts: TrainerMessage["facts"];
 	/** Part of every request, so that the clipping is tested as it is used. */
@@ -94,7 +94,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.parameterCount = parameterCount(model);
 		this.#records = numbersOf(trainingRecords);
 		this.#protectsRecords = clipsExamples(privacy);
-		this.#hasNoise = privacy.mechanism !== "none";
+		this.#hidesFailures = hidesFailures(privacy);
 		this.#privateFacts = this.#protectsRecords ? { private: true } : {};
 		const person = personBounds(privacy);
 		this.#personFacts = person === undefined ? {} : { rowsPerPerson: person.rowsPerPerson };
@@ -200,10 +200,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 				const lossSum = countIn(answer, "lossSum", examples * lossBound);
 				return { lossSum, correct: countIn(answer, "correct", examples), examples };
 			},
-			() => {
-				if (!this.#hasNoise) throw noAnswer();
-				return { lossSum: examples * lossBound, correct: 0, examples };
-			},
+			() => ({ lossSum: examples * lossBound, correct: 0, examples }),
 		);
 	}
 
@@ -281,7 +278,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 				throw error;
 			if (error.code === "trainer.away" && !this.#hasAsked) throw error;
 			this.#questioning?.onFailure(error);
-			if (this.#protectsRecords) throw noAnswer();
+			if (!this.#hidesFailures) throw noAnswer();
 			return zeros();
 		}
 	}
@@ -306,6 +303,11 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		this.#latest = values;
 		return values;
 	}
+}
+
+/** Whether zeros replace the answer of a trainer that has failed. Otherwise the node skips the round. */
+export function hidesFailures(privacy: ResolvedJobSpec["privacy"]): boolean {
+	return privacy.mechanism !== "none" && !clipsExamples(privacy);
 }
 
 /** Returns an error with the same text for every cause, because it appears in the job's state. */

@@ -360,6 +360,14 @@ it("reports no made-up metrics if the trainer fails while it evaluates in a job 
 		await expect(evaluate(answer)).rejects.toMatchObject({ code: "trainer.no_answer" });
 });
 
+it("contributes no zeros if the trainer fails while it trains in a job without noise", async () => {
+	const exact = withSmallModel(NONE, { expectedBatch: undefined });
+	const { trainer } = asking(failing("trainer.failed"), {}, exact);
+	const plan = { epochs: 1, batchSize: 2, learningRate: 1 };
+	await expect(trainer.gradientSum(START, SIX)).rejects.toMatchObject({ code: "trainer.no_answer" });
+	await expect(trainer.trainEpochs(START, SIX, plan)).rejects.toMatchObject({ code: "trainer.no_answer" });
+});
+
 it("states that a trainer's failure costs extra budget with correlated noise only", () => {
 	const states = ({ spec }: typeof small) =>
 		JSON.stringify(trainingDisclosure(spec)).includes("no failure of your trainer");

@@ -1,6 +1,5 @@
 /** Jobs with `training.records: all` and `optimizer: append`: what is asked, stored, charged, disclosed and refused. */
 import { describe, expect, it } from "vitest";
-import type { AlthingError } from "../../../../../crypto/error.ts";
 import { metricNotes } from "../../../../../node/models/cardMetrics.ts";
 import { JobCache } from "../../../../../src/jobs/jobCache.ts";
 import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
@@ -64,12 +63,11 @@ async function run(spec: ResolvedJobSpec, values: readonly number[], trainingRow
 	const records = { kind: "parts", train: numbers(0, trainingRows), heldOut: numbers(trainingRows, 2) };
 	const trainer = new AttachedTrainer(spec, plan, records.train);
 	const asked: TrainerMessage[] = [];
-	const failures: AlthingError[] = [];
 	const ask = async (message: TrainerMessage) => {
 		asked.push(message);
 		return { facts: { within: 0, lossSum: 0, correct: 0 }, arrays: { values: Float32Array.from(values) } };
 	};
-	trainer.begin(questioning(ask, { onFailure: (error) => void failures.push(error) }));
+	trainer.begin(questioning(ask, { onFailure: () => {} }));
 	const tasks = trainingWorkerTasks(new JobCache(2 ** 30), trainer);
 	let state = initialState(spec, plan, "job", new Uint8Array(32), new Float32Array(5));
 	const metrics: object[] = [];
@@ -80,7 +78,7 @@ async function run(spec: ResolvedJobSpec, values: readonly number[], trainingRow
 		state = released.state;
 		metrics.push(released.metrics);
 	}
-	return { parameters: [...state.parameters], asked, failures, metrics };
+	return { parameters: [...state.parameters], asked, metrics };
 }
 
 describe("without noise", () => {
@@ -96,9 +94,7 @@ describe("without noise", () => {
 
 	it("takes a sum as long as the bound, and never shortens a longer one", async () => {
 		expect((await run(jobOf(EXACT), [0, 4, 0, 0, 0])).parameters).toEqual([0, 1, 0, 0, 0]);
-		const { parameters, failures } = await run(jobOf(EXACT), [0, 4.001, 0, 0, 0]);
-		expect(parameters).toEqual([0, 0, 0, 0, 0]);
-		expect(failures[0]?.code).toBe("trainer.bad_answer");
+		await expect(run(jobOf(EXACT), [0, 4.001, 0, 0, 0])).rejects.toMatchObject({ code: "trainer.no_answer" });
 	});
 
 	it("leaves the held-out records out unless the job says otherwise", async () => {
