@@ -1,7 +1,7 @@
 /**
  * Mask expansion. A mask is the AES-256-CTR keystream (NIST SP 800-38A, counter from zero) read as
  * little-endian 32-bit words. A smaller modulus 2^m uses the low m bits of each word, or of each half word up
- * to 16 bits.
+ * to 16 bits. The modulus 2^64 uses two words per value.
  *
  * A key must mask only one vector. Callers derive one per session and pair.
  */
@@ -11,6 +11,7 @@ import { AlthingError } from "../error.ts";
 import { cipherKey } from "../primitives/cipherKey.ts";
 import { maskAddition } from "./maskAddition.ts";
 import { packRing, unpackRing } from "./ringPacking.ts";
+import { addWide, WIDE_BITS } from "./wideRing.ts";
 
 const KEY_BYTES = 32;
 const BLOCK_WORDS = 4;
@@ -47,6 +48,13 @@ export function applyMasks(
 	subtract: Iterable<Uint8Array>,
 	first = 0,
 ): void {
+	if (modulusBits === WIDE_BITS) {
+		const apply = (key: Uint8Array, sign: 1 | -1) =>
+			forEachChunk(values.length, key, (at, words) => addWide(values.subarray(at), words, sign), 2 * first);
+		for (const key of add) apply(key, 1);
+		for (const key of subtract) apply(key, -1);
+		return;
+	}
 	if (modulusBits > 16) {
 		const bytes = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
 		if (!littleEndianHost) bytes.swap32();

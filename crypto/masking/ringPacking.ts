@@ -5,8 +5,9 @@
 import { AlthingError } from "../error.ts";
 import { RING_PACKING_BITS_KERNEL } from "../kernels/ringPackingBitsBytes.ts";
 import { type WasmGlobal, wasmInstance } from "../kernels/wasmModule.ts";
+import { addWide, WIDE_BITS, wordCount } from "./wideRing.ts";
 
-/** m: an integer from {@link MIN_MODULUS_BITS} to {@link MAX_MODULUS_BITS}. */
+/** m: an integer from {@link MIN_MODULUS_BITS} to {@link MAX_MODULUS_BITS}, or 64 (wideRing.ts). */
 export type ModulusBits = number;
 
 export const MIN_MODULUS_BITS = 8;
@@ -41,7 +42,7 @@ export function requirePacked(bytes: Uint8Array, modulusBits: ModulusBits, lengt
 
 /** True when every value is below 2^modulusBits. */
 export function isReduced(values: Uint32Array, modulusBits: ModulusBits): boolean {
-	if (modulusBits === 32) return true;
+	if (modulusBits >= 32) return true;
 	// Check four values at a time, as signed words, which V8 keeps as small integers.
 	const words = new Int32Array(values.buffer, values.byteOffset, values.length);
 	let all = 0;
@@ -53,7 +54,7 @@ export function isReduced(values: Uint32Array, modulusBits: ModulusBits): boolea
 
 /** The low `modulusBits` bits of each value, packed into {@link packedSize} bytes. */
 export function packRing(values: Uint32Array, modulusBits: ModulusBits): Uint8Array {
-	return packedSum({ values, packed: [] }, modulusBits, values.length);
+	return packedSum({ values, packed: [] }, modulusBits, values.length / wordCount(1, modulusBits));
 }
 
 /**
@@ -81,6 +82,12 @@ export function packedSum(
 	length: number,
 	bytes: Uint8Array = new Uint8Array(packedSize(length, modulusBits)),
 ): Uint8Array {
+	if (modulusBits === WIDE_BITS) {
+		const values = wideSum(summands, length);
+		packedSum({ values, packed: [] }, 32, values.length, bytes);
+		values.fill(0);
+		return bytes;
+	}
 	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
 		if (modulusBits % 8 === 0) bits.packBytes(count, modulusBits / 8);
 		else bits.pack(count, BigInt(modulusBits));
@@ -94,12 +101,23 @@ export function packedSum(
  * @throws AlthingError `crypto.bad_length`
  */
 export function unpackedSum(summands: Summands, modulusBits: ModulusBits, length: number): Uint32Array {
+	if (modulusBits === WIDE_BITS) return wideSum(summands, length);
 	const values = new Uint32Array(length);
 	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
 		if (!littleEndianHost) swap(bits.values);
 		values.set(bits.values.subarray(0, count), first);
 	});
 	return values;
+}
+
+function wideSum({ values, packed }: Summands, length: number): Uint32Array {
+	const total = unpackedSum({ values, packed: [] }, 32, 2 * length);
+	for (const bytes of packed) {
+		const words = unpackRing(bytes, 32, total.length);
+		addWide(total, words);
+		words.fill(0);
+	}
+	return total;
 }
 
 /** Calls `use` for each block, with the block's sum in the kernel's memory. */

@@ -9,6 +9,7 @@ import { forEachChunk } from "./maskStream.ts";
 import { type ModulusBits, requirePacked, unpackRing } from "./ringPacking.ts";
 import { ringProjectionSums } from "./ringProjectionSums.ts";
 import { chosenSums } from "./subsetLookup.ts";
+import { addWide, toWide, WIDE_BITS } from "./wideRing.ts";
 
 export const PROJECTIONS = 128;
 
@@ -36,9 +37,10 @@ export function projectRing(
 	modulusBits: ModulusBits,
 	before = 0,
 ): Uint32Array {
+	if (modulusBits === WIDE_BITS) return projectWide(seed32, values, before);
 	return modulusBits <= 16 && littleEndianHost
 		? projectShort(seed32, values, modulusBits, before)
-		: projectWide(seed32, values, modulusBits, before);
+		: projectWords(seed32, values, modulusBits, before);
 }
 
 /**
@@ -59,7 +61,7 @@ export function projectPacked(
 		if (modulusBits === 16)
 			return projectShort(seed32, new Uint16Array(buffer, byteOffset, length), 16, before);
 		if (modulusBits === 32)
-			return projectWide(seed32, new Uint32Array(buffer, byteOffset, length), 32, before);
+			return projectWords(seed32, new Uint32Array(buffer, byteOffset, length), 32, before);
 	}
 	const values = unpackRing(packed, modulusBits, length);
 	const projections = projectRing(seed32, values, modulusBits, before);
@@ -92,7 +94,26 @@ function projectShort(
 	return Uint32Array.from(kernel.low, (low, k) => (low + ((kernel.high[k] as number) << 8)) & mask);
 }
 
-function projectWide(
+/** The sum of this many 16-bit digits fits a word. */
+const DIGITS_AT_ONCE = 2 ** 16;
+
+/** Projects each 16-bit digit on the same rows, and recombines the exact sums mod 2^64. */
+function projectWide(seed32: Uint8Array, words: Uint32Array, before: number): Uint32Array {
+	const total = new Uint32Array(2 * PROJECTIONS);
+	for (let first = 0; 2 * first < words.length; first += DIGITS_AT_ONCE) {
+		const some = words.subarray(2 * first, 2 * (first + DIGITS_AT_ONCE));
+		const digits = new Uint32Array(some.length / 2);
+		for (let shift = 0; shift < WIDE_BITS; shift += 16) {
+			for (let i = 0; i < digits.length; i++)
+				digits[i] = (some[2 * i + (shift >> 5)]! >>> (shift % 32)) & 0xffff;
+			const sums = projectWords(seed32, digits, 32, before + first);
+			addWide(total, toWide(Float64Array.from(sums, (sum) => sum * 2 ** shift)));
+		}
+	}
+	return total;
+}
+
+function projectWords(
 	seed32: Uint8Array,
 	values: Uint32Array,
 	modulusBits: ModulusBits,

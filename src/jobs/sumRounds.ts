@@ -1,5 +1,6 @@
 /** The interfaces of jobs whose rounds each aggregate one vector from every participant. */
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
+import { wordCount } from "../../crypto/masking/wideRing.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
 import type { JobPlan } from "./jobPlan.ts";
@@ -179,5 +180,5 @@ export function sumBytes(
 	const inputBytes = participants * packedBytes;
 	const kept = keepsInputs && inputBytes <= KEPT_INPUT_BYTES ? inputBytes : 0;
 	// The participant's own vector, and the revealed sum.
-	return 2 * length * VALUE_BYTES + PACKED_AT_ONCE * packedBytes + kept;
+	return 2 * wordCount(length, modulusBits) * VALUE_BYTES + PACKED_AT_ONCE * packedBytes + kept;
 }

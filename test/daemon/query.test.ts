@@ -128,6 +128,15 @@ describe("a query of the federation", () => {
 		}
 	});
 
+	it("has room for ten billion records a site", { timeout: TEST_MS }, async () => {
+		const { stdout, stderr } = await query(
+			fleet.node(0),
+			...["count", "--maximum-records", "10000000000", "--epsilon", "0.2", "--delta", DELTA, "--federation"],
+		);
+		expect(stderr).toBe("");
+		expectNear(JSON.parse(stdout).answer, 1797);
+	});
+
 	it("answers a histogram over the classes", { timeout: TEST_MS }, async () => {
 		const by = "digit=0,1,2,3,4,5,6,7,8,9";
 		const { code, stdout } = await query(

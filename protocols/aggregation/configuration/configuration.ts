@@ -4,6 +4,7 @@ import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { isModulusBits, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
+import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { isPeerId, type SigningKey } from "../../../crypto/primitives/identity.ts";
 import { MIN_PROJECTED_COORDINATES } from "../../../src/techniques/training/robustness/leakageBound.ts";
 import { MIN_HONEST, minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
@@ -172,8 +173,10 @@ export function checkConfig(config: AggregationConfig): void {
 	}
 	if (!Number.isSafeInteger(config.length) || config.length < 1)
 		refuse(`length must be positive, not ${config.length}`);
-	if (!isModulusBits(config.modulusBits))
-		refuse(`modulusBits must be an integer from 8 to 32, not ${config.modulusBits}`);
+	if (config.modulusBits === WIDE_BITS) {
+		if (config.screening !== undefined) refuse("64-bit inputs cannot be validated");
+	} else if (!isModulusBits(config.modulusBits))
+		refuse(`modulusBits must be an integer from 8 to 32, or 64, not ${config.modulusBits}`);
 	if (config.modelHash.length !== 32 || config.configHash.length !== 32)
 		refuse("modelHash and configHash must be 32 bytes");
 	if (config.publicBytes !== undefined) {

@@ -5,7 +5,7 @@
  */
 import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { isPacked, packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { isPacked, packRing, unpackedSum, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import { PROJECTIONS, projectRing } from "../../../crypto/masking/ringProjection.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 
@@ -71,9 +71,7 @@ export function add(
 			`An addition requires 1 to ${FAN_IN} packed vectors of ${length} values.`,
 		);
 	const vectors = parts.map(({ packed }) => unpackRing(packed, modulusBits, length));
-	const sum = new Uint32Array(length);
-	for (const vector of vectors)
-		for (let i = 0; i < length; i++) sum[i] = (sum[i] as number) + (vector[i] as number);
+	const sum = unpackedSum({ packed: parts.map(({ packed }) => packed) }, modulusBits, length);
 	const packed = packRing(sum, modulusBits);
 	const names = parts.map((part) => nameOf(part.packed, part.survivors));
 	const total = nameOf(
@@ -132,11 +130,7 @@ export function additionFlaw(
 	if (!equalBytes(projected(own.packed), partProjections[own.index] as Uint8Array))
 		return "the projections of this cohort's part are wrong";
 	if (!equalBytes(projected(totalPacked), totalProjection)) return "the total's projections are wrong";
-	const expected = new Uint32Array(PROJECTIONS);
-	for (const one of partProjections) {
-		const values = unpackRing(one, modulusBits, PROJECTIONS);
-		for (let k = 0; k < PROJECTIONS; k++) expected[k] = (expected[k] as number) + (values[k] as number);
-	}
+	const expected = unpackedSum({ packed: partProjections }, modulusBits, PROJECTIONS);
 	return equalBytes(packRing(expected, modulusBits), totalProjection) ? undefined : "its parts do not add up";
 }
 

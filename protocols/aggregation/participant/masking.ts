@@ -1,6 +1,7 @@
 /** The masks of one input, and the checks on a caller's vector. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { isReduced } from "../../../crypto/masking/ringPacking.ts";
+import { wordCount } from "../../../crypto/masking/wideRing.ts";
 import type { PeerId } from "../../contract.ts";
 import { selfMaskKey } from "../wire/sessionId.ts";
 
@@ -34,7 +35,7 @@ export function requireInput(
 	values: Uint32Array,
 	{ length, modulusBits }: { readonly length: number; readonly modulusBits: number },
 ): void {
-	if (values.length !== length) {
+	if (values.length !== wordCount(length, modulusBits)) {
 		throw new AlthingError(
 			"aggregation.bad_input",
 			`The input has ${values.length} values; the session sums vectors of ${length}.`,

@@ -15,6 +15,7 @@ import {
 } from "../../../crypto/masking/ringPacking.ts";
 import { projectPacked, projectRing } from "../../../crypto/masking/ringProjection.ts";
 import { projectSigns } from "../../../crypto/masking/signProjection.ts";
+import { addWide, WIDE_BITS, wordCount } from "../../../crypto/masking/wideRing.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./normProof.ts";
 
@@ -150,7 +151,7 @@ function projected(piece: Extract<VectorPiece, { kind: "project" }>): Uint32Arra
 	const project = projectionOn(rows, piece);
 	// Project one at a time, because expanding all masks together would take many times the piece's memory.
 	const projectOwn = (vector: Uint32Array) => {
-		const projections = project(vector.subarray(0, coordinates));
+		const projections = project(vector.subarray(0, wordCount(coordinates, modulusBits)));
 		releaseMemory(vector);
 		return projections;
 	};
@@ -161,7 +162,7 @@ function projected(piece: Extract<VectorPiece, { kind: "project" }>): Uint32Arra
 				: projectOwn(unpackRing(part, modulusBits, count)),
 		),
 		...keys.map((key) => {
-			const mask = new Uint32Array(coordinates);
+			const mask = new Uint32Array(wordCount(coordinates, modulusBits));
 			applyMasks(mask, modulusBits, [key], [], first);
 			return projectOwn(mask);
 		}),
@@ -181,14 +182,15 @@ function projectionOn(rows: Rows, { modulusBits, first }: Part): (part: Uint32Ar
 	};
 }
 
-/** Adds `values` to `total` in place, mod 2^32. */
-export function addInto(total: Uint32Array, values: Uint32Array): void {
-	for (let i = 0; i < total.length; i++) total[i] = (total[i] as number) + (values[i] as number);
+/** Adds `values` to `total` in place, mod 2^32 or, in the wide ring, mod 2^64. */
+export function addInto(total: Uint32Array, values: Uint32Array, modulusBits: ModulusBits): void {
+	if (modulusBits === WIDE_BITS) addWide(total, values);
+	else for (let i = 0; i < total.length; i++) total[i] = (total[i] as number) + (values[i] as number);
 }
 
 /** Keeps the low bits of each value. */
 export function reduce(values: Uint32Array, modulusBits: ModulusBits): void {
-	if (modulusBits === 32) return;
+	if (modulusBits >= 32) return;
 	const mask = 2 ** modulusBits - 1;
 	for (let i = 0; i < values.length; i++) values[i] = (values[i] as number) & mask;
 }

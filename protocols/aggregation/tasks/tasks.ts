@@ -12,6 +12,7 @@ import {
 	unpackRing,
 } from "../../../crypto/masking/ringPacking.ts";
 import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
+import { wordCount } from "../../../crypto/masking/wideRing.ts";
 import { rememberHash } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { pairSeeds, selfMaskKeysOf } from "../wire/sessionId.ts";
@@ -184,7 +185,13 @@ function* stepsOf(task: AggregationTask): Steps<AggregationTaskResult> {
 				const some =
 					values instanceof Uint8Array
 						? { packed: packedParts([values], part) }
-						: { packed: [], values: values.slice(part.first, part.first + part.count) };
+						: {
+								packed: [],
+								values: values.slice(
+									wordCount(part.first, modulusBits),
+									wordCount(part.first + part.count, modulusBits),
+								),
+							};
 				yield* addTo(masked, { ...part, ...some, kind: "add", add, subtract, as: "packed" });
 			}
 			return { kind: "mask", ...(yield* digest(masked)) };
@@ -306,7 +313,8 @@ function* project(
 			"projected",
 		);
 		if (first === 0) totals = [...projections];
-		else for (const [i, total] of totals.entries()) addInto(total, projections[i] as Uint32Array);
+		else
+			for (const [i, total] of totals.entries()) addInto(total, projections[i] as Uint32Array, modulusBits);
 	}
 	for (const total of totals) reduce(total, modulusBits);
 	return totals;
@@ -349,9 +357,10 @@ function* matches(task: CompareTask): Steps<boolean> {
 	const { packed, seed, projections, inputs, modulusBits } = task;
 	const rows = { kind: "ring", seed } as const;
 	const [actual, ...shown] = yield* project(task, rows, { packed: [packed, ...inputs] });
-	const expected = new Uint32Array(PROJECTIONS);
-	for (const projection of projections) addInto(expected, unpackRing(projection, modulusBits, PROJECTIONS));
-	for (const projection of shown) addInto(expected, projection);
+	const expected = new Uint32Array(wordCount(PROJECTIONS, modulusBits));
+	for (const projection of projections)
+		addInto(expected, unpackRing(projection, modulusBits, PROJECTIONS), modulusBits);
+	for (const projection of shown) addInto(expected, projection, modulusBits);
 	reduce(expected, modulusBits);
 	return (actual as Uint32Array).every((value, k) => value === expected[k]);
 }
@@ -363,14 +372,14 @@ function* unmask(task: UnmaskTask): Steps<Uint32Array> {
 	const subtract = selfMaskKeys(masks);
 	// The survivor added PRG(s) if it sorts first, and subtracted it otherwise.
 	for (const { survivor, gone, key } of droppedMaskKeys(masks)) (survivor < gone ? subtract : add).push(key);
-	const sum = new Uint32Array(length);
+	const sum = new Uint32Array(wordCount(length, modulusBits));
 	for (const part of partsOf(task, 1)) {
 		const some = packedParts([packed], part);
 		const { values } = answer(
 			yield { ...part, kind: "add", packed: some, add, subtract, as: "values" },
 			"values",
 		);
-		sum.set(values, part.first);
+		sum.set(values, wordCount(part.first, modulusBits));
 		releaseMemory(values);
 	}
 	return sum;

@@ -18,6 +18,7 @@ import {
 	type TopKAnswer,
 	topKAnswer,
 } from "./tables.ts";
+import { grainOf } from "./wideSums.ts";
 
 export interface Caveats {
 	/** The bounds that the column's values were clamped to. */
@@ -50,7 +51,7 @@ type Estimates =
 export function releaseQuery(
 	spec: QuerySpec,
 	plan: QueryPlan,
-	sum: Int32Array,
+	sum: Int32Array | Float64Array,
 	survivors: number,
 ): QueryAnswer {
 	if (sum.length !== plan.length) {
@@ -79,6 +80,7 @@ export function answerFrom(
 	values: Float64Array,
 	maxRecords: number,
 ): QueryAnswer {
+	const valueRounding = law.valueRounding ?? grainOf(spec) * VALUE_ROUNDING;
 	switch (spec.kind) {
 		case "count":
 			return { kind: "count", count: countEstimate(law, values[0]!) };
@@ -91,14 +93,14 @@ export function answerFrom(
 			const estimate = linearEstimate(law, {
 				value: values[0]! * scale,
 				standardError: law.standardDeviation * scale,
-				rounding: (law.rounding + maxRecords * VALUE_ROUNDING) * scale,
+				rounding: (law.rounding + maxRecords * valueRounding) * scale,
 			});
 			return { kind: "sum", sum: estimate };
 		}
 		case "mean":
-			return meanAnswer(spec, law, [values[0]!, values[1]!]);
+			return meanAnswer(spec, { ...law, valueRounding }, [values[0]!, values[1]!]);
 		case "variance":
-			return varianceAnswer(spec, law, [values[0]!, values[1]!, values[2]!]);
+			return varianceAnswer(spec, { ...law, valueRounding }, [values[0]!, values[1]!, values[2]!]);
 		case "histogram":
 			return histogramAnswer(spec, law, values);
 		case "contingencyTable":

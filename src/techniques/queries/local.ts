@@ -79,7 +79,7 @@ function gaussianPlan(spec: QuerySpec): LocalPlan {
 		event: plan.event,
 		totalVariationDistance: latticeSlack({ length: plan.length }),
 		answer: (records, words = new RandomWords()) => {
-			const sum = queryLocalVector(records, spec, plan);
+			const sum = Float64Array.from(queryLocalVector(records, spec, plan));
 			const noised = runMechanism(
 				{ name: "query", sensitivity: plan.encoding.sensitivity, norm: "l2", parameter: plan.sigmaLocal },
 				() => sum,

@@ -4,7 +4,8 @@
  *
  * A value v is clamped to its bounds, whose largest magnitude is M, and becomes the integer k = round(F v /
  * M), with |k| <= F = 2^22. Sums of these integers are exact in doubles for up to 2^31 records, so no record
- * changes how the others are rounded. Floating-point sums lack this property (Casacuberta et al. 2022).
+ * changes how the others are rounded. Floating-point sums lack this property (Casacuberta et al. 2022). Larger
+ * sums stay exact because k is then a multiple of a grain (wideSums.ts).
  *
  * The participant's sum a is then rounded to U units per record: floor((a + c/2) / c), where c = F / U is an
  * integer. For |k| <= F, |floor((a + k)/c) - floor(a/c)| <= ceil(|k| / c) <= U, so rounding adds nothing to
@@ -21,6 +22,7 @@ import { nodeAbove } from "./quantileTree.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "./records.ts";
 import { ROW_COUNT_LEVELS, rowCountCell } from "./rowCounts.ts";
 import { cellCount, type Dimension, type QueryOf, type QuerySpec } from "./spec.ts";
+import { grainOf } from "./wideSums.ts";
 
 /**
  * F, the number of fixed-point steps in a record's value. It is a power of two and a multiple of every plan's
@@ -41,7 +43,7 @@ export type Queried = QueryRecords | { readonly sums: Float64Array };
 export interface LocalVectorPlan {
 	readonly length: number;
 	readonly unitsPerRecord: number;
-	/** The bound on a participant's absolute coordinates, in integer units, is below 2^31. */
+	/** The bound on a participant's absolute coordinates, in integer units, is below 2^52. */
 	readonly encoding: { readonly coordinateBound: number };
 }
 
@@ -49,14 +51,19 @@ export interface LocalVectorPlan {
  * @returns `plan.length` integers, which must not leave the node without its noise share
  * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
  */
-export function queryLocalVector(records: Queried, spec: QuerySpec, plan: LocalVectorPlan): Int32Array {
+export function queryLocalVector(
+	records: Queried,
+	spec: QuerySpec,
+	plan: LocalVectorPlan,
+): Int32Array | Float64Array {
 	return inUnits(exactSums(records, spec, plan.length), plan);
 }
 
 /** Rounds sums from steps to the plan's units and clamps them to its bound. */
-export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array {
+export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array | Float64Array {
 	const bound = plan.encoding.coordinateBound;
 	const coarse = VALUE_STEPS / plan.unitsPerRecord;
+	if (bound >= 2 ** 31) return sums.map((sum) => clamp(Math.round(sum / coarse), [-bound, bound]));
 	return Int32Array.from(sums, (sum) =>
 		Math.max(-bound, Math.min(bound, Math.floor((sum + coarse / 2) / coarse))),
 	);
@@ -66,6 +73,7 @@ export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array {
 type Question = Distributed<QuerySpec>;
 type Distributed<Spec> = Spec extends QuerySpec
 	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k" | "fractions"> & {
+			readonly maximumRecordsPerSite?: number | undefined;
 			readonly privacy?: ContributionChoice | undefined;
 		}
 	: never;
@@ -111,13 +119,14 @@ export function exactSums(
  */
 function totalOf(
 	records: QueryRecords,
-	spec: Pick<QueryOf<"sum">, "column" | "bounds">,
+	spec: Pick<QueryOf<"sum">, "column" | "bounds" | "maximumRecordsPerSite">,
 	maxRows: number,
 ): (rows: readonly number[]) => number {
 	const value = numberOf(records, spec.column);
 	const largest = sumScale(spec);
 	return (rows) =>
 		steps(
+			grainOf(spec),
 			rows.reduce((total, row) => total + clamp(value(row), spec.bounds) / largest, 0),
 			maxRows,
 		);
@@ -156,7 +165,7 @@ function contributionOf(
 			const value = numberOf(records, spec.column);
 			const largest = sumScale(spec);
 			return (row) => {
-				sums[0]! += steps(clamp(value(row), spec.bounds) / largest);
+				sums[0]! += steps(grainOf(spec), clamp(value(row), spec.bounds) / largest);
 			};
 		}
 		case "mean":
@@ -166,8 +175,8 @@ function contributionOf(
 			return (row) => {
 				const deviation = (clamp(value(row), spec.bounds) - centre) / halfWidth;
 				sums[0]! += VALUE_STEPS;
-				sums[1]! += steps(deviation);
-				if (spec.kind === "variance") sums[2]! += steps(deviation * deviation);
+				sums[1]! += steps(grainOf(spec), deviation);
+				if (spec.kind === "variance") sums[2]! += steps(grainOf(spec), deviation * deviation);
 			};
 		}
 		case "histogram":
@@ -201,10 +210,10 @@ export function clamp(value: number, [least, largest]: readonly [number, number]
 	return Number.isNaN(value) ? least : Math.max(least, Math.min(largest, value));
 }
 
-/** Returns round(F share), clamped to F times `maxShare`, which also covers floating-point error in the division. */
-function steps(share: number, maxShare = 1): number {
+/** Returns F share in whole grains, clamped to F times `maxShare`, which also covers floating-point error in the division. */
+function steps(grain: number, share: number, maxShare = 1): number {
 	const limit = maxShare * VALUE_STEPS;
-	return Math.max(-limit, Math.min(limit, Math.round(share * VALUE_STEPS)));
+	return Math.max(-limit, Math.min(limit, grain * Math.round((share * VALUE_STEPS) / grain)));
 }
 
 /** M: the largest absolute value within the bounds. */

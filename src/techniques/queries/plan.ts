@@ -13,6 +13,7 @@
  */
 
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { type CountNorms, countNorms } from "../../data/persons/contributions.ts";
 import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
@@ -26,6 +27,7 @@ import { accountedDelta, DELTA_RESERVE, MAX_SAMPLER_DISTANCE } from "../../priva
 import { treeLength } from "./quantileTree.ts";
 import { ROW_COUNT_LEVELS } from "./rowCounts.ts";
 import { cellCount, type QuerySpec } from "./spec.ts";
+import { isWide, MAX_WIDE_ROWS } from "./wideSums.ts";
 
 export interface QueryPlan {
 	/** The length of the summed vector. */
@@ -108,6 +110,10 @@ export function planSums(spec: Asked, layout: SumLayout, who: Participation): Qu
 		knownShares: knownShares(who),
 		maximumContributors: who.participants,
 	};
+	const wide = isWide(spec);
+	const modulusBits = wide ? WIDE_BITS : MODULUS_BITS;
+	// A wide total is decoded to a double, which must hold it exactly.
+	const range = wide ? 2 ** 52 / (who.cohorts ?? 1) : 2 ** (MODULUS_BITS - 1);
 	const norm = Math.sqrt(touched * l2Squared);
 	const wanted = Math.max(wantedUnits(noiseMultiplier * sites * norm, who), fractionUnits(layout));
 	for (let units = wanted; units >= 1; units /= 2) {
@@ -115,16 +121,17 @@ export function planSums(spec: Asked, layout: SumLayout, who: Participation): Qu
 		const noise = sharesOf({ ...shares, sensitivity });
 		const coordinateBound = units * cap * lInfinity;
 		const sigmaOfAll = noise === undefined ? 0 : noise.sigmaLocal * Math.sqrt(who.participants);
-		const room = 2 ** (MODULUS_BITS - 1) - 1 - who.participants * coordinateBound;
+		const room = range - 1 - who.participants * coordinateBound;
 		if (noise === undefined || room < NOISE_TAIL * sigmaOfAll) continue;
-		if (person !== undefined && noise.sigmaLocal > MAX_SIGMA) continue;
+		if (wide && cap * lInfinity > MAX_WIDE_ROWS) break;
+		if ((wide || person !== undefined) && noise.sigmaLocal > MAX_SIGMA) continue;
 		const deviations = room / sigmaOfAll;
 		const plan: QueryPlan = {
 			length,
 			encoding: {
 				length,
 				scale: units,
-				modulusBits: MODULUS_BITS,
+				modulusBits,
 				coordinateBound,
 				sensitivity,
 				wrapProbability: Math.max(Number.MIN_VALUE, 2 * length * Math.exp(-(deviations * deviations) / 2)),
@@ -143,7 +150,7 @@ export function planSums(spec: Asked, layout: SumLayout, who: Participation): Qu
 		lInfinity * sites > 1 ? " Lower bounds on a person's contribution also need less room." : "";
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`The sum over ${who.participants} organizations of up to ${cap} ${counted} each, with noise ${noiseMultiplier.toPrecision(3)} times the sensitivity, does not fit integers modulo 2^${MODULUS_BITS} with enough resolution. ${spec.maximumRecordsPerSite === undefined ? "Use a smaller epsilon, whose noise needs less resolution, or register a smaller dataset or capacity" : "Lower maximumRecordsPerSite or leave it out"}.${lowerBounds}`,
+		`The sum over ${who.participants} organizations of up to ${cap} ${counted} each, with noise ${noiseMultiplier.toPrecision(3)} times the sensitivity, does not fit integers modulo 2^${modulusBits} with enough resolution. ${spec.maximumRecordsPerSite === undefined ? "Use a smaller epsilon, whose noise needs less resolution, or register a smaller dataset or capacity" : "Lower maximumRecordsPerSite or leave it out"}.${lowerBounds}${wide ? "" : " A federated query gets 64-bit sums if maximumRecordsPerSite (--maximum-records) is above one billion."}`,
 		{ ...who, maximumRecordsPerSite: cap },
 	);
 }

@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import { fromWide, toWide, WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { fromRing, toRing } from "../../privacy/fixedPoint.ts";
 import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
@@ -36,16 +37,18 @@ export function contributeToQuery(
 
 /**
  * Adds this participant's noise share.
- * @param values its exact integers, which are overwritten
+ * @param exact its integers before noise
  */
 export function withNoiseShare(
-	values: Int32Array,
+	exact: Int32Array | Float64Array,
 	plan: QueryPlan,
 ): { readonly vector: Uint32Array; readonly samplerDistance: number } {
+	const { modulusBits } = plan.encoding;
+	const values = Float64Array.from(exact);
 	const sampler = tableGaussian(plan.sigmaLocal);
 	addGaussian(values, { name: "query", isShare: true, sensitivity: plan.encoding.sensitivity, sampler });
 	return {
-		vector: toRing(values, plan.encoding.modulusBits),
+		vector: modulusBits === WIDE_BITS ? toWide(values) : toRing(Int32Array.from(values), modulusBits),
 		samplerDistance: sampler.totalVariationDistance,
 	};
 }
@@ -57,7 +60,9 @@ export function answerState(
 	sum: Uint32Array,
 	survivors: number,
 ): Uint8Array {
-	const answer = releaseQuery(spec, plan, fromRing(sum, plan.encoding.modulusBits), survivors);
+	const { modulusBits } = plan.encoding;
+	const totals = modulusBits === WIDE_BITS ? fromWide(sum) : fromRing(sum, modulusBits);
+	const answer = releaseQuery(spec, plan, totals, survivors);
 	return encodeCanonical({ answer: JSON.stringify(answer), hasAllRecords: true });
 }
 

@@ -35,6 +35,7 @@ import { presentQuery } from "./presentation.ts";
 import { type QueryJob, queryJobSchema, type ResolvedQueryJob } from "./queryJob.ts";
 import { answerIn, UNANSWERED } from "./queryRound.ts";
 import { queryContradiction } from "./spec.ts";
+import { isWide } from "./wideSums.ts";
 
 function queryJobHash(spec: ResolvedQueryJob): Uint8Array {
 	return hashFields("althing/query-job/1", encodeCanonical(spec as never));
@@ -64,6 +65,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 		return resolved;
 	},
 	hash: queryJobHash,
+	capabilities: ({ query }) => (isWide(query) ? ["wide-sums"] : []),
 	traits: ({ query }) => ({
 		...PLAIN_ROUNDS,
 		isQuery: true,

@@ -1,0 +1,39 @@
+/**
+ * Vectors over Z/2^64. A value takes two 32-bit words, the low one first. Every addition carries between them: the
+ * separate sums of low and high words would reveal more than the total.
+ */
+import { AlthingError } from "../error.ts";
+
+export const WIDE_BITS = 64;
+const WORD = 2 ** 32;
+
+/** Returns the number of 32-bit words that hold `length` values of a ring. */
+export function wordCount(length: number, modulusBits: number): number {
+	return modulusBits === WIDE_BITS ? 2 * length : length;
+}
+
+/** Adds `sign` times `words` to `total` in place, mod 2^64. */
+export function addWide(total: Uint32Array, words: Uint32Array, sign: 1 | -1 = 1): void {
+	for (let i = 0; i < words.length; i += 2) {
+		const low = total[i]! + sign * words[i]!;
+		total[i] = low;
+		total[i + 1] = total[i + 1]! + sign * words[i + 1]! + Math.floor(low / WORD);
+	}
+}
+
+/** Converts signed integers to ring elements. */
+export function toWide(values: Int32Array | Float64Array): Uint32Array {
+	const words = new Uint32Array(2 * values.length);
+	for (let i = 0; i < values.length; i++) {
+		words[2 * i] = values[i]!;
+		words[2 * i + 1] = Math.floor(values[i]! / WORD);
+	}
+	return words;
+}
+
+/** Converts ring elements to signed integers, which are exact up to 2^53. @throws AlthingError `crypto.bad_length` */
+export function fromWide(words: Uint32Array): Float64Array {
+	if (words.length % 2 !== 0)
+		throw new AlthingError("crypto.bad_length", `${words.length} words are not whole 64-bit values.`);
+	return new Float64Array(words.length / 2).map((_, i) => (words[2 * i + 1]! | 0) * WORD + words[2 * i]!);
+}
