@@ -26,7 +26,7 @@ const name = z.strictObject({ sumHash: hashBytes, survivors });
 const memberBits = bytesUpTo(MAX_ELECTORATE / 8);
 const statement = z.strictObject({ cohort, survivors: memberBits, beacon: hashBytes, sumHash: hashBytes });
 const included = z.array(statement).min(1).max(MAX_COHORTS);
-const projection = bytesUpTo(4 * PROJECTIONS);
+const projection = bytesUpTo(8 * PROJECTIONS);
 const addition = z.strictObject({
 	parts: z.array(name).min(1).max(FAN_IN),
 	total: name,

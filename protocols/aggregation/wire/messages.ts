@@ -135,7 +135,7 @@ const proposalHeader = signed("proposal", { sidPre: hash, proposalHash: hash });
 const projection = signed("projection", {
 	proposalHash: hash,
 	/** Packed like a masked vector. */
-	packed: bytesUpTo(4 * PROJECTIONS),
+	packed: bytesUpTo(8 * PROJECTIONS),
 });
 /** Phase 4: a survivor's self seed. */
 const reveal = signed("reveal", { proposalHash: hash, seed: hash });
