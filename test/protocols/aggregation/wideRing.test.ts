@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { applyMasks } from "../../../crypto/masking/maskStream.ts";
 import { toWide } from "../../../crypto/masking/wideRing.ts";
 import { add, additionFlaw } from "../../../protocols/aggregation/hierarchy/combination.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
@@ -24,4 +25,12 @@ test("a cohort tree carries between words and wraps at 2^64", () => {
 	);
 	expect(total.packed).toEqual(packed(2n ** 32n, 2n));
 	expect(additionFlaw(total.addition, { index: 0, packed: parts[0]! }, total.packed, shape)).toBeUndefined();
+});
+
+test("a slice is masked with its own part of the keystream", () => {
+	const key = new Uint8Array(32).fill(1);
+	const [stream, slice] = [new Uint32Array(40_016), new Uint32Array(40_000)];
+	applyMasks(stream, 32, [key], []);
+	applyMasks(slice, 64, [key], [], 8);
+	expect(slice).toEqual(stream.slice(16));
 });
