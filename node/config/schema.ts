@@ -280,6 +280,14 @@ const streaming = z
 				"DuckDB's memory limit for one pass, in MiB. It never spills to disk. Files with thousands of columns may need more.",
 			),
 		engineThreads: z.int().min(1).max(256).default(1).describe("The number of DuckDB threads for one pass."),
+		parallelFiles: z
+			.int()
+			.min(1)
+			.max(256)
+			.optional()
+			.describe(
+				"The number of files of a streamed folder that queries, evaluations and trees read at once, each with its own DuckDB instance. The default is the number of cores.",
+			),
 		remote: z
 			.strictObject({
 				extensionDirectory: z

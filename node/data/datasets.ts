@@ -119,7 +119,7 @@ export class Datasets implements DataService {
 	async #adoptFiles(): Promise<void> {
 		for (const dataset of [...this.#known.values()]) {
 			const location = locationOf(dataset);
-			if (location !== undefined && "path" in location && !this.streams.isStopped)
+			if (location !== undefined && "sizeBytes" in location && !this.streams.isStopped)
 				await this.#files.adopt(dataset, location);
 		}
 	}
@@ -362,12 +362,15 @@ export class Datasets implements DataService {
 	 */
 	async requireUnchanged(name: string, dataset = this.require(name)): Promise<void> {
 		const location = locationOf(dataset);
-		if (location !== undefined && "path" in location) await this.#files.confirm(dataset, location);
+		if (location?.kind === "folder") await this.#files.confirmFolder(dataset, location);
+		else if (location !== undefined && "path" in location) await this.#files.confirm(dataset, location);
 	}
 
 	/** Checks the file of a registered location. Any other location is returned as it is. */
 	async #confirmed(location: StreamedSet["location"]): Promise<StreamedSet["location"]> {
 		const dataset = this.#registered().find((one) => locationOf(one) === location);
+		if (dataset !== undefined && location.kind === "folder")
+			return this.#files.confirmFolder(dataset, location);
 		return dataset !== undefined && "sizeBytes" in location
 			? this.#files.confirm(dataset, location)
 			: location;

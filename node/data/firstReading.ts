@@ -13,7 +13,7 @@ import { type HeldSplit, type HeldUnit, heldSplitName, heldSplitOf } from "../tr
 import { personSketchOfDigests } from "./overlap/personSketch.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import type { RegisteredDataset } from "./registered.ts";
-import type { StreamSettings } from "./sources/location.ts";
+import { type StreamSettings, textFormatsOf } from "./sources/location.ts";
 import {
 	type DatasetVersion,
 	newSplit,
@@ -159,16 +159,17 @@ function placed(
 	stream: boolean,
 	{ thresholdMiB }: StreamingConfig,
 ): Pick<RegisteredDataset, "streamed" | "inMemory"> {
+	const texts = textFormatsOf(location);
 	const bytes =
-		location.kind === "csv" && location.format !== undefined
-			? location.format.bytes
+		texts.length > 0
+			? texts.reduce((sum, text) => sum + text.bytes, 0)
 			: summary.rows * (columns.length + 1) * Float32Array.BYTES_PER_ELEMENT;
 	const isFile = "path" in location;
 	if (isFile && !stream && bytes < thresholdMiB * 2 ** 20) return { inMemory: location };
 	if (isFile && !stream && persons !== undefined)
 		throw new AlthingError(
 			"data.needs_stream",
-			`Data file ${location.path} is too large to hold in memory (data.streaming.thresholdMiB is ${thresholdMiB}). Add it with --stream, or raise the threshold. With a person column the node does not decide this itself, because other members can see the choice and it depends on the number of rows.`,
+			`Data ${location.kind === "folder" ? "folder" : "file"} ${location.path} is too large to hold in memory (data.streaming.thresholdMiB is ${thresholdMiB}). Add it with --stream, or raise the threshold. With a person column the node does not decide this itself, because other members can see the choice and it depends on the number of rows.`,
 			{ path: location.path },
 		);
 	if (location.kind === "idx")

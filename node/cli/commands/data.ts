@@ -35,7 +35,9 @@ export function registerData(program: Command, bind: Bind): void {
 			}
 	>(
 		withGroundsFlags(data.command("add <name> <location>"))
-			.description("register a file, a Postgres table or a remote Parquet file as a dataset")
+			.description(
+				"register a file, a folder of Parquet or CSV files, a Postgres table or a remote Parquet file as a dataset",
+			)
 			.requiredOption(
 				"--schema, --description <name|file>",
 				"schema of the columns: a catalog name or a YAML file",

@@ -183,7 +183,7 @@ export class RecordIndex {
 		const { decimal, sheet } = (location.kind === "csv" && location.format) || {};
 		// A copied or restored file has a different modification time, so compare its content instead.
 		const source =
-			"path" in location
+			"path" in location && location.kind !== "folder"
 				? ({
 						kind: "file",
 						path: location.path,

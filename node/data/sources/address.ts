@@ -67,7 +67,9 @@ function remoteFile(url: URL, scheme: "https" | "s3", { table, credentials }: Ad
 		throw refuse("--credentials applies only to Postgres and S3");
 	// Wildcards would let the bucket's owner choose the files that are read.
 	if (!/\.parquet$/i.test(url.pathname) || /[*?[\]{}]/.test(decodeURIComponent(url.pathname)))
-		throw refuse("it must name one Parquet file, ending in .parquet");
+		throw refuse(
+			"it must name one Parquet file, ending in .parquet. To read a remote folder, mount or copy it",
+		);
 	return { url: url.href, ...(credentials === undefined ? {} : { credentialsFile: credentials }) };
 }
 

@@ -6,6 +6,7 @@ import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
 import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine/lockedEngine.ts";
 import { plainIndexes, type Table } from "./engine/table.ts";
+import { notAmong, type Partition, withPartition } from "./folders/partitions.ts";
 import { openIdx } from "./idxSource.ts";
 import type { FileLocation } from "./location.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
@@ -16,6 +17,7 @@ import { textColumns, textTable } from "./tables/textTable.ts";
 export interface FileOptions extends TableSourceOptions {
 	readonly limits: EngineLimits;
 	readonly copiesFolder?: string | undefined;
+	readonly partition?: Partition;
 }
 
 type OpenedFile = Pick<FileLocation, "kind" | "path" | "format" | "records" | "texts">;
@@ -30,11 +32,12 @@ export async function openFile(
 	if (file.kind === "idx") return openIdx(file.path, description);
 	// Release 0.1 supported only numeric columns.
 	const texts = file.format === undefined ? [] : file.texts;
+	const { partition = [] } = options;
 	const { table, engine } = await openTable(file, options, (columns) =>
-		plainIndexes(description, columns, `Data file ${file.path}`, texts),
+		plainIndexes(description, [...columns, ...notAmong(partition, columns)], `Data file ${file.path}`, texts),
 	);
 	try {
-		return new TableSource(engine, table, description, options);
+		return new TableSource(engine, withPartition(table, partition), description, options);
 	} catch (error) {
 		engine.close();
 		throw error;

@@ -10,7 +10,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
-import { textFormat, textFormatSchema } from "../files/textFormat.ts";
+import { type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
 import { digestOf, FileDigests, versionOf } from "./fileDigest.ts";
 import type { RemoteSettings } from "./remoteSource.ts";
 
@@ -40,8 +40,25 @@ const fileLocationSchema = z.strictObject({
 });
 export type FileLocation = z.infer<typeof fileLocationSchema>;
 
+const folderFileSchema = fileLocationSchema
+	.omit({ texts: true, formats: true, mapping: true })
+	.required({ records: true });
+export type FolderFile = z.infer<typeof folderFileSchema>;
+
+const folderLocationSchema = z.strictObject({
+	kind: z.literal("folder"),
+	path: z.string(),
+	/** The manifest: the files that had records at registration, in reading order. They have the same columns. */
+	files: z.array(folderFileSchema).min(1),
+	texts: fileLocationSchema.shape.texts,
+	formats,
+	mapping,
+});
+export type FolderLocation = z.infer<typeof folderLocationSchema>;
+
 export const locationSchema = z.discriminatedUnion("kind", [
 	fileLocationSchema,
+	folderLocationSchema,
 	z.strictObject({
 		kind: z.literal("postgres"),
 		host: z.string(),
@@ -63,7 +80,13 @@ export const locationSchema = z.discriminatedUnion("kind", [
 ]);
 export type StreamedLocation = z.infer<typeof locationSchema>;
 
-/** A file whose format has not been detected yet. */
+/** Returns the dialect of each text file at a location. */
+export function textFormatsOf(location: StreamedLocation): TextFormat[] {
+	const files = location.kind === "folder" ? location.files : location.kind === "csv" ? [location] : [];
+	return files.flatMap(({ format }) => format ?? []);
+}
+
+/** A file or folder whose format has not been detected yet. */
 export interface UnreadFile {
 	readonly kind: "file";
 	readonly path: string;
@@ -82,6 +105,8 @@ export interface StreamSettings {
 	/** The limits of one DuckDB instance. */
 	readonly engineMemoryMiB: number;
 	readonly engineThreads: number;
+	/** The number of files of a folder that are read at once. Defaults to the number of cores. */
+	readonly parallelFiles?: number | undefined;
 	/** Absent if remote sources are not allowed. */
 	readonly remote?: RemoteSettings | undefined;
 	/** The directory for temporary UTF-8 copies. Defaults to the system's temporary directory. */
@@ -129,12 +154,15 @@ export async function recognized(
 const digests = new FileDigests(digestOf);
 
 /**
- * Checks a local file before a pass. Other sources are checked by their record count during the pass.
+ * Checks local files before a pass. Other sources are checked by their record count during the pass.
  * @throws AlthingError `data.changed`
  */
 export async function requireUnchanged(location: StreamedLocation): Promise<void> {
 	if (location.kind === "postgres" || location.kind === "remote") return;
-	if ((await unchangedVersion(location, digests)) === undefined) throw changed(`Data file ${location.path}`);
+	const isFolder = location.kind === "folder";
+	for (const file of isFolder ? location.files : [location])
+		if ((await unchangedVersion(file, digests)) === undefined)
+			throw changed(`Data ${isFolder ? "folder" : "file"} ${location.path}`);
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Opens a dataset's location with the reader for its kind: a local file, a Postgres table or a remote object. */
+/** Opens a dataset's location with the reader for its kind: a local file or folder, a Postgres table or a remote object. */
 
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
@@ -6,6 +6,7 @@ import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import { isFolder } from "./folders/listing.ts";
 import {
 	recognized,
 	requireUnchanged,
@@ -50,7 +51,8 @@ async function openReader(
 	settings: StreamSettings,
 	options: TableSourceOptions,
 ): Promise<RecordSource> {
-	const limits = { threads: settings.engineThreads, memoryMiB: settings.engineMemoryMiB };
+	const limits = limitsOf(settings);
+	const local = { ...options, formats: location.formats, limits, copiesFolder: settings.copiesFolder };
 	switch (location.kind) {
 		case "postgres":
 			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description);
@@ -61,14 +63,12 @@ async function openReader(
 				limits,
 				remote: settings.remote,
 			});
+		case "folder":
+			await requireUnchanged(location);
+			return (await import("./folders/folderSource.ts")).openFolder(location, description, local);
 		default:
 			await requireUnchanged(location);
-			return (await import("./fileSource.ts")).openFile(location, description, {
-				...options,
-				formats: location.formats,
-				limits,
-				copiesFolder: settings.copiesFolder,
-			});
+			return (await import("./fileSource.ts")).openFile(location, description, local);
 	}
 }
 
@@ -83,11 +83,24 @@ export async function examined(
 	settings: StreamSettings,
 	{ stated = statedOf(unread), signal }: { stated?: StatedFormats | undefined; signal?: AbortSignal } = {},
 ): ReturnType<typeof withFormats> {
+	if (unread.kind === "file" && (await isFolder(unread.path))) {
+		const options = { limits: limitsOf(settings), copiesFolder: settings.copiesFolder, signal };
+		const listed = await (await import("./folders/manifest.ts")).manifestOf(unread, description, options);
+		const { location, warnings } = await examined(listed.location, description, settings, {
+			stated,
+			...(signal && { signal }),
+		});
+		return { location, warnings: [...listed.warnings, ...warnings] };
+	}
 	const found = unread.kind === "file" ? await recognized(unread, description) : unread;
 	if (found.kind === "idx") return { location: found, warnings: [] };
 	const source = await openLocation(found, description, settings);
 	const local = fileSchema(description, found.mapping);
 	return withFormats(found, source, local, stated, signal).finally(() => source.close());
+}
+
+function limitsOf({ engineThreads, engineMemoryMiB }: StreamSettings) {
+	return { threads: engineThreads, memoryMiB: engineMemoryMiB };
 }
 
 function statedOf(unread: StreamedLocation | UnreadFile): StatedFormats {

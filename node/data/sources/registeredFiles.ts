@@ -3,11 +3,17 @@
  * version is stored if its digest is the same.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { changed } from "../../../src/data/split/split.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import { type DataFile, FileDigests, versionOf } from "./fileDigest.ts";
-import { type FileLocation, stampOf, unchangedVersion } from "./location.ts";
+import {
+	type FileLocation,
+	type FolderFile,
+	type FolderLocation,
+	stampOf,
+	unchangedVersion,
+} from "./location.ts";
 
 const confirmedSchema = z.strictObject({ digest: z.string(), version: z.string() });
 type Confirmed = z.infer<typeof confirmedSchema>;
@@ -46,6 +52,23 @@ export class RegisteredFiles {
 		if (known.digest === undefined) this.adopt(dataset, registered).catch(() => {});
 		else if (version !== known.version) await this.#keep(dataset, { digest: known.digest, version });
 		return { ...known, version };
+	}
+
+	/**
+	 * Confirms each file of a manifest. The error names none, because a path may hold partition values.
+	 * @throws AlthingError `data.changed`
+	 */
+	async confirmFolder({ name, addedAt }: Registration, folder: FolderLocation): Promise<FolderLocation> {
+		const files: FolderFile[] = [];
+		for (const [index, file] of folder.files.entries()) {
+			const { version } = await this.confirm({ name: `${name}/${index}`, addedAt }, file).catch(
+				(error: unknown) => {
+					throw hasCode(error, "data.changed") ? changed(`Data folder ${folder.path}`) : error;
+				},
+			);
+			files.push({ ...file, version });
+		}
+		return { ...folder, files };
 	}
 
 	/** Takes the digest of a file that was registered without one, if it still has its registered size and time. */

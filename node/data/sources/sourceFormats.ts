@@ -13,7 +13,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { TextFormat } from "../files/textFormat.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
-import type { StreamedLocation } from "./location.ts";
+import { type StreamedLocation, textFormatsOf } from "./location.ts";
 
 /** Returns how strongly this kind of source implies that the point in 1.234 is a decimal mark. */
 export function pointConventionOf({
@@ -47,6 +47,8 @@ export async function withFormats(
 		...features,
 		...(label === undefined ? [] : [{ ...label, as: labelColumn(description) }]),
 	];
+	const dialects = textFormatsOf(location);
+	const [format] = dialects;
 	const interrupt = () => source.interrupt();
 	const { formats, plain, ...decided } = await decideFormats({
 		source: name,
@@ -56,7 +58,7 @@ export async function withFormats(
 		},
 		columns: described.map(({ place, as }) => ({ place, as, name: header[place]! })),
 		stated: overriding(formatsIn(description), stated),
-		pointConvention: pointConventionOf(location),
+		pointConvention: pointConventionOf({ kind: location.kind, format }),
 	});
 	await requireOneMark(name, texts, formats);
 	const warnings = [
@@ -66,11 +68,11 @@ export async function withFormats(
 		...decided.warnings,
 	];
 	// Blank rows are left out after their cells are parsed, so the evidence has not seen them.
-	if (location.kind !== "csv" || location.format?.blankRows !== "none")
+	if (!("path" in location) || format === undefined || dialects.some(({ blankRows }) => blankRows !== "none"))
 		return { location: { ...location, formats }, warnings };
 	// The engine parses plain numbers faster than reading them as text, but supports only one decimal mark per
 	// file.
-	const parsed = new Set(plain[location.format?.decimal === "," ? "comma" : "point"]);
+	const parsed = new Set(plain[format.decimal === "," ? "comma" : "point"]);
 	const unparsed = described.filter(({ as, place }) => as.kind === "number" && !parsed.has(place));
 	return { location: { ...location, formats, texts: unparsed.map(({ place }) => place) }, warnings };
 }

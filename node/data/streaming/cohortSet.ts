@@ -15,7 +15,12 @@ import type { RegisteredStream } from "./streamTasks.ts";
 export function openWithSplit(set: RegisteredStream): Promise<RecordSource> {
 	const { location, description, settings, split: kind, splitKey: key } = set;
 	const { trainingRows, heldOutRows } = registeredSizes(set);
-	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION, rows: trainingRows + heldOutRows };
+	const split = {
+		kind,
+		key,
+		heldOutFraction: HELD_OUT_FRACTION,
+		rows: set.shardRows ?? trainingRows + heldOutRows,
+	};
 	return openLocation(location, description, settings, { ...neededFor(kind), split });
 }
 
@@ -33,12 +38,12 @@ export async function readingWithSplit<T>(
 }
 
 /**
- * Replaces a dataset's row counts with those of its cohort, which takes one pass. Without a derivation, it returns
- * the set itself.
+ * Replaces a dataset's row counts with those of its cohort, which takes one pass. Without a derivation, and for a
+ * shard, it returns the set itself.
  * @throws AlthingError `data.*`
  */
 export async function withCohortSizes(set: RegisteredStream, signal: AbortSignal): Promise<RegisteredStream> {
-	if (set.description.derivation === undefined) return set;
+	if (set.description.derivation === undefined || set.shardRows !== undefined) return set;
 	const { trainingRows, heldOutRows } = set;
 	const sizes = await readingWithSplit(set, (source) => cohortSizes(source, signal));
 	return { ...set, ...sizes, registered: { trainingRows, heldOutRows } };

@@ -15,6 +15,7 @@ import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.t
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
+import type { TreeRound } from "./streamTasks.ts";
 
 const BLOCK_ROWS = 4096;
 
@@ -35,12 +36,17 @@ export class HistogramStream {
 	 * @throws AlthingError `data.*`, `training.bad_state`
 	 */
 	sums(round: number, state: Uint8Array): Promise<Float64Array> {
-		const answer = this.#turn.then(() => this.#sums(round, state));
+		const answer = this.#turn.then(async () => (await this.#sums(round, state)).result());
 		this.#turn = answer.catch(() => {});
 		return answer;
 	}
 
-	async #sums(round: number, state: Uint8Array): Promise<Float64Array> {
+	/** Returns one shard's `RoundSums.totals`, for a job without sampling. */
+	async totals(round: number, state: Uint8Array): Promise<Float64Array> {
+		return (await this.#sums(round, state)).totals();
+	}
+
+	async #sums(round: number, state: Uint8Array): Promise<RoundSums> {
 		const table = this.#table;
 		const sums = new RoundSums(table, round, decodeTreeState(state));
 		const train = (block: Rows) =>
@@ -55,7 +61,7 @@ export class HistogramStream {
 				sums.addTraining(new Examples(table, sample), 1);
 		}
 		if (every.length > 0) await this.#read(every);
-		return sums.result();
+		return sums;
 	}
 
 	async #read(every: readonly EveryRecord[]): Promise<void> {
@@ -73,6 +79,13 @@ export class HistogramStream {
 		await this.#turn;
 		await this.#planned?.close();
 	}
+}
+
+/** Returns a round's exact sums, given the added totals of all shards. */
+export function sumsOfTotals({ spec, round, state }: TreeRound, totals: Float64Array): Float64Array {
+	const sums = new RoundSums(tableOf(spec), round, decodeTreeState(state));
+	sums.addTotals(totals);
+	return sums.result();
 }
 
 function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): PlannedRounds | undefined {

@@ -18,6 +18,8 @@ export interface StreamedRecords {
 	readonly heldOutRows: number;
 	/** The sizes of the whole dataset, if the counts above are a cohort's. */
 	readonly registered?: Sizes;
+	/** The number of rows at the location, if it is one shard of the dataset. The other counts are of the whole. */
+	readonly shardRows?: number;
 	/** Present if the schema names a person. */
 	readonly persons?: PersonCounts | undefined;
 	/** See {@link PassRequest.float32Codes}. */
@@ -57,14 +59,14 @@ export async function passOfJob(
 	const { description, splitKey, split, trainingRows, heldOutRows, float32Codes } = records;
 	const source = await open();
 	try {
-		const knownRows = trainingRows + heldOutRows;
 		return await passOver({
 			source,
 			description,
 			splitKey,
 			split,
 			heldOutFraction: HELD_OUT_FRACTION,
-			knownRows,
+			// The reader compares a shard with its file's own count.
+			...(records.shardRows === undefined && { knownRows: trainingRows + heldOutRows }),
 			float32Codes,
 			signal,
 			...wanted,

@@ -45,6 +45,12 @@ export interface SurveyedSet extends StreamedSet {
 /** A registered dataset, with its record counts. */
 export interface RegisteredStream extends StreamedSet, StreamedRecords {}
 
+export interface TreeRound {
+	readonly spec: ResolvedTreeJob;
+	readonly round: number;
+	readonly state: Uint8Array;
+}
+
 export type StreamTask =
 	/** Detects the format, validates every record, and counts the training and test sets. */
 	| { readonly kind: "survey"; readonly set: SurveyedSet }
@@ -71,13 +77,10 @@ export type StreamTask =
 			/** The participant's encoded local state, if any. */
 			readonly own?: Uint8Array | undefined;
 	  }
-	| {
-			readonly kind: "histograms";
-			readonly set: RegisteredStream;
-			readonly spec: ResolvedTreeJob;
-			readonly round: number;
-			readonly state: Uint8Array;
-	  }
+	| ({ readonly kind: "histograms"; readonly set: RegisteredStream } & TreeRound)
+	/** The two halves of `histograms` over a folder: a shard's totals, and the rounding of their sum. */
+	| ({ readonly kind: "histogramTotals"; readonly set: RegisteredStream } & TreeRound)
+	| ({ readonly kind: "histogramResult"; readonly totals: Float64Array } & TreeRound)
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }

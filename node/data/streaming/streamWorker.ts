@@ -90,6 +90,7 @@ async function evaluate(
 		description,
 		split,
 		heldOutRows,
+		isShard: task.set.shardRows !== undefined,
 		signal: ending.signal,
 		grouping: groupingOf(task.set),
 	};
@@ -152,6 +153,15 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			);
 			const sums = await (await histograms).sums(task.round, task.state);
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
+		}
+		case "histogramTotals": {
+			const trees = await import("./histogramStream.ts");
+			const shard = new trees.HistogramStream(recordsOf({ ...task.set, float32Codes: true }), task.spec);
+			return { result: { kind: "sums", sums: await shard.totals(task.round, task.state) } };
+		}
+		case "histogramResult": {
+			const { sumsOfTotals } = await import("./histogramStream.ts");
+			return { result: { kind: "sums", sums: sumsOfTotals(task, task.totals) } };
 		}
 		case "figures":
 		case "tally": {

@@ -1,9 +1,11 @@
 /**
  * Runs passes over datasets, with one thread for each job, query and registration. A pass can take hours, so
- * no task queues behind another.
+ * no task queues behind another. Sums over a folder borrow further threads.
  */
 
+import { availableParallelism } from "node:os";
 import { AlthingError } from "../../../crypto/error.ts";
+import { passEnded } from "../../../src/data/cancellation.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
@@ -17,6 +19,7 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { Relation } from "../overlap/overlap.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
+import { type SummingTask, shardsOf, sumOfShards } from "./shards.ts";
 import type {
 	RegisteredStream,
 	StreamedSet,
@@ -37,9 +40,13 @@ export class DataStreams {
 	readonly #jobs = new Map<string, StreamThread>();
 	/** The threads of all tasks other than job rounds. */
 	readonly #passing = new Set<StreamThread>();
-	#idle: { readonly thread: StreamThread; readonly timer: NodeJS.Timeout } | undefined;
+	/** By job, ends its passes over shards. */
+	readonly #endings = new Map<string, AbortController>();
+	readonly #idle: { readonly thread: StreamThread; readonly timer: NodeJS.Timeout }[] = [];
 	#collectedMs = Number.NEGATIVE_INFINITY;
 	#stopped = false;
+	/** The threads that passes over folders use beyond their own. All passes share one limit. */
+	#borrowed = 0;
 
 	/** @param confirm checks a location before each task, and returns the one to read */
 	constructor(confirm = async (location: Location) => location) {
@@ -66,14 +73,21 @@ export class DataStreams {
 	}
 
 	/**
-	 * Returns the exact histogram sums of a boosted-tree round, computed on the job's thread.
+	 * Returns the exact histogram sums of a boosted-tree round.
 	 * @throws AlthingError `data.*`
 	 */
 	async histograms(
 		jobId: string,
 		task: Omit<Extract<StreamTask, { kind: "histograms" }>, "kind">,
 	): Promise<Float64Array> {
-		return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
+		const { set, ...round } = task;
+		const whole = { kind: "histogramTotals", set, ...round } as const;
+		if (shardsOf(whole) === undefined)
+			return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
+		const ending = this.#endings.get(jobId) ?? new AbortController();
+		this.#endings.set(jobId, ending);
+		const totals = await this.#summed(whole, ending.signal);
+		return answer(await this.#once({ kind: "histogramResult", totals, ...round }), "sums").sums;
 	}
 
 	async #ofJob(jobId: string, task: StreamTask): Promise<StreamResult> {
@@ -137,7 +151,7 @@ export class DataStreams {
 
 	/** The exact sums of a query, before noise. @throws AlthingError `data.*`, `query.*` */
 	async sums(set: RegisteredStream, query: QuerySpec): Promise<Float64Array> {
-		return answer(await this.#once({ kind: "sums", set, query }), "sums").sums;
+		return this.#summed({ kind: "sums", set, query });
 	}
 
 	/**
@@ -150,7 +164,7 @@ export class DataStreams {
 
 	/** The exact sums of an evaluation, before noise. @throws AlthingError `data.*`, `learning.*` */
 	async tally(set: RegisteredStream, question: ParticipantQuery): Promise<Float64Array> {
-		return answer(await this.#once({ kind: "tally", set, question }), "sums").sums;
+		return this.#summed({ kind: "tally", set, question });
 	}
 
 	/**
@@ -180,6 +194,8 @@ export class DataStreams {
 
 	/** Stops a finished job's thread and frees its memory. */
 	async forget(jobId: string): Promise<void> {
+		this.#endings.get(jobId)?.abort();
+		this.#endings.delete(jobId);
 		const thread = this.#jobs.get(jobId);
 		this.#jobs.delete(jobId);
 		await thread?.close();
@@ -187,20 +203,49 @@ export class DataStreams {
 
 	async stop(): Promise<void> {
 		this.#stopped = true;
-		const idle = this.#takeIdle();
-		const threads = [...this.#jobs.values(), ...this.#passing, ...(idle === undefined ? [] : [idle])];
+		const idle = [...this.#idle].map(() => this.#takeIdle()!);
+		const threads = [...this.#jobs.values(), ...this.#passing, ...idle];
 		await Promise.all(threads.map((thread) => thread.close()));
 		this.#jobs.clear();
 	}
 
+	async #summed(whole: SummingTask, signal?: AbortSignal): Promise<Float64Array> {
+		const task = (await this.#confirmed(whole)) as SummingTask;
+		if (this.#stopped || signal?.aborted) throw passEnded("the dataset");
+		const shards = shardsOf(task) ?? [task];
+		const { parallelFiles = availableParallelism() } = task.set.settings;
+		const length = Math.max(1, Math.min(shards.length, parallelFiles - this.#borrowed));
+		const threads = Array.from({ length }, () => this.#takeIdle() ?? new StreamThread());
+		this.#borrowed += length - 1;
+		for (const thread of threads) this.#passing.add(thread);
+		const close = () => Promise.all(threads.map((thread) => thread.close()));
+		signal?.addEventListener("abort", close);
+		try {
+			const workers = threads.map(
+				(thread) => async (shard: SummingTask) => answer(await thread.run(shard), "sums").sums,
+			);
+			return await sumOfShards(shards, workers);
+		} finally {
+			signal?.removeEventListener("abort", close);
+			if (signal?.aborted) await close();
+			this.#borrowed -= length - 1;
+			for (const thread of threads) {
+				this.#passing.delete(thread);
+				this.#keep(thread, length);
+			}
+		}
+	}
+
 	async #once(task: StreamTask): Promise<StreamResult> {
+		// A thread that was idle may be so again, for the next round over a folder.
+		const maxIdle = Math.max(1, this.#idle.length);
 		const thread = this.#takeIdle() ?? new StreamThread();
 		this.#passing.add(thread);
 		try {
 			return await thread.run(await this.#confirmed(task));
 		} finally {
 			this.#passing.delete(thread);
-			this.#keep(thread);
+			this.#keep(thread, maxIdle);
 		}
 	}
 
@@ -210,20 +255,19 @@ export class DataStreams {
 	}
 
 	#takeIdle(): StreamThread | undefined {
-		const idle = this.#idle;
-		this.#idle = undefined;
+		const idle = this.#idle.pop();
 		clearTimeout(idle?.timer);
 		return idle?.thread;
 	}
 
-	/** Keeps a thread for reuse, unless one is already idle. */
-	#keep(thread: StreamThread): void {
-		if (this.#stopped || this.#idle !== undefined || thread.hasEnded) {
+	/** Keeps a thread for reuse, unless `maxIdle` are idle already. */
+	#keep(thread: StreamThread, maxIdle = 1): void {
+		if (this.#stopped || this.#idle.length >= maxIdle || thread.hasEnded) {
 			void thread.close();
 			return;
 		}
-		const timer = setTimeout(() => void this.#takeIdle()?.close(), IDLE_MS).unref();
-		this.#idle = { thread, timer };
+		const timer = setTimeout(() => void this.#idle.shift()?.thread.close(), IDLE_MS).unref();
+		this.#idle.push({ thread, timer });
 	}
 }
 

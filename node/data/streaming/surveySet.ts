@@ -100,7 +100,7 @@ async function surveyAt(
 		const counted = await countSplit();
 		const checksRepeats = description.person === undefined && set.known === undefined;
 		const warnings = checksRepeats ? await repetitionWarnings(source, local, keys.finish(), signal) : [];
-		const isNewFile = "path" in location && set.known === undefined;
+		const isNewFile = "sizeBytes" in location && set.known === undefined;
 		const version = isNewFile && (await versionOf(location));
 		const digest = isNewFile && (await digestOf(location, signal));
 		// The file must not have changed while it was counted.

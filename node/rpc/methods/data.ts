@@ -79,6 +79,7 @@ export const dataMethods = [
 			"data.bad_address",
 			"data.wrong_format",
 			"data.choose_sheet",
+			"data.bad_folder",
 			"data.past_limit",
 			"data.no_header",
 			"data.wrong_columns",

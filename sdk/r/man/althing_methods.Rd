@@ -126,7 +126,7 @@ error of the class that is named here.
     \code{mapping}: named list.
     \code{statement}: named list.
     Roles: admin.
-    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}.}
+    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}.}
   \item{\code{node$data$list()}}{List this organization's datasets.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$data$show(name)}}{Show a dataset's columns, its size and the jobs that use it.

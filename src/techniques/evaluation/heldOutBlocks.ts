@@ -13,6 +13,8 @@ export interface HeldOutRecords {
 	readonly split: Split;
 	/** The registered size of the test set, in rows. Any other size is an error. */
 	readonly heldOutRows: number;
+	/** The source holds only some files of the dataset, and so may have fewer test rows. */
+	readonly isShard?: boolean;
 	readonly signal?: AbortSignal;
 	/** The limits for grouping rows by person. */
 	readonly grouping: Pick<GroupingOptions, "memoryMiB" | "folder">;
@@ -119,6 +121,7 @@ class TestSetFilter {
 
 	/** @throws AlthingError `data.changed` */
 	requireWhole(): void {
-		if (this.#heldOut < this.#records.heldOutRows) throw changed(this.#records.source.name);
+		if (!this.#records.isShard && this.#heldOut < this.#records.heldOutRows)
+			throw changed(this.#records.source.name);
 	}
 }

@@ -8,6 +8,7 @@ import { textWarnings } from "../../files/textWarnings.ts";
 import { sqlName, sqlText } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
 import type { Table, TableColumn } from "../engine/table.ts";
+import { NO_PATH_COLUMNS } from "./parquetTable.ts";
 
 export interface TextTableOptions {
 	/** The path shown in messages. */
@@ -44,7 +45,7 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 	const padding = format.blankRows === "short" ? "null_padding = true, parallel = false, " : "";
 	const quote = sqlText(format.literalQuotes ? "" : '"');
 	const read =
-		`read_csv(${sqlText(copy ?? path)}, auto_detect = false, strict_mode = ${format.oneLineEnd}, ` +
+		`read_csv(${sqlText(copy ?? path)}, auto_detect = false, ${NO_PATH_COLUMNS}, strict_mode = ${format.oneLineEnd}, ` +
 		`max_line_size = ${MAX_LINE_BYTES + LINE_END_BYTES}, header = ${format.header !== "none"}, skip = ${format.headerRow}, delim = ${sqlText(format.separator)}, quote = ${quote}, escape = ${quote}, comment = '', nullstr = '', decimal_separator = '${format.decimal}', ` +
 		`${padding}compression = '${format.gzip && copy === undefined ? "gzip" : "none"}', columns = {${types.join(", ")}})`;
 	const blank = columns.map(({ sqlName: name, type }) =>

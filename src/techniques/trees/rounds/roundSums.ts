@@ -44,6 +44,20 @@ export class RoundSums {
 		for (const [i, figure] of [lossSum / LOSS_BOUND, correct, count].entries()) this.#figures[i]! += figure;
 	}
 
+	/** Returns the metrics and histograms so far. Unlike {@link result}, which rounds, they add up over disjoint records. */
+	totals(): Float64Array {
+		const totals = new Float64Array(METRIC_COUNT + this.#histograms.length);
+		totals.set(this.#figures);
+		totals.set(this.#histograms, METRIC_COUNT);
+		return totals;
+	}
+
+	/** Adds the {@link totals} of other records in the same round. */
+	addTotals(totals: Float64Array): void {
+		for (let i = 0; i < METRIC_COUNT; i++) this.#figures[i]! += totals[i]!;
+		for (let i = 0; i < this.#histograms.length; i++) this.#histograms[i]! += totals[METRIC_COUNT + i]!;
+	}
+
 	/**
 	 * Returns the three test metrics, to each of which a record or person adds 0 to 1, followed by the step's vector, if
 	 * any.

@@ -1,0 +1,128 @@
+/** Builds the manifest of a new folder, and checks that its files form one table. */
+import { isDeepStrictEqual } from "node:util";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { passEnded } from "../../../../src/data/cancellation.ts";
+import { caseless } from "../../../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { changed } from "../../../../src/data/split/split.ts";
+import { tableTexts } from "../engine/tableTexts.ts";
+import { digestOf, versionOf } from "../fileDigest.ts";
+import { type FileOptions, openTable } from "../fileSource.ts";
+import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
+import { badFolder, dataFilesIn } from "./listing.ts";
+import { partitionOf, shownPath, withoutValues } from "./partitions.ts";
+
+type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
+
+interface Examined {
+	readonly file: FolderFile;
+	/** What all files must share, by its name in messages. */
+	readonly traits: Readonly<Record<string, unknown>>;
+	readonly warnings: readonly string[];
+}
+
+const MAX_FILE_WARNINGS = 10;
+
+/** @throws AlthingError `data.bad_folder`, `data.empty`, `data.pass_ended`, and the errors of a single file */
+export async function manifestOf(
+	unread: UnreadFile,
+	description: DatasetSchema,
+	options: Options,
+): Promise<{ readonly location: FolderLocation; readonly warnings: readonly string[] }> {
+	const { path: folder, mapping } = unread;
+	const paths = await dataFilesIn(folder);
+	const files: FolderFile[] = [];
+	const doubts: string[] = [];
+	let shared: Examined["traits"] | undefined;
+	for (const [index, path] of paths.entries()) {
+		if (options.signal?.aborted) throw passEnded(folder);
+		const found = await examinedFile(unread, path, description, options).catch((error: unknown) => {
+			// A Parquet file without bytes was cut short.
+			if (hasCode(error, "data.empty") && !/\.parquet$/i.test(path)) return undefined;
+			throw withoutValues(error, folder, path, index);
+		});
+		if (found === undefined || found.file.records === 0) continue;
+		const shown = `${shownPath(folder, path)} (file ${index + 1})`;
+		shared ??= found.traits;
+		for (const [trait, value] of Object.entries(shared))
+			if (!isDeepStrictEqual(value, found.traits[trait]))
+				throw badFolder(
+					folder,
+					`${shown} differs from the files before it in its ${trait}. Export all files alike, or move it out`,
+				);
+		files.push(found.file);
+		doubts.push(...found.warnings.map((warning) => `${shown}: ${warning}`));
+	}
+	if (files.length === 0)
+		throw new AlthingError(
+			"data.empty",
+			`Data folder ${folder} has no Parquet or CSV file with records. Check the path.`,
+			{ path: folder },
+		);
+	const distinct = new Set(
+		files.map(({ path, digest }) => JSON.stringify([partitionOf(folder, path), digest])),
+	);
+	const counted = [
+		["Further warnings about single files", doubts.length - MAX_FILE_WARNINGS],
+		["Files that have no records and are left out", paths.length - files.length],
+		["Files that are copies of another, so that their records count again", files.length - distinct.size],
+	] as const;
+	return {
+		location: { kind: "folder", path: folder, files: inOneNotation(files), ...(mapping && { mapping }) },
+		warnings: [
+			...doubts.slice(0, MAX_FILE_WARNINGS),
+			...counted.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}.`),
+		],
+	};
+}
+
+async function examinedFile(
+	unread: UnreadFile,
+	path: string,
+	description: DatasetSchema,
+	options: Options,
+): Promise<Examined> {
+	const folder = unread.path;
+	// Taken first, so that any later write is noticed.
+	const version = await versionOf({ kind: "file", path });
+	const { mapping: _, ...file } = await recognized({ ...unread, path }, description);
+	const { kind, format } = file;
+	if (kind !== "parquet" && (kind !== "csv" || format?.sheet !== undefined || format?.header === "none"))
+		throw badFolder(folder, `${path} is neither Parquet nor CSV with a header. Convert it, or move it out`);
+	const keys = partitionOf(folder, path).map(({ name }) => caseless(name));
+	if (new Set(keys).size < keys.length)
+		throw badFolder(folder, `${path} has a partition column twice. Rename one`);
+	const { table, engine } = await openTable(file, options);
+	try {
+		const count = async () => {
+			const result = await engine.connection
+				.runAndReadAll(`SELECT count(*) FROM ${table.from}`)
+				.catch((error: unknown) => Promise.reject(table.explain(error)));
+			return Number(result.getRows()[0]![0]);
+		};
+		const records = table.records ?? (await count());
+		const digest = await digestOf(file, options.signal);
+		if (options.signal?.aborted) throw passEnded(folder);
+		if (digest === undefined || version !== (await versionOf(file))) throw changed(table.name);
+		const { columns } = tableTexts(engine, table);
+		const traits = {
+			"file format": kind,
+			separator: [format?.separator, format?.blankSeparated],
+			"partition columns": keys,
+			"column names or their order": columns.map(({ name, isRowNames = false }) => [name, isRowNames]),
+			"column types": columns.map(({ holds }) => holds),
+		};
+		return { file: { ...file, records, digest, version }, traits, warnings: table.warnings ?? [] };
+	} finally {
+		engine.close();
+	}
+}
+
+/** A cell must have the same raw code in every file, also in one whose own cells do not reveal the notation. */
+function inOneNotation(files: readonly FolderFile[]): FolderFile[] {
+	const decimal = files.some(({ format }) => format?.decimal === ",") ? "," : ".";
+	const slashDates = files.find(({ format }) => format?.slashDates)?.format?.slashDates;
+	return files.map((file) =>
+		file.format ? { ...file, format: { ...file.format, decimal, ...(slashDates && { slashDates }) } } : file,
+	);
+}

@@ -1,0 +1,73 @@
+/** Partition columns: subfolders named `key=value`, as Hive, Spark, Arrow and DuckDB write them. */
+import { dirname, join, relative, sep } from "node:path";
+import { unescape as percentDecoded } from "node:querystring";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { caseless, normalText } from "../../../../src/data/features/text.ts";
+import { sqlName, sqlText } from "../engine/lockedEngine.ts";
+import type { Table } from "../engine/table.ts";
+
+/** The cells that a file's path gives to all its records. */
+export type Partition = readonly { readonly name: string; readonly value: string }[];
+
+const MISSING = "__HIVE_DEFAULT_PARTITION__";
+
+export function partitionOf(folder: string, path: string): Partition {
+	return relative(folder, dirname(path))
+		.split(sep)
+		.flatMap((segment) => {
+			const [, name, value = ""] = /^([^=]+)=(.*)$/s.exec(segment) ?? [];
+			if (name === undefined) return [];
+			return {
+				name: normalText(percentDecoded(name)),
+				value: value === MISSING ? "" : percentDecoded(value),
+			};
+		});
+}
+
+/** Some writers keep a partition column in the files too. The file's own cells are then read. */
+export function notAmong(partition: Partition, columns: readonly { readonly name: string }[]): Partition {
+	return partition.filter(({ name }) => !columns.some((column) => caseless(column.name) === caseless(name)));
+}
+
+/** Appends a partition's columns to a table, as text. */
+export function withPartition(table: Table, partition: Partition): Table {
+	const added = notAmong(partition, table.columns).map((cell) => ({
+		...cell,
+		alias: `${cell.name}=(partition)`,
+	}));
+	if (added.length === 0) return table;
+	const cells = added.map(({ value, alias }) => `${sqlText(value)} AS ${sqlName(alias)}`);
+	const widened = (from: string) => `(SELECT *, ${cells.join(", ")} FROM ${from})`;
+	return {
+		...table,
+		from: widened(table.from),
+		columns: [
+			...table.columns,
+			...added.map(({ name, alias }) => ({ name, sqlName: alias, type: "VARCHAR" })),
+		],
+		...(table.seekable && { seekable: { ...table.seekable, from: widened(table.seekable.from) } }),
+	};
+}
+
+/** Returns a file's path for messages. Partition values are cells, so they are left out. */
+export function shownPath(folder: string, path: string): string {
+	return join(
+		folder,
+		...relative(folder, path)
+			.split(sep)
+			.map((name) => name.replace(/=.*/s, "=*")),
+	);
+}
+
+/** Restates an error about a file with its {@link shownPath}. @param index the file's place in the folder */
+export function withoutValues(error: unknown, folder: string, path: string, index?: number): unknown {
+	const shown = shownPath(folder, path);
+	if (!(error instanceof AlthingError) || shown === path) return error;
+	const hidden = (text: string) =>
+		text.split(path).join(index === undefined ? shown : `${shown} (file ${index + 1})`);
+	const facts = Object.entries(error.facts).map(([key, fact]) => [
+		key,
+		typeof fact === "string" ? hidden(fact) : fact,
+	]);
+	return new AlthingError(error.code, hidden(error.message), Object.fromEntries(facts));
+}

@@ -1,0 +1,247 @@
+/** A folder of files gives the same results as its records in one file. */
+import { writeFileSync } from "node:fs";
+import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { DuckDBInstance } from "@duckdb/node-api";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Budgets } from "../../../node/budget/budgets.ts";
+import { Datasets } from "../../../node/data/datasets.ts";
+import { accountOf } from "../../../node/data/registered.ts";
+import { dataFilesIn } from "../../../node/data/sources/folders/listing.ts";
+import { openLocation } from "../../../node/data/sources/openLocation.ts";
+import { shardsOf, sumOfShards } from "../../../node/data/streaming/shards.ts";
+import { openStore, type Store } from "../../../node/store/index.ts";
+import { trainTrees } from "../../../src/analysis/simulation/trees.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
+import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
+import { VALUE_STEPS } from "../../../src/techniques/queries/localVector.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { treeJob } from "../../src/techniques/trees/training/treeJobs.ts";
+import { SETTINGS } from "./reading.ts";
+
+const columns = { age: { kind: "number", bounds: [0, 120] }, year: { kind: "number", bounds: [2020, 2030] } };
+const label = { kind: "class", column: "ill", classes: ["no", "yes"] };
+const plain = { name: "visits", label, features: { scale: "unit", columns } };
+const description = { ...plain, ignore: ["id"] };
+const HEADER = "id,age,ill,year\n";
+const COUNT = { kind: "count", where: [{ column: "ill", equals: "yes" }], privacy: { epsilon: 1 } };
+
+let root: string;
+let budgets: Budgets;
+let store: Store;
+let datasets: Datasets;
+
+async function restart(): Promise<void> {
+	await datasets?.streams.stop();
+	datasets = await Datasets.open(store, budgets.openAccount.bind(budgets), () => [], {
+		...SETTINGS,
+		thresholdMiB: 1,
+		parallelFiles: 2,
+	});
+}
+
+async function write(name: string, files: Record<string, string>): Promise<string> {
+	for (const [file, text] of Object.entries(files)) {
+		await mkdir(dirname(join(root, name, file)), { recursive: true });
+		await writeFile(join(root, name, file), text);
+	}
+	return join(root, name);
+}
+
+const add = (name: string, more: object = {}) =>
+	datasets.add({ name, path: join(root, name), description, accept: true, stream: true, ...more });
+const count = async (name: string, query: object = COUNT) =>
+	(await datasets.streams.sums(datasets.source(name), query as never))[0]! / VALUE_STEPS;
+const job = (name: string, keys: object) =>
+	resolveSpecification(
+		checkAnyJob({ name, data: { set: name }, ...keys }),
+		datasets.require(name).description,
+	);
+
+function tally(name: string, keys: object = {}) {
+	const schema = effectiveSchema(datasets.require(name).description, derivationKeys.parse(keys), "model");
+	const spec = job(name, {
+		technique: "federated_learning",
+		model: { kind: "logistic_regression" },
+		training: { algorithm: "fedsgd", rounds: 1 },
+		privacy: { mechanism: "none" },
+	}) as ResolvedJobSpec;
+	const shape = {
+		classes: 2,
+		bounds: [0, 1],
+		scoreBins: 16,
+		groups: 0,
+		sites: 0,
+		hasReference: false,
+	} as const;
+	const models = [{ spec, parameters: Float32Array.of(10, 1, -5) }];
+	return datasets.streams.tally(datasets.source(name, schema), { models, by: undefined, shape, site: -1 });
+}
+
+/** Compares the folder NAME with the file NAME-file. */
+async function expectSame(name: string): Promise<void> {
+	const file = datasets.require(`${name}-file`);
+	const { fingerprint, split, splitKey, trainingRows, heldOutRows } = file;
+	expect(datasets.require(name)).toMatchObject({ fingerprint, split, splitKey, trainingRows, heldOutRows });
+	expect(accountOf(datasets.require(name))).toBe(accountOf(file));
+	expect(await datasets.parts(name)).toEqual(await datasets.parts(file.name));
+	for (const keys of [{}, { where: "age > 50" }])
+		expect(await tally(name, keys)).toEqual(await tally(file.name, keys));
+	if (file.persons !== undefined) return;
+	for (const keys of [{}, { where: "age > 50" }]) {
+		const schema = effectiveSchema(file.description, derivationKeys.parse(keys), "model");
+		const spec = treeJob(file.description, { kind: "boosted_trees", depth: 2 }, { training: { rounds: 3 } });
+		expect(spec.privacy.samplingRate).toBe(1);
+		const { state } = trainTrees(spec, [await datasets.parts(name)]);
+		const sums = (of: string) =>
+			datasets.streams.histograms(of, { set: datasets.source(of, schema), spec, round: 2, state });
+		expect(await sums(name)).toEqual(await sums(file.name));
+		await datasets.streams.forget(file.name);
+		const canceled = sums(name).catch((error) => error.code);
+		await datasets.streams.forget(name);
+		expect(["data.pass_ended", "workers.crashed"]).toContain(await canceled);
+	}
+}
+
+beforeAll(async () => {
+	root = await mkdtemp(join(tmpdir(), "althing-folders-"));
+	store = await openStore({ directory: join(root, "store"), key: new Uint8Array(32) });
+	const { journal, audit } = store;
+	budgets = new Budgets({
+		journal,
+		audit,
+		condensed: undefined,
+		records: [],
+		defaults: { epsilon: 10, delta: 1e-5 },
+	});
+	await restart();
+});
+afterAll(async () => {
+	await datasets.streams.stop();
+	await store.close();
+	await rm(root, { recursive: true });
+});
+
+describe("a folder", { tags: "slow" }, () => {
+	it.each(["parquet", "csv"])("of partitioned %s equals one file", async (format) => {
+		const engine = await DuckDBInstance.create(":memory:", { threads: "1" });
+		const connection = await engine.connect();
+		const rows = `(SELECT '${format}' || i AS id, 20 + i / 8 AS age, if(i % 3 = 0, 'yes', 'no') AS ill, 2021 + i // 200 AS year FROM range(600) t(i))`;
+		await connection.run(`COPY ${rows} TO '${root}/${format}' (FORMAT ${format}, PARTITION_BY year)`);
+		await connection.run(`COPY ${rows} TO '${root}/${format}-file' (FORMAT ${format})`);
+		connection.closeSync();
+		engine.closeSync();
+		await write(format, { _SUCCESS: "{}", "year=2021/.part.crc": "x", "empty.csv": "" });
+		await add(`${format}-file`);
+		await add(format);
+		await expectSame(format);
+		expect(await count(format)).toBe(200);
+		const set = datasets.source(format);
+		expect(shardsOf({ kind: "tally", set, question: {} as never })).toHaveLength(3);
+
+		const source = await openLocation(set.location, set.description, SETTINGS);
+		const firsts: unknown[] = [];
+		for await (const { first, columns } of source.chunks((await source.parts!())!.toReversed()))
+			firsts.push([first, columns[0]![0], columns[1]![0]]);
+		expect(firsts).toEqual([
+			[400, 70, 2023],
+			[200, 45, 2022],
+			[0, 20, 2021],
+		]);
+	});
+
+	it.each([
+		["repeats", description],
+		["persons", { ...plain, person: "id" }],
+	])("splits %s across files as in one file", async (name, schema) => {
+		const rows = Array.from(
+			{ length: 100 },
+			(_, i) => `${name}${i},${i},${i % 2 ? "yes" : "no"},2025\n`,
+		).join("");
+		await write(name, { "a.csv": HEADER + rows, "b.csv": HEADER + rows });
+		await write("", { [`${name}-file`]: HEADER + rows + rows });
+		await add(`${name}-file`, { description: schema });
+		expect(JSON.stringify(await add(name, { description: schema }))).toContain("copies of another");
+		await expectSame(name);
+		if (name === "persons")
+			expect(await count(name, { ...COUNT, privacy: { epsilon: 1, unit: "person", rowsPerPerson: 1 } })).toBe(
+				50,
+			);
+	});
+
+	it("shares the budget of one of its files", async () => {
+		const rows = (from: number) =>
+			HEADER + Array.from({ length: 300 }, (_, i) => `v${from + i},${(from + i) / 7},no,2029\n`).join("");
+		await add("half", { path: join(await write("both", { "a.csv": rows(0), "b.csv": rows(300) }), "b.csv") });
+		await add("both");
+		expect(accountOf(datasets.require("both"))).toBe(accountOf(datasets.require("half")));
+	});
+
+	it("decides the decimal mark over all files", async () => {
+		const file = (age: string) => `id;age;ill;year\na;${age};no;2021\n`;
+		await write("commas", { "a.csv": file("1,250"), "b.csv": file("2,5") });
+		await add("commas", { stream: false });
+		expect([...(await datasets.records("commas")).features]).toEqual([1.25, 2021, 2.5, 2021]);
+		await write("marks", { "a.csv": file("1.5"), "b.csv": file("2,5") });
+		await expect(add("marks")).rejects.toMatchObject({ code: "data.not_numeric" });
+	});
+
+	it("ignores added files, accepts restored ones, and refuses changed or missing ones", async () => {
+		const text = `${HEADER}b,2,yes,2021\n`;
+		await write("edited", { "a.csv": `${HEADER}a,1,yes,2021\n`, "b.csv": text });
+		await add("edited");
+		await write("edited", { "b.csv": text.replace("2,", "3,") });
+		await expect(count("edited")).rejects.toMatchObject({ code: "data.changed" });
+		await rm(join(root, "edited/b.csv"));
+		await expect(datasets.requireUnchanged("edited")).rejects.toMatchObject({ code: "data.changed" });
+		await write("edited", { "b.csv": text, "c.csv": text });
+		await restart();
+		expect(await count("edited")).toBe(2);
+	});
+
+	it.each([
+		["column names", "year=SECRET/b.csv", "id,age,ill,more\na,1,no,2\n"],
+		["separator", "year=SECRET/b.csv", "id;age;ill\na;1;no\n"],
+		["partition columns", "zone=SECRET/b.csv", "id,age,ill\na,1,no\n"],
+		["neither", "year=SECRET/b.json", '{"age":1}\n'],
+		["transaction log", "_delta_log/0.json", "{}"],
+		["unfinished", "_temporary/0", ""],
+		["a name contains", "year=SECRET/*.csv", ""],
+	])("is refused without a partition value: %s", async (why, file, text) => {
+		const path = await write(`bad${why.length}${why[0]}`, {
+			"year=2021/a.csv": "id,age,ill\na,1,no\n",
+			[file]: text,
+		});
+		const error = await add("bad", { path }).catch((thrown) => thrown);
+		expect(error).toMatchObject({ code: "data.bad_folder", message: expect.stringContaining(why) });
+		expect(JSON.stringify([error.message, error.facts])).not.toContain("SECRET");
+	});
+
+	it("is refused without records, or with a loop of links", async () => {
+		const path = await write("void", { _SUCCESS: "", "a.csv": HEADER });
+		await expect(add("void")).rejects.toMatchObject({ code: "data.empty" });
+		await symlink(path, join(path, "again"));
+		await expect(add("void")).rejects.toMatchObject({ code: "data.bad_folder" });
+	});
+
+	it("has at most 10,000 files", async () => {
+		const path = await write("many", { 0: "" });
+		for (let i = 1; i < 10_000; i++) writeFileSync(join(path, String(i)), "");
+		expect(await dataFilesIn(path)).toHaveLength(10_000);
+		await expect(dataFilesIn(await write("many", { more: "" }))).rejects.toThrow("more than 10000");
+	});
+});
+
+it("adds shards in their order whichever answers first, and fails with any of them", async () => {
+	const last = Promise.withResolvers<void>();
+	const run = async (value: number) => {
+		if (value === 1) await last.promise;
+		if (value === 0) last.resolve();
+		if (Number.isNaN(value)) throw new Error("lost");
+		return Float64Array.of(value);
+	};
+	expect([...(await sumOfShards([1, 2 ** 60, -(2 ** 60), 0], [run, run]))]).toEqual([0]);
+	await expect(sumOfShards([2, Number.NaN, 3], [run, run])).rejects.toThrow("lost");
+});
