@@ -138,6 +138,10 @@ describe("a folder", { tags: "slow" }, () => {
 		await add(format);
 		await expectSame(format);
 		expect(await count(format)).toBe(200);
+		// One partition lacks the column `year`, and still shares the budget.
+		const narrow = { ...description, features: { scale: "unit", columns: { age: columns.age } } };
+		await add(`${format}-2022`, { path: join(root, format, "year=2022"), description: narrow });
+		expect(accountOf(datasets.require(`${format}-2022`))).toBe(accountOf(datasets.require(format)));
 		const set = datasets.source(format);
 		expect(shardsOf({ kind: "tally", set, question: {} as never })).toHaveLength(3);
 
