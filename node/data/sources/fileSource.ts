@@ -6,12 +6,12 @@ import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
 import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine/lockedEngine.ts";
 import { plainIndexes, type Table } from "./engine/table.ts";
-import { notAmong, type Partition, withPartition } from "./folders/partitions.ts";
 import { openIdx } from "./idxSource.ts";
 import type { FileLocation } from "./location.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
 import { jsonTable } from "./tables/jsonTable.ts";
 import { parquetTable } from "./tables/parquetTable.ts";
+import { notAmong, type Partition, withPartition } from "./tables/partitions.ts";
 import { textColumns, textTable } from "./tables/textTable.ts";
 
 export interface FileOptions extends TableSourceOptions {

@@ -4,7 +4,7 @@ import type { RecordSource, SourcePart } from "../../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
-import { partitionOf, withoutValues } from "./partitions.ts";
+import { partitionOf, withoutValues } from "../tables/partitions.ts";
 
 type Read<T> = (source: RecordSource) => AsyncIterable<T>;
 

@@ -9,8 +9,8 @@ import { tableTexts } from "../engine/tableTexts.ts";
 import { digestOf, versionOf } from "../fileDigest.ts";
 import { type FileOptions, openTable } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
+import { partitionOf, shownPath, withoutValues } from "../tables/partitions.ts";
 import { badFolder, dataFilesIn } from "./listing.ts";
-import { partitionOf, shownPath, withoutValues } from "./partitions.ts";
 
 type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
 
