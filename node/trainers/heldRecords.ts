@@ -15,10 +15,15 @@ import type { Dataset } from "../../src/data/dataset.ts";
 import { OccurrenceCounter } from "../../src/data/occurrenceCounter.ts";
 import { heldOutThreshold, type SplitDataset } from "../../src/data/split/partition.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
+import { featureOfIndex, indicesOf } from "../../src/techniques/training/local/recordIndices.ts";
 
 const DIGEST_WORDS = 8;
-/** Record indices are passed as float32 features, which are exact up to this value. */
-const MAX_RECORDS = 2 ** 24;
+/** The node keeps every digest in memory. */
+const MAX_RECORDS = 100_000_000;
+/** The digests and shapes of that many records. */
+export const MAX_HELD_BYTES = 4 * (DIGEST_WORDS + 1) * MAX_RECORDS;
+/** Node hashes less than 2 GiB in one call. */
+const HASHED_BYTES = 2 ** 28;
 
 /**
  * The digest that the Python client gives every record it fails to read. Such records may differ, so they must not share
@@ -79,12 +84,12 @@ export class HeldRecords {
 	) {
 		if (!(digests instanceof Uint32Array) || digests.length === 0 || digests.length % DIGEST_WORDS !== 0)
 			throw badAttachment("it has no records");
-		// Copy, so that the rest of the message can be freed.
-		this.#digests = digests.slice();
 		this.count = digests.length / DIGEST_WORDS;
 		if (this.count > MAX_RECORDS) throw badAttachment(`it has more than ${MAX_RECORDS} records`);
 		if (shapes !== undefined && !(shapes instanceof Uint32Array && shapes.length === this.count))
 			throw badAttachment("it must send one shape for each record");
+		// Copy, so that the rest of the message can be freed.
+		this.#digests = digests.slice();
 		this.#shapes = shapes?.slice();
 		this.unit = unit;
 		if (unit === "record") return;
@@ -103,7 +108,11 @@ export class HeldRecords {
 	/** A hash of the records and their order. */
 	get content(): string {
 		const { buffer, byteOffset, byteLength } = this.#digests;
-		this.#content ??= toHex(sha256(new Uint8Array(buffer, byteOffset, byteLength)));
+		const bytes = new Uint8Array(buffer, byteOffset, byteLength);
+		const parts = Array.from({ length: Math.ceil(byteLength / HASHED_BYTES) }, (_, part) =>
+			bytes.subarray(part * HASHED_BYTES, (part + 1) * HASHED_BYTES),
+		);
+		this.#content ??= toHex(sha256(...parts));
 		return this.#content;
 	}
 
@@ -116,11 +125,10 @@ export class HeldRecords {
 		const key = `${toHex(split.splitKey)}/${split.countsOccurrences}`;
 		if (this.#dealt?.key !== key) {
 			const threshold = heldOutThreshold(HELD_OUT_FRACTION);
-			const parts: [number[], number[]] = [[], []];
 			const hashOf = this.#hashes("althing/held-split/1", split);
-			for (let record = 0; record < this.count; record++)
-				parts[hashOf(record) < threshold ? 1 : 0].push(record);
-			this.#dealt = { key, parts: { train: numbered(parts[0]), heldOut: numbered(parts[1]) } };
+			const sides = new Uint8Array(this.count);
+			for (let record = 0; record < this.count; record++) sides[record] = hashOf(record) < threshold ? 1 : 0;
+			this.#dealt = { key, parts: { train: numbered(sides, 0), heldOut: numbered(sides, 1) } };
 		}
 		return this.#dealt.parts;
 	}
@@ -128,7 +136,7 @@ export class HeldRecords {
 	/** Returns each training record's slot in a cycle of `count` rounds, for correlated noise. */
 	slots(split: HeldSplit, count: number): Uint32Array {
 		const hashOf = this.#hashes("althing/held-participation/1", split);
-		return Uint32Array.from(this.dealt(split).train.features, (record) => hashOf(record) % count);
+		return indicesOf(this.dealt(split).train).map((record) => hashOf(record) % count);
 	}
 
 	#hashes(domain: string, { splitKey, countsOccurrences }: HeldSplit): (record: number) => number {
@@ -138,7 +146,8 @@ export class HeldRecords {
 		const occurrences = this.#occurrences;
 		const words = new Uint32Array(DIGEST_WORDS + 1);
 		return (record) => {
-			words.set(this.#digestOf(record));
+			for (let word = 0; word < DIGEST_WORDS; word++)
+				words[word] = this.#digests[record * DIGEST_WORDS + word]!;
 			words[DIGEST_WORDS] = occurrences[record]!;
 			return hash.uint48(words);
 		};
@@ -147,12 +156,14 @@ export class HeldRecords {
 	/** How many records before each one are known to be identical to it. */
 	#countOccurrences(): Uint32Array {
 		const counter = new OccurrenceCounter();
-		return Uint32Array.from({ length: this.count }, (_, record) => {
-			const digest = this.#digestOf(record);
-			const bytes = Buffer.from(digest.buffer, digest.byteOffset, digest.byteLength);
+		const bytes = Buffer.from(this.#digests.buffer);
+		return new Uint32Array(this.count).map((_, record) => {
+			const at = 4 * DIGEST_WORDS * record;
 			const shape = this.#shapes?.[record];
-			if (shape === INCOMPLETE || bytes.equals(UNREADABLE)) return 0;
-			return counter.add(bytes.readUIntLE(0, 6), (bytes.readUIntLE(6, 6) + (shape ?? 0)) % 2 ** 48);
+			const isUnreadable =
+				bytes[at] === UNREADABLE[0] && UNREADABLE.every((byte, i) => bytes[at + i] === byte);
+			if (shape === INCOMPLETE || isUnreadable) return 0;
+			return counter.add(bytes.readUIntLE(at, 6), (bytes.readUIntLE(at + 6, 6) + (shape ?? 0)) % 2 ** 48);
 		});
 	}
 
@@ -165,14 +176,11 @@ export function badAttachment(why: string): AlthingError {
 	return new AlthingError("trainer.bad_message", `The trainer cannot be attached: ${why}.`);
 }
 
-function numbered(records: readonly number[]): Dataset {
-	const features = sharedFloats(records.length);
-	features.set(records);
-	return {
-		features,
-		labels: sharedFloats(records.length),
-		rows: records.length,
-		columns: ["record"],
-		labelNames: [],
-	};
+/** The records on one side of the split. */
+function numbered(sides: Uint8Array, side: number): Dataset {
+	const rows = sides.reduce((count, one) => count + (one === side ? 1 : 0), 0);
+	const features = sharedFloats(rows);
+	for (let record = 0, row = 0; row < rows; record++)
+		if (sides[record] === side) features[row++] = featureOfIndex(record);
+	return { features, labels: sharedFloats(rows), rows, columns: ["record"], labelNames: [] };
 }

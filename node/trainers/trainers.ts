@@ -12,6 +12,7 @@ import type { TrainerService, TrainerView } from "../api/jobs/trainers.ts";
 import { type ApprovalOptions, Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions } from "./attachedJobs.ts";
 import { Attachments } from "./attachments.ts";
+import { MAX_HELD_BYTES } from "./heldRecords.ts";
 import { requireClipping } from "./requirements.ts";
 import { TrainerServer } from "./trainerServer.ts";
 
@@ -37,7 +38,7 @@ export class Trainers implements TrainerService {
 		this.#approvals = approvals;
 		this.#attachments = new Attachments(approvals, directory, log, () => this.jobs.prepare());
 		this.jobs = new AttachedJobs(approvals, this.#attachments, options);
-		const largestBytes = 4 * maximumParameters + 2 ** 28;
+		const largestBytes = 4 * maximumParameters + MAX_HELD_BYTES + 2 ** 28;
 		this.#server = new TrainerServer(join(directory, TRAINER_SOCKET), this.#attachments, largestBytes);
 	}
 

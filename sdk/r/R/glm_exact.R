@@ -10,7 +10,7 @@ HEADROOM <- 32
 MIN_PIVOT <- 1e-4
 # A column is aliased if it is still below MIN_PIVOT when it is magnified this much: 1e-10 of its size is left.
 MAX_MAGNIFICATION <- 1e8
-# Counts are divided by powers of two, which keeps them exact. A trainer has at most 2^24 records.
+# Counts are divided by powers of two, which keeps them exact. An organization has at most MAX_ROWS records.
 ORGANIZATION_UNIT <- 64
 MAX_COUNT_UNIT <- 2^25
 COUNTS <- c("records", "incomplete", "clamped", "weightless")

@@ -10,8 +10,6 @@ MISSING_ID <- "(?i)^(?:[-?. ]*|#?n[./]?a\\.?|<na>|-?nan|nat|null|<null>|none|nil
 WHOLE_ID <- "^(?![0-9]{1,3}[.,]000$)0*([0-9]+)(?:[.,]0+)?$"
 SCIENTIFIC_ID <- "^-?[0-9](?:[.,][0-9]+)?[eE]\\+[0-9]+$"
 UUID <- "(?i)^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$"
-# The node's limit on records, which the counts of an exact fit rely on. It cannot check the rows of persons.
-MAX_ROWS <- 2^24
 # The largest `privacy.rowsPerPerson` that a node accepts.
 MAX_ROWS_PER_PERSON <- 1024
 
@@ -30,7 +28,6 @@ person_column <- function(person, variables) {
 person_ids <- function(data, column) {
   ids <- data[[column]]
   if (is.null(ids)) stop("The data have no column ", column, ".")
-  if (length(ids) > MAX_ROWS) stop("The data have more than ", whole(MAX_ROWS), " rows.")
   isText <- is.character(ids) || is.factor(ids) || inherits(ids, "integer64")
   # From 2^53 on, a double may be the rounded value of another ID.
   if (!isText && !(is.numeric(ids) && all(ids == round(ids) & abs(ids) < 2^53, na.rm = TRUE))) {

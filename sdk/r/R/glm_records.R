@@ -1,7 +1,11 @@
+# The counts of an exact fit are float32 values.
+MAX_ROWS <- 2^24
+
 # An organization's usable records: `design` (see design_of), `digests`, and `counts` of the records that are left out
 # (`incomplete`), have a value beyond its bounds (`clamped`), or have a prior weight of zero (`weightless`). If the model
 # has a person, `digests` and `person_rows` are those of the persons with a usable row.
 usable_records <- function(model, data) {
+  if (nrow(data) > MAX_ROWS) stop("The data have more than ", whole(MAX_ROWS), " rows.")
   ids <- if (!is.null(model$person)) person_ids(data, model$person)
   known <- described(model, data)
   complete <- stats::complete.cases(known)

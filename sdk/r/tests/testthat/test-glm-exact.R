@@ -139,3 +139,7 @@ test_that("a sum that overflows is repeated, never used", {
   known <- glm(pressure ~ age, gaussian(), patients, 1 + 1e6 * (days > 1 & days < 20))
   expect_as_glm(exact_fit(model), known)
 })
+
+test_that("more rows than float32 can count are refused", {
+  expect_error(usable_records(list(), data.frame(x = seq_len(2^24 + 1))), "more than 16.?777.?216 rows")
+})

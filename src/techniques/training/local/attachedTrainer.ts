@@ -25,6 +25,7 @@ import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { type AskedClipping, measureInfluence } from "./influence.ts";
+import { indicesOf } from "./recordIndices.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
 
 /** The connection to the process for one round, or for the work after the last round. */
@@ -92,7 +93,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	) {
 		this.#model = model;
 		this.parameterCount = parameterCount(model);
-		this.#records = numbersOf(trainingRecords);
+		this.#records = indicesOf(trainingRecords);
 		this.#protectsRecords = clipsExamples(privacy);
 		this.#hidesFailures = hidesFailures(privacy);
 		this.#privateFacts = this.#protectsRecords ? { private: true } : {};
@@ -147,7 +148,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		const asked = { ...norms, ...this.#appendFacts };
 		return await this.#guarded<ClippedGradientSum>(async () => {
 			await this.#requireClipped(parameters, asked);
-			const arrays = { parameters, records: numbersOf(batch) };
+			const arrays = { parameters, records: indicesOf(batch) };
 			const answer = await this.#ask({ facts: { kind: "clippedSum", ...asked }, arrays });
 			const values = this.#vectorIn(answer, (examples * contributionBound(clipping)) / scale);
 			const sum = scale === 1 ? values : Float64Array.from(values, (value) => value * scale);
@@ -161,7 +162,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		const nothing = () => ({ sum: new Float32Array(this.parameterCount), lossSum: 0, examples });
 		if (examples === 0) return nothing();
 		return await this.#guarded<GradientSum>(async () => {
-			const arrays = { parameters, records: numbersOf(batch) };
+			const arrays = { parameters, records: indicesOf(batch) };
 			const answer = await this.#ask({ facts: this.#gradientFacts, arrays });
 			return { sum: this.#vectorIn(answer, this.#maxSumNorm), lossSum: 0, examples };
 		}, nothing);
@@ -179,7 +180,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		const nothing = () => ({ delta: new Float32Array(this.parameterCount), steps: 0 });
 		if (data.rows === 0) return nothing();
 		return await this.#guarded<LocalUpdate>(async () => {
-			const arrays = { parameters: start, records: numbersOf(data) };
+			const arrays = { parameters: start, records: indicesOf(data) };
 			const facts = { kind: "update", epochs, batch, learningRate, ...this.#privateFacts };
 			const answer = await this.#ask({ facts, arrays });
 			return { delta: this.#vectorIn(answer), steps: countIn(answer, "steps") };
@@ -195,7 +196,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		if (examples === 0) return { lossSum: 0, correct: 0, examples };
 		return await this.#guarded(
 			async () => {
-				const arrays = { parameters, records: numbersOf(batch) };
+				const arrays = { parameters, records: indicesOf(batch) };
 				const answer = await this.#ask({ facts: { kind: "evaluate", bound: lossBound }, arrays });
 				const lossSum = countIn(answer, "lossSum", examples * lossBound);
 				return { lossSum, correct: countIn(answer, "correct", examples), examples };
@@ -327,10 +328,6 @@ function layerNames(model: Model): string[] {
 	for (const { layer, name } of parameterLayout(model))
 		if (!names.has(layer)) names.set(layer, layerNameOf(name));
 	return [...names.values()];
-}
-
-function numbersOf({ features }: Batch): Uint32Array {
-	return Uint32Array.from(features);
 }
 
 /** @throws AlthingError `trainer.bad_answer` */
