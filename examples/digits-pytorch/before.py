@@ -8,7 +8,7 @@ from torch.utils.data import DataLoader, TensorDataset, random_split
 table = pandas.read_csv("digits-8x8.csv")
 digits = torch.tensor(table.pop("digit").values)
 images = torch.tensor(table.values / 16, dtype=torch.float32).view(-1, 1, 8, 8)
-records, test_set = random_split(TensorDataset(images, digits), [0.8, 0.2])
+records, test_set = random_split(TensorDataset(images, digits), [0.8, 0.2], torch.Generator().manual_seed(0))
 
 model = nn.Sequential(
     nn.Conv2d(1, 16, 3, padding=1), nn.Tanh(), nn.MaxPool2d(2),

@@ -62,9 +62,23 @@ class Answers:
         Raises:
             Exception: a record's error, in a job without record-level privacy in which no record has ever succeeded.
         """
+        kind = facts["kind"]
+        records = arrays.pop("records", numpy.zeros(0, numpy.uint32)).astype(numpy.int64)
+        said, values = self._compute(facts, arrays, records)
+        error = self._failed.first_error
+        failed = self._failed.report(len(records), None if self._persons is None else self._persons.first_rows)
+        if failed < len(records):
+            self._working.add(kind)
+        elif error is not None and kind in ("gradientSum", "update") and kind not in self._working and not facts.get("private"):
+            raise error
+        return ({**said, "failed": failed} if failed else said), values
+
+    def require_ready(self) -> None:
+        """Called while no request is open. Raises if none could be answered any more."""
+
+    def _compute(self, facts: Facts, arrays: Arrays, records: numpy.ndarray) -> tuple[Facts, Arrays]:
         model, kind = self._model, facts["kind"]
         parameters = arrays.pop("parameters")
-        records = arrays.pop("records", numpy.zeros(0, numpy.uint32)).astype(numpy.int64)
         model.write(parameters)
         if kind != "update":
             del parameters
@@ -72,9 +86,7 @@ class Answers:
         getattr(model, "steady", lambda on: None)(facts.get("steady", False))
         if self._persons is not None:
             self._persons.begin(facts.get("rowsPerPerson"), is_steady=facts.get("steady", False))
-        # Unclipped work, as for a personal model or `trainer check`, must leave no state that later clipped sums depend on.
-        is_protected = facts.get("private") or facts.get("steady")
-        stateless = getattr(model, "stateless", contextlib.nullcontext) if is_protected else contextlib.nullcontext
+        stateless = getattr(model, "stateless", contextlib.nullcontext) if is_protected(facts) else contextlib.nullcontext
         said: Facts = {}
         values: Arrays = {}
         match kind:
@@ -90,13 +102,7 @@ class Answers:
             case "evaluate":
                 parts = list(self._failed.bisect(records, lambda part: _finite(model.evaluate(part, facts["bound"]))))
                 said = {"lossSum": sum(float(loss) for loss, _ in parts), "correct": sum(float(right) for _, right in parts)}
-        error = self._failed.first_error
-        failed = self._failed.report(len(records), None if self._persons is None else self._persons.first_rows)
-        if failed < len(records):
-            self._working.add(kind)
-        elif error is not None and kind in ("gradientSum", "update") and kind not in self._working and not facts.get("private"):
-            raise error
-        return ({**said, "failed": failed} if failed else said), values
+        return said, values
 
     def _clipped_sum(self, records: numpy.ndarray, norm: float, norms: dict[str, float]) -> tuple[numpy.ndarray, int]:
         def compute(part: numpy.ndarray) -> tuple[numpy.ndarray, int]:
@@ -140,6 +146,11 @@ class Answers:
                 model.write(parameters)
                 return 0
         return train(records, facts["epochs"])
+
+
+def is_protected(facts: Facts) -> bool:
+    """Whether unclipped work, as for a personal model or `trainer check`, must leave no state for later clipped sums."""
+    return bool(facts.get("private") or facts.get("steady"))
 
 
 def _finite(values: Any) -> Any:

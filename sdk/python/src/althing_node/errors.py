@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 import sys
 import warnings
@@ -26,6 +27,10 @@ class AlthingError(Exception):
         self.code = code
         self.facts = facts or {}
         self.status = status
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Ray pickles a worker's error to raise it in the driver."""
+        return functools.partial(type(self), code=self.code), self.args, vars(self)
 
 
 class RefusedError(AlthingError):

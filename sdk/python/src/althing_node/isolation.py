@@ -25,6 +25,10 @@ class NotFinite(ArithmeticError):
     """A record's result is infinite or NaN."""
 
 
+class FailedElsewhere(Exception):
+    """A record failed in another process of this trainer. The message comes from `describe`."""
+
+
 class FailedRecords:
     """The records that failed while a request was answered. Only the operator learns of them.
 
@@ -117,6 +121,8 @@ def computable(count: int, wanted: int, compute: Callable[[numpy.ndarray], objec
 
 def describe(error: BaseException) -> str:
     """Returns an error's type and location. The message is omitted, because it may quote a record."""
+    if isinstance(error, FailedElsewhere):
+        return str(error)
     frames = traceback.extract_tb(error.__traceback__)
     own = [frame for frame in frames if not any(part in frame.filename for part in ("-packages", "althing_node"))]
     frame = (own or frames or [None])[-1]

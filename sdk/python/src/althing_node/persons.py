@@ -49,9 +49,10 @@ class Persons:
         self.digests = sorted(by_digest)
         """The 32-byte hash of each person's ID."""
         indices = {by_digest[digest]: person for person, digest in enumerate(self.digests)}
-        self._owners = numpy.array([indices[text] for text in texts], numpy.int64)
-        self._order = numpy.argsort(self._owners, kind="stable")
-        self._counts = numpy.bincount(self._owners, minlength=len(self.digests))
+        self.owners = numpy.array([indices[text] for text in texts], numpy.int64)
+        """The index of each row's person."""
+        self._order = numpy.argsort(self.owners, kind="stable")
+        self._counts = numpy.bincount(self.owners, minlength=len(self.digests))
         self._starts = numpy.cumsum(self._counts) - self._counts
         self.first_rows: numpy.ndarray = self._order[self._starts]
         """One row of each person, for tests of the model that no single person may decide."""
@@ -68,7 +69,7 @@ class Persons:
             max_rows: the job's `rowsPerPerson`, or None to use all rows.
             is_steady: repeat the draws of other steady requests, whose sums the node compares to test the clipping.
         """
-        self._max_rows = len(self._owners) if max_rows is None else max_rows
+        self._max_rows = len(self.owners) if max_rows is None else max_rows
         self._is_steady = is_steady
         self._drawn: dict[int, numpy.ndarray] = {}
 
@@ -82,7 +83,7 @@ class Persons:
 
     def shares_of(self, rows: numpy.ndarray) -> numpy.ndarray:
         """Returns each row's weight in the mean over its person's rows."""
-        return 1 / self.counts_of(self._owners[rows])
+        return 1 / self.counts_of(self.owners[rows])
 
     def _rows_of(self, person: int) -> numpy.ndarray:
         rows = self._order[self._starts[person] : self._starts[person] + self._counts[person]]

@@ -34,6 +34,7 @@ WAIT_SECONDS = 120
 AGAIN_SECONDS = 2
 # What a node that was started again says, or one that is about to be.
 _INTERRUPTIONS = {"node.unreachable", "trainer.not_attached", "trainer.bad_token"}
+_SOCKET = "trainer.sock"
 
 _log = logging.getLogger("althing_node")
 
@@ -100,6 +101,7 @@ def serve(
     directory: str | os.PathLike[str] | None = None,
     *,
     shapes: Sequence[int] | None = None,
+    answers: Answers | None = None,
 ) -> None:
     """Serves a job's rounds until the job ends, leaving the trained parameters in `model`.
 
@@ -113,6 +115,7 @@ def serve(
         shapes: needed only if records with equal digests may differ. For each record, a 32-bit hash of what its
             digest omits, or `INCOMPLETE` if that is unknown. The train/test split treats records as interchangeable
             only if both values match.
+        answers: set by adapters that divide requests among several processes.
 
     Raises:
         AlthingError: the node refused this process (`trainer.bad_token`, `trainer.changed`, `trainer.replaced`), or
@@ -137,13 +140,14 @@ def serve(
     brought = {"digests": records, "parameters": numpy.array(model.read())}
     if shapes is not None:
         brought["shapes"] = numpy.array(shapes, numpy.uint32)
-    answers = Answers(model, persons)
+    answers = answers or Answers(model, persons)
     if (unclipped := answers.try_out(len(digests))) is not None:
         said["unclipped"] = unclipped
     # Jobs that this process has worked for: a node that was started again does not know.
     jobs: set[str] = set()
 
     def attach() -> tuple[_Node, Question | None]:
+        answers.require_ready()
         node = _Node(name, directory)
         return node, node.say("attach", {**said, "jobs": sorted(jobs)}, brought)
 
@@ -151,6 +155,7 @@ def serve(
     while True:
         try:
             if question is None:
+                answers.require_ready()
                 question = node.say("next", {}, {})
                 continue
             place, facts, arrays = question
@@ -176,6 +181,20 @@ def serve(
             node, question = _until_back(attach)
 
 
+def reaches_node(directory: str | os.PathLike[str] | None) -> bool:
+    """Whether the node runs on this machine. A shared file system shows its socket on other machines too."""
+    with contextlib.closing(SocketConnection(str(_data_directory(directory) / _SOCKET), WAIT_SECONDS)) as connection:
+        try:
+            connection.connect()
+        except OSError:
+            return False
+    return True
+
+
+def _data_directory(directory: str | os.PathLike[str] | None) -> Path:
+    return Path(directory or os.environ.get("ALTHING_DATA_DIR") or "~/.althing").expanduser()
+
+
 def _until_back(attach: Callable[[], tuple[_Node, Question | None]]) -> tuple[_Node, Question | None]:
     while True:
         try:
@@ -198,8 +217,8 @@ class _Node:
     """The socket where trainers attach."""
 
     def __init__(self, name: str, directory: str | os.PathLike[str] | None):
-        folder = Path(directory or os.environ.get("ALTHING_DATA_DIR") or "~/.althing").expanduser()
-        self._socket = str(folder / "trainer.sock")
+        folder = _data_directory(directory)
+        self._socket = str(folder / _SOCKET)
         self._path = f"/trainers/{name}/"
         self._session = ""
         try:

@@ -22,10 +22,12 @@ from transformers import Trainer
 from transformers.models.auto.modeling_auto import MODEL_FOR_CAUSAL_LM_MAPPING_NAMES
 from transformers.trainer_utils import TrainOutput
 
+from .errors import AlthingError
 from .isolation import computable
 from .persons import Persons, persons_in
 from .torch.batches import moved
 from .torch.digests import record_hashes
+from .torch.ranks import rank_count
 from .torch.training import TorchModel
 from .trainer import serve
 
@@ -72,6 +74,11 @@ def train(
         TypeError: a per-record loss cannot be derived from the trainer's loss. Pass `losses`.
         ValueError: a person ID is missing or invalid.
     """
+    if rank_count() > 1:
+        raise AlthingError(
+            "A Hugging Face `Trainer` must run as one process. For several ranks, pass its model to `althing_node.torch.train`.",
+            code="trainer.ranks_unsupported",
+        )
     started = time.monotonic()
     grouped = persons_in(trainer.train_dataset, persons)
     model = _TrainerModel(trainer, losses, correct, grouped)

@@ -16,13 +16,16 @@ from torch.utils.data import DataLoader, Dataset, Subset
 
 from ..isolation import computable
 from ..persons import Persons, persons_in
-from ..trainer import serve
+from ..trainer import reaches_node, serve
+from .agreement import require_plain, require_same
 from .batches import Batches, Collate, PersonBatches, in_parts
 from .clipping import ClippedSum, Losses, one_loss_each, totals_for
 from .digests import bytes_of, record_hashes
 from .evaluation import Evaluation
 from .independence import RecordsMix
 from .persons import ClippedMeans
+from .ranks import Ranks, rank_count
+from .shared_answers import SharedAnswers
 from .spectral import SpectralNorms
 from .state import ModelState, is_dense
 
@@ -44,8 +47,11 @@ def train(
     batch: int = RECORDS_AT_ONCE,
     collate: Collate | None = None,
     directory: str | os.PathLike[str] | None = None,
+    distributed: bool = True,
 ) -> nn.Module:
     """Waits for a job that names this trainer, trains its rounds, and returns the trained model.
+
+    Under `torchrun` or Ray Train, every rank calls it with the same model and the whole dataset, and gets the trained model.
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
@@ -63,19 +69,47 @@ def train(
             With 1, records cannot influence each other through the batch, whatever the model does.
         collate: turns a list of items into a batch, like a `DataLoader`'s `collate_fn`.
         directory: the node's data directory, if it is not the default.
+        distributed: with False, this process trains alone even if it is one of several ranks.
 
     Raises:
-        AlthingError: the node refused this process. The message says what to do.
+        AlthingError: the node refused this process, or ranks differ or failed. The message says what to do.
         TypeError: `losses` does not return one loss per record.
         ValueError: a person ID is missing or invalid.
         Exception: the error from the dataset, the model, `losses` or `correct`, if it fails for every record tested
             before attaching. Otherwise, a failing record counts as zero and is logged.
     """
-    grouped = persons_in(records, persons)
-    trained = TorchModel(model, records, losses, persons=grouped, epoch=epoch, correct=correct, batch=batch, collate=collate)
-    digests, shapes = record_hashes(records) if grouped is None else (grouped, None)
-    serve(name, trained, digests, directory, shapes=shapes)
+
+    def adapt() -> tuple[TorchModel, Persons | None]:
+        grouped = persons_in(records, persons)
+        return TorchModel(model, records, losses, persons=grouped, epoch=epoch, correct=correct, batch=batch, collate=collate), grouped
+
+    if not distributed or rank_count() == 1:
+        trained, grouped = adapt()
+        digests, shapes = record_hashes(records) if grouped is None else (grouped, None)
+        serve(name, trained, digests, directory, shapes=shapes)
+        return model
+    with Ranks() as ranks:
+        require_plain(model)
+        trained, grouped = adapt()
+        hashes = record_hashes(records)
+        require_same(ranks, name, model, trained, hashes, grouped)
+        leader = _leader_of(ranks, reaches_node(directory))
+        answers = SharedAnswers(trained, model, grouped, ranks, leader)
+        if ranks.own == leader:
+            digests, shapes = hashes if grouped is None else (grouped, None)
+            serve(name, trained, digests, directory, shapes=shapes, answers=answers)
+            answers.dismiss()
+        else:
+            del hashes
+            answers.follow()
     return model
+
+
+def _leader_of(ranks: Ranks, is_beside_node: bool) -> int:
+    """The first rank on the node's machine. If there is none, rank 0 reports why it cannot attach."""
+    with ranks.together():
+        beside = ranks.gather(is_beside_node)
+    return beside.index(True) if any(beside) else 0
 
 
 class TorchModel:
@@ -102,6 +136,8 @@ class TorchModel:
         _warn_of_unregistered_tensors(model)
         self._device = self._parameters[0].device
         self._sums = _Sums(self._parameters)
+        self.rounds_sums = True
+        """False keeps sums in double precision, to be added to those of other ranks."""
         self._batches_of = Batches(records, collate, self._device)
         self._person_batches = None if persons is None else PersonBatches(self._batches_of, persons)
         self.failed = self._batches_of.failed
@@ -182,7 +218,7 @@ class TorchModel:
         self._set_mode(training=not self._is_steady)
         totals = self._sums.zeros()
         within = self._clipped.add(records, self._batch, groups, limits, totals)
-        return self._sums.rounded(), within
+        return self._total(), within
 
     def gradient_sum(self, records: numpy.ndarray) -> numpy.ndarray:
         self._set_mode(training=not self._is_steady)
@@ -191,7 +227,10 @@ class TorchModel:
             for total, gradient in zip(totals, gradients):
                 if gradient is not None:
                     total += gradient.to(total.device)
-        return self._sums.rounded()
+        return self._total()
+
+    def _total(self) -> numpy.ndarray:
+        return self._sums.rounded() if self.rounds_sums else self._sums.exact()
 
     def update(self, records: numpy.ndarray, epochs: int, batch: int, learning_rate: float) -> int:
         self._set_mode(training=True)
@@ -287,11 +326,16 @@ class _Sums:
             self._totals = totals_for(self._parameters)
         return self._totals
 
-    def rounded(self) -> numpy.ndarray:
-        """As float32, one vector in the same memory."""
+    def exact(self) -> numpy.ndarray:
+        """As one vector in the same memory."""
         whole = self._totals[0]._base
         exact = (self._totals[0] if whole is None else whole).cpu().numpy()
         self._given = weakref.ref(exact)
+        return exact
+
+    def rounded(self) -> numpy.ndarray:
+        """As float32, one vector in the same memory."""
+        exact = self.exact()
         values = exact.view(numpy.float32)[: len(exact)]
         for at in range(0, len(exact), AT_ONCE):
             values[at : at + AT_ONCE] = exact[at : at + AT_ONCE]

@@ -1,0 +1,63 @@
+"""What ranks check before one of them attaches. Otherwise, one person could hide behind two indices and count twice."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from typing import TYPE_CHECKING, Sequence
+
+import numpy
+from torch import nn
+
+from ..errors import AlthingError
+from ..persons import Persons
+from .ranks import Ranks
+
+if TYPE_CHECKING:
+    from .training import TorchModel
+
+# By name, because not every version of PyTorch has them all.
+_COMMUNICATING = {"DistributedDataParallel", "FullyShardedDataParallel", "FSDPModule", "SyncBatchNorm", "DTensor"}
+_ADDRESS_OR_DEVICE = re.compile(r"0x[0-9a-fA-F]+|cuda:\d+|GPU \d+")
+_REMEDIES = {
+    "trainer names": "Pass the same name on every rank.",
+    "models": "Build the same model on every rank, and load or seed its frozen parameters and buffers.",
+    "records": "Pass the whole dataset in the same order on every rank: do not shard it, and seed any random split.",
+    "persons": "Pass the same `persons` on every rank.",
+}
+
+
+def require_plain(model: nn.Module) -> None:
+    """Raises `trainer.ranks_unsupported` for a model that itself exchanges values between ranks."""
+    found = _COMMUNICATING & {kind.__name__ for one in (*model.modules(), *model.parameters()) for kind in type(one).__mro__}
+    if found:
+        raise AlthingError(
+            f"{min(found)} exchanges values between ranks before they are clipped. Pass the plain model: `train` divides the work.",
+            code="trainer.ranks_unsupported",
+        )
+
+
+def require_same(
+    ranks: Ranks, name: str, model: nn.Module, trained: TorchModel, hashes: tuple[Sequence[bytes], Sequence[int]], persons: Persons | None
+) -> None:
+    """Raises `trainer.ranks_differ` on every rank unless all hold the same. Trainable values come with each request."""
+    layers = _ADDRESS_OR_DEVICE.sub("", repr(model)), [one.training for one in model.modules()]
+    own = {
+        "trainer names": name,
+        "records": _hash_of(*hashes),
+        "persons": None if persons is None else _hash_of(persons.digests, persons.owners),
+        "models": (layers, [str(one.dtype) for one in model.parameters()], trained.layout, trained.base, trained.unclipped is None),
+    }
+    with ranks.together():
+        held = ranks.gather(own)
+    for rank, other in enumerate(held):
+        for what in own:
+            if other[what] != held[0][what]:
+                raise AlthingError(f"Ranks 0 and {rank} have different {what}. {_REMEDIES[what]}", code="trainer.ranks_differ")
+
+
+def _hash_of(digests: Sequence[bytes], numbers: Sequence[int] | numpy.ndarray) -> tuple[int, bytes]:
+    whole = hashlib.sha256(numpy.asarray(numbers, "<i8").tobytes())
+    for one in digests:
+        whole.update(one)
+    return len(digests), whole.digest()
