@@ -39,7 +39,7 @@ const TORCHRUN =
 const ON_LOCAL_RAY = `
 import ray, runpy, sys
 ray.init("local", num_cpus=2, include_dashboard=False, object_store_memory=10**8, _node_ip_address="127.0.0.1")
-runpy.run_path(sys.argv[1])
+runpy.run_path(sys.argv[1], run_name="__main__")
 `;
 
 function canRun(...modules: string[]): boolean {
