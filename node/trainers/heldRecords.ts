@@ -72,6 +72,7 @@ export class HeldRecords {
 	#content: string | undefined;
 	#occurrences: Uint32Array | undefined;
 	#dealt: { readonly key: string; readonly parts: SplitDataset } | undefined;
+	#slots: { readonly train: Dataset; readonly count: number; readonly slots: Uint32Array } | undefined;
 
 	/**
 	 * @param shapes for each record, a hash of what its digest leaves out, or {@link INCOMPLETE}
@@ -135,8 +136,12 @@ export class HeldRecords {
 
 	/** Returns each training record's slot in a cycle of `count` rounds, for correlated noise. */
 	slots(split: HeldSplit, count: number): Uint32Array {
-		const hashOf = this.#hashes("althing/held-participation/1", split);
-		return indicesOf(this.dealt(split).train).map((record) => hashOf(record) % count);
+		const { train } = this.dealt(split);
+		if (this.#slots?.train !== train || this.#slots.count !== count) {
+			const hashOf = this.#hashes("althing/held-participation/1", split);
+			this.#slots = { train, count, slots: indicesOf(train).map((record) => hashOf(record) % count) };
+		}
+		return this.#slots.slots;
 	}
 
 	#hashes(domain: string, { splitKey, countsOccurrences }: HeldSplit): (record: number) => number {

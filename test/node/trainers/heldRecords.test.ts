@@ -15,6 +15,20 @@ it("keeps indices that float32 cannot hold through sorting and sampling", () => 
 	expect([...indicesOf(takeRows(batch, Uint32Array.of(8, 4)))]).toEqual([LIMIT - 1, 2 ** 24 + 1]);
 });
 
+it("computes slots once for each split and cycle", () => {
+	const fresh = () => new HeldRecords(new Uint32Array(8 * 100));
+	const records = fresh();
+	for (const [key, cycle] of [
+		[1, 4],
+		[1, 5],
+		[2, 5],
+	] as const) {
+		const split = { splitKey: new Uint8Array(32).fill(key), countsOccurrences: true };
+		expect(records.slots(split, cycle)).toEqual(fresh().slots(split, cycle));
+		expect(records.slots(split, cycle)).toBe(records.slots(split, cycle));
+	}
+});
+
 it("refuses one record more than the limit", () => {
 	// These pages are never touched, so they take no memory.
 	expect(() => new HeldRecords(new Uint32Array(8 * (LIMIT + 1)))).toThrow(`more than ${LIMIT} records`);
