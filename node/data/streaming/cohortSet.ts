@@ -3,10 +3,11 @@
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
 import { neededFor } from "../../../src/data/split/split.ts";
+import type { HeldOutRecords } from "../../../src/techniques/evaluation/heldOutBlocks.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { openLocation } from "../sources/openLocation.ts";
-import { registeredSizes } from "./jobRecords.ts";
-import type { RegisteredStream } from "./streamTasks.ts";
+import { type JobRecords, registeredSizes } from "./jobRecords.ts";
+import type { RegisteredStream, StreamedSet } from "./streamTasks.ts";
 
 /**
  * Opens a dataset for a pass over its training or test set.
@@ -47,4 +48,40 @@ export async function withCohortSizes(set: RegisteredStream, signal: AbortSignal
 	const { trainingRows, heldOutRows } = set;
 	const sizes = await readingWithSplit(set, (source) => cohortSizes(source, signal));
 	return { ...set, ...sizes, registered: { trainingRows, heldOutRows } };
+}
+
+/** Runs one pass over all records, regardless of the split. */
+export async function reading<T>(
+	{ location, description, settings }: StreamedSet,
+	read: (source: RecordSource) => Promise<T>,
+	{ raw = false, keysOnly = false } = {},
+): Promise<T> {
+	const source = await openLocation(location, description, settings, { raw, keysOnly });
+	try {
+		return await read(source);
+	} finally {
+		await source.close();
+	}
+}
+
+export function recordsOf(set: RegisteredStream, signal: AbortSignal): JobRecords {
+	return {
+		open: () => openWithSplit(set),
+		records: set,
+		batchMemoryMiB: set.settings.batchMemoryMiB,
+		scratchFolder: set.settings.copiesFolder,
+		signal,
+	};
+}
+
+export function groupingOf({ settings }: StreamedSet) {
+	return { memoryMiB: settings.batchMemoryMiB, folder: settings.copiesFolder };
+}
+
+/** @param source from {@link openWithSplit} */
+export function heldOutOf(set: RegisteredStream, source: RecordSource, signal: AbortSignal): HeldOutRecords {
+	const { description, splitKey: key, split: kind, heldOutRows } = set;
+	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
+	const isShard = set.shardRows !== undefined;
+	return { source, description, split, heldOutRows, isShard, signal, grouping: groupingOf(set) };
 }

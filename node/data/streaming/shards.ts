@@ -1,60 +1,63 @@
-/**
- * Splits a pass over a folder into one task for each file, and adds the answers. Tasks and answers are plain data, and
- * neither they nor the order of the additions depend on who runs them.
- */
-import type { StreamTask } from "./streamTasks.ts";
+/** Cuts a folder into shards: runs of consecutive files, each of which one map task reads. */
+import type { MapExecutor } from "./mapExecutor.ts";
+import type { MapTask, RegisteredStream, StreamedSet } from "./streamTasks.ts";
 
-export type SummingTask = Extract<StreamTask, { kind: "sums" | "tally" | "histogramTotals" }>;
+/** A lost task is repeated whole. A larger file is a task of its own. */
+export const MAX_SHARD_BYTES = 2 ** 30;
+/** Opening a file takes about as long as reading this much of it. */
+export const OPENING_BYTES = 2 ** 20;
 
-/** @returns undefined if the dataset is no folder, or a record's contribution depends on other files */
-export function shardsOf(task: SummingTask): SummingTask[] | undefined {
-	const { location } = task.set;
-	if (location.kind !== "folder" || !addsUp(task)) return undefined;
-	return location.files.map((file) => ({
-		...task,
-		set: { ...task.set, location: { ...location, files: [file] }, shardRows: file.records },
+interface SizedFile {
+	readonly path: string;
+	readonly sizeBytes: number;
+}
+
+/** Groups files, in their order, into runs of about equal work. */
+export function grouped<File extends Pick<SizedFile, "sizeBytes">>(
+	files: readonly File[],
+	{ minTasks }: Pick<MapExecutor, "minTasks">,
+): File[][] {
+	const workOf = ({ sizeBytes }: File) => sizeBytes + OPENING_BYTES;
+	const limit = Math.min(MAX_SHARD_BYTES, files.reduce((sum, file) => sum + workOf(file), 0) / minTasks);
+	const groups: File[][] = [];
+	let work = Number.POSITIVE_INFINITY;
+	for (const file of files) {
+		if (work + workOf(file) > limit) {
+			groups.push([]);
+			work = 0;
+		}
+		groups.at(-1)!.push(file);
+		work += workOf(file);
+	}
+	return groups;
+}
+
+/** Returns the shards of a folder. Any other dataset is its own only shard. */
+export function shardsOf<Set extends StreamedSet>(set: Set, executor: Pick<MapExecutor, "minTasks">): Set[] {
+	const { location } = set;
+	if (location.kind !== "folder") return [set];
+	return grouped(location.files, executor).map((files) => ({
+		...set,
+		location: { ...location, files },
+		shardRows: files.reduce((sum, { records }) => sum + records, 0),
 	}));
 }
 
-/** A person's rows are bounded together, and identical rows are numbered across files for the split. */
-function addsUp(task: SummingTask): boolean {
-	if (task.set.description.person !== undefined) return false;
-	// One pass draws the samples of many rounds, which is cheaper than a pass for each.
-	if (task.kind === "histogramTotals" && task.spec.privacy.samplingRate !== 1) return false;
-	return task.kind === "sums" || task.set.split !== "occurrences";
+/**
+ * Whether a dataset is a folder in which no record's contribution depends on other files. A person's rows are bounded
+ * together, and the split `occurrences` numbers identical rows across files.
+ * @param usesSplit whether the pass distinguishes training and test records
+ */
+export function isSeparable(
+	{ location, description, split }: RegisteredStream,
+	{ usesSplit = true } = {},
+): boolean {
+	return (
+		location.kind === "folder" && description.person === undefined && !(usesSplit && split === "occurrences")
+	);
 }
 
-/**
- * @param workers each runs one task at a time
- * @throws the error of the first shard that fails, once all workers are idle
- */
-export async function sumOfShards<Task>(
-	shards: readonly Task[],
-	workers: readonly ((shard: Task) => Promise<Float64Array>)[],
-): Promise<Float64Array> {
-	const early = new Map<number, Float64Array>();
-	const failures = new Map<number, unknown>();
-	let total: Float64Array | undefined;
-	let [started, added] = [0, 0];
-	const take = (index: number, answer: Float64Array) => {
-		early.set(index, answer);
-		for (let sums = early.get(added); sums !== undefined; sums = early.get(added)) {
-			total ??= new Float64Array(sums.length);
-			for (let i = 0; i < sums.length; i++) total[i]! += sums[i]!;
-			early.delete(added++);
-		}
-	};
-	await Promise.all(
-		workers.map(async (run) => {
-			while (started < shards.length && failures.size === 0) {
-				const index = started++;
-				await run(shards[index]!).then(
-					(answer) => take(index, answer),
-					(error: unknown) => failures.set(index, error),
-				);
-			}
-		}),
-	);
-	if (failures.size > 0) throw failures.get(Math.min(...failures.keys()));
-	return total!;
+/** Returns the files of a folder that a task reads. */
+export function filesOf({ set: { location } }: MapTask): readonly SizedFile[] {
+	return location.kind === "folder" ? location.files : [];
 }

@@ -51,7 +51,17 @@ export interface TreeRound {
 	readonly state: Uint8Array;
 }
 
+/** A task whose answers over disjoint records add up. */
+export type SummingTask =
+	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
+	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: ParticipantQuery }
+	| ({ readonly kind: "histogramTotals"; readonly set: RegisteredStream } & TreeRound);
+
+/** A task over some of a folder's files. See mapTasks.ts. */
+export type MapTask = SummingTask;
+
 export type StreamTask =
+	| MapTask
 	/** Detects the format, validates every record, and counts the training and test sets. */
 	| { readonly kind: "survey"; readonly set: SurveyedSet }
 	/** Compares the sketch of a dataset with earlier ones, and reads `set` again if samples cannot decide. */
@@ -78,13 +88,10 @@ export type StreamTask =
 			readonly own?: Uint8Array | undefined;
 	  }
 	| ({ readonly kind: "histograms"; readonly set: RegisteredStream } & TreeRound)
-	/** The two halves of `histograms` over a folder: a shard's totals, and the rounding of their sum. */
-	| ({ readonly kind: "histogramTotals"; readonly set: RegisteredStream } & TreeRound)
+	/** Rounds the sum of the `histogramTotals` of all shards. */
 	| ({ readonly kind: "histogramResult"; readonly totals: Float64Array } & TreeRound)
-	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
-	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: ParticipantQuery }
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }

@@ -7,19 +7,17 @@ import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { roundBuffers } from "../../../src/jobs/passes.ts";
 import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
-import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import type { Relation } from "../overlap/overlap.ts";
 import { digestOf } from "../sources/fileDigest.ts";
-import { openLocation } from "../sources/openLocation.ts";
-import { openWithSplit, readingWithSplit, withCohortSizes } from "./cohortSet.ts";
+import { heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
 import type { HistogramStream } from "./histogramStream.ts";
-import type { JobRecords } from "./jobRecords.ts";
 import type { JobStream } from "./jobStream.ts";
-import type { RegisteredStream, StreamedSet, StreamResult, StreamTask } from "./streamTasks.ts";
+import { runMapTask } from "./mapTasks.ts";
+import type { RegisteredStream, StreamResult, StreamTask } from "./streamTasks.ts";
 import { surveySet } from "./surveySet.ts";
 
 /** A thread serves one job. */
@@ -37,16 +35,6 @@ async function setOfJob(set: RegisteredStream): Promise<RegisteredStream> {
 	return jobSet;
 }
 
-function recordsOf(set: RegisteredStream): JobRecords {
-	return {
-		open: () => openWithSplit(set),
-		records: set,
-		batchMemoryMiB: set.settings.batchMemoryMiB,
-		scratchFolder: set.settings.copiesFolder,
-		signal: ending.signal,
-	};
-}
-
 async function streamOf({
 	spec,
 	plan,
@@ -56,47 +44,9 @@ async function streamOf({
 	const set = await setOfJob(task.set);
 	// Imported lazily, so that other tasks do not wait for the training engine to load.
 	stream ??= import("./jobStream.ts").then(
-		(jobs) => new jobs.JobStream({ ...recordsOf(set), spec, plan, backend }),
+		(jobs) => new jobs.JobStream({ ...recordsOf(set, ending.signal), spec, plan, backend }),
 	);
 	return stream;
-}
-
-async function reading<T>(
-	{ location, description, settings }: StreamedSet,
-	read: (source: RecordSource) => Promise<T>,
-	{ raw = false, keysOnly = false } = {},
-): Promise<T> {
-	const source = await openLocation(location, description, settings, { raw, keysOnly });
-	try {
-		return await read(source);
-	} finally {
-		await source.close();
-	}
-}
-
-function groupingOf({ settings }: StreamedSet) {
-	return { memoryMiB: settings.batchMemoryMiB, folder: settings.copiesFolder };
-}
-
-async function evaluate(
-	task: Extract<StreamTask, { kind: "figures" | "tally" }>,
-	source: RecordSource,
-): Promise<StreamResult> {
-	const { exactMetrics, exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
-	const { description, splitKey: key, split: kind, heldOutRows } = task.set;
-	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
-	const records = {
-		source,
-		description,
-		split,
-		heldOutRows,
-		isShard: task.set.shardRows !== undefined,
-		signal: ending.signal,
-		grouping: groupingOf(task.set),
-	};
-	return task.kind === "figures"
-		? { kind: "figures", figures: await exactMetrics(records, task.question) }
-		: { kind: "sums", sums: await exactTally(records, task.question) };
 }
 
 async function compare({
@@ -149,24 +99,22 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 		case "histograms": {
 			const set = await setOfJob(task.set);
 			histograms ??= import("./histogramStream.ts").then(
-				(jobs) => new jobs.HistogramStream(recordsOf({ ...set, float32Codes: true }), task.spec),
+				(jobs) => new jobs.HistogramStream(recordsOf({ ...set, float32Codes: true }, signal), task.spec),
 			);
 			const sums = await (await histograms).sums(task.round, task.state);
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
-		}
-		case "histogramTotals": {
-			const trees = await import("./histogramStream.ts");
-			const shard = new trees.HistogramStream(recordsOf({ ...task.set, float32Codes: true }), task.spec);
-			return { result: { kind: "sums", sums: await shard.totals(task.round, task.state) } };
 		}
 		case "histogramResult": {
 			const { sumsOfTotals } = await import("./histogramStream.ts");
 			return { result: { kind: "sums", sums: sumsOfTotals(task, task.totals) } };
 		}
-		case "figures":
-		case "tally": {
+		case "figures": {
+			const { exactMetrics } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 			const set = await withCohortSizes(task.set, signal);
-			return { result: await readingWithSplit(set, (source) => evaluate({ ...task, set }, source)) };
+			const figures = await readingWithSplit(set, (source) =>
+				exactMetrics(heldOutOf(set, source, signal), task.question),
+			);
+			return { result: { kind: "figures", figures } };
 		}
 		case "digest":
 			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };
@@ -183,13 +131,8 @@ async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOu
 			const registered = { ...task.set, description: registeredSchemaOf(description) };
 			return { result: { kind: "keys", result: await reading(registered, pass, { keysOnly }) } };
 		}
-		case "sums": {
-			const { set, query } = task;
-			const sums = await reading(set, (source) =>
-				streamedSums(source, set.description, query, { ...groupingOf(set), signal }),
-			);
-			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
-		}
+		default:
+			return { result: await runMapTask(task, signal) };
 	}
 }
 

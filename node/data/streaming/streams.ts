@@ -3,9 +3,7 @@
  * no task queues behind another. Sums over a folder borrow further threads.
  */
 
-import { availableParallelism } from "node:os";
 import { AlthingError } from "../../../crypto/error.ts";
-import { passEnded } from "../../../src/data/cancellation.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
@@ -19,34 +17,32 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { Relation } from "../overlap/overlap.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
-import { type SummingTask, shardsOf, sumOfShards } from "./shards.ts";
+import { FolderPasses } from "./folderPasses.ts";
+import { isSeparable, shardsOf } from "./shards.ts";
+import { answer, type Mapper, sumOfAnswers } from "./slots.ts";
 import type {
 	RegisteredStream,
 	StreamedSet,
 	StreamResult,
 	StreamTask,
+	SummingTask,
 	Surveyed,
 	SurveyedSet,
 } from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";
-
-/** A thread that has read a small file is likely to be needed for the next one. */
-const IDLE_MS = 20_000;
+import { IDLE_MS, ThreadPool } from "./threadPool.ts";
 
 type Location = StreamedSet["location"];
 
 export class DataStreams {
 	readonly #confirm: (location: Location) => Promise<Location>;
 	readonly #jobs = new Map<string, StreamThread>();
-	/** The threads of all tasks other than job rounds. */
-	readonly #passing = new Set<StreamThread>();
+	readonly #pool = new ThreadPool();
+	readonly folders = new FolderPasses(this.#pool);
 	/** By job, ends its passes over shards. */
 	readonly #endings = new Map<string, AbortController>();
-	readonly #idle: { readonly thread: StreamThread; readonly timer: NodeJS.Timeout }[] = [];
 	#collectedMs = Number.NEGATIVE_INFINITY;
-	#stopped = false;
-	/** The threads that passes over folders use beyond their own. All passes share one limit. */
-	#borrowed = 0;
+	readonly #stopping = new AbortController();
 
 	/** @param confirm checks a location before each task, and returns the one to read */
 	constructor(confirm = async (location: Location) => location) {
@@ -82,11 +78,9 @@ export class DataStreams {
 	): Promise<Float64Array> {
 		const { set, ...round } = task;
 		const whole = { kind: "histogramTotals", set, ...round } as const;
-		if (shardsOf(whole) === undefined)
+		if (!isSeparable(set) || task.spec.privacy.samplingRate !== 1)
 			return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
-		const ending = this.#endings.get(jobId) ?? new AbortController();
-		this.#endings.set(jobId, ending);
-		const totals = await this.#summed(whole, ending.signal);
+		const totals = await this.#summed(whole, { jobId });
 		return answer(await this.#once({ kind: "histogramResult", totals, ...round }), "sums").sums;
 	}
 
@@ -126,7 +120,7 @@ export class DataStreams {
 	}
 
 	get isStopped(): boolean {
-		return this.#stopped;
+		return this.#stopping.signal.aborted;
 	}
 
 	/**
@@ -136,7 +130,7 @@ export class DataStreams {
 	async collect(set: RegisteredStream): Promise<SplitDataset> {
 		const { parts } = answer(await this.#once({ kind: "collect", set }), "collected");
 		// An idle reader takes 25 MB, so it is kept only during a series of short jobs.
-		if (performance.now() - this.#collectedMs > IDLE_MS) void this.#takeIdle()?.close();
+		if (performance.now() - this.#collectedMs > IDLE_MS) this.#pool.shrink();
 		this.#collectedMs = performance.now();
 		return parts;
 	}
@@ -151,7 +145,7 @@ export class DataStreams {
 
 	/** The exact sums of a query, before noise. @throws AlthingError `data.*`, `query.*` */
 	async sums(set: RegisteredStream, query: QuerySpec): Promise<Float64Array> {
-		return this.#summed({ kind: "sums", set, query });
+		return this.#summed({ kind: "sums", set, query }, { usesSplit: false });
 	}
 
 	/**
@@ -202,83 +196,39 @@ export class DataStreams {
 	}
 
 	async stop(): Promise<void> {
-		this.#stopped = true;
-		const idle = [...this.#idle].map(() => this.#takeIdle()!);
-		const threads = [...this.#jobs.values(), ...this.#passing, ...idle];
-		await Promise.all(threads.map((thread) => thread.close()));
+		this.#stopping.abort();
+		await Promise.all([this.#pool.stop(), ...[...this.#jobs.values()].map((thread) => thread.close())]);
 		this.#jobs.clear();
 	}
 
-	async #summed(whole: SummingTask, signal?: AbortSignal): Promise<Float64Array> {
+	/** Runs a task on the shards of a folder and adds their answers, or on one thread if the records are not separable. */
+	async #summed(
+		whole: SummingTask,
+		{ usesSplit = true, jobId }: { usesSplit?: boolean; jobId?: string } = {},
+	): Promise<Float64Array> {
+		if (!isSeparable(whole.set, { usesSplit })) return answer(await this.#once(whole), "sums").sums;
+		const mapper = this.#mapper(whole.set, jobId);
 		const task = (await this.#confirmed(whole)) as SummingTask;
-		if (this.#stopped || signal?.aborted) throw passEnded("the dataset");
-		const shards = shardsOf(task) ?? [task];
-		const { parallelFiles = availableParallelism() } = task.set.settings;
-		const length = Math.max(1, Math.min(shards.length, parallelFiles - this.#borrowed));
-		const threads = Array.from({ length }, () => this.#takeIdle() ?? new StreamThread());
-		this.#borrowed += length - 1;
-		for (const thread of threads) this.#passing.add(thread);
-		const close = () => Promise.all(threads.map((thread) => thread.close()));
-		signal?.addEventListener("abort", close);
-		try {
-			const workers = threads.map(
-				(thread) => async (shard: SummingTask) => answer(await thread.run(shard), "sums").sums,
-			);
-			return await sumOfShards(shards, workers);
-		} finally {
-			signal?.removeEventListener("abort", close);
-			if (signal?.aborted) await close();
-			this.#borrowed -= length - 1;
-			for (const thread of threads) {
-				this.#passing.delete(thread);
-				this.#keep(thread, length);
-			}
-		}
+		return sumOfAnswers(
+			mapper,
+			shardsOf(task.set, mapper.executor).map((set) => ({ ...task, set })),
+		);
 	}
 
-	async #once(task: StreamTask): Promise<StreamResult> {
-		// A thread that was idle may be so again, for the next round over a folder.
-		const maxIdle = Math.max(1, this.#idle.length);
-		const thread = this.#takeIdle() ?? new StreamThread();
-		this.#passing.add(thread);
-		try {
-			return await thread.run(await this.#confirmed(task));
-		} finally {
-			this.#passing.delete(thread);
-			this.#keep(thread, maxIdle);
-		}
+	#mapper({ settings }: StreamedSet, jobId?: string): Mapper {
+		const executor = this.folders.executor(settings, jobId);
+		if (jobId === undefined) return { executor, signal: this.#stopping.signal };
+		const ending = this.#endings.get(jobId) ?? new AbortController();
+		this.#endings.set(jobId, ending);
+		return { executor, signal: AbortSignal.any([this.#stopping.signal, ending.signal]) };
+	}
+
+	#once(task: StreamTask): Promise<StreamResult> {
+		return this.#pool.using(async (thread) => thread.run(await this.#confirmed(task)));
 	}
 
 	async #confirmed(task: StreamTask): Promise<StreamTask> {
 		if (!("set" in task) || task.set === undefined) return task;
 		return { ...task, set: { ...task.set, location: await this.#confirm(task.set.location) } } as StreamTask;
 	}
-
-	#takeIdle(): StreamThread | undefined {
-		const idle = this.#idle.pop();
-		clearTimeout(idle?.timer);
-		return idle?.thread;
-	}
-
-	/** Keeps a thread for reuse, unless `maxIdle` are idle already. */
-	#keep(thread: StreamThread, maxIdle = 1): void {
-		if (this.#stopped || this.#idle.length >= maxIdle || thread.hasEnded) {
-			void thread.close();
-			return;
-		}
-		const timer = setTimeout(() => void this.#idle.shift()?.thread.close(), IDLE_MS).unref();
-		this.#idle.push({ thread, timer });
-	}
-}
-
-function answer<Kind extends StreamResult["kind"]>(
-	result: StreamResult,
-	kind: Kind,
-): Extract<StreamResult, { kind: Kind }> {
-	if (result.kind !== kind)
-		throw new AlthingError(
-			"workers.protocol",
-			`A streaming thread returned a ${result.kind} result where ${kind} was expected.`,
-		);
-	return result as Extract<StreamResult, { kind: Kind }>;
 }

@@ -10,7 +10,7 @@ import { Datasets } from "../../../node/data/datasets.ts";
 import { accountOf } from "../../../node/data/registered.ts";
 import { dataFilesIn } from "../../../node/data/sources/folders/listing.ts";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
-import { shardsOf, sumOfShards } from "../../../node/data/streaming/shards.ts";
+import { isSeparable } from "../../../node/data/streaming/shards.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { trainTrees } from "../../../src/analysis/simulation/trees.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
@@ -143,7 +143,7 @@ describe("a folder", { tags: "slow" }, () => {
 		await add(`${format}-2022`, { path: join(root, format, "year=2022"), description: narrow });
 		expect(accountOf(datasets.require(`${format}-2022`))).toBe(accountOf(datasets.require(format)));
 		const set = datasets.source(format);
-		expect(shardsOf({ kind: "tally", set, question: {} as never })).toHaveLength(3);
+		expect(isSeparable(set)).toBe(true);
 
 		const source = await openLocation(set.location, set.description, SETTINGS);
 		const firsts: unknown[] = [];
@@ -236,16 +236,4 @@ describe("a folder", { tags: "slow" }, () => {
 		expect(await dataFilesIn(path)).toHaveLength(10_000);
 		await expect(dataFilesIn(await write("many", { more: "" }))).rejects.toThrow("more than 10000");
 	});
-});
-
-it("adds shards in their order whichever answers first, and fails with any of them", async () => {
-	const last = Promise.withResolvers<void>();
-	const run = async (value: number) => {
-		if (value === 1) await last.promise;
-		if (value === 0) last.resolve();
-		if (Number.isNaN(value)) throw new Error("lost");
-		return Float64Array.of(value);
-	};
-	expect([...(await sumOfShards([1, 2 ** 60, -(2 ** 60), 0], [run, run]))]).toEqual([0]);
-	await expect(sumOfShards([2, Number.NaN, 3], [run, run])).rejects.toThrow("lost");
 });

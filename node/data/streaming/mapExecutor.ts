@@ -1,0 +1,29 @@
+/** The interface between a pass over a folder and whatever runs its tasks: this machine's threads, or a cluster. */
+import type { MapTask, StreamResult } from "./streamTasks.ts";
+
+export interface MapExecutor {
+	/** A pass is cut into about this many tasks if it has enough files, and into more if they would be too large. */
+	readonly minTasks: number;
+	/**
+	 * Runs each task with `runMapTask`, at least once and in any order.
+	 * @param onAnswer takes the task's index and result, any number of times. It never throws.
+	 * @throws the error of a task, or any error once the signal has aborted
+	 */
+	map(
+		tasks: readonly MapTask[],
+		onAnswer: (index: number, result: StreamResult) => void,
+		signal: AbortSignal,
+	): Promise<void>;
+}
+
+/** The state of a running pass. The sizes are exact, so only the operator may see them. */
+export interface PassProgress {
+	readonly kind: MapTask["kind"];
+	/** The folder. */
+	readonly path: string;
+	readonly jobId: string | undefined;
+	readonly files: number;
+	readonly bytes: number;
+	readonly filesDone: number;
+	readonly bytesDone: number;
+}
