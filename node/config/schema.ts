@@ -9,10 +9,12 @@ import { techniqueNames } from "../../src/catalog/techniques.ts";
 import { characteristicsSchema } from "../../src/jobs/keys/selectionChoice.ts";
 import { LOG_LEVELS } from "../logging/logger.ts";
 import { isRelayAddress, RELAY_ADDRESS_RULE } from "../network/libp2p/relays/relayAddress.ts";
+import { isLoopback } from "../outbound/loopback.ts";
 import { alertsConfig } from "./alerts.ts";
 import { dashboardSettings } from "./dashboard.ts";
 import { mlflowConfig } from "./mlflow.ts";
 import { outboundConfig, webSocketTls } from "./outbound.ts";
+import { remoteSources } from "./remoteSources.ts";
 import { UNWRITTEN_TECHNIQUES } from "./techniques.ts";
 
 const multiaddr = z
@@ -288,17 +290,7 @@ const streaming = z
 			.describe(
 				"The number of files of a streamed folder that queries, evaluations and trees read at once, each with its own DuckDB instance. The default is the number of cores.",
 			),
-		remote: z
-			.strictObject({
-				extensionDirectory: z
-					.string()
-					.min(1)
-					.describe(
-						"The directory where DuckDB's httpfs extension is installed. The node never downloads it.",
-					),
-			})
-			.optional()
-			.describe("Allow datasets at https:// and s3:// URLs, which are refused by default."),
+		remote: remoteSources,
 	})
 	.describe("Streaming, for datasets that do not fit in memory.");
 
@@ -387,8 +379,4 @@ export function nodeConfigJsonSchema(): Record<string, unknown> {
 		title: "Althing node configuration",
 		...z.toJSONSchema(nodeConfigSchema, { io: "input", target: "draft-2020-12" }),
 	};
-}
-
-export function isLoopback(host: string): boolean {
-	return host === "localhost" || host === "::1" || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host);
 }

@@ -139,7 +139,14 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 		store,
 		(dataset, records) => budgets.openAccount(dataset, records),
 		(dataset) => node.later.jobs?.using(dataset) ?? [],
-		{ ...node.config.data.streaming, copiesFolder: await emptyFolder(join(node.directory, "copies")) },
+		{
+			...node.config.data.streaming,
+			remote: node.config.data.streaming.remote && {
+				...node.config.data.streaming.remote,
+				authorities: node.connector.authorities,
+			},
+			copiesFolder: await emptyFolder(join(node.directory, "copies")),
+		},
 		() => node.later.trainers as Trainers,
 	);
 }

@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import type { Registry } from "prom-client";
 import { AlthingError } from "../../crypto/error.ts";
-import { isLoopback } from "../config/schema.ts";
+import { isLoopback } from "../outbound/loopback.ts";
 import type { Part } from "./lifecycle.ts";
 
 /** The result of each readiness check: true, or the reason it failed. */

@@ -57,8 +57,9 @@ interface Attempt {
 export class Connector {
 	/** A proxy variable that is set but has no effect. */
 	readonly ignoredVariable: string | undefined;
+	/** The private certificate authorities, as PEM. */
+	readonly authorities: readonly string[];
 	readonly #proxy: WebProxy | undefined;
-	readonly #authorities: readonly string[];
 	readonly #dialer: Dialer;
 	#trust: SecureContext | undefined;
 
@@ -86,7 +87,7 @@ export class Connector {
 	) {
 		this.#proxy = WebProxy.of(settings.environment ?? {});
 		this.ignoredVariable = ignoredProxyVariable(settings.environment ?? {});
-		this.#authorities = settings.authorities ?? [];
+		this.authorities = settings.authorities ?? [];
 		this.#dialer = settings.dialer ?? systemDialer;
 	}
 
@@ -153,7 +154,7 @@ export class Connector {
 	/** The default list includes NODE_EXTRA_CA_CERTS. */
 	#trusted(): string[] {
 		return [
-			...new Set([...getCACertificates("default"), ...getCACertificates("system"), ...this.#authorities]),
+			...new Set([...getCACertificates("default"), ...getCACertificates("system"), ...this.authorities]),
 		];
 	}
 

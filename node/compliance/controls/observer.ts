@@ -8,6 +8,7 @@ import type { NewEntry } from "../../../src/audit/entry.ts";
 import { isDateOrHighAge } from "../../../src/compliance/checks/identifiers.ts";
 import { DAY_MS, type Evidence, type KeptType } from "../../../src/compliance/evidence/evidence.ts";
 import { locationOf } from "../../data/registered.ts";
+import { isOnDisk } from "../../data/sources/location.ts";
 import { askTime } from "../../federation/memberClocks.ts";
 import { failingSelfTests } from "../../lifecycle/selfTests.ts";
 import type { ControlParts } from "./parts.ts";
@@ -102,8 +103,7 @@ export class Observer {
 			const registered = datasets.get(dataset);
 			if (registered === undefined || !(isNew || isThorough)) return;
 			const { features } = registered.description;
-			const kind = locationOf(registered)?.kind;
-			const isLocal = kind !== undefined && kind !== "postgres" && kind !== "remote";
+			const isLocal = isOnDisk(locationOf(registered));
 			const facts = {
 				...(isLocal && { unchanged: await this.#isUnchanged(dataset) }),
 				...("columns" in features && {

@@ -1,13 +1,14 @@
-/** Parses the addresses of remote sources: Postgres tables, and Parquet files over HTTPS or S3. */
+/** Parses the addresses of remote sources: Postgres tables, Parquet files over HTTPS or S3, and folders on S3. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PostgresTable } from "./postgres/postgresConnection.ts";
 import type { RemoteFile } from "./remoteSource.ts";
+import { bucketAndKey, isOnS3 } from "./s3/endpoint.ts";
 
 /** Options that accompany an address. */
 export interface AddressOptions {
 	/** The Postgres table or view. Its schema defaults to `public`. */
 	readonly table?: string | undefined;
-	/** File with the credentials: required for Postgres, optional for S3. */
+	/** File with the credentials: optional only for a single file on S3. */
 	readonly credentials?: string | undefined;
 }
 
@@ -34,6 +35,27 @@ export function parseAddress(
 		default:
 			throw refuse(`the scheme must be postgres://, https:// or s3://, not ${scheme ?? "this"}://`);
 	}
+}
+
+/** Whether an address names a folder on S3, and not one Parquet file. */
+export function isS3Folder(text: string): boolean {
+	return isOnS3(text) && !/\.parquet$/i.test(text);
+}
+
+/** @throws AlthingError `data.bad_address` */
+export function parseS3Folder(
+	path: string,
+	{ table, credentials }: AddressOptions,
+): { readonly path: string; readonly credentialsFile: string } {
+	urlOf(path);
+	const { bucket, key } = bucketAndKey(path);
+	if (!/^[a-z\d][\w.-]{1,254}$/i.test(bucket) || /\*|(?:^|\/)\.\.?(?:\/|$)/.test(key) || !key.isWellFormed())
+		throw refuse("a folder has the form s3://BUCKET/PREFIX/, without a port, *, /./ or /../");
+	if (/\.[ct]sv(?:\.gz)?$/i.test(key))
+		throw refuse("CSV files on S3 are read as a folder. Name the folder, and end it with a slash");
+	if (table !== undefined) throw refuse("--table applies only to Postgres");
+	if (credentials === undefined) throw refuse("a folder on S3 requires --credentials FILE");
+	return { path, credentialsFile: credentials };
 }
 
 function urlOf(text: string): URL {
@@ -67,9 +89,7 @@ function remoteFile(url: URL, scheme: "https" | "s3", { table, credentials }: Ad
 		throw refuse("--credentials applies only to Postgres and S3");
 	// Wildcards would let the bucket's owner choose the files that are read.
 	if (!/\.parquet$/i.test(url.pathname) || /[*?[\]{}]/.test(decodeURIComponent(url.pathname)))
-		throw refuse(
-			"it must name one Parquet file, ending in .parquet. To read a remote folder, mount or copy it",
-		);
+		throw refuse("it must name one Parquet file, ending in .parquet. Remote folders must be on S3");
 	return { url: url.href, ...(credentials === undefined ? {} : { credentialsFile: credentials }) };
 }
 

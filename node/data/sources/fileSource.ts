@@ -8,15 +8,15 @@ import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine
 import { plainIndexes, type Table } from "./engine/table.ts";
 import { openIdx } from "./idxSource.ts";
 import type { FileLocation } from "./location.ts";
+import type { FileAccess } from "./remoteSettings.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
 import { jsonTable } from "./tables/jsonTable.ts";
 import { parquetTable } from "./tables/parquetTable.ts";
 import { notAmong, type Partition, withPartition } from "./tables/partitions.ts";
 import { textColumns, textTable } from "./tables/textTable.ts";
 
-export interface FileOptions extends TableSourceOptions {
+export interface FileOptions extends TableSourceOptions, FileAccess {
 	readonly limits: EngineLimits;
-	readonly copiesFolder?: string | undefined;
 	readonly partition?: Partition;
 }
 

@@ -12,7 +12,8 @@ import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
 import { type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
 import { digestOf, FileDigests, versionOf } from "./fileDigest.ts";
-import type { RemoteSettings } from "./remoteSource.ts";
+import type { RemoteSettings } from "./remoteSettings.ts";
+import { isOnS3 } from "./s3/endpoint.ts";
 
 /** Absent if the dataset was registered with one notation for all columns. */
 const formats = decidedFormatsSchema.optional();
@@ -42,7 +43,11 @@ export type FileLocation = z.infer<typeof fileLocationSchema>;
 
 const folderFileSchema = fileLocationSchema
 	.omit({ texts: true, formats: true, mapping: true })
-	.required({ records: true });
+	.required({ records: true })
+	.extend({
+		/** Present for an object on S3, whose path is s3://BUCKET/KEY and whose version is its ETag. */
+		credentialsFile: z.string().optional(),
+	});
 export type FolderFile = z.infer<typeof folderFileSchema>;
 
 const folderLocationSchema = z.strictObject({
@@ -86,10 +91,18 @@ export function textFormatsOf(location: StreamedLocation): TextFormat[] {
 	return files.flatMap(({ format }) => format ?? []);
 }
 
+/** Whether all records are in local files, which can be checked without a pass. */
+export function isOnDisk(location: StreamedLocation | undefined): boolean {
+	if (location?.kind === "folder") return !location.files.some(({ path }) => isOnS3(path));
+	return location !== undefined && "path" in location;
+}
+
 /** A file or folder whose format has not been detected yet. */
 export interface UnreadFile {
 	readonly kind: "file";
 	readonly path: string;
+	/** Present for a folder on S3. */
+	readonly credentialsFile?: string | undefined;
 	/** The decimal mark declared by the operator. */
 	readonly decimal?: "." | "," | undefined;
 	readonly stated?: StatedFormats | undefined;
@@ -109,7 +122,7 @@ export interface StreamSettings {
 	readonly parallelFiles?: number | undefined;
 	/** Absent if remote sources are not allowed. */
 	readonly remote?: RemoteSettings | undefined;
-	/** The directory for temporary UTF-8 copies. Defaults to the system's temporary directory. */
+	/** The directory for temporary copies. Defaults to the system's temporary directory. */
 	readonly copiesFolder?: string | undefined;
 }
 
@@ -154,14 +167,15 @@ export async function recognized(
 const digests = new FileDigests(digestOf);
 
 /**
- * Checks local files before a pass. Other sources are checked by their record count during the pass.
+ * Checks local files before a pass. Objects on S3 are checked as they are downloaded, and other sources by their
+ * record count during the pass.
  * @throws AlthingError `data.changed`
  */
 export async function requireUnchanged(location: StreamedLocation): Promise<void> {
 	if (location.kind === "postgres" || location.kind === "remote") return;
 	const isFolder = location.kind === "folder";
 	for (const file of isFolder ? location.files : [location])
-		if ((await unchangedVersion(file, digests)) === undefined)
+		if (!isOnS3(file.path) && (await unchangedVersion(file, digests)) === undefined)
 			throw changed(`Data ${isFolder ? "folder" : "file"} ${location.path}`);
 }
 

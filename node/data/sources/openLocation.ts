@@ -21,13 +21,19 @@ import type { TableSourceOptions } from "./tableSource.ts";
  * Opens a location. Readers are imported lazily, so that threads which read no records do not load them.
  * @param description with a derivation, the source yields only the cohort, with the effective columns
  * @param options.split needed for a pass over a cohort's training or test set
+ * @param options.signal ends downloads from S3
  * @throws AlthingError `data.*`, including `data.changed` if a file differs from the registered one
  */
 export async function openLocation(
 	location: StreamedLocation | UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,
-	{ split, ...options }: TableSourceOptions & { readonly split?: RegisteredSplit } = { raw: false },
+	{
+		split,
+		...options
+	}: TableSourceOptions & { readonly split?: RegisteredSplit; readonly signal?: AbortSignal | undefined } = {
+		raw: false,
+	},
 ): Promise<RecordSource> {
 	if (isEffective(description)) {
 		// A cohort depends on the other columns, even if only its keys are wanted.
@@ -52,23 +58,19 @@ async function openReader(
 	options: TableSourceOptions,
 ): Promise<RecordSource> {
 	const limits = limitsOf(settings);
-	const local = { ...options, formats: location.formats, limits, copiesFolder: settings.copiesFolder };
+	const { copiesFolder, remote } = settings;
+	const reading = { ...options, formats: location.formats, limits, copiesFolder, remote };
 	switch (location.kind) {
 		case "postgres":
 			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description);
 		case "remote":
-			return (await import("./remoteSource.ts")).openRemote(location, description, {
-				...options,
-				formats: location.formats,
-				limits,
-				remote: settings.remote,
-			});
+			return (await import("./remoteSource.ts")).openRemote(location, description, reading);
 		case "folder":
 			await requireUnchanged(location);
-			return (await import("./folders/folderSource.ts")).openFolder(location, description, local);
+			return (await import("./folders/folderSource.ts")).openFolder(location, description, reading);
 		default:
 			await requireUnchanged(location);
-			return (await import("./fileSource.ts")).openFile(location, description, local);
+			return (await import("./fileSource.ts")).openFile(location, description, reading);
 	}
 }
 
@@ -84,7 +86,7 @@ export async function examined(
 	{ stated = statedOf(unread), signal }: { stated?: StatedFormats | undefined; signal?: AbortSignal } = {},
 ): ReturnType<typeof withFormats> {
 	if (unread.kind === "file" && (await isFolder(unread.path))) {
-		const options = { limits: limitsOf(settings), copiesFolder: settings.copiesFolder, signal };
+		const options = { ...settings, limits: limitsOf(settings), signal };
 		const listed = await (await import("./folders/manifest.ts")).manifestOf(unread, description, options);
 		const { location, warnings } = await examined(listed.location, description, settings, {
 			stated,
@@ -94,7 +96,7 @@ export async function examined(
 	}
 	const found = unread.kind === "file" ? await recognized(unread, description) : unread;
 	if (found.kind === "idx") return { location: found, warnings: [] };
-	const source = await openLocation(found, description, settings);
+	const source = await openLocation(found, description, settings, { raw: false, signal });
 	const local = fileSchema(description, found.mapping);
 	return withFormats(found, source, local, stated, signal).finally(() => source.close());
 }

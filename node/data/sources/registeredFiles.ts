@@ -14,6 +14,7 @@ import {
 	stampOf,
 	unchangedVersion,
 } from "./location.ts";
+import { isOnS3 } from "./s3/endpoint.ts";
 
 const confirmedSchema = z.strictObject({ digest: z.string(), version: z.string() });
 type Confirmed = z.infer<typeof confirmedSchema>;
@@ -55,17 +56,17 @@ export class RegisteredFiles {
 	}
 
 	/**
-	 * Confirms each file of a manifest. The error names none, because a path may hold partition values.
+	 * Confirms each local file of a manifest. The error names none, because a path may hold partition values.
 	 * @throws AlthingError `data.changed`
 	 */
 	async confirmFolder({ name, addedAt }: Registration, folder: FolderLocation): Promise<FolderLocation> {
 		const files: FolderFile[] = [];
 		for (const [index, file] of folder.files.entries()) {
-			const { version } = await this.confirm({ name: `${name}/${index}`, addedAt }, file).catch(
-				(error: unknown) => {
-					throw hasCode(error, "data.changed") ? changed(`Data folder ${folder.path}`) : error;
-				},
-			);
+			const { version } = isOnS3(file.path)
+				? file
+				: await this.confirm({ name: `${name}/${index}`, addedAt }, file).catch((error: unknown) => {
+						throw hasCode(error, "data.changed") ? changed(`Data folder ${folder.path}`) : error;
+					});
 			files.push({ ...file, version });
 		}
 		return { ...folder, files };

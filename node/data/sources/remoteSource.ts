@@ -7,6 +7,7 @@ import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { bucketCredentialsSchema, readCredentials } from "./credentials.ts";
 import { type EngineLimits, openLockedEngine, sqlText } from "./engine/lockedEngine.ts";
+import { allowedRemote, type RemoteSettings } from "./remoteSettings.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
 import { parquetTable } from "./tables/parquetTable.ts";
 
@@ -14,12 +15,6 @@ export interface RemoteFile {
 	readonly url: string;
 	/** The bucket's credentials. Without them, access is anonymous. */
 	readonly credentialsFile?: string | undefined;
-}
-
-/** The node's configuration for remote files. */
-export interface RemoteSettings {
-	/** Where the httpfs extension is installed. */
-	readonly extensionDirectory: string;
 }
 
 export interface RemoteOptions extends TableSourceOptions {
@@ -37,15 +32,16 @@ export async function openRemote(
 	description: DatasetSchema,
 	{ limits, remote, ...options }: RemoteOptions,
 ): Promise<RecordSource> {
-	if (remote === undefined)
+	const { extensionDirectory } = allowedRemote(remote, url);
+	if (extensionDirectory === undefined)
 		throw new AlthingError(
-			"data.remote_not_allowed",
-			`${url} is a remote file, and this node does not allow remote sources. The operator can enable them with data.streaming.remote.`,
+			"data.extension_missing",
+			`${url} is a single file, which needs DuckDB's ${EXTENSION} extension. Install it and set data.streaming.remote.extensionDirectory. A folder on S3 needs no extension: end its address with a slash.`,
 			{ url },
 		);
 	const secret = credentialsFile === undefined ? [] : [await secretOf(credentialsFile, url)];
 	const engine = await openLockedEngine([url], limits, {
-		extensionDirectory: remote.extensionDirectory,
+		extensionDirectory,
 		beforeLock: [`LOAD ${EXTENSION}`, ...secret],
 	}).catch((error: unknown) => {
 		// The statements hold the bucket's secret, and the engine's errors quote statements.
@@ -53,7 +49,7 @@ export async function openRemote(
 		throw new AlthingError(
 			missing ? "data.extension_missing" : "data.credentials",
 			missing
-				? `${url} needs DuckDB's ${EXTENSION} extension, which is not installed in ${remote.extensionDirectory} for this version. Fetch it with \`INSTALL ${EXTENSION}\` in DuckDB's own shell of the same version, and point data.streaming.remote.extensionDirectory at it.`
+				? `${url} needs DuckDB's ${EXTENSION} extension, which is not installed in ${extensionDirectory} for this version. Fetch it with \`INSTALL ${EXTENSION}\` in DuckDB's own shell of the same version, and point data.streaming.remote.extensionDirectory at it.`
 				: `The credentials file ${credentialsFile} is not accepted by the ${EXTENSION} extension.`,
 			{ url },
 		);

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { accountOf } from "../../../node/data/registered.ts";
-import { dataFilesIn } from "../../../node/data/sources/folders/listing.ts";
+import { listFolder } from "../../../node/data/sources/folders/listing.ts";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { isSeparable } from "../../../node/data/streaming/shards.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
@@ -233,7 +233,7 @@ describe("a folder", { tags: "slow" }, () => {
 	it("has at most 10,000 files", async () => {
 		const path = await write("many", { 0: "" });
 		for (let i = 1; i < 10_000; i++) writeFileSync(join(path, String(i)), "");
-		expect(await dataFilesIn(path)).toHaveLength(10_000);
-		await expect(dataFilesIn(await write("many", { more: "" }))).rejects.toThrow("more than 10000");
+		expect(await listFolder({ path })).toHaveLength(10_000);
+		await expect(listFolder({ path: await write("many", { more: "" }) })).rejects.toThrow("more than 10000");
 	});
 });

@@ -4,7 +4,9 @@ import type { RecordSource, SourcePart } from "../../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
-import { partitionOf, withoutValues } from "../tables/partitions.ts";
+import { isOnS3 } from "../s3/endpoint.ts";
+import { partitionOf, renamedIn, withoutValues } from "../tables/partitions.ts";
+import { type LocalFile, localFile } from "./localFile.ts";
 
 type Read<T> = (source: RecordSource) => AsyncIterable<T>;
 
@@ -16,45 +18,69 @@ export async function openFolder(
 ): Promise<RecordSource> {
 	const { path, files, texts } = folder;
 	const name = `Data folder ${path}`;
-	const opened = new Set<RecordSource>();
-	let interruptions = 0;
+	const opened = new Map<RecordSource, LocalFile>();
+	let interruption = new AbortController();
+	/** The last file read, so that an object is not downloaded twice in a row. */
+	let kept: { readonly file: FolderFile; readonly local: LocalFile } | undefined;
 	let records = 0;
 	const starts = files.map((file) => {
 		records += file.records;
 		return records - file.records;
 	});
 
-	const open = (file: FolderFile) =>
-		openFile({ ...file, texts }, description, { ...options, partition: partitionOf(path, file.path) }).catch(
-			(error: unknown) => Promise.reject(withoutValues(error, path, file.path)),
-		);
+	const passSignal = () =>
+		AbortSignal.any([interruption.signal, ...(options.signal ? [options.signal] : [])]);
 
-	/** @param atStart the number of interruptions when the pass began */
-	async function* ofFile<T>(file: FolderFile, atStart: number, read: Read<T>): AsyncIterable<T> {
+	async function keep(next: typeof kept): Promise<void> {
+		const last = kept;
+		kept = next;
+		await last?.local.release();
+	}
+
+	async function take(file: FolderFile, signal: AbortSignal): Promise<LocalFile> {
+		const last = kept;
+		kept = undefined;
+		if (last?.file === file) return last.local;
+		await last?.local.release();
+		return localFile(file, { ...options, signal });
+	}
+
+	async function* ofFile<T>(file: FolderFile, signal: AbortSignal, read: Read<T>): AsyncIterable<T> {
 		// A pass can take hours, so the check at its start is not enough.
 		const alone = { ...folder, files: [file] };
 		await requireUnchanged(alone);
-		const source = await open(file);
-		opened.add(source);
+		let local: LocalFile | undefined;
+		let source: RecordSource | undefined;
 		try {
-			if (interruptions !== atStart) throw passEnded(name);
+			local = await take(file, signal);
+			const partition = partitionOf(path, file.path);
+			source = await openFile({ ...file, path: local.path, texts }, description, { ...options, partition });
+			opened.set(source, local);
+			if (signal.aborted) throw passEnded(name);
 			yield* read(source);
 		} catch (error) {
-			throw withoutValues(error, path, file.path);
+			throw withoutValues(renamedIn(error, local?.path ?? file.path, file.path), path, file.path);
 		} finally {
-			opened.delete(source);
-			await source.close();
+			if (source) opened.delete(source);
+			await source?.close();
+			await (source && local && !signal.aborted ? keep({ file, local }) : local?.release());
 		}
 		await requireUnchanged(alone);
 	}
 
 	async function* ofAll<T>(read: Read<T>): AsyncIterable<T> {
-		const atStart = interruptions;
-		for (const file of files) yield* ofFile(file, atStart, read);
+		const signal = passSignal();
+		for (const file of files) yield* ofFile(file, signal, read);
 	}
 
-	const sample = await open(files[0]!);
-	await sample.close();
+	async function ask<T>(file: FolderFile, signal: AbortSignal, question: (source: RecordSource) => T) {
+		const answers = ofFile(file, signal, async function* (source) {
+			yield question(source);
+		});
+		return (await Array.fromAsync(answers))[0] as Awaited<T>;
+	}
+
+	const sample = await ask(files[0]!, passSignal(), (source) => source);
 	return {
 		name,
 		columns: sample.columns,
@@ -67,38 +93,38 @@ export async function openFolder(
 		},
 		async parts() {
 			const parts: SourcePart[] = [];
-			let index = 0;
-			for await (const own of ofAll(partsOf)) {
+			const signal = passSignal();
+			for (const [index, file] of files.entries()) {
+				// Each row group of an object would cost a download of the whole.
+				const own = isOnS3(file.path) ? undefined : await ask(file, signal, (source) => source.parts?.());
 				// A file that cannot seek is one part, so that an epoch still takes the files in random order.
-				for (const { first, rows } of own ?? [{ first: 0, rows: files[index]!.records }])
+				for (const { first, rows } of own ?? [{ first: 0, rows: file.records }])
 					if (rows > 0) parts.push({ first: starts[index]! + first, rows });
-				index++;
 			}
 			return parts;
 		},
 		async *chunks(parts, how) {
 			if (parts === undefined) return yield* ofAll((source) => source.chunks(undefined, how));
-			const atStart = interruptions;
+			const signal = passSignal();
 			for (const part of parts) {
 				const index = starts.findLastIndex((start) => start <= part.first);
 				const own = { ...part, first: part.first - starts[index]! };
 				let { first } = part;
-				for await (const chunk of ofFile(files[index]!, atStart, (source) => source.chunks([own], how))) {
+				for await (const chunk of ofFile(files[index]!, signal, (source) => source.chunks([own], how))) {
 					yield { ...chunk, first };
 					first += chunk.rows;
 				}
 			}
 		},
 		interrupt() {
-			interruptions++;
-			for (const source of opened) source.interrupt();
+			interruption.abort();
+			interruption = new AbortController();
+			for (const source of opened.keys()) source.interrupt();
 		},
 		async close() {
-			for (const source of opened) await source.close();
+			interruption.abort();
+			for (const [source, local] of opened) await source.close().finally(local.release);
+			await keep(undefined);
 		},
 	};
-}
-
-async function* partsOf(source: RecordSource): AsyncIterable<readonly SourcePart[] | undefined> {
-	yield await source.parts?.();
 }

@@ -1,61 +1,66 @@
 /** Lists the data files of a folder. Only registration does this: passes read the manifest. */
 import { readdir, realpath, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join, sep } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { isS3Folder } from "../address.ts";
+import { versionOf } from "../fileDigest.ts";
+import type { FileAccess } from "../remoteSettings.ts";
+import { isOnS3 } from "../s3/endpoint.ts";
+import { badFolder, FolderLayout, type ListedFile, logsAbove } from "./layout.ts";
 
-/** The manifest is stored as one value, and every pass checks all its files. */
-const MAX_FILES = 10_000;
-/** Such folders also hold files with deleted or uncommitted records. */
-const TRANSACTION_LOGS = ["_delta_log", ".hoodie", "_spark_metadata"];
-/** Hidden files, checksums and markers such as _SUCCESS. A partition column may begin with an underscore. */
-const MARKER = /^\.|^_[^=]*$|_\$folder\$$/;
+export { badFolder, type ListedFile };
 
 export async function isFolder(path: string): Promise<boolean> {
+	if (isS3Folder(path)) return true;
 	return (await stat(path).catch(() => undefined))?.isDirectory() ?? false;
 }
 
 /**
- * Returns the paths of all data files, depth first and in the order of their names, whatever the locale.
- * @throws AlthingError `data.bad_folder`, `data.unreadable`
+ * Returns the data files of a local folder or a prefix on S3, in the same order for both.
+ * @throws AlthingError `data.bad_folder`, `data.unreadable`; for S3 also `data.remote_not_allowed`, `data.credentials`
  */
-export async function dataFilesIn(folder: string): Promise<string[]> {
-	const files: string[] = [];
+export async function listFolder(
+	{ path, credentialsFile }: { readonly path: string; readonly credentialsFile?: string | undefined },
+	access: FileAccess = {},
+): Promise<ListedFile[]> {
+	if (isOnS3(path)) return (await import("./prefixListing.ts")).listPrefix(path, credentialsFile, access);
+	return listLocal(path).catch((error: NodeJS.ErrnoException) => {
+		if (error instanceof AlthingError) throw error;
+		throw new AlthingError(
+			"data.unreadable",
+			`Cannot list data folder ${path} (${error.code}). Check that it has no broken link, and holds only files and folders that the daemon's user can read.`,
+			{ path },
+		);
+	});
+}
+
+async function listLocal(folder: string): Promise<ListedFile[]> {
+	const layout = new FolderLayout(folder);
 	const seen = new Set<string>();
-	const visit = async (path: string): Promise<void> => {
+	const visit = async (names: readonly string[], realParent?: string): Promise<void> => {
+		const path = join(folder, ...names);
 		const [real, found] = await Promise.all([realpath(path), stat(path)]);
 		if (seen.has(real)) throw badFolder(folder, "a link leads to the same files twice. Remove the link");
 		seen.add(real);
 		// The engine would expand them, and read other files.
 		if (/[*?[]/.test(path)) throw badFolder(folder, "a name contains *, ? or [. Rename it");
 		if (found.isFile()) {
-			if (files.push(path) > MAX_FILES)
-				throw badFolder(folder, `it has more than ${MAX_FILES} files. Merge them into larger ones`);
-			return;
+			const version = await versionOf({ kind: "file", path });
+			return layout.add({ path, sizeBytes: found.size, modifiedMs: found.mtimeMs, version });
 		}
-		for (const name of (await readdir(path)).sort()) {
-			if (TRANSACTION_LOGS.includes(name))
-				throw badFolder(
-					folder,
-					`the node cannot read its transaction log, ${name}. Export the table as plain Parquet`,
-				);
-			if (name === "_temporary")
-				throw badFolder(folder, "it contains _temporary, so its export is unfinished. Complete the export");
-			if (!MARKER.test(name)) await visit(join(path, name));
-		}
+		// The folder itself, or the target of a link, may be part of a table.
+		if (dirname(real) !== realParent) await refuseLogsAbove(real, layout);
+		for (const name of await readdir(path))
+			if (layout.admits([...names, name])) await visit([...names, name], real);
 	};
-	await visit(folder).catch((error: NodeJS.ErrnoException) => {
-		if (error instanceof AlthingError) throw error;
-		throw new AlthingError(
-			"data.unreadable",
-			`Cannot list data folder ${folder} (${error.code}). Check that it holds only files and folders that the daemon's user can read.`,
-			{ path: folder },
-		);
-	});
-	return files;
+	await visit([]);
+	return layout.files();
 }
 
-export function badFolder(path: string, why: string): AlthingError {
-	return new AlthingError("data.bad_folder", `Data folder ${path} cannot be read as one table: ${why}.`, {
-		path,
-	});
+async function refuseLogsAbove(folder: string, layout: FolderLayout): Promise<void> {
+	for (const names of logsAbove(folder.split(sep))) {
+		const log = names.join(sep);
+		if (!(await isFolder(log))) continue;
+		for (const name of [names.at(-1)!, ...(await readdir(log).catch(() => []))]) layout.refuseLog(name);
+	}
 }

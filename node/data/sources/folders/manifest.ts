@@ -6,11 +6,12 @@ import { caseless } from "../../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { changed } from "../../../../src/data/split/split.ts";
 import { tableTexts } from "../engine/tableTexts.ts";
-import { digestOf, versionOf } from "../fileDigest.ts";
+import { digestOf } from "../fileDigest.ts";
 import { type FileOptions, openTable } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
 import { partitionOf, shownPath, withoutValues } from "../tables/partitions.ts";
-import { badFolder, dataFilesIn } from "./listing.ts";
+import { badFolder, type ListedFile, listFolder } from "./listing.ts";
+import { withLocalFile } from "./localFile.ts";
 
 type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
 
@@ -30,13 +31,16 @@ export async function manifestOf(
 	options: Options,
 ): Promise<{ readonly location: FolderLocation; readonly warnings: readonly string[] }> {
 	const { path: folder, mapping } = unread;
-	const paths = await dataFilesIn(folder);
+	const paths = await listFolder(unread, options);
 	const files: FolderFile[] = [];
 	const doubts: string[] = [];
 	let shared: Examined["traits"] | undefined;
-	for (const [index, path] of paths.entries()) {
+	for (const [index, listed] of paths.entries()) {
+		const { path } = listed;
 		if (options.signal?.aborted) throw passEnded(folder);
-		const found = await examinedFile(unread, path, description, options).catch((error: unknown) => {
+		const found = await withLocalFile(listed, options, (local) =>
+			examinedFile(unread, listed, local, description, options),
+		).catch((error: unknown) => {
 			// A Parquet file without bytes was cut short.
 			if (hasCode(error, "data.empty") && !/\.parquet$/i.test(path)) return undefined;
 			throw withoutValues(error, folder, path, index);
@@ -78,18 +82,17 @@ export async function manifestOf(
 
 async function examinedFile(
 	unread: UnreadFile,
+	listed: ListedFile,
 	path: string,
 	description: DatasetSchema,
 	options: Options,
 ): Promise<Examined> {
 	const folder = unread.path;
-	// Taken first, so that any later write is noticed.
-	const version = await versionOf({ kind: "file", path });
 	const { mapping: _, ...file } = await recognized({ ...unread, path }, description);
 	const { kind, format } = file;
 	if (kind !== "parquet" && (kind !== "csv" || format?.sheet !== undefined || format?.header === "none"))
 		throw badFolder(folder, `${path} is neither Parquet nor CSV with a header. Convert it, or move it out`);
-	const keys = partitionOf(folder, path).map(({ name }) => caseless(name));
+	const keys = partitionOf(folder, listed.path).map(({ name }) => caseless(name));
 	if (new Set(keys).size < keys.length)
 		throw badFolder(folder, `${path} has a partition column twice. Rename one`);
 	const { table, engine } = await openTable(file, options);
@@ -103,7 +106,7 @@ async function examinedFile(
 		const records = table.records ?? (await count());
 		const digest = await digestOf(file, options.signal);
 		if (options.signal?.aborted) throw passEnded(folder);
-		if (digest === undefined || version !== (await versionOf(file))) throw changed(table.name);
+		if (digest === undefined) throw changed(table.name);
 		const { columns } = tableTexts(engine, table);
 		const traits = {
 			"file format": kind,
@@ -112,7 +115,7 @@ async function examinedFile(
 			"column names or their order": columns.map(({ name, isRowNames = false }) => [name, isRowNames]),
 			"column types": columns.map(({ holds }) => holds),
 		};
-		return { file: { ...file, records, digest, version }, traits, warnings: table.warnings ?? [] };
+		return { file: { ...file, ...listed, records, digest }, traits, warnings: table.warnings ?? [] };
 	} finally {
 		engine.close();
 	}

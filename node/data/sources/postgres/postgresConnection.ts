@@ -2,11 +2,13 @@
  * The connection to a Postgres server: TLS with a verified certificate unless the server is on this machine. Its errors
  * can quote values, so only their SQLSTATE is reported.
  */
+
 import { readFile } from "node:fs/promises";
 import { Socket } from "node:net";
 import pg from "pg";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
+import { isLoopback } from "../../../outbound/loopback.ts";
 import { databaseCredentialsSchema, readCredentials } from "../credentials.ts";
 
 export interface PostgresTable {
@@ -77,8 +79,4 @@ export function explained(error: unknown, name: string): AlthingError {
 		return told("access_refused", `the server refuses the role in the credentials file (SQLSTATE ${code})`);
 	if (/^[0-9A-Z]{5}$/.test(code)) return told("unreadable", `the query failed (SQLSTATE ${code})`);
 	return told("unreachable", `the connection failed (${code || "it was closed"})`);
-}
-
-function isLoopback(host: string): boolean {
-	return host === "localhost" || host === "::1" || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host);
 }

@@ -1,0 +1,41 @@
+/** The `data.streaming.remote` section of node.yaml. */
+import { z } from "zod";
+
+export const REMOTE_DEFAULTS = { maximumObjectMiB: 4096, timeoutSeconds: 60, retries: 8 };
+
+export const remoteSources = z
+	.strictObject({
+		extensionDirectory: z
+			.string()
+			.min(1)
+			.optional()
+			.describe(
+				"The directory where DuckDB's httpfs extension is installed. Only a single remote file needs it. The node never downloads it.",
+			),
+		maximumObjectMiB: z
+			.int()
+			.min(1)
+			.max(1_048_576)
+			.default(REMOTE_DEFAULTS.maximumObjectMiB)
+			.describe(
+				"The largest file of a folder on S3, in MiB. Each reader keeps a temporary copy of one file on disk.",
+			),
+		timeoutSeconds: z
+			.int()
+			.min(1)
+			.max(3600)
+			.default(REMOTE_DEFAULTS.timeoutSeconds)
+			.describe("How long the server of a folder on S3 may stay silent before a request fails."),
+		retries: z
+			.int()
+			.min(0)
+			.max(100)
+			.default(REMOTE_DEFAULTS.retries)
+			.describe(
+				"How often a request for a folder on S3 is repeated after a transient failure. The pause doubles from 0.1 s to at most 20 s.",
+			),
+	})
+	.optional()
+	.describe(
+		"Allow datasets at https:// and s3:// URLs, which are refused by default. For folders on S3, `{}` is enough.",
+	);

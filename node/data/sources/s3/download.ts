@@ -1,0 +1,100 @@
+/** Downloads an object to a temporary file, and verifies it before any record is read. */
+import { createHash, randomUUID } from "node:crypto";
+import { type FileHandle, open, rm } from "node:fs/promises";
+import type { IncomingMessage } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { changed } from "../../../../src/data/split/split.ts";
+import { allowedRemote, type FileAccess } from "../remoteSettings.ts";
+import { bucketAndKey } from "./endpoint.ts";
+import { badAnswer, S3Failure } from "./failure.ts";
+import { getFromS3 } from "./request.ts";
+
+interface PinnedObject {
+	readonly path: string;
+	readonly credentialsFile: string;
+	readonly sizeBytes: number;
+	/** The ETag, which pins the object until it has a digest. */
+	readonly version?: string | undefined;
+	/** SHA-256 in hex. Unlike an ETag, it survives a restore or a change of the encryption key. */
+	readonly digest?: string | undefined;
+}
+
+/** Not found, another ETag, and shorter than the part already received. */
+const CHANGED_STATUSES = [404, 412, 416];
+
+/**
+ * On Linux the file loses its name before its first byte is written, so the system frees it however the process ends.
+ * @throws AlthingError `data.changed`, `data.unreadable`, and as {@link getFromS3}
+ */
+export async function download(
+	object: PinnedObject,
+	access: FileAccess,
+): Promise<{ readonly path: string; release(): Promise<void> }> {
+	const { maximumObjectMiB } = allowedRemote(access.remote, object.path);
+	if (object.sizeBytes > maximumObjectMiB * 2 ** 20)
+		throw new AlthingError(
+			"data.unreadable",
+			`Data file ${object.path} is larger than data.streaming.remote.maximumObjectMiB (${maximumObjectMiB}). Export smaller files, or raise the limit.`,
+		);
+	const name = join(scratchOf(access), `althing-object-${randomUUID()}`);
+	const file = await open(name, "ax", 0o600).catch(unwritable(access));
+	const release = () => file.close().finally(() => rm(name, { force: true }));
+	try {
+		const isNameless = process.platform === "linux";
+		if (isNameless) await rm(name);
+		await fill(file, object, access);
+		return { path: isNameless ? `/proc/self/fd/${file.fd}` : name, release };
+	} catch (error) {
+		await release();
+		throw error;
+	}
+}
+
+/** A broken transfer continues at the byte where it stopped. */
+async function fill(file: FileHandle, object: PinnedObject, access: FileAccess): Promise<void> {
+	const { path, credentialsFile, sizeBytes, version, digest } = object;
+	const { bucket, key } = bucketAndKey(path);
+	const differs = () => changed(`Data file ${path}`);
+	const etag = digest === undefined ? version : undefined;
+	let hash = createHash("sha256");
+	let receivedBytes = 0;
+	const headers = () => ({
+		...(etag && { "if-match": `"${etag}"` }),
+		...(receivedBytes > 0 && receivedBytes < sizeBytes && { range: `bytes=${receivedBytes}-` }),
+	});
+	const read = async (answer: IncomingMessage) => {
+		// Some servers ignore If-Match or Range.
+		if (etag && answer.headers.etag?.replaceAll('"', "") !== etag) throw differs();
+		if (answer.statusCode === 200) {
+			await file.truncate().catch(unwritable(access));
+			hash = createHash("sha256");
+			receivedBytes = 0;
+		} else if (!answer.headers["content-range"]?.startsWith(`bytes ${receivedBytes}-`))
+			throw badAnswer(bucket, "another part of an object than was requested");
+		for await (const chunk of answer as AsyncIterable<Buffer>) {
+			receivedBytes += chunk.length;
+			if (receivedBytes > sizeBytes) throw differs();
+			hash.update(chunk);
+			await file.appendFile(chunk).catch(unwritable(access));
+		}
+	};
+	await getFromS3({ bucket, key, credentialsFile, headers }, access, read).catch((error: unknown) => {
+		throw error instanceof S3Failure && CHANGED_STATUSES.includes(error.status) ? differs() : error;
+	});
+	if (receivedBytes !== sizeBytes || (digest !== undefined && digest !== hash.digest("hex"))) throw differs();
+}
+
+function scratchOf({ copiesFolder }: FileAccess): string {
+	return copiesFolder ?? tmpdir();
+}
+
+function unwritable(access: FileAccess): (error: NodeJS.ErrnoException) => never {
+	return ({ code }) => {
+		throw new AlthingError(
+			"data.unreadable",
+			`Cannot write a temporary copy of an S3 object to ${scratchOf(access)} (${code}). Free space there, or lower data.streaming.parallelFiles.`,
+		);
+	};
+}
