@@ -95,8 +95,8 @@ export class CatchUp {
 		return (this.#job.participants() as Participants).electorate;
 	}
 
-	/** The result that this node needs in order to continue, and the peers that have it. */
-	get #wanted(): Wanted | undefined {
+	/** Chooses the result that this node needs in order to continue, and names the peers that have it. */
+	#chooseWanted(): Wanted | undefined {
 		const { head, certified } = this.#standing();
 		const { members, corruption } = this.#electorate;
 		const everybody = members.filter((peer) => peer !== this.#job.self);
@@ -115,7 +115,7 @@ export class CatchUp {
 
 	/** Requests the missing result, rotating through its holders. */
 	#ask(out: Collector): void {
-		const wanted = this.#wanted;
+		const wanted = this.#chooseWanted();
 		this.fetch.keepOnly(wanted?.hash);
 		// The requests continue during a transfer in parts, because the offers so far may be false.
 		const holders = wanted?.holders.filter((peer) => this.fetch.awaits(peer));
@@ -126,7 +126,7 @@ export class CatchUp {
 
 	/** Takes an offer of the missing state. After the first, all other holders are asked for theirs at once. */
 	offered(out: Collector, from: PeerId, offer: StateOffer, nowMs: number): void {
-		const wanted = this.#wanted;
+		const wanted = this.#chooseWanted();
 		if (wanted === undefined || !equalBytes(wanted.hash, resultHash(offer.content))) return;
 		this.fetch.keepOnly(wanted.hash);
 		const isFirst = !this.fetch.hasOffer && this.fetch.awaits(from);
@@ -185,7 +185,7 @@ export class CatchUp {
 	}
 
 	#wants(content: RoundResult): boolean {
-		const wanted = this.#wanted;
+		const wanted = this.#chooseWanted();
 		return wanted !== undefined && equalBytes(wanted.hash, resultHash(content));
 	}
 }
