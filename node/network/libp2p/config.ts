@@ -5,7 +5,7 @@ import { circuitRelayServer, RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { gossipsub } from "@libp2p/gossipsub";
 import { identify, identifyPush } from "@libp2p/identify";
-import type { PrivateKey } from "@libp2p/interface";
+import type { PrivateKey, StreamMuxerFactory } from "@libp2p/interface";
 import { kadDHT, passthroughMapper } from "@libp2p/kad-dht";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { ping } from "@libp2p/ping";
@@ -13,6 +13,7 @@ import { prometheusMetrics } from "@libp2p/prometheus-metrics";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { withBoundedBacklog } from "./backlog.ts";
 import type { LinkFailures } from "./discovery/linkFailures.ts";
 import type { Gate } from "./gate.ts";
 import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
@@ -49,8 +50,8 @@ export function pingService(): ReturnType<typeof ping> {
 	return ping({ protocolPrefix: PREFIX });
 }
 
-export function multiplexer(): ReturnType<typeof yamux> {
-	return yamux({
+export function multiplexer(): () => StreamMuxerFactory {
+	const factory = yamux({
 		// The initial window stays at its default: it is never advertised, so mixed
 		// settings break links (peerbit #1100). Keep-alive feeds the window's growth.
 		enableKeepAlive: true,
@@ -65,6 +66,7 @@ export function multiplexer(): ReturnType<typeof yamux> {
 			maxWriteBufferLength: 32 * MiB,
 		},
 	});
+	return () => withBoundedBacklog(factory());
 }
 
 /** Builds the libp2p node without starting it. A comment explains each unusual value. */

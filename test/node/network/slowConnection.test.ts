@@ -1,10 +1,11 @@
 /** The real encryption and multiplexer over a slow connection, in simulated time. */
 import { Duplex } from "node:stream";
 import { noise } from "@chainsafe/libp2p-noise";
-import type { Logger, Stream } from "@libp2p/interface";
+import { type Logger, type MessageStream, type Stream, StreamMessageEvent } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { MAX_BACKLOG_FRAMES } from "../../../node/network/libp2p/backlog.ts";
 import { multiplexer, privateKeyOf } from "../../../node/network/libp2p/config.ts";
 import { DEFAULT_LIMITS as limits } from "../../../node/network/libp2p/options.ts";
 import { payloadTimeoutMs } from "../../../node/network/libp2p/payloads/payloadFormat.ts";
@@ -42,6 +43,7 @@ async function connect(bytesPerSecond: number) {
 				},
 			}),
 	);
+	const connections: MessageStream[] = [];
 	const ends = (["outbound", "inbound"] as const).map(async (direction, side) => {
 		const raw = new StreamConnection(sockets[side]!, {
 			remoteAddr: multiaddr("/ip4/127.0.0.1/tcp/1"),
@@ -54,6 +56,7 @@ async function connect(bytesPerSecond: number) {
 		} as never);
 		const secure = direction === "outbound" ? "secureOutbound" : "secureInbound";
 		const { connection } = await cipher[secure](raw, { skipStreamMuxerNegotiation: true });
+		connections[side] = connection;
 		return multiplexer()().createStreamMuxer(connection);
 	});
 	await pass(2);
@@ -65,7 +68,7 @@ async function connect(bytesPerSecond: number) {
 		});
 	});
 	const open = async () => new Wire(await near!.createStream(), 0, { onFrame() {}, onEnd() {} });
-	return { line, open, near: near!, far: far! };
+	return { line, connections, open, near: near!, far: far! };
 }
 
 /** Writes one part after another, as a link does. */
@@ -206,4 +209,18 @@ it("never leaves a connection without streams idle for as long as its socket all
 		await pass(10);
 		expect(Date.now() - line.writtenMs).toBeLessThanOrEqual(TCP_IDLE_MS / 2);
 	}
+});
+
+it("aborts a connection whose peer pings and does not read", async () => {
+	const { line, connections } = await connect(PART_BYTES);
+	await pass(2);
+	line.isCut = true;
+	const connection = connections[1]!;
+	const frame = Uint8Array.of(0, 2, 0, 1, 0, 0, 0, 0, 0, 0, 0, 7);
+	const ping = () => connection.dispatchEvent(new StreamMessageEvent(frame));
+	while (connection.writeBufferLength < MAX_BACKLOG_FRAMES * frame.length && connection.status === "open")
+		ping();
+	expect(connection.status).toBe("open");
+	ping();
+	expect([connection.status, connection.writeBufferLength]).toEqual(["aborted", 0]);
 });
