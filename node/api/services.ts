@@ -18,6 +18,7 @@ import type { EvaluationService } from "./jobs/evaluation.ts";
 import type { JobReportService } from "./jobs/jobReports.ts";
 import type { ForecastService, JobService } from "./jobs/jobService.ts";
 import type { ModelService } from "./jobs/models.ts";
+import type { ScheduleService } from "./jobs/schedules.ts";
 import type { TrainService } from "./jobs/train.ts";
 import type { TrainerService } from "./jobs/trainers.ts";
 import type { AlertService } from "./operations/alerts.ts";
@@ -38,6 +39,7 @@ export interface Services {
 	readonly data: DataService;
 	readonly offers: OfferService;
 	readonly jobs: JobService;
+	readonly schedules: ScheduleService;
 	readonly models: ModelService;
 	readonly evaluations: EvaluationService;
 	readonly forecasts: ForecastService;

@@ -30,6 +30,7 @@ import { registerPrivacy } from "./commands/privacy.ts";
 import { registerPsi } from "./commands/psi.ts";
 import { registerQuery } from "./commands/query.ts";
 import { registerRelay } from "./commands/relay.ts";
+import { registerSchedule } from "./commands/schedule.ts";
 import { registerSessions } from "./commands/sessions.ts";
 import { type LaunchTestnet, registerTestnet } from "./commands/testnet.ts";
 import { registerToken } from "./commands/token.ts";
@@ -70,6 +71,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerKeys(program, bind);
 	registerData(program, bind);
 	registerJob(program, bind);
+	registerSchedule(program, bind);
 	registerModel(program, bind);
 	registerMlflow(program, bind);
 	registerTrainer(program, bind);

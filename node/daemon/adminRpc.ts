@@ -1,4 +1,4 @@
-/** Starts the admin RPC, with the two parts that depend on it: compliance controls and integrations. */
+/** Starts the admin RPC, with the parts that depend on it: schedules, compliance controls and integrations. */
 
 import { join, resolve } from "node:path";
 import { SOCKET_NAME } from "../api/paths.ts";
@@ -10,6 +10,7 @@ import type { StartPart } from "../lifecycle/lifecycle.ts";
 import { localRpc, type ServedRpc } from "../rpc/localRpc.ts";
 import { createRpcServer } from "../rpc/server.ts";
 import { openTokenStore, type TokenStore } from "../rpc/tokens.ts";
+import { Schedules } from "../schedules/schedules.ts";
 import { VERSION } from "../version.ts";
 import type { NodeContext } from "./context.ts";
 import { type RunningParts, servicesOf } from "./services.ts";
@@ -23,9 +24,11 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 	const { audit } = parts.store;
 	const { server, rpc } = await start("rpc services", async () => {
 		const tokens = await openTokenStore({ directory, clock, audit });
+		const schedules = startSchedules(node, parts, tokens);
 		// No request arrives before the server listens, and by then `controls` and `integrations` exist.
 		const services = servicesOf(node, parts, {
 			tokens,
+			schedules,
 			controls: () => controls.office(),
 			alerts: () => integrations.alerts(),
 			mlflow: () => integrations.mlflow(),
@@ -43,7 +46,7 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 			log,
 			clock,
 		});
-		return { server, rpc, async stop() {} };
+		return { server, rpc, stop: () => schedules.stop() };
 	});
 	const controls: Controls = await start("controls", () => startNodeControls(node, parts, rpc.tokens));
 	const integrations: Integrations = await start("integrations", () =>
@@ -61,6 +64,24 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 	await start("rpc", async () => {
 		await server.start();
 		return server;
+	});
+}
+
+function startSchedules(
+	{ log }: NodeContext,
+	{ store, data, jobs }: RunningParts,
+	tokens: TokenStore,
+): Schedules {
+	return new Schedules({
+		store,
+		jobs,
+		time: () => data.budgets.time,
+		submitterNamed(tokenName) {
+			const token = tokens.list().find(({ id, name }) => name === tokenName && tokens.isLive(id));
+			if (token?.role !== "admin" && token?.role !== "data_scientist") return undefined;
+			return { tokenId: token.id, tokenName, role: token.role };
+		},
+		log: log.child({ component: "schedules" }),
 	});
 }
 

@@ -31,7 +31,11 @@ export interface RunningParts extends LocalParts {
 export function servicesOf(
 	node: NodeContext,
 	parts: RunningParts,
-	{ tokens, ...onDemand }: { tokens: TokenStore } & Pick<Services, "alerts" | "controls" | "mlflow">,
+	{
+		tokens,
+		schedules,
+		...onDemand
+	}: { tokens: TokenStore } & Pick<Services, "alerts" | "controls" | "mlflow" | "schedules">,
 ): Services {
 	const { directory, config, self } = node;
 	let jobReports: ReturnType<Services["jobReports"]> | undefined;
@@ -58,7 +62,7 @@ export function servicesOf(
 				setTimeout(() => node.stop(`requested with token ${caller.tokenName}`), 50);
 				return { drainSeconds: config.jobs.drainSeconds };
 			},
-			doctor: () => examined(node, parts),
+			doctor: () => examined(node, parts, schedules),
 			resources: () => resources.read(),
 		},
 		federation,
@@ -69,6 +73,7 @@ export function servicesOf(
 		data: datasets,
 		offers: parts.membership.offers,
 		jobs,
+		schedules,
 		models,
 		evaluations: new Evaluations({
 			audit: store.audit,
@@ -105,7 +110,11 @@ export function servicesOf(
 	};
 }
 
-async function examined({ directory, config, connector, certificate }: NodeContext, parts: RunningParts) {
+async function examined(
+	{ directory, config, connector, certificate }: NodeContext,
+	parts: RunningParts,
+	schedules: Services["schedules"],
+) {
 	const { store, auditProofs } = parts;
 	const { budgets, datasets } = parts.data;
 	const { federation, keys } = parts.membership;
@@ -115,6 +124,7 @@ async function examined({ directory, config, connector, certificate }: NodeConte
 		config,
 		federation,
 		budgetTime: budgets.time,
+		schedules: await schedules.list(),
 		journalRecords: store.journal.lastSequence,
 		accounts: ledger.accounts().map(({ id, frozen, limits }) => ({
 			id,

@@ -7,6 +7,7 @@ import { type Electorate, quorum } from "../../protocols/decision/index.ts";
 import { type Charter, electorateOf, protectionOf } from "../../protocols/federation/index.ts";
 import { describeBackends } from "../../src/learning/trainer.ts";
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
+import type { ScheduleView } from "../api/jobs/schedules.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { BudgetTime } from "../budget/budgetClock.ts";
 import type { NodeConfig } from "../config/schema.ts";
@@ -16,6 +17,7 @@ import { keyChecks } from "../threshold/keyCheck.ts";
 import { candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
 import { policyChecks } from "./policyCheck.ts";
 import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
+import { scheduleChecks } from "./scheduleChecks.ts";
 import { versionChecks } from "./versionChecks.ts";
 
 type Check = DoctorReport["checks"][number];
@@ -40,6 +42,7 @@ export async function examineNode(node: {
 	readonly journalRecords: number;
 	/** The registered datasets. */
 	readonly datasets?: readonly { readonly name: string; readonly path: string }[];
+	readonly schedules?: readonly ScheduleView[];
 	readonly accounts?: readonly AccountStanding[];
 	/** The status of the federation's key, if this node is a member. */
 	readonly key?: KeyStatus | undefined;
@@ -60,6 +63,7 @@ export async function examineNode(node: {
 		...(await backends(node.config)),
 		...(await files(node.datasets ?? [])),
 		...budgets(node.accounts ?? []),
+		...scheduleChecks(node.schedules ?? []),
 		...policyChecks(node.config.policy),
 		...federation(node.federation),
 		...keyChecks(node.key),

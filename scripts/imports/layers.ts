@@ -29,7 +29,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["audit", "relay"],
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
-		["analysis"],
+		["analysis", "schedules"],
 		["compliance", "integrations", "inbox", "monitoring", "backup"],
 		["rpc", "cli", "daemon", "index.ts"],
 	],

@@ -54,6 +54,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	query: "Differentially private queries.",
 	robustness: "Byzantine-robust aggregation.",
 	rpc: "The admin RPC: connection, authentication and request format.",
+	schedule: "Jobs that repeat within a yearly budget.",
 	seal: "Files that are encrypted to the federation.",
 	sharing: "Secret sharing.",
 	store: "The node's journal and storage.",

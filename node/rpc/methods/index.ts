@@ -23,6 +23,7 @@ import { privacyMethods } from "./privacy.ts";
 import { queryMethods } from "./queries.ts";
 import { registerMethods } from "./registers.ts";
 import { reportMethods } from "./reports.ts";
+import { scheduleMethods } from "./schedules.ts";
 import { tokenMethods } from "./tokens.ts";
 import { trainMethods } from "./train.ts";
 import { trainerMethods } from "./trainers.ts";
@@ -35,6 +36,7 @@ const definitions = [
 	...dataMethods,
 	...offerMethods,
 	...jobMethods,
+	...scheduleMethods,
 	...modelMethods,
 	...evaluationMethods,
 	...mlflowMethods,

@@ -60,6 +60,12 @@ methods_of <- function(call) {
       resume = function(job) call("job.resume", list(job = job)),
       continue = function(job) call("job.continue", list(job = job))
     ),
+    schedule = list(
+      add = function(name, spec, every, yearlyEpsilon, yearlyDelta = NULL, start = NULL) call("schedule.add", list(name = name, spec = as_object(spec), every = every, yearlyEpsilon = yearlyEpsilon, yearlyDelta = yearlyDelta, start = start)),
+      list = function() call("schedule.list", list()),
+      show = function(name) call("schedule.show", list(name = name)),
+      remove = function(name) call("schedule.remove", list(name = name))
+    ),
     model = list(
       list = function() call("model.list", list()),
       show = function(job) call("model.show", list(job = job)),

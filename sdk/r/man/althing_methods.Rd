@@ -221,6 +221,28 @@ error of the class that is named here.
     Roles: admin, privacy_officer.
     Errors: \code{job.not_found}, \code{job.not_waiting}.}
 }}
+\section{schedule}{
+\describe{
+  \item{\code{node$schedule$add(name, spec, every, yearlyEpsilon, yearlyDelta = NULL, start = NULL)}}{Submit a job once in every period, within a yearly privacy budget.
+    \code{name}: text.
+    \code{spec}: named list.
+    \code{every}: "day", "week", "month", "quarter".
+    \code{yearlyEpsilon}: number.
+    \code{yearlyDelta}: number.
+    \code{start}: text.
+    Roles: admin, data_scientist.
+    Errors: \code{schedule.exists}, \code{schedule.too_many}, \code{schedule.no_privacy}, \code{budget.exceeded}, \code{job.invalid}.}
+  \item{\code{node$schedule$list()}}{List schedules.
+    Roles: admin, data_scientist, privacy_officer, auditor.}
+  \item{\code{node$schedule$show(name)}}{Show a schedule's jobs and its yearly budget.
+    \code{name}: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{schedule.not_found}.}
+  \item{\code{node$schedule$remove(name)}}{Remove a schedule; the jobs that it has submitted continue.
+    \code{name}: text.
+    Roles: admin, data_scientist, privacy_officer.
+    Errors: \code{schedule.not_found}.}
+}}
 \section{model}{
 \describe{
   \item{\code{node$model$list()}}{List models, newest first.

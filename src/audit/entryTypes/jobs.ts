@@ -12,6 +12,13 @@ const organization = z.object({ peer: label, organization: label });
 const decision = { specificationHash: digest, by: z.enum(["policy", "person"]), role: label.optional() };
 
 export const jobEntries = {
+	"schedule.added": z
+		.object({ name: label, every: label, start: label, epsilon: z.number(), delta: z.number() })
+		.describe("A job was scheduled to repeat, within this yearly budget."),
+	"schedule.submitted": z
+		.object({ name: label, epsilon: z.number(), delta: z.number() })
+		.describe("A schedule submitted this job, on behalf of whoever added it."),
+	"schedule.removed": z.object({ name: label }).describe("A schedule was removed."),
 	"job.proposed": z
 		.object({
 			name: label,

@@ -436,6 +436,12 @@ export function fakeServices(): Fakes {
 			},
 		},
 		forecasts: { make: async () => ({}), checked: async () => undefined },
+		schedules: {
+			add: () => Promise.reject(new AlthingError("schedule.no_privacy", "no epsilon")),
+			list: async () => [],
+			show: () => Promise.reject(new AlthingError("schedule.not_found", "no such schedule")),
+			remove: () => Promise.reject(new AlthingError("schedule.not_found", "no such schedule")),
+		},
 		inbox: {
 			list: async () => [inboxOpening(openingRequest)],
 			show: async () => inboxOpening(openingRequest),

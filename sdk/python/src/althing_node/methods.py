@@ -934,6 +934,53 @@ class JobRoundsResult(TypedDict):
     ownFigures: bool
 
 
+class ScheduleAddResultYearlyLimit(TypedDict):
+    epsilon: float
+    delta: float
+
+
+class ScheduleAddResultRuns(TypedDict):
+    epsilon: float
+    delta: float
+    submittedAt: str
+    job: NotRequired[str]
+    state: NotRequired[Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]]
+
+
+class ScheduleAddResult(TypedDict):
+    name: str
+    spec: dict[str, Any]
+    every: Literal["day", "week", "month", "quarter"]
+    owner: str
+    nextAt: str
+    yearlyLimit: ScheduleAddResultYearlyLimit
+    committed: ScheduleAddResultYearlyLimit
+    yearEndsAt: str
+    problem: NotRequired[JobKeysResultKeysWarnings]
+    missed: int
+    runs: List[ScheduleAddResultRuns]
+    disclosure: NotRequired[JobSubmitResultDisclosure]
+    notices: NotRequired[List[str]]
+
+
+class ScheduleListResultSchedules(TypedDict):
+    name: str
+    spec: dict[str, Any]
+    every: Literal["day", "week", "month", "quarter"]
+    owner: str
+    nextAt: str
+    yearlyLimit: ScheduleAddResultYearlyLimit
+    committed: ScheduleAddResultYearlyLimit
+    yearEndsAt: str
+    problem: NotRequired[JobKeysResultKeysWarnings]
+    missed: int
+    runs: List[ScheduleAddResultRuns]
+
+
+class ScheduleListResult(TypedDict):
+    schedules: List[ScheduleListResultSchedules]
+
+
 class ModelSummary(TypedDict):
     id: str
     job: str
@@ -2413,6 +2460,39 @@ class JobMethods(Group):
         return self._call("job.continue", {"job": job})
 
 
+class ScheduleMethods(Group):
+    def add(self, *, name: str, spec: dict[str, Any], every: Literal["day", "week", "month", "quarter"], yearlyEpsilon: float, yearlyDelta: float | None = None, start: str | None = None) -> ScheduleAddResult:
+        """Submit a job once in every period, within a yearly privacy budget.
+
+        Roles: admin, data_scientist.
+        Errors: schedule.exists, schedule.too_many, schedule.no_privacy, budget.exceeded, job.invalid.
+        """
+        return self._call("schedule.add", {"name": name, "spec": spec, "every": every, "yearlyEpsilon": yearlyEpsilon, "yearlyDelta": yearlyDelta, "start": start})
+
+    def list(self) -> ScheduleListResult:
+        """List schedules.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        """
+        return self._call("schedule.list", {})
+
+    def show(self, *, name: str) -> ScheduleListResultSchedules:
+        """Show a schedule's jobs and its yearly budget.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: schedule.not_found.
+        """
+        return self._call("schedule.show", {"name": name})
+
+    def remove(self, *, name: str) -> ScheduleListResultSchedules:
+        """Remove a schedule; the jobs that it has submitted continue.
+
+        Roles: admin, data_scientist, privacy_officer.
+        Errors: schedule.not_found.
+        """
+        return self._call("schedule.remove", {"name": name})
+
+
 class ModelMethods(Group):
     def list(self) -> ModelListResult:
         """List models, newest first.
@@ -3170,6 +3250,7 @@ class Methods:
         self.keys = KeysMethods(call)
         self.data = DataMethods(call)
         self.job = JobMethods(call)
+        self.schedule = ScheduleMethods(call)
         self.model = ModelMethods(call)
         self.mlflow = MlflowMethods(call)
         self.trainer = TrainerMethods(call)

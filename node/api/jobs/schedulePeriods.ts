@@ -1,0 +1,3 @@
+/** How often a schedule may submit its job. */
+export const PERIODS = ["day", "week", "month", "quarter"] as const;
+export type Period = (typeof PERIODS)[number];

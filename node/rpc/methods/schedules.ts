@@ -1,0 +1,45 @@
+/** The `schedule.*` methods. */
+import { z } from "zod";
+import { addedSchedule, scheduleName, scheduleRequest, scheduleView } from "../../api/jobs/schedules.ts";
+import { defineMethod } from "../registry.ts";
+
+const one = z.strictObject({ name: scheduleName });
+
+export const scheduleMethods = [
+	defineMethod({
+		name: "schedule.add",
+		summary: "Submit a job once in every period, within a yearly privacy budget",
+		roles: ["data_scientist"],
+		params: scheduleRequest,
+		result: addedSchedule,
+		errors: ["schedule.exists", "schedule.too_many", "schedule.no_privacy", "budget.exceeded", "job.invalid"],
+		timeoutMs: 120_000,
+		handler: (context, params) => context.services.schedules.add(params, context),
+	}),
+	defineMethod({
+		name: "schedule.list",
+		summary: "List schedules",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: z.strictObject({}),
+		result: z.object({ schedules: z.array(scheduleView) }),
+		handler: async (context) => ({ schedules: await context.services.schedules.list() }),
+	}),
+	defineMethod({
+		name: "schedule.show",
+		summary: "Show a schedule's jobs and its yearly budget",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: one,
+		result: scheduleView,
+		errors: ["schedule.not_found"],
+		handler: (context, params) => context.services.schedules.show(params),
+	}),
+	defineMethod({
+		name: "schedule.remove",
+		summary: "Remove a schedule; the jobs that it has submitted continue",
+		roles: ["data_scientist", "privacy_officer"],
+		params: one,
+		result: scheduleView,
+		errors: ["schedule.not_found"],
+		handler: (context, params) => context.services.schedules.remove(params, context),
+	}),
+] as const;

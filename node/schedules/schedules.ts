@@ -1,0 +1,261 @@
+/**
+ * Submits each schedule's job when it is due. The jobs are ordinary ones: every member applies its policy, its approval
+ * rules and its budget to each.
+ */
+import { AlthingError } from "../../crypto/error.ts";
+import { actorOf, type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
+import type { JobService } from "../api/jobs/jobService.ts";
+import type { JobState } from "../api/jobs/jobs.ts";
+import type { AddedSchedule, ScheduleRequest, ScheduleService, ScheduleView } from "../api/jobs/schedules.ts";
+import type { BudgetTime } from "../budget/budgetClock.ts";
+import type { Logger } from "../logging/logger.ts";
+import type { Collection } from "../store/collection.ts";
+import type { Store } from "../store/store.ts";
+import { periodAt } from "./calendar.ts";
+import {
+	dueMs,
+	nextPeriod,
+	requireRoom,
+	type Schedule,
+	scheduleSchema,
+	yearlyLimitOf,
+	yearOf,
+} from "./schedule.ts";
+
+export const MAX_SCHEDULES = 100;
+const CHECK_MS = 60_000;
+/** Each attempt plans the job, which can take seconds. */
+export const RETRY_MS = 600_000;
+const ENDED: readonly JobState[] = ["completed", "failed", "aborted", "rejected"];
+
+interface Parts {
+	readonly store: Pick<Store, "collection" | "audit">;
+	readonly jobs: Pick<JobService, "check" | "submit" | "status">;
+	/** The budgets' clock, so that a wrong date cannot begin a new year. */
+	readonly time: () => BudgetTime;
+	/** Returns the holder of the live access token with this name, if it may submit jobs. */
+	readonly submitterNamed: (tokenName: string) => Caller | undefined;
+	readonly log: Logger;
+}
+
+export class Schedules implements ScheduleService {
+	readonly #parts: Parts;
+	readonly #stored: Collection<Schedule>;
+	readonly #problems = new Map<string, { readonly error: AlthingError; readonly atMs: number }>();
+	readonly #stopping = new AbortController();
+	readonly #timer: NodeJS.Timeout;
+	#lastChange: Promise<unknown> = Promise.resolve();
+
+	/** The first check comes after a minute, by when a restarted node has found its peers and trainers. */
+	constructor(parts: Parts) {
+		this.#parts = parts;
+		this.#stored = parts.store.collection("schedules", scheduleSchema);
+		const failed = (err: unknown) => parts.log.error({ err }, "could not submit a scheduled job");
+		this.#timer = setInterval(() => void this.submitDue().catch(failed), CHECK_MS).unref();
+	}
+
+	/**
+	 * Stores a schedule, and submits its first job if that is due.
+	 * @throws AlthingError `schedule.*`, `budget.exceeded`, `rpc.forbidden`, and the problems that `job.check` finds
+	 */
+	add(request: ScheduleRequest, { caller }: CallContext): Promise<AddedSchedule> {
+		return this.#inTurn(async () => {
+			const { name, every, start, yearlyEpsilon, yearlyDelta } = request;
+			const owner = { tokenName: tokenHolderOf(caller), person: caller.person };
+			await this.#requireFree(name);
+			const { spec, cost, ...shown } = await this.#checked(JSON.stringify(request.spec));
+			const yearlyLimit = yearlyLimitOf(cost, every, yearlyEpsilon, yearlyDelta);
+			const nowMs = this.#confirmedMs();
+			const startMs = start === undefined ? nowMs : Date.parse(start);
+			const firstPeriod = Math.max(0, periodAt(nowMs, every, startMs));
+			const specJson = JSON.stringify(spec);
+			const schedule = { name, specJson, every, startMs, firstPeriod, yearlyLimit, owner, runs: [] };
+			const facts = { name, every, start: new Date(startMs).toISOString(), ...yearlyLimit };
+			await this.#parts.store.audit.append({ type: "schedule.added", actor: actorOf(caller), facts });
+			await this.#stored.put(name, schedule);
+			await this.#attempt(schedule);
+			return { ...(await this.show({ name })), ...shown };
+		});
+	}
+
+	async list(): Promise<ScheduleView[]> {
+		return Promise.all((await this.#stored.list()).map((schedule) => this.#viewOf(schedule)));
+	}
+
+	/** @throws AlthingError `schedule.not_found` */
+	async show({ name }: { name: string }): Promise<ScheduleView> {
+		const schedule = await this.#stored.get(name);
+		if (schedule !== undefined) return this.#viewOf(schedule);
+		const message = `No schedule is named "${name}". See \`althing schedule ls\`.`;
+		throw new AlthingError("schedule.not_found", message, { name });
+	}
+
+	/** Jobs that were submitted continue. @throws AlthingError `schedule.not_found` */
+	remove({ name }: { name: string }, { caller }: CallContext): Promise<ScheduleView> {
+		return this.#inTurn(async () => {
+			const view = await this.show({ name });
+			await this.#parts.store.audit.append({
+				type: "schedule.removed",
+				actor: actorOf(caller),
+				facts: { name },
+			});
+			await this.#stored.delete(name);
+			this.#problems.delete(name);
+			return view;
+		});
+	}
+
+	/** Submits at most one job for each schedule, however many periods have passed. */
+	submitDue(): Promise<void> {
+		return this.#inTurn(async () => {
+			for (const schedule of await this.#stored.list()) await this.#attempt(schedule);
+		});
+	}
+
+	async stop(): Promise<void> {
+		clearInterval(this.#timer);
+		this.#stopping.abort();
+		await this.#lastChange;
+	}
+
+	#inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
+		const turn = this.#lastChange.then(change);
+		this.#lastChange = turn.catch(() => undefined);
+		return turn;
+	}
+
+	async #attempt(schedule: Schedule): Promise<void> {
+		const { name } = schedule;
+		const { trustedMs, hasJumped } = this.#parts.time();
+		const earlier = this.#problems.get(name);
+		if (this.#stopping.signal.aborted || (earlier && Math.abs(trustedMs - earlier.atMs) < RETRY_MS)) return;
+		try {
+			if (hasJumped || dueMs(schedule, trustedMs) <= trustedMs) await this.#submit(schedule);
+			this.#problems.delete(name);
+		} catch (error) {
+			if (!(error instanceof AlthingError)) throw error;
+			this.#problems.set(name, { error, atMs: trustedMs });
+			if (earlier?.error.code !== error.code)
+				this.#parts.log.warn(
+					{ schedule: name, err: error },
+					"a scheduled job is due but cannot be submitted",
+				);
+		}
+	}
+
+	async #submit(schedule: Schedule): Promise<void> {
+		const { store, jobs } = this.#parts;
+		const { name, runs } = schedule;
+		const submittedMs = this.#confirmedMs();
+		const caller = this.#callerOf(schedule);
+		await this.#requireEnded(runs.at(-1)?.job);
+		const { spec, cost } = await this.#checked(schedule.specJson);
+		requireRoom(schedule, cost, submittedMs);
+		const run = { period: nextPeriod(schedule, submittedMs), submittedMs, ...cost };
+		// Stored first, so that a crash can lose a period's job but never repeat it.
+		await this.#stored.put(name, { ...schedule, runs: [...runs, run] });
+		const { id: job } = await jobs
+			.submit({ spec }, { caller, signal: this.#stopping.signal })
+			.catch(async (error: unknown) => {
+				// A refusal comes before the job is signed.
+				if (error instanceof AlthingError && !error.code.startsWith("store."))
+					await this.#stored.put(name, schedule);
+				throw error;
+			});
+		await this.#stored.put(name, { ...schedule, runs: [...runs, { ...run, job }] });
+		await store.audit.append({ type: "schedule.submitted", job, facts: { name, ...cost } });
+	}
+
+	async #checked(file: string) {
+		const { problems, spec, cost, notices } = await this.#parts.jobs.check({ file });
+		const [problem] = problems;
+		if (problem !== undefined) throw new AlthingError(problem.code, problem.message, { key: problem.key });
+		if (spec === undefined || cost?.promise === undefined)
+			throw new AlthingError(
+				"schedule.no_privacy",
+				"This job has no differential privacy, so a yearly budget cannot limit it. Give it an epsilon, or submit it with `althing job submit`.",
+			);
+		const { epsilon, delta } = cost.promise;
+		return { spec, cost: { epsilon, delta }, disclosure: cost.disclosure, notices };
+	}
+
+	async #requireFree(name: string): Promise<void> {
+		const names = await Array.fromAsync(this.#stored.keys());
+		if (names.includes(name))
+			throw new AlthingError(
+				"schedule.exists",
+				`Schedule "${name}" exists. Remove it, or choose another name.`,
+				{ name },
+			);
+		if (names.length >= MAX_SCHEDULES)
+			throw new AlthingError(
+				"schedule.too_many",
+				`A node has at most ${MAX_SCHEDULES} schedules. Remove one first.`,
+			);
+	}
+
+	async #requireEnded(job: string | undefined): Promise<void> {
+		const state = await this.#stateOf(job);
+		if (state === undefined || ENDED.includes(state)) return;
+		const message = `The previous job, ${job}, is still ${state}. Wait for it to end, or abort it.`;
+		throw new AlthingError("schedule.busy", message, { job });
+	}
+
+	/** Whoever loses access to the node also loses their schedules. */
+	#callerOf({ owner: { tokenName, person } }: Schedule): Caller {
+		const caller = this.#parts.submitterNamed(tokenName);
+		if (caller !== undefined) return { ...caller, ...(person !== undefined && { person }) };
+		throw new AlthingError(
+			"schedule.no_owner",
+			`The access token "${tokenName}", which added this schedule, can no longer submit jobs. Issue a new token with that name, or remove the schedule.`,
+		);
+	}
+
+	#confirmedMs(): number {
+		const { trustedMs, hasJumped } = this.#parts.time();
+		if (!hasJumped) return Math.floor(trustedMs);
+		throw new AlthingError(
+			"budget.clock_jumped",
+			"The clock is far ahead of this node's last activity. If it is right, run `althing budget clock --confirm`.",
+		);
+	}
+
+	/** @returns undefined if the node no longer has the job, as after leaving its federation */
+	async #stateOf(job: string | undefined): Promise<JobState | undefined> {
+		if (job === undefined) return undefined;
+		try {
+			return (await this.#parts.jobs.status({ job })).state;
+		} catch (error) {
+			if (error instanceof AlthingError && /^(job\.not_found$|federation\.)/.test(error.code))
+				return undefined;
+			throw error;
+		}
+	}
+
+	async #viewOf(schedule: Schedule): Promise<ScheduleView> {
+		const { name, every, owner, yearlyLimit, runs } = schedule;
+		const nowMs = this.#parts.time().trustedMs;
+		const { committed, endMs } = yearOf(schedule, nowMs);
+		const error = this.#problems.get(name)?.error;
+		const iso = (ms: number) => new Date(ms).toISOString();
+		return {
+			name,
+			spec: JSON.parse(schedule.specJson),
+			every,
+			owner: owner.tokenName,
+			nextAt: iso(dueMs(schedule, nowMs)),
+			yearlyLimit,
+			committed,
+			yearEndsAt: iso(endMs),
+			problem: error && { code: error.code, message: error.message },
+			missed: nextPeriod(schedule, nowMs) - schedule.firstPeriod - runs.length,
+			runs: await Promise.all(
+				runs.map(async ({ submittedMs, period: _, ...run }) => ({
+					...run,
+					submittedAt: iso(submittedMs),
+					state: await this.#stateOf(run.job),
+				})),
+			),
+		};
+	}
+}
