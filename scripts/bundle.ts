@@ -42,6 +42,7 @@ const ASSETS = [
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf",
 	"node-seal/dist/seal_throws.wasm",
 ];
+const RAY_DRIVER = "node/data/cluster/rayDriver.py";
 
 /**
  * Writes the bundle and the dashboard's files.
@@ -86,8 +87,8 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 		},
 	});
 	const dashboard = await bundleWeb(join(directory, "dashboard"));
-	const copies = ASSETS.map((path) => ({
-		from: join(root, "node_modules", path),
+	const copies = [...ASSETS.map((path) => join("node_modules", path)), RAY_DRIVER].map((path) => ({
+		from: join(root, path),
 		to: join(directory, basename(path)),
 	}));
 	return { sources: [...bundledSources(built), ...dashboard], copies: copyFiles(copies) };

@@ -8,6 +8,7 @@ import type { ReportService } from "./compliance/reports.ts";
 import type { BudgetService } from "./data/budget.ts";
 import type { DataService } from "./data/datasets.ts";
 import type { OfferService } from "./data/offers.ts";
+import type { PassService } from "./data/passes.ts";
 import type { PrivacyService } from "./data/privacy.ts";
 import type { QueryService } from "./data/queries.ts";
 import type { TuningService } from "./data/tuning.ts";
@@ -37,6 +38,7 @@ export interface Services {
 	readonly auditProofs: AuditProofService;
 	readonly keys: KeyService;
 	readonly data: DataService;
+	readonly passes: PassService;
 	readonly offers: OfferService;
 	readonly jobs: JobService;
 	readonly schedules: ScheduleService;

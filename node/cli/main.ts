@@ -23,6 +23,7 @@ import { registerFit } from "./commands/fit.ts";
 import { registerInbox } from "./commands/inbox.ts";
 import { registerJob } from "./commands/job.ts";
 import { registerKeys } from "./commands/keys.ts";
+import { registerMapWorker } from "./commands/mapWorker.ts";
 import { registerMlflow } from "./commands/mlflow.ts";
 import { registerModel } from "./commands/model.ts";
 import { registerNode } from "./commands/node.ts";
@@ -94,6 +95,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerSessions(program, bind);
 	registerDashboard(program, bind);
 	registerTestnet(program, bind, testnet);
+	registerMapWorker(program, bind);
 	registerCompletion(program, bind);
 	return program;
 }

@@ -14,6 +14,7 @@ import { alertsConfig } from "./alerts.ts";
 import { dashboardSettings } from "./dashboard.ts";
 import { mlflowConfig } from "./mlflow.ts";
 import { outboundConfig, webSocketTls } from "./outbound.ts";
+import { rayConfig } from "./ray.ts";
 import { remoteSources } from "./remoteSources.ts";
 import { UNWRITTEN_TECHNIQUES } from "./techniques.ts";
 
@@ -294,7 +295,14 @@ const streaming = z
 	})
 	.describe("Streaming, for datasets that do not fit in memory.");
 
-const data = z.strictObject({ streaming: streaming.prefault({}) }).describe("Datasets.");
+const data = z
+	.strictObject({
+		streaming: streaming.prefault({}),
+		ray: rayConfig
+			.optional()
+			.describe("Read folders on this organization's Ray cluster, instead of on this machine's cores."),
+	})
+	.describe("Datasets.");
 
 const training = z
 	.strictObject({

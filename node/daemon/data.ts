@@ -1,6 +1,6 @@
 /** Opens the parts that work on the organization's own data: worker threads, budgets, datasets, models and trainers. */
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
@@ -9,6 +9,7 @@ import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
+import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
 import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
 import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
@@ -30,6 +31,7 @@ interface DataParts extends Part {
 	readonly records: JournalState["records"];
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
+	readonly cluster: Cluster | undefined;
 	readonly privacy: Privacy;
 	readonly tuning: Tunings;
 	readonly localStates: LocalStates;
@@ -80,6 +82,9 @@ export async function openData(
 	});
 	const stopBudgetClock = budgets.keepTime(node.fail);
 	const datasets = await openDatasets(node, store, budgets);
+	const { ray } = node.config.data;
+	const cluster = ray && new Cluster({ ...ray, keyFile: resolve(node.directory, ray.keyFile) });
+	datasets.streams.folders.useExecutor(cluster);
 	await entries.foundDatasets(datasets);
 	await registerSplits(budgets, datasets);
 	const privacy = new Privacy({
@@ -102,13 +107,14 @@ export async function openData(
 		records: state.records,
 		budgets,
 		datasets,
+		cluster,
 		privacy,
 		tuning,
 		localStates,
 		models: createModels(node, { store, pool, datasets, localStates }),
 		forecastThread,
 		async stop() {
-			await datasets.streams.stop();
+			await Promise.all([datasets.streams.stop(), cluster?.stop()]);
 			await tuning.stop();
 			await accountant.stop();
 			await forecastThread.stop();

@@ -8,6 +8,7 @@ import type { PeerView } from "../api/operations/node.ts";
 import type { Services } from "../api/services.ts";
 import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
+import { clusterChecks } from "../data/cluster/checks.ts";
 import type { Federation } from "../federation/federation.ts";
 import { NamedBudgets } from "../federation/namedBudgets.ts";
 import { rosterOf } from "../federation/roster.ts";
@@ -71,6 +72,7 @@ export function servicesOf(
 		keys,
 		openings,
 		data: datasets,
+		passes: datasets.streams.folders,
 		offers: parts.membership.offers,
 		jobs,
 		schedules,
@@ -116,9 +118,13 @@ async function examined(
 	schedules: Services["schedules"],
 ) {
 	const { store, auditProofs } = parts;
-	const { budgets, datasets } = parts.data;
+	const { budgets, datasets, cluster } = parts.data;
 	const { federation, keys } = parts.membership;
 	const { ledger } = budgets;
+	const folders = (await datasets.list()).flatMap(({ name }) => {
+		const set = datasets.source(name);
+		return set.location.kind === "folder" ? [{ name, ...set }] : [];
+	});
 	return examineNode({
 		directory,
 		config,
@@ -134,6 +140,7 @@ async function examined(
 		})),
 		datasets: (await datasets.list()).map(({ name, path }) => ({ name, path })),
 		witnessing: await auditProofs.doctorChecks(),
+		cluster: cluster && (await clusterChecks(cluster, folders)),
 		key: keys.status,
 		connections: [...proxyChecks(connector), ...(await certificateChecks(certificate))],
 	});

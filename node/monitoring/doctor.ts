@@ -48,6 +48,7 @@ export async function examineNode(node: {
 	readonly key?: KeyStatus | undefined;
 	/** The checks of the proxy and the certificates. */
 	readonly connections?: readonly Check[];
+	readonly cluster?: readonly Check[] | undefined;
 	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
 	const checks = [
@@ -62,6 +63,7 @@ export async function examineNode(node: {
 		} as Check,
 		...(await backends(node.config)),
 		...(await files(node.datasets ?? [])),
+		...(node.cluster ?? []),
 		...budgets(node.accounts ?? []),
 		...scheduleChecks(node.schedules ?? []),
 		...policyChecks(node.config.policy),

@@ -18,6 +18,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	budget: "Privacy budgets and their ledger.",
 	circuits: "Garbled circuits and oblivious transfer.",
 	cli: "An unexpected failure of the command line.",
+	cluster: "Passes on the organization's Ray cluster.",
 	compliance: "Compliance controls, attestations, reports and erasure.",
 	compression: "Compression of model updates.",
 	config: "The node's configuration file.",

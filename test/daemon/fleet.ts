@@ -60,6 +60,7 @@ export interface NodeSettings {
 	readonly policy?: Json;
 	readonly budgets?: Json;
 	readonly jobs?: Json;
+	readonly data?: Json;
 	readonly network?: Json;
 	readonly health?: Json;
 	readonly dashboard?: Json | undefined;
@@ -124,6 +125,7 @@ export class FleetNode {
 			},
 			...(settings.budgets === undefined ? {} : { budgets: settings.budgets }),
 			...(settings.jobs === undefined ? {} : { jobs: settings.jobs }),
+			data: settings.data,
 			dashboard: settings.dashboard,
 			log: { level: "info" },
 		};

@@ -1,11 +1,13 @@
 /** The PyTorch example, unchanged, as two ranks in one organization and as one process in the others. */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { canRunIsolated, ISOLATED } from "../../testnet/ray/isolation.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 300_000;
@@ -25,14 +27,6 @@ const ENV = {
 	RAY_USAGE_STATS_ENABLED: "0",
 	RAY_DEDUP_LOGS: "0",
 };
-/**
- * Ray contacts outside addresses, and torchrun listens on every interface, so both get a network with only loopback.
- * All their processes end with it.
- */
-const ISOLATED = [
-	...["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"],
-	...["sh", "-c", 'ip link set lo up && exec "$@"', "sh"],
-];
 /** The torchrun of PyTorch 1.13 fails on Python 3.11 without the last two options. */
 const TORCHRUN =
 	"-m torch.distributed.run --nproc_per_node=2 --master_addr=127.0.0.1 --max_restarts=1 --monitor_interval=1 --redirects=1 --tee=1";
@@ -41,11 +35,6 @@ import ray, runpy, sys
 ray.init("local", num_cpus=2, include_dashboard=False, object_store_memory=10**8, _node_ip_address="127.0.0.1")
 runpy.run_path(sys.argv[1], run_name="__main__")
 `;
-
-function canRun(...modules: string[]): boolean {
-	const finds = "import importlib.util, sys; sys.exit(not all(map(importlib.util.find_spec, sys.argv[1:])))";
-	return spawnSync("env", [...ISOLATED, "python3", "-c", finds, ...modules], { env: ENV }).status === 0;
-}
 
 let fleet: Fleet;
 let scratch: string;
@@ -103,7 +92,7 @@ async function expectTrained(set: string, launcher: string[], disturb?: (pid: nu
 	expect(Math.min(...accuracies.flat())).toBeGreaterThan(40);
 }
 
-describe.skipIf(!canRun("torch", "pandas"))(
+describe.skipIf(!canRunIsolated(ENV, "torch", "pandas"))(
 	"a trainer of two ranks",
 	{ tags: "release", timeout: TEST_MS },
 	() => {
@@ -131,7 +120,7 @@ describe.skipIf(!canRun("torch", "pandas"))(
 			});
 		});
 
-		it.skipIf(!canRun("ray", "pyarrow"))("trains under Ray Train", async () => {
+		it.skipIf(!canRunIsolated(ENV, "ray", "pyarrow"))("trains under Ray Train", async () => {
 			await expectTrained("ray", ["-c", ON_LOCAL_RAY, join(CODE, "on_ray.py")]);
 		});
 	},

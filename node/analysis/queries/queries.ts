@@ -109,6 +109,7 @@ export class Queries implements QueryService {
 		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
 		// Checked first, so that an unreadable dataset is not charged.
 		await datasets.requireUnchanged(dataset);
+		if (question.kind === "query") await datasets.streams.folders.requireReady(datasets.source(dataset));
 		const startedMs = performance.now();
 		const { cost } = answerOf(await pool().run({ kind: "costOfQuestion", data, question }), "questionCost");
 		const id = `query-${toHex(randomBytes(8))}`;

@@ -32,7 +32,7 @@ export function progressOf(
 	};
 }
 
-function durationText(durationMs: number): string {
+export function durationText(durationMs: number): string {
 	const seconds = Math.ceil(durationMs / 1000);
 	return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }

@@ -9,6 +9,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
+import { withPassProgress } from "../data/passProgress.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
@@ -96,7 +97,8 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	}
 	const client = await session.client();
 	const question = { ...(await questionOf(client, job, options)), personal };
-	const found = await client.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS });
+	const asked = client.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS });
+	const found = await withPassProgress(client, session.out, {}, asked);
 	const counted = found.unit === "person" ? "persons" : "records";
 	const weighting =
 		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";

@@ -8,6 +8,7 @@ import type { Bind } from "../common/session.ts";
 import { shortId, table, timeText } from "../common/text.ts";
 import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
 import { schemaProblems } from "../data/offerText.ts";
+import { passesOf, passText } from "../data/passProgress.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
@@ -144,8 +145,11 @@ export function registerJob(program: Command, bind: Bind): void {
 			.command("status <job>")
 			.description("show the participants of the current round and what the job is waiting for"),
 		async ({ client, out }, [id = ""]) => {
-			out.result(await (await client()).call("job.status", { job: id }), (status) =>
-				jobStatusText(status, out),
+			const node = await client();
+			const status = await node.call("job.status", { job: id });
+			const passes = await passesOf(node, { job: status.id });
+			out.result({ ...status, ...(passes.length > 0 && { passes }) }, () =>
+				[jobStatusText(status, out), ...passes.map(passText)].join("\n"),
 			);
 		},
 	);

@@ -12,6 +12,7 @@ import { parseInteger, parsePositive, repeated, sitesPerPersonOption } from "../
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
+import { LONGEST_PASS_MS, withPassProgress } from "../data/passProgress.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import {
@@ -193,7 +194,12 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		schema?.person !== undefined,
 	);
 	if (options.federation !== true) {
-		const answer = await client.call("query.ask", { dataset: options.data, query, ...keys });
+		const asked = client.call(
+			"query.ask",
+			{ dataset: options.data, query, ...keys },
+			{ timeoutMs: LONGEST_PASS_MS },
+		);
+		const answer = await withPassProgress(client, out, {}, asked);
 		out.result(answer, ({ answer: found, charged }) =>
 			[
 				resultText(queryResult(found as unknown as QueryAnswer), out),

@@ -28,6 +28,7 @@ import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
 import { bytesText, figure, peoplesRound, printable, shortPeer } from "../common/text.ts";
+import { withPassProgress } from "../data/passProgress.ts";
 import { revealsExactly, spentText } from "./disclosureText.ts";
 import { finalEvaluationText } from "./roundsText.ts";
 
@@ -65,7 +66,8 @@ export async function watchJob(session: Session, prefix: string, timeoutSeconds?
 			? undefined
 			: setTimeout(() => ended.abort("timeout"), timeoutSeconds * 1000);
 	try {
-		return await follow(client, id, new Progress(session.out), ended.signal, session.out);
+		const followed = follow(client, id, new Progress(session.out), ended.signal, session.out);
+		return await withPassProgress(client, session.out, { job: id }, followed);
 	} catch (error) {
 		if (ended.signal.reason === "interrupted") return exitCodes.interrupted;
 		if (ended.signal.reason === "timeout") {

@@ -1,14 +1,16 @@
 /** Gives each pass over a folder its executor, and tracks its progress. */
+
 import { availableParallelism } from "node:os";
+import type { PassService, PassView } from "../../api/data/passes.ts";
 import type { StreamSettings } from "../sources/location.ts";
-import type { MapExecutor, PassProgress } from "./mapExecutor.ts";
-import { filesOf } from "./shards.ts";
-import type { MapTask, StreamResult } from "./streamTasks.ts";
+import type { MapExecutor } from "./mapExecutor.ts";
+import { filesOf, isSeparable } from "./shards.ts";
+import type { MapTask, RegisteredStream, StreamResult } from "./streamTasks.ts";
 import type { ThreadPool } from "./threadPool.ts";
 
-export class FolderPasses {
+export class FolderPasses implements PassService {
 	readonly #pool: ThreadPool;
-	readonly #running = new Set<PassProgress>();
+	readonly #running = new Set<Omit<PassView, "seconds"> & { readonly startedMs: number }>();
 	#cluster: MapExecutor | undefined;
 
 	constructor(pool: ThreadPool) {
@@ -20,19 +22,28 @@ export class FolderPasses {
 		this.#cluster = executor;
 	}
 
-	/** Lists the running passes, the oldest first. */
-	progress(): PassProgress[] {
-		return [...this.#running].map((pass) => ({ ...pass }));
+	/** Checks the cluster, if a query of this dataset would use one. @throws AlthingError `cluster.*` */
+	async requireReady(set: RegisteredStream): Promise<void> {
+		if (isSeparable(set, { usesSplit: false })) await this.#cluster?.requireReady?.();
+	}
+
+	progress(): PassView[] {
+		return [...this.#running].map(({ startedMs, ...pass }) => ({
+			...pass,
+			seconds: (performance.now() - startedMs) / 1000,
+		}));
 	}
 
 	executor({ parallelFiles = availableParallelism() }: StreamSettings, jobId?: string): MapExecutor {
 		const executor = this.#cluster ?? this.#pool.executor(parallelFiles);
+		const runsOn = this.#cluster === undefined ? "node" : "ray";
 		return {
 			minTasks: executor.minTasks,
 			map: async (tasks, onAnswer, signal) => {
-				const { kind, set } = tasks[0]!;
+				const { set } = tasks[0]!;
 				const path = "path" in set.location ? set.location.path : "";
-				const progress = { kind, path, jobId, ...sizeOf(tasks), filesDone: 0, bytesDone: 0 };
+				const about = { path, job: jobId, runsOn, startedMs: performance.now() } as const;
+				const progress = { ...about, ...sizeOf(tasks), filesDone: 0, bytesDone: 0 };
 				const open = new Set(tasks.keys());
 				const counting = (index: number, result: StreamResult) => {
 					const { files, bytes } = sizeOf(open.delete(index) ? [tasks[index]!] : []);
@@ -51,7 +62,7 @@ export class FolderPasses {
 	}
 }
 
-function sizeOf(tasks: readonly MapTask[]): Pick<PassProgress, "files" | "bytes"> {
+function sizeOf(tasks: readonly MapTask[]): Pick<PassView, "files" | "bytes"> {
 	const files = tasks.flatMap(filesOf);
 	return { files: files.length, bytes: files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) };
 }

@@ -14,16 +14,6 @@ export interface MapExecutor {
 		onAnswer: (index: number, result: StreamResult) => void,
 		signal: AbortSignal,
 	): Promise<void>;
-}
-
-/** The state of a running pass. The sizes are exact, so only the operator may see them. */
-export interface PassProgress {
-	readonly kind: MapTask["kind"];
-	/** The folder. */
-	readonly path: string;
-	readonly jobId: string | undefined;
-	readonly files: number;
-	readonly bytes: number;
-	readonly filesDone: number;
-	readonly bytesDone: number;
+	/** Rejects if no task could run now. It reads no record. */
+	requireReady?(): Promise<void>;
 }

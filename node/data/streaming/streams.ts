@@ -144,8 +144,8 @@ export class DataStreams {
 	}
 
 	/** The exact sums of a query, before noise. @throws AlthingError `data.*`, `query.*` */
-	async sums(set: RegisteredStream, query: QuerySpec): Promise<Float64Array> {
-		return this.#summed({ kind: "sums", set, query }, { usesSplit: false });
+	async sums(set: RegisteredStream, query: QuerySpec, jobId?: string): Promise<Float64Array> {
+		return this.#summed({ kind: "sums", set, query }, { usesSplit: false, jobId });
 	}
 
 	/**
@@ -157,8 +157,8 @@ export class DataStreams {
 	}
 
 	/** The exact sums of an evaluation, before noise. @throws AlthingError `data.*`, `learning.*` */
-	async tally(set: RegisteredStream, question: ParticipantQuery): Promise<Float64Array> {
-		return this.#summed({ kind: "tally", set, question });
+	async tally(set: RegisteredStream, question: ParticipantQuery, jobId?: string): Promise<Float64Array> {
+		return this.#summed({ kind: "tally", set, question }, { jobId });
 	}
 
 	/**
@@ -204,7 +204,7 @@ export class DataStreams {
 	/** Runs a task on the shards of a folder and adds their answers, or on one thread if the records are not separable. */
 	async #summed(
 		whole: SummingTask,
-		{ usesSplit = true, jobId }: { usesSplit?: boolean; jobId?: string } = {},
+		{ usesSplit = true, jobId }: { usesSplit?: boolean; jobId?: string | undefined } = {},
 	): Promise<Float64Array> {
 		if (!isSeparable(whole.set, { usesSplit })) return answer(await this.#once(whole), "sums").sums;
 		const mapper = this.#mapper(whole.set, jobId);

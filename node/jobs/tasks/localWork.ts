@@ -235,13 +235,16 @@ export class LocalWork {
 		const { passes } = plan;
 		const { set: name, description } = spec.data;
 		if (isQueryPasses(passes))
-			return { kind: "sums", sums: await streams.sums(datasets.source(name, description), passes.query) };
+			return {
+				kind: "sums",
+				sums: await streams.sums(datasets.source(name, description), passes.query, jobId),
+			};
 		if (isTallyPasses(passes)) {
 			const source = datasets.source(name, description);
 			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
 			const { shape, by, rowsPerPerson } = passes;
 			const question = { models, shape, by, rowsPerPerson, site: passes.sites.indexOf(this.self) };
-			return { kind: "sums", sums: await streams.tally(source, question) };
+			return { kind: "sums", sums: await streams.tally(source, question, jobId) };
 		}
 		if (isRoundPasses(passes)) {
 			const held = this.#held({ spec });

@@ -5,6 +5,7 @@ import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
+import { passView } from "../../api/data/passes.ts";
 import { withRoundedCounts } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
@@ -126,5 +127,15 @@ export const dataMethods = [
 			await context.services.data.remove(params, context);
 			return {};
 		},
+	}),
+	defineMethod({
+		name: "data.passes",
+		summary: "Show the progress of the running passes over folders",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: z.strictObject({}),
+		result: z.object({ passes: z.array(passView) }),
+		handler: async (context) => ({ passes: context.services.passes.progress() }),
+		// The sizes of files depend on their records.
+		forDataScientists: () => ({ passes: [] }),
 	}),
 ] as const;

@@ -39,6 +39,7 @@ methods_of <- function(call) {
       list = function() call("data.list", list()),
       show = function(name) call("data.show", list(name = name)),
       remove = function(name) call("data.remove", list(name = name)),
+      passes = function() call("data.passes", list()),
       publish = function(name, accept = NULL) call("data.publish", list(name = name, accept = accept)),
       unpublish = function(name) call("data.unpublish", list(name = name)),
       offers = function(name = NULL) call("data.offers", list(name = name))

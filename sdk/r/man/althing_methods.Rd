@@ -137,6 +137,8 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin.
     Errors: \code{data.not_found}.}
+  \item{\code{node$data$passes()}}{Show the progress of the running passes over folders.
+    Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$data$publish(name, accept = NULL)}}{Publish a dataset's name and public schema to the current and future members of the federation.
     \code{name}: text.
     \code{accept}: TRUE or FALSE.

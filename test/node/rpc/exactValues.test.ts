@@ -70,6 +70,7 @@ beforeAll(async () => {
 afterAll(() => one?.stop());
 
 it("sees counts of records rounded", async () => {
+	expect(await scientist.call("data.passes", {})).toEqual({ passes: [] });
 	const [set] = (await scientist.call("data.list", {})).datasets;
 	expect(set).toMatchObject({ rows: 1500, heldOutRows: 290 });
 	const { name } = set as Dataset;

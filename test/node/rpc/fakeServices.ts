@@ -301,6 +301,19 @@ export function fakeServices(): Fakes {
 			amend: async () => ({ ...PREVIEW, requestId: "request-2" }),
 			expel: async () => ({ requestId: "request-4" }),
 		},
+		passes: {
+			progress: () => [
+				{
+					path: "/data/visits",
+					runsOn: "ray",
+					files: 8,
+					filesDone: 2,
+					bytes: 8000,
+					bytesDone: 2000,
+					seconds: 1,
+				},
+			],
+		},
 		data: {
 			add: async (params, context) => {
 				note("data.add", params, context);

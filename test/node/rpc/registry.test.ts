@@ -42,6 +42,7 @@ const expected: Record<string, readonly string[]> = {
 	"data.add": [],
 	"data.list": everybody,
 	"data.show": everybody,
+	"data.passes": everybody,
 	"data.remove": [],
 	"data.publish": ["privacy_officer"],
 	"data.unpublish": ["privacy_officer"],

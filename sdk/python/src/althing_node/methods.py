@@ -438,6 +438,21 @@ class DataRemoveResult(TypedDict):
     pass
 
 
+class DataPassesResultPasses(TypedDict):
+    path: str
+    job: NotRequired[str]
+    runsOn: Literal["node", "ray"]
+    files: int
+    filesDone: int
+    bytes: int
+    bytesDone: int
+    seconds: float
+
+
+class DataPassesResult(TypedDict):
+    passes: List[DataPassesResultPasses]
+
+
 class DataPublishResult(TypedDict):
     name: str
     schema: dict[str, Any]
@@ -2314,6 +2329,13 @@ class DataMethods(Group):
         Errors: data.not_found.
         """
         return self._call("data.remove", {"name": name})
+
+    def passes(self) -> DataPassesResult:
+        """Show the progress of the running passes over folders.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        """
+        return self._call("data.passes", {})
 
     def publish(self, *, name: str, accept: bool | None = None) -> DataPublishResult:
         """Publish a dataset's name and public schema to the current and future members of the federation.

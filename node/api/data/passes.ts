@@ -1,0 +1,23 @@
+/** The progress of passes over folders. Its sizes are exact, and no event, metric or message carries them. */
+import { z } from "zod";
+import { count } from "../common.ts";
+
+export const passView = z.object({
+	/** The folder. */
+	path: z.string(),
+	/** The job that reads it, if known. */
+	job: z.string().optional(),
+	runsOn: z.enum(["node", "ray"]),
+	files: count,
+	filesDone: count,
+	bytes: count,
+	bytesDone: count,
+	/** The time since the pass began. */
+	seconds: z.number(),
+});
+export type PassView = z.infer<typeof passView>;
+
+export interface PassService {
+	/** Lists the running passes, the oldest first. */
+	progress(): PassView[];
+}

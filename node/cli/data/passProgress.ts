@@ -1,0 +1,51 @@
+/** Shows how far the node has read a folder. */
+import type { PassView } from "../../api/data/passes.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { durationText } from "../analyze/progress.ts";
+import type { Output } from "../common/output.ts";
+import { bytesText, printable } from "../common/text.ts";
+
+/** The time limit of a call that waits for a pass. */
+export const LONGEST_PASS_MS = 86_400_000;
+/** Shorter passes are not shown. */
+const INTERVAL_SECONDS = 5;
+
+/** Whose passes are shown: a job's, or else those that belong to no job. */
+interface Subject {
+	readonly job?: string;
+	readonly path?: string;
+}
+
+export function passText({ path, runsOn, files, filesDone, bytes, bytesDone, seconds }: PassView): string {
+	const parts = [`${filesDone} of ${files} files`, `${bytesText(bytesDone)} of ${bytesText(bytes)}`];
+	if (bytesDone > 0) parts.push(`about ${durationText(1000 * seconds * (bytes / bytesDone - 1))} left`);
+	return `Reading ${printable(path)}${runsOn === "ray" ? " on Ray" : ""}: ${parts.join(", ")}`;
+}
+
+/** @returns none if the node cannot tell, as an earlier release cannot */
+export async function passesOf(node: RpcClient, { job, path = "" }: Subject): Promise<PassView[]> {
+	const { passes } = await node.call("data.passes", {}).catch(() => ({ passes: [] }));
+	return passes.filter((pass) => pass.job === job && pass.path.startsWith(path));
+}
+
+/** Prints the progress of long passes on stderr, until `work` settles. */
+export async function withPassProgress<T>(
+	node: RpcClient,
+	out: Pick<Output, "note">,
+	subject: Subject,
+	work: Promise<T>,
+): Promise<T> {
+	let [shown, isOver] = ["", false];
+	const timer = setInterval(async () => {
+		const passes = (await passesOf(node, subject)).filter(({ seconds }) => seconds >= INTERVAL_SECONDS);
+		const state = passes.map(({ filesDone }) => filesDone).join();
+		if (state !== shown && !isOver) for (const pass of passes) out.note(passText(pass));
+		shown = state;
+	}, 1000 * INTERVAL_SECONDS);
+	try {
+		return await work;
+	} finally {
+		isOver = true;
+		clearInterval(timer);
+	}
+}
