@@ -15,6 +15,7 @@ import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { foreseen } from "./admission/foresight.ts";
 import { requireMessageRoom } from "./admission/resourceLimits.ts";
 import { requireEnoughUpgraded } from "./admission/upgrades.ts";
+import { coarseSumNotices, widened } from "./admission/widening.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Protocols } from "./protocols.ts";
@@ -48,12 +49,15 @@ export class JobDrafts {
 		const own = datasets.get(checked.data.set);
 		const spec = withChosenPrivacy(checked, job, own?.description, charter.rules.privacyFloor);
 		const proposed = await evaluatedModels.withDerivation(asProposed(spec));
-		const resolved = resolveSpecification(proposed, own?.description);
-		const who = this.#parts.decisions.expected(resolved, charter);
-		notices.push(...requireEnoughUpgraded(resolved, charter, this.#options.network));
-		const plan = await this.#parts.work.plan(resolved, who, self.peer);
-		requireMessageRoom(plan, this.#options.limits.messageBytes);
+		const asked = resolveSpecification(proposed, own?.description);
+		const who = this.#parts.decisions.expected(asked, charter);
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
+		const first = await this.#parts.work.plan(asked, who, self.peer);
+		const resolved = widened(asked, first, sizes.own) ?? asked;
+		notices.push(...requireEnoughUpgraded(resolved, charter, this.#options.network));
+		const plan = resolved === asked ? first : await this.#parts.work.plan(resolved, who, self.peer);
+		requireMessageRoom(plan, this.#options.limits.messageBytes);
+		notices.push(...coarseSumNotices(plan));
 		notices.push(...(await this.#checkStart(resolved)), ...foreseen(resolved, plan, sizes));
 		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}

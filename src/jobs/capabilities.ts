@@ -20,7 +20,7 @@ export const JOB_CAPABILITIES = {
 		avoid: "set privacy.mechanism and privacy.delta, and leave out model.growth and `declared`",
 	},
 	"large-test-sets": { what: "training.testRecordsPerSite", avoid: "leave out that key" },
-	"wide-sums": { what: "64-bit sums", avoid: "set maximumRecordsPerSite to one billion or less" },
+	"wide-sums": { what: "64-bit sums" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

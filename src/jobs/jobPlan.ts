@@ -21,6 +21,11 @@ export interface JobPlan {
 	readonly messageBytes: number;
 	/** The most test records that one participant may have, or the final evaluation could wrap around its ring. */
 	readonly testRecordRoom?: number | undefined;
+	/**
+	 * Only for jobs that accept `aggregation.sumBits`: `wide` if the sums have 64 bits, and `coarse` if 32 bits cost
+	 * precision.
+	 */
+	readonly sumWidth?: "wide" | "coarse" | undefined;
 	/** How the job reads a dataset that does not fit in memory. */
 	readonly passes: Passes;
 	/**

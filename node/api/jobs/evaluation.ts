@@ -37,7 +37,7 @@ export const federatedEvaluationRequest = question.extend({
 		.boolean()
 		.optional()
 		.describe("Compare organizations. All participants learn each organization's noisy accuracy"),
-	maximumRecordsPerSite: statedRecordCap,
+	maximumRecordsPerSite: statedRecordCap(),
 });
 
 /** An estimate with its 95% interval as [lower, upper]. */

@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
+import { MAX_RECORD_CAP } from "../../../src/jobs/keys/recordCap.ts";
 import { accountUnitSchema, privacyUnitSchema } from "../../../src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
@@ -88,7 +89,7 @@ export const roundView = z.object({
 export const jobPlanRequest = z.strictObject({
 	spec: jsonObject,
 	/** The number of records at the largest organization. */
-	records: z.int().min(1).max(1e9).optional(),
+	records: z.int().min(1).max(MAX_RECORD_CAP).optional(),
 	roundTripMs: z.number().min(0).max(60_000).optional(),
 	megabitsPerSecond: z.number().min(0.01).max(1e6).optional(),
 	...forecastKeys,

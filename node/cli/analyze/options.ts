@@ -104,7 +104,7 @@ function withStudy(command: Command): Command {
 		.option(
 			"--records <n>",
 			"total training records of all organizations (default: implied by the job's batch size)",
-			between(1, 1e9),
+			between(1, 1e12),
 		)
 		.option("--sites <n>", "number of organizations to simulate", between(3, 256), 5)
 		.option(

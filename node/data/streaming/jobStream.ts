@@ -18,6 +18,7 @@ import {
 } from "../../../src/learning/trainer.ts";
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { addExactly } from "../../../src/techniques/training/evaluation/exactEvaluation.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { personBounds } from "../../../src/techniques/training/job/privacyChoice.ts";
 import { INITIAL_LOCAL_STATE, type LocalState } from "../../../src/techniques/training/local/localState.ts";
@@ -222,23 +223,25 @@ export class JobStream {
 		result(): Promise<Evaluation>;
 	}> {
 		const trainer = await this.#training();
-		const { lossBound } = this.#options.plan;
+		const { lossBound, final } = this.#options.plan;
 		const byPerson = this.#byPerson;
 		if (byPerson !== undefined)
-			return { every: [], result: () => byPerson.evaluate(trainer, parameters, lossBound) };
+			return { every: [], result: () => byPerson.evaluate(trainer, parameters, lossBound, final?.isWide) };
 		const evaluate = (block: Rows) => trainer.evaluate(parameters, block, lossBound);
 		const heldOut = this.#heldOut;
 		if (heldOut !== undefined) return { every: [], result: () => evaluate(heldOut) };
 		const kept = this.#roomForHeldOut();
-		let evaluation: Evaluation = { lossSum: 0, correct: 0, examples: 0 };
+		const evaluation = { lossSum: 0, correct: 0, examples: 0 };
 		const take = async (block: Rows) => {
 			kept?.add(block);
+			if (final?.isWide)
+				return await trainer.scoreRows(parameters, block, lossBound, (loss, score) =>
+					addExactly(evaluation, loss, score),
+				);
 			const one = await evaluate(block);
-			evaluation = {
-				lossSum: evaluation.lossSum + one.lossSum,
-				correct: evaluation.correct + one.correct,
-				examples: evaluation.examples + one.examples,
-			};
+			evaluation.lossSum += one.lossSum;
+			evaluation.correct += one.correct;
+			evaluation.examples += one.examples;
 		};
 		return {
 			every: [{ part: "heldOut", rows: BLOCK_ROWS, take }],

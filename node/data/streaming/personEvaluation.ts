@@ -6,6 +6,7 @@ import { personAt, personKey } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
 import { takeRows } from "../../../src/learning/batch.ts";
 import type { EngineTrainer, Evaluation } from "../../../src/learning/trainer.ts";
+import { addExactly } from "../../../src/techniques/training/evaluation/exactEvaluation.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 
 /** The cached rows and the persons' sums each get this fraction of the batch memory. */
@@ -35,8 +36,16 @@ export class PersonEvaluation {
 		this.#fitsCache = registeredSizes(records).heldOutRows * rowBytes <= roomBytes;
 	}
 
-	/** @throws AlthingError `data.*`, `learning.*` */
-	async evaluate(trainer: EngineTrainer, parameters: Float32Array, lossBound: number): Promise<Evaluation> {
+	/**
+	 * @param isExact rounds each person's means, so that billions of them add up exactly
+	 * @throws AlthingError `data.*`, `learning.*`
+	 */
+	async evaluate(
+		trainer: EngineTrainer,
+		parameters: Float32Array,
+		lossBound: number,
+		isExact = false,
+	): Promise<Evaluation> {
 		const total = { lossSum: 0, correct: 0, examples: 0 };
 		for (let shard = 0; shard < this.#shards; shard++) {
 			const sums = new Map<string, { loss: number; score: number; rows: number }>();
@@ -52,10 +61,13 @@ export class PersonEvaluation {
 				});
 			});
 			for (const { loss, score, rows } of sums.values()) {
-				total.lossSum += loss / rows;
-				total.correct += score / rows;
+				if (isExact) addExactly(total, loss / rows, score / rows);
+				else {
+					total.lossSum += loss / rows;
+					total.correct += score / rows;
+					total.examples++;
+				}
 			}
-			total.examples += sums.size;
 		}
 		return total;
 	}

@@ -242,8 +242,8 @@ export class LocalWork {
 		if (isTallyPasses(passes)) {
 			const source = datasets.source(name, description);
 			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
-			const { shape, by, rowsPerPerson } = passes;
-			const question = { models, shape, by, rowsPerPerson, site: passes.sites.indexOf(this.self) };
+			const { shape, by, rowsPerPerson, grain } = passes;
+			const question = { models, shape, by, rowsPerPerson, grain, site: passes.sites.indexOf(this.self) };
 			return { kind: "sums", sums: await streams.tally(source, question, jobId) };
 		}
 		if (isRoundPasses(passes)) {

@@ -3,18 +3,20 @@
  * in plaintext.
  */
 
+import { packRing, unpackedSum } from "../../../crypto/masking/ringPacking.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { SplitDataset } from "../../data/split/partition.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { AppliedSum } from "../../jobs/sumRounds.ts";
 import type { FillWords } from "../../privacy/samplers/randomWords.ts";
-import { protocolRounds } from "../../techniques/training/evaluation/evaluationBudget.ts";
+import { isFinalEvaluation, protocolRounds } from "../../techniques/training/evaluation/evaluationBudget.ts";
+import { finalRing } from "../../techniques/training/evaluation/finalEvaluation.ts";
 import { tableOf } from "../../techniques/trees/job/table.ts";
 import type { ResolvedTreeJob } from "../../techniques/trees/job/treeJob.ts";
 import type { TreeModel } from "../../techniques/trees/model/treeModel.ts";
 import { initialTreeState } from "../../techniques/trees/rounds/schedule.ts";
 import { TreeParticipant } from "../../techniques/trees/rounds/treeParticipant.ts";
-import { planTrees } from "../../techniques/trees/rounds/treePlan.ts";
+import { planTrees, ringOf } from "../../techniques/trees/rounds/treePlan.ts";
 import { applySum, Contributor } from "../../techniques/trees/rounds/treeRound.ts";
 import { decodeTreeState, encodeTreeState, modelIn } from "../../techniques/trees/state/treeState.ts";
 
@@ -39,11 +41,13 @@ export function trainTrees(
 	let applied: AppliedSum = { state: encodeTreeState(initialTreeState(table, beacon)), metrics: {} };
 	for (let round = 0; round < protocolRounds(spec.training); round++) {
 		const state = decodeTreeState(applied.state);
-		const sum = new Uint32Array(plan.evaluation.length + plan.step.length);
-		for (const member of members) {
-			const { vector } = contributor.contribute(round, member.sums(round, state), words);
-			for (let i = 0; i < vector.length; i++) sum[i]! += vector[i]!;
-		}
+		const { length, modulusBits } = isFinalEvaluation(spec.training, round)
+			? finalRing(plan.final!)
+			: ringOf(plan);
+		const packed = members.map((member) =>
+			packRing(contributor.contribute(round, member.sums(round, state), words).vector, modulusBits),
+		);
+		const sum = unpackedSum({ packed }, modulusBits, length);
 		applied = applySum(table, plan, state, { round, sum, survivors: sites.length });
 	}
 	return { ...applied, model: modelIn(applied.state, spec) };

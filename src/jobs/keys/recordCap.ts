@@ -10,15 +10,22 @@ import type { Participation } from "../participation.ts";
 /** The size assumed for participants when a job is planned without any, as in `althing job plan`. */
 const ASSUMED_SIZE = 1_000_000;
 
+/** The largest cap of a query, an evaluation or a tree job. */
+export const MAX_RECORD_CAP = 2e10;
+/** The largest cap of MPC, and of any job in a build without `wide-sums`. */
+export const MAX_NARROW_CAP = 1e9;
+
 /** The key `maximumRecordsPerSite`, where the default follows from the participants. */
-export const statedRecordCap = z
-	.int()
-	.min(1)
-	.max(1e9)
-	.optional()
-	.describe(
-		"public limit on the records of one organization, which refuses if its public size is larger. By default, the largest public size among the participants",
-	);
+export function statedRecordCap(largest = MAX_RECORD_CAP) {
+	return z
+		.int()
+		.min(1)
+		.max(largest)
+		.optional()
+		.describe(
+			"public limit on the records of one organization, which refuses if its public size is larger. By default, the largest public size among the participants",
+		);
+}
 
 /** The cap that a plan is sized for. */
 export function recordCap(

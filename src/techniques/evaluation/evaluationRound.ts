@@ -12,7 +12,7 @@ import type { Specification } from "../../jobs/specification.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
-import { fromRing } from "../../privacy/fixedPoint.ts";
+import { signedSums } from "../../privacy/signedSums.ts";
 import { inUnits } from "../queries/localVector.ts";
 import type { QueryPlan } from "../queries/plan.ts";
 import { withNoiseShare } from "../queries/queryRound.ts";
@@ -32,7 +32,7 @@ export const evaluationWorkerTasks: SumTasks = {
 	},
 	// The state is the sum itself: intervals take logarithms, whose last bits differ between processors.
 	async apply({ plan }: Job, { sum, survivors }) {
-		const sums = Array.from(fromRing(sum, plan.encoding.modulusBits));
+		const sums = Array.from(signedSums(sum, plan.encoding.modulusBits));
 		return { result: { state: encodeCanonical({ sums, survivors }), metrics: {} } };
 	},
 };

@@ -77,6 +77,8 @@ export interface ParticipantQuery extends EvaluationRequest {
 	readonly site: number;
 	/** If the unit of privacy is the person, the maximum number of rows in a person's mean. */
 	readonly rowsPerPerson?: number | undefined;
+	/** Terms are rounded down to multiples of this many steps; 1 by default, which is exact up to 2^31 records. */
+	readonly grain?: number;
 }
 
 /**
@@ -84,7 +86,7 @@ export interface ParticipantQuery extends EvaluationRequest {
  * @throws AlthingError `data.*`, `learning.*`; never because of a prediction
  */
 export async function exactTally(records: HeldOutRecords, question: ParticipantQuery): Promise<Float64Array> {
-	const tally = new Tally(question.shape, VALUE_STEPS);
+	const tally = new Tally(question.shape, VALUE_STEPS / (question.grain ?? 1));
 	for await (const block of predicted(records, question)) tally.add({ ...block, site: question.site });
 	return tally.sums.map((sum) => sum * VALUE_STEPS);
 }

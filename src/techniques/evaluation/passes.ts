@@ -10,6 +10,8 @@ export interface TallyPasses extends Evaluated {
 	readonly by: Dimension | undefined;
 	/** Present if the unit of privacy is the person. */
 	readonly rowsPerPerson?: number | undefined;
+	/** Terms are rounded down to multiples of this many steps (queries/grain.ts). */
+	readonly grain: number;
 }
 
 export function tallyPasses(tally: Omit<TallyPasses, "kind">): TallyPasses {

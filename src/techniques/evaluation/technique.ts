@@ -10,6 +10,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { describedColumns } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
@@ -22,15 +23,18 @@ import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { MAX_ROWS_PER_PERSON } from "../../jobs/keys/personLimits.ts";
 import { type PersonBounds, personBoundsOf, unitContradiction } from "../../jobs/keys/privacyUnit.ts";
 import { aboveStatedCap, statedRecordCap } from "../../jobs/keys/recordCap.ts";
+import { needsWideSums } from "../../jobs/keys/sumBits.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import type { ModelName } from "../../jobs/traits.ts";
 import { PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
+import { grainFor } from "../queries/grain.ts";
 import { ONE_RECORD, planSums, type QueryPlan } from "../queries/plan.ts";
 import { queryJobSchema } from "../queries/queryJob.ts";
 import { oneSumPlan, oneSumPromise, unlessContradicted } from "../queries/technique.ts";
+import { HELD_OUT_FRACTION } from "../training/local/localData.ts";
 import { evaluationWorkerTasks, metricsIn, NOT_EVALUATED } from "./evaluationRound.ts";
 import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
 import { tallyPasses } from "./passes.ts";
@@ -69,7 +73,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true }).extend({
 				"Peer IDs of the members whose individual accuracy and record count are revealed, with noise, to every participant.",
 			),
 		privacy: evaluationPrivacySchema,
-		maximumRecordsPerSite: statedRecordCap,
+		maximumRecordsPerSite: statedRecordCap(),
 	}),
 });
 
@@ -91,6 +95,8 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		);
 	},
 	hash: (spec) => hashFields("althing/evaluation-job/1", encodeCanonical(spec as never)),
+	capabilities: ({ evaluation, aggregation }) =>
+		capabilitiesWhere({ "wide-sums": needsWideSums(aggregation, evaluation.maximumRecordsPerSite) }),
 	traits: (spec) => ({
 		...PLAIN_ROUNDS,
 		isQuery: true,
@@ -121,12 +127,20 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		// The mean of a person's rows is no longer than one row's vector, but it reaches more sums.
 		const fractional = bounds ? Math.min(length, bounds.rowsPerPerson * sumsTouched) : sumsTouched;
 		const person = bounds && { ...ONE_RECORD, sites: bounds.sitesPerPerson };
-		return planSums(spec.evaluation, { length, touched: squaredSensitivity, fractional, person }, who);
+		return planSums(
+			spec.evaluation,
+			{ length, touched: squaredSensitivity, fractional, person },
+			who,
+			spec.aggregation,
+		);
 	},
 	jobPlan: (spec, who, plan): SumPlan => {
 		const { by, sites, privacy } = spec.evaluation;
 		const shape = tallyShape(spec);
 		const person = boundsOf(spec);
+		// A stated cap is compared with the test set's share of a capacity, but only the whole capacity bounds its records.
+		const isStated = spec.evaluation.maximumRecordsPerSite !== undefined;
+		const grain = grainFor(isStated ? (plan.recordCap + 1) / HELD_OUT_FRACTION : plan.recordCap);
 		const asked = {
 			hash: evaluations.hash(spec),
 			kind: "evaluation",
@@ -140,7 +154,14 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 				const metrics = metricsIn(state, plan, shape, { groups: groupNames(by), sites });
 				return metrics && person ? { ...metrics, person } : metrics;
 			},
-			passes: tallyPasses({ models: modelsOf(spec), shape, by, sites, rowsPerPerson: person?.rowsPerPerson }),
+			passes: tallyPasses({
+				models: modelsOf(spec),
+				shape,
+				by,
+				sites,
+				rowsPerPerson: person?.rowsPerPerson,
+				grain,
+			}),
 		};
 	},
 	unfit: (spec, own) => schemaMismatch(spec, own) ?? unfitRecords(spec, own),

@@ -4,9 +4,10 @@ import type { Bounds } from "../../data/features/featureColumns.ts";
 import type { ContributionBounds } from "../../jobs/keys/contributionBounds.ts";
 import type { AnswerWarning } from "../../jobs/results/answerWarnings.ts";
 import { countEstimate, type Estimate, gaussianLaw, linearEstimate, type NoiseLaw } from "./estimate.ts";
+import { grainOf } from "./grain.ts";
 import { sumScale, VALUE_ROUNDING } from "./localVector.ts";
 import { type MomentAnswer, meanAnswer, varianceAnswer } from "./moments.ts";
-import type { QueryPlan } from "./plan.ts";
+import { type QueryPlan, withPlannedCap } from "./plan.ts";
 import { type QuantilesAnswer, quantilesAnswer } from "./quantiles.ts";
 import { type RowCountsAnswer, rowCountsAnswer } from "./rowCounts.ts";
 import type { QuerySpec } from "./spec.ts";
@@ -18,7 +19,6 @@ import {
 	type TopKAnswer,
 	topKAnswer,
 } from "./tables.ts";
-import { grainOf } from "./wideSums.ts";
 
 export interface Caveats {
 	/** The bounds that the column's values were clamped to. */
@@ -63,7 +63,7 @@ export function releaseQuery(
 	const units = plan.unitsPerRecord;
 	const law = gaussianLaw((plan.sigmaLocal * Math.sqrt(survivors)) / units, survivors / (2 * units));
 	return answerFrom(
-		spec,
+		withPlannedCap(spec, plan),
 		law,
 		Float64Array.from(sum, (value) => value / units),
 		survivors * plan.recordCap,

@@ -1,5 +1,6 @@
 /** Local queries: one organization answers on its own records and adds all the noise itself (central DP). */
 import { AlthingError } from "../../../crypto/error.ts";
+import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { aboveStatedCap, recordCap } from "../../jobs/keys/recordCap.ts";
 import { type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
 import { latticeSlack } from "../../privacy/integerNoise.ts";
@@ -9,12 +10,10 @@ import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { answerFrom, type QueryAnswer, releaseQuery } from "./answer.ts";
 import { laplaceLaw } from "./estimate.ts";
+import { MAX_SUMMED_ROWS } from "./grain.ts";
 import { type Queried, queryLocalVector } from "./localVector.ts";
-import { layoutOf, ONE_RECORD, planQuery } from "./plan.ts";
+import { layoutOf, ONE_RECORD, planQuery, requireSummable } from "./plan.ts";
 import type { QuerySpec } from "./spec.ts";
-
-/** A Laplace plan gives half of the 32-bit range to the records and half to the noise. */
-const RECORDS_RANGE = 2 ** 30;
 
 /**
  * A query with room for every record of a dataset: its cap is the dataset's public size.
@@ -25,11 +24,11 @@ export function withRoomFor(spec: QuerySpec, publicSize: number, minStatedCap = 
 	const { maximumRecordsPerSite: stated = publicSize } = spec;
 	const key = "maximumRecordsPerSite (--maximum-records)";
 	const refusal = stated < minStatedCap ? aboveStatedCap(key, stated, publicSize) : undefined;
-	if (refusal === undefined && publicSize <= RECORDS_RANGE)
+	if (refusal === undefined && publicSize <= MAX_SUMMED_ROWS)
 		return { ...spec, maximumRecordsPerSite: Math.max(1, publicSize) };
 	const reason =
 		refusal?.reason ??
-		`the dataset has a public size of ${publicSize} records, but queries support at most ${RECORDS_RANGE}`;
+		`the dataset has a public size of ${publicSize} records, but queries support at most ${MAX_SUMMED_ROWS}`;
 	throw new AlthingError("policy.many_records", `The query is refused: ${reason}. Nothing was charged.`, {
 		publicSize,
 	});
@@ -73,13 +72,14 @@ export function planLocally(spec: QuerySpec): LocalPlan {
 }
 
 function gaussianPlan(spec: QuerySpec): LocalPlan {
-	const plan = planQuery(spec, ALONE);
+	// Nothing is sent, so the wider range costs nothing.
+	const plan = planQuery(spec, ALONE, { sumBits: WIDE_BITS });
 	return {
 		mechanism: "discrete Gaussian",
 		event: plan.event,
 		totalVariationDistance: latticeSlack({ length: plan.length }),
 		answer: (records, words = new RandomWords()) => {
-			const sum = Float64Array.from(queryLocalVector(records, spec, plan));
+			const sum = queryLocalVector(records, spec, plan);
 			const noised = runMechanism(
 				{ name: "query", sensitivity: plan.encoding.sensitivity, norm: "l2", parameter: plan.sigmaLocal },
 				() => sum,
@@ -91,18 +91,13 @@ function gaussianPlan(spec: QuerySpec): LocalPlan {
 }
 
 function laplacePlan(spec: QuerySpec, epsilon: number): LocalPlan {
-	const { length, touched, person: { l1, lInfinity, sites } = ONE_RECORD } = layoutOf(spec);
+	const layout = layoutOf(spec);
+	const { length, touched, person: { l1, lInfinity, sites } = ONE_RECORD } = layout;
 	const counts = spec.kind !== "sum" && spec.kind !== "mean" && spec.kind !== "variance";
 	const cap = recordCap(spec.maximumRecordsPerSite, {});
-	if (cap * lInfinity > RECORDS_RANGE) {
-		throw new AlthingError(
-			"privacy.no_headroom",
-			`A public size of ${cap} with ${lInfinity} rows each exceeds the ${RECORDS_RANGE} rows that a query can sum. Lower the bounds on a person's contribution.`,
-			{ maximumRecordsPerSite: cap },
-		);
-	}
-	const room = Math.min(RECORDS_RANGE / (cap * lInfinity), Math.max(1, VALUE_UNITS / (l1 * sites)));
-	const units = counts ? 1 : 2 ** Math.floor(Math.log2(room));
+	requireSummable(cap, layout);
+	// A sum is at most 2^50 units, so a double holds it exactly with its noise.
+	const units = counts ? 1 : 2 ** Math.floor(Math.log2(Math.max(1, VALUE_UNITS / (l1 * sites))));
 	// A shift that is spread over several cells is dominated by the same shift in one cell, because shifts of a
 	// log-concave distribution add up exactly under group privacy.
 	const sensitivity = units * l1 * sites;

@@ -5,7 +5,7 @@
  * A value v is clamped to its bounds, whose largest magnitude is M, and becomes the integer k = round(F v /
  * M), with |k| <= F = 2^22. Sums of these integers are exact in doubles for up to 2^31 records, so no record
  * changes how the others are rounded. Floating-point sums lack this property (Casacuberta et al. 2022). Larger
- * sums stay exact because k is then a multiple of a grain (wideSums.ts).
+ * sums stay exact because k is then a multiple of a grain (grain.ts).
  *
  * The participant's sum a is then rounded to U units per record: floor((a + c/2) / c), where c = F / U is an
  * integer. For |k| <= F, |floor((a + k)/c) - floor(a/c)| <= ceil(|k| / c) <= U, so rounding adds nothing to
@@ -16,13 +16,13 @@
  * of at most r F moves the rounded sum by at most r U in the same way, and the cap counts persons.
  */
 import { contributedRows, matchingRows } from "../../data/persons/contributions.ts";
-import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
+import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { type CappedQuery, grainOf } from "./grain.ts";
 import { nodeAbove } from "./quantileTree.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "./records.ts";
 import { ROW_COUNT_LEVELS, rowCountCell } from "./rowCounts.ts";
 import { cellCount, type Dimension, type QueryOf, type QuerySpec } from "./spec.ts";
-import { grainOf } from "./wideSums.ts";
 
 /**
  * F, the number of fixed-point steps in a record's value. It is a power of two and a multiple of every plan's
@@ -43,7 +43,7 @@ export type Queried = QueryRecords | { readonly sums: Float64Array };
 export interface LocalVectorPlan {
 	readonly length: number;
 	readonly unitsPerRecord: number;
-	/** The bound on a participant's absolute coordinates, in integer units, is below 2^52. */
+	/** The bound on a participant's absolute coordinates, in integer units, is below 2^53. */
 	readonly encoding: { readonly coordinateBound: number };
 }
 
@@ -51,31 +51,22 @@ export interface LocalVectorPlan {
  * @returns `plan.length` integers, which must not leave the node without its noise share
  * @throws AlthingError `query.unknown_column`, `query.not_numeric`, `query.not_categorical`
  */
-export function queryLocalVector(
-	records: Queried,
-	spec: QuerySpec,
-	plan: LocalVectorPlan,
-): Int32Array | Float64Array {
+export function queryLocalVector(records: Queried, spec: QuerySpec, plan: LocalVectorPlan): Float64Array {
 	return inUnits(exactSums(records, spec, plan.length), plan);
 }
 
 /** Rounds sums from steps to the plan's units and clamps them to its bound. */
-export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Int32Array | Float64Array {
+export function inUnits(sums: Float64Array, plan: LocalVectorPlan): Float64Array {
 	const bound = plan.encoding.coordinateBound;
 	const coarse = VALUE_STEPS / plan.unitsPerRecord;
-	if (bound >= 2 ** 31) return sums.map((sum) => clamp(Math.round(sum / coarse), [-bound, bound]));
-	return Int32Array.from(sums, (sum) =>
-		Math.max(-bound, Math.min(bound, Math.floor((sum + coarse / 2) / coarse))),
-	);
+	// Math.round is floor(x + 1/2) without an inexact addition. Adding 0 turns -0 into 0.
+	return sums.map((sum) => clamp(Math.round(sum / coarse), [-bound, bound]) + 0);
 }
 
 /** A query without the keys that do not affect its vector. */
 type Question = Distributed<QuerySpec>;
 type Distributed<Spec> = Spec extends QuerySpec
-	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k" | "fractions"> & {
-			readonly maximumRecordsPerSite?: number | undefined;
-			readonly privacy?: ContributionChoice | undefined;
-		}
+	? Omit<Spec, "privacy" | "maximumRecordsPerSite" | "k" | "fractions"> & CappedQuery
 	: never;
 
 /**
@@ -119,14 +110,15 @@ export function exactSums(
  */
 function totalOf(
 	records: QueryRecords,
-	spec: Pick<QueryOf<"sum">, "column" | "bounds" | "maximumRecordsPerSite">,
+	spec: Pick<QueryOf<"sum">, "column" | "bounds"> & CappedQuery,
 	maxRows: number,
 ): (rows: readonly number[]) => number {
 	const value = numberOf(records, spec.column);
 	const largest = sumScale(spec);
+	const grain = grainOf(spec);
 	return (rows) =>
 		steps(
-			grainOf(spec),
+			grain,
 			rows.reduce((total, row) => total + clamp(value(row), spec.bounds) / largest, 0),
 			maxRows,
 		);
@@ -155,6 +147,7 @@ function contributionOf(
 	spec: Exclude<Question, { kind: "rowsPerPerson" }>,
 	sums: Float64Array,
 ): (row: number) => void {
+	const grain = grainOf(spec);
 	switch (spec.kind) {
 		case "count":
 		case "persons":
@@ -165,7 +158,7 @@ function contributionOf(
 			const value = numberOf(records, spec.column);
 			const largest = sumScale(spec);
 			return (row) => {
-				sums[0]! += steps(grainOf(spec), clamp(value(row), spec.bounds) / largest);
+				sums[0]! += steps(grain, clamp(value(row), spec.bounds) / largest);
 			};
 		}
 		case "mean":
@@ -175,8 +168,8 @@ function contributionOf(
 			return (row) => {
 				const deviation = (clamp(value(row), spec.bounds) - centre) / halfWidth;
 				sums[0]! += VALUE_STEPS;
-				sums[1]! += steps(grainOf(spec), deviation);
-				if (spec.kind === "variance") sums[2]! += steps(grainOf(spec), deviation * deviation);
+				sums[1]! += steps(grain, deviation);
+				if (spec.kind === "variance") sums[2]! += steps(grain, deviation * deviation);
 			};
 		}
 		case "histogram":

@@ -17,6 +17,7 @@ import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { type CountNorms, countNorms } from "../../data/persons/contributions.ts";
 import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
+import { NARROW_BITS, type SumBitsChoice } from "../../jobs/keys/sumBits.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
@@ -24,10 +25,10 @@ import type { EncodingPlan } from "../../privacy/fixedPoint.ts";
 import { type NoiseSharePlan, planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
 import { MAX_SIGMA } from "../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta, DELTA_RESERVE, MAX_SAMPLER_DISTANCE } from "../../privacy/slack.ts";
+import { MAX_SUMMED_ROWS } from "./grain.ts";
 import { treeLength } from "./quantileTree.ts";
 import { ROW_COUNT_LEVELS } from "./rowCounts.ts";
 import { cellCount, type QuerySpec } from "./spec.ts";
-import { isWide, MAX_WIDE_ROWS } from "./wideSums.ts";
 
 export interface QueryPlan {
 	/** The length of the summed vector. */
@@ -43,6 +44,8 @@ export interface QueryPlan {
 	readonly noiseMultiplier: number;
 	/** The privacy cost of the released sum for any one record or person. */
 	readonly event: PrivacyEvent;
+	/** Present if the ring has room for at most a quarter of the wanted units. */
+	readonly isCoarse?: true;
 }
 
 /**
@@ -59,7 +62,8 @@ const MAX_UNITS = 2 ** 20;
  * Multipliers are rounded up to a multiple of the inverse of this, because plans must agree to the last bit.
  */
 const MULTIPLIER_STEPS = 2 ** 20;
-const MODULUS_BITS = 32;
+/** A 64-bit total is decoded to a double, which must hold it exactly. */
+const WIDE_RANGE = 2 ** 53;
 /** Headroom above the worst-case sum, in standard deviations of the noise, as in fixedPoint.ts. */
 const NOISE_TAIL = 12;
 
@@ -70,8 +74,13 @@ const NOISE_TAIL = 12;
  *   `query.delta_too_small` if epsilon is so large or delta so small that the sampler's distance from the
  *   exact distribution matters, `privacy.no_honest_noise`, `privacy.unreachable_target`
  */
-export function planQuery(spec: QuerySpec, who: Participation): QueryPlan {
-	return planSums(spec, layoutOf(spec), who);
+export function planQuery(spec: QuerySpec, who: Participation, choice?: SumBitsChoice): QueryPlan {
+	return planSums(spec, layoutOf(spec), who, choice);
+}
+
+/** Returns a query with its plan's cap, on which the rounding of its values depends (grain.ts). */
+export function withPlannedCap<Spec extends QuerySpec>(spec: Spec, plan: QueryPlan): Spec {
+	return { ...spec, maximumRecordsPerSite: plan.recordCap };
 }
 
 type Asked = Pick<QuerySpec, "privacy" | "maximumRecordsPerSite">;
@@ -99,21 +108,58 @@ interface Reach extends CountNorms {
 export const ONE_RECORD: Reach = { l1: 1, l2Squared: 1, lInfinity: 1, sites: 1 };
 
 /** As {@link planQuery}, for any sums over records. */
-export function planSums(spec: Asked, layout: SumLayout, who: Participation): QueryPlan {
-	const { length, touched, fractional = 0, person } = layout;
-	const { l2Squared, lInfinity, sites } = person ?? ONE_RECORD;
+export function planSums(
+	spec: Asked,
+	layout: SumLayout,
+	who: Participation,
+	{ sumBits }: SumBitsChoice = {},
+): QueryPlan {
 	const noiseMultiplier = multiplierOf(spec);
 	const cap = recordCap(spec.maximumRecordsPerSite, who);
+	requireSummable(cap, layout);
+	for (const modulusBits of sumBits === undefined ? [NARROW_BITS, WIDE_BITS] : [sumBits]) {
+		const plan = finestPlan(layout, who, { noiseMultiplier, cap, modulusBits });
+		if (plan === undefined) continue;
+		requireNegligibleSlack(spec, plan, who);
+		return plan;
+	}
+	const counted = layout.person === undefined ? "records" : "persons";
+	const bounds =
+		layout.person === undefined ? "" : " Lower bounds on a person's contribution also need less room.";
+	throw new AlthingError(
+		"privacy.no_headroom",
+		`The sum over ${who.participants} organizations of up to ${cap} ${counted} each, with noise ${noiseMultiplier.toPrecision(3)} times the sensitivity, does not fit ${WIDE_BITS}-bit sums and the noise sampler's range. Use an epsilon closer to 1, or a lower maximumRecordsPerSite or capacity.${bounds}`,
+		{ ...who, maximumRecordsPerSite: cap },
+	);
+}
+
+/** @throws AlthingError `privacy.no_headroom` if an organization's sums could not be exact */
+export function requireSummable(cap: number, { person }: SumLayout): void {
+	const rows = cap * (person ?? ONE_RECORD).lInfinity;
+	if (rows <= MAX_SUMMED_ROWS) return;
+	throw new AlthingError(
+		"privacy.no_headroom",
+		`A public size of ${cap} allows ${rows} rows, but an organization can sum at most ${MAX_SUMMED_ROWS}. ${person === undefined ? "Register a smaller dataset or capacity" : "Lower the bounds on a person's contribution"}.`,
+		{ maximumRecordsPerSite: cap },
+	);
+}
+
+/** Returns the plan with the most units, up to the wanted ones, that fits a ring. */
+function finestPlan(
+	layout: SumLayout,
+	who: Participation,
+	{ noiseMultiplier, cap, modulusBits }: Record<"noiseMultiplier" | "cap" | "modulusBits", number>,
+): QueryPlan | undefined {
+	const { length, touched, fractional = 0, person } = layout;
+	const { l2Squared, lInfinity, sites } = person ?? ONE_RECORD;
 	const shares = {
 		noiseMultiplier,
 		minimumSurvivors: who.minimumSurvivors,
 		knownShares: knownShares(who),
 		maximumContributors: who.participants,
 	};
-	const wide = isWide(spec);
-	const modulusBits = wide ? WIDE_BITS : MODULUS_BITS;
-	// A wide total is decoded to a double, which must hold it exactly.
-	const range = wide ? 2 ** 52 / (who.cohorts ?? 1) : 2 ** (MODULUS_BITS - 1);
+	const isWide = modulusBits === WIDE_BITS;
+	const range = isWide ? WIDE_RANGE : 2 ** (modulusBits - 1);
 	const norm = Math.sqrt(touched * l2Squared);
 	const wanted = Math.max(wantedUnits(noiseMultiplier * sites * norm, who), fractionUnits(layout));
 	for (let units = wanted; units >= 1; units /= 2) {
@@ -123,10 +169,9 @@ export function planSums(spec: Asked, layout: SumLayout, who: Participation): Qu
 		const sigmaOfAll = noise === undefined ? 0 : noise.sigmaLocal * Math.sqrt(who.participants);
 		const room = range - 1 - who.participants * coordinateBound;
 		if (noise === undefined || room < NOISE_TAIL * sigmaOfAll) continue;
-		if (wide && cap * lInfinity > MAX_WIDE_ROWS) break;
-		if ((wide || person !== undefined) && noise.sigmaLocal > MAX_SIGMA) continue;
+		if ((isWide || person !== undefined) && noise.sigmaLocal > MAX_SIGMA) continue;
 		const deviations = room / sigmaOfAll;
-		const plan: QueryPlan = {
+		return {
 			length,
 			encoding: {
 				length,
@@ -141,18 +186,10 @@ export function planSums(spec: Asked, layout: SumLayout, who: Participation): Qu
 			sigmaLocal: noise.sigmaLocal,
 			noiseMultiplier,
 			event: gaussian(noiseMultiplier),
+			...(4 * units <= wanted && 2 * noise.sigmaLocal <= MAX_SIGMA && { isCoarse: true }),
 		};
-		requireNegligibleSlack(spec, plan, who);
-		return plan;
 	}
-	const counted = person === undefined ? "records" : "persons";
-	const lowerBounds =
-		lInfinity * sites > 1 ? " Lower bounds on a person's contribution also need less room." : "";
-	throw new AlthingError(
-		"privacy.no_headroom",
-		`The sum over ${who.participants} organizations of up to ${cap} ${counted} each, with noise ${noiseMultiplier.toPrecision(3)} times the sensitivity, does not fit integers modulo 2^${modulusBits} with enough resolution. ${spec.maximumRecordsPerSite === undefined ? "Use a smaller epsilon, whose noise needs less resolution, or register a smaller dataset or capacity" : "Lower maximumRecordsPerSite or leave it out"}.${lowerBounds}${wide ? "" : " A federated query gets 64-bit sums if maximumRecordsPerSite (--maximum-records) is above one billion."}`,
-		{ ...who, maximumRecordsPerSite: cap },
-	);
+	return undefined;
 }
 
 /**

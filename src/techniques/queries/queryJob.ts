@@ -9,6 +9,7 @@ import {
 	phaseTimeoutMs,
 } from "../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../jobs/keys/describedRecords.ts";
+import { sumBits } from "../../jobs/keys/sumBits.ts";
 import { federatedQuerySchema } from "./spec.ts";
 
 export const queryJobSchema = z.strictObject({
@@ -17,7 +18,7 @@ export const queryJobSchema = z.strictObject({
 	description: jobDescription,
 	data: describedData,
 	query: federatedQuerySchema,
-	aggregation: z.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs }).prefault({}),
+	aggregation: z.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs, sumBits }).prefault({}),
 });
 
 export type QueryJob = z.infer<typeof queryJobSchema>;

@@ -4,10 +4,9 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { fromWide, toWide, WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
-import { fromRing, toRing } from "../../privacy/fixedPoint.ts";
 import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
 import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
+import { residuesOf, signedSums } from "../../privacy/signedSums.ts";
 import { type QueryAnswer, releaseQuery } from "./answer.ts";
 import { withTruncationWarning } from "./caveats.ts";
 import { type Queried, queryLocalVector } from "./localVector.ts";
@@ -43,12 +42,11 @@ export function withNoiseShare(
 	exact: Int32Array | Float64Array,
 	plan: QueryPlan,
 ): { readonly vector: Uint32Array; readonly samplerDistance: number } {
-	const { modulusBits } = plan.encoding;
 	const values = Float64Array.from(exact);
 	const sampler = tableGaussian(plan.sigmaLocal);
 	addGaussian(values, { name: "query", isShare: true, sensitivity: plan.encoding.sensitivity, sampler });
 	return {
-		vector: modulusBits === WIDE_BITS ? toWide(values) : toRing(Int32Array.from(values), modulusBits),
+		vector: residuesOf(values, plan.encoding.modulusBits),
 		samplerDistance: sampler.totalVariationDistance,
 	};
 }
@@ -60,8 +58,7 @@ export function answerState(
 	sum: Uint32Array,
 	survivors: number,
 ): Uint8Array {
-	const { modulusBits } = plan.encoding;
-	const totals = modulusBits === WIDE_BITS ? fromWide(sum) : fromRing(sum, modulusBits);
+	const totals = signedSums(sum, plan.encoding.modulusBits);
 	const answer = releaseQuery(spec, plan, totals, survivors);
 	return encodeCanonical({ answer: JSON.stringify(answer), hasAllRecords: true });
 }

@@ -8,7 +8,6 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { contributionContradiction, contributionKeys } from "../../jobs/keys/contributionBounds.ts";
 import { statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import { explainIssues, issueText } from "../../yaml/issues.ts";
-import { MAX_WIDE_CAP } from "./wideSums.ts";
 
 export const columnName = z
 	.string()
@@ -140,7 +139,7 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 	const common = {
 		where: whereSchema,
 		privacy,
-		maximumRecordsPerSite: z.int().min(1).max(MAX_WIDE_CAP).optional().describe(statedRecordCap.description!),
+		maximumRecordsPerSite: statedRecordCap(),
 	};
 	return z.discriminatedUnion("kind", [
 		z.strictObject({ kind: z.literal("count").describe("The number of matching records."), ...common }),

@@ -6,7 +6,9 @@
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
@@ -19,6 +21,7 @@ import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/c
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
 import { aboveStatedCap, publicSizeOf } from "../../jobs/keys/recordCap.ts";
+import { needsWideSums } from "../../jobs/keys/sumBits.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
@@ -30,12 +33,11 @@ import { requireAnswerable } from "./answerable.ts";
 import { withCaveats } from "./caveats.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { queryPasses } from "./passes.ts";
-import { planQuery, type QueryPlan } from "./plan.ts";
+import { planQuery, type QueryPlan, withPlannedCap } from "./plan.ts";
 import { presentQuery } from "./presentation.ts";
 import { type QueryJob, queryJobSchema, type ResolvedQueryJob } from "./queryJob.ts";
 import { answerIn, UNANSWERED } from "./queryRound.ts";
 import { queryContradiction } from "./spec.ts";
-import { isWide } from "./wideSums.ts";
 
 function queryJobHash(spec: ResolvedQueryJob): Uint8Array {
 	return hashFields("althing/query-job/1", encodeCanonical(spec as never));
@@ -65,7 +67,8 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 		return resolved;
 	},
 	hash: queryJobHash,
-	capabilities: ({ query }) => (isWide(query) ? ["wide-sums"] : []),
+	capabilities: ({ query, aggregation }) =>
+		capabilitiesWhere({ "wide-sums": needsWideSums(aggregation, query.maximumRecordsPerSite) }),
 	traits: ({ query }) => ({
 		...PLAIN_ROUNDS,
 		isQuery: true,
@@ -85,7 +88,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 		);
 	},
 	present: presentQuery,
-	plan: ({ query }, who) => planQuery(query, who),
+	plan: ({ query, aggregation }, who) => planQuery(query, who, aggregation),
 	jobPlan: queryJobPlan,
 	unfit: (spec, own) =>
 		schemaMismatch(spec, own) ??
@@ -106,7 +109,7 @@ function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPla
 			const answer = answerIn(state, spec.query);
 			return answer && withCaveats(answer, spec.query, spec.data.description);
 		},
-		passes: queryPasses(spec.query),
+		passes: queryPasses(withPlannedCap(spec.query, plan)),
 	};
 }
 
@@ -147,6 +150,7 @@ export function oneSumPlan(
 		rounds: 1,
 		length,
 		modulusBits,
+		sumWidth: modulusBits === WIDE_BITS ? "wide" : plan.isCoarse && "coarse",
 		wrapProbability,
 		hash: hashFields(
 			"althing/query-plan/1",

@@ -17,8 +17,13 @@ import { guaranteeOf } from "../../jobs/traits.ts";
 import { parameterCount } from "../../learning/model.ts";
 import type { ChargeView } from "../../privacy/budget/charges.ts";
 import { trainingDisclosure } from "./disclosure.ts";
-import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
-import { FINAL_RING, finalMechanism, testRecordRoom } from "./evaluation/finalEvaluation.ts";
+import {
+	isFinalEvaluation,
+	MAXIMUM_ROOM,
+	protocolRounds,
+	withFinalEvaluation,
+} from "./evaluation/evaluationBudget.ts";
+import { finalMechanism, finalRing, testRecordRoom } from "./evaluation/finalEvaluation.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
@@ -66,6 +71,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			"declared-batch": followsDeclaredSizes(spec),
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
+			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
 		}),
 	disclosure: trainingDisclosure,
 	present: (spec) => ({
@@ -216,7 +222,7 @@ function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan):
 		modulusBits: plan.encoding.modulusBits,
 		wrapProbability: plan.encoding.wrapProbability,
 		publicBytes: publicBytesOf(plan),
-		evaluationRing: plan.final && FINAL_RING,
+		evaluationRing: plan.final && finalRing(plan.final),
 		...(validatesInputs(spec)
 			? { screening: (state: Uint8Array) => inputValidationRules(spec, plan, stateOf(state)) }
 			: {}),

@@ -10,6 +10,8 @@ import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
+import { MAX_RECORD_CAP } from "../../jobs/keys/recordCap.ts";
+import { needsWideSums } from "../../jobs/keys/sumBits.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
@@ -19,10 +21,11 @@ import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts"
 import { centralForm } from "../training/central/technique.ts";
 import {
 	isFinalEvaluation,
+	MAXIMUM_ROOM,
 	protocolRounds,
 	withFinalEvaluation,
 } from "../training/evaluation/evaluationBudget.ts";
-import { FINAL_RING, finalMechanism, testRecordRoom } from "../training/evaluation/finalEvaluation.ts";
+import { finalMechanism, finalRing, testRecordRoom } from "../training/evaluation/finalEvaluation.ts";
 import { contributorsOf } from "../training/selection/cohort.ts";
 import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
@@ -39,18 +42,20 @@ import {
 } from "./job/treeJob.ts";
 import { withUntunedTrees } from "./job/untunedTrees.ts";
 import { Examples } from "./rounds/examples.ts";
+import { NOISE_TAIL } from "./rounds/partPlan.ts";
 import { initialTreeState, largestModel, largestStep } from "./rounds/schedule.ts";
 import {
-	MODULUS_BITS,
-	NOISE_TAIL,
 	planTrees,
+	ringOf,
 	roundCharges,
+	sumWidthOf,
 	type TreePlan,
+	testRecordsOf,
 	totalCharges,
 } from "./rounds/treePlan.ts";
 import { encodeTreeState } from "./state/treeState.ts";
 
-/** The maximum length of a round's vector (32 MiB). */
+/** The maximum length of a round's vector (32 MiB at 32 bits). */
 const MAX_COORDINATES = 2 ** 23;
 
 export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
@@ -61,10 +66,13 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	schema: withUntunedTrees(treeJobSchema),
 	validated: validatedTreeJob,
 	proposed: withFinalEvaluation,
-	capabilities: ({ model, data, training }) =>
+	capabilities: ({ model, data, training, aggregation }) =>
 		capabilitiesWhere({
 			"untuned-trees": "growth" in model || data.maximumRecordsPerSite === DECLARED_CAP,
 			"large-test-sets": training.testRecordsPerSite !== undefined,
+			"wide-sums":
+				needsWideSums(aggregation, data.maximumRecordsPerSite) ||
+				training.testRecordsPerSite === MAXIMUM_ROOM,
 		}),
 	resolved(spec, own) {
 		const resolved = described(spec, own);
@@ -123,7 +131,7 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 	const table = tableOf(spec);
 	const { privacy } = spec;
 	const { sensitivity, noiseMultiplier, sigmaLocal } = plan.step;
-	const ring = { length: plan.evaluation.length + plan.step.length, modulusBits: MODULUS_BITS };
+	const ring = ringOf(plan);
 	const { stateBytes } = largestModel(table);
 	// Count the histograms, the sums derived from them and the opened sum as doubles, plus the old, decoded and
 	// new states.
@@ -131,7 +139,8 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 	return {
 		...ring,
 		rounds: protocolRounds(spec.training),
-		evaluationRing: plan.final && FINAL_RING,
+		evaluationRing: plan.final && finalRing(plan.final),
+		sumWidth: sumWidthOf(plan),
 		wrapProbability: table.hasNoise ? 2 * ring.length * Math.exp(-(NOISE_TAIL ** 2) / 2) : 0,
 		hash: hashFields(
 			"althing/tree-plan/1",
@@ -139,7 +148,7 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 			encodeCanonical({ ...hashedParticipation(who), ...plan } as never),
 		),
 		planned: plan,
-		testRecordRoom: plan.final && testRecordRoom(spec.privacy, who, spec.training.testRecordsPerSite),
+		testRecordRoom: plan.final && testRecordRoom(spec.privacy, who, testRecordsOf(spec, plan.isWide)),
 		initialState: (_, beacon) => encodeTreeState(initialTreeState(table, beacon)),
 		charges: (facts) => roundCharges(spec, plan, who, facts),
 		total: totalCharges(spec, plan),
@@ -148,7 +157,7 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 			Examples.bytesFor(table, rows) +
 			workBytes +
 			sumBytes(ring, participants),
-		messageBytes: Math.max(packedSize(ring.length, MODULUS_BITS), stateBytes),
+		messageBytes: Math.max(packedSize(ring.length, ring.modulusBits), stateBytes),
 		passes: histogramPasses(spec),
 		mechanism: (round) => {
 			if (privacy.mechanism === "none") return {};
@@ -172,8 +181,12 @@ function unfit(spec: ResolvedTreeJob, own: OwnRecords): Unfit | undefined {
 	// The public size may count persons, but without noise each of their rows has a record's weight.
 	const units = (spec.privacy.mechanism === "none" ? own.publicRows : undefined) ?? own.trainingRows;
 	if (other !== undefined || units <= treeRecordCap(spec)) return other;
+	const advice =
+		units > MAX_RECORD_CAP
+			? `use a dataset of at most ${MAX_RECORD_CAP} training records`
+			: `set data.maximumRecordsPerSite to ${units} or more`;
 	return {
 		code: "job.too_many_records",
-		reason: `this organization may have more records than the job's sums have room for; set data.maximumRecordsPerSite to ${units} or more`,
+		reason: `this organization may have more records than the job's sums have room for; ${advice}`,
 	};
 }

@@ -22,13 +22,14 @@ export const finalEvaluationShare = z
 		`The share of the test set's privacy budget that evaluates the final model; ${DEFAULT_SHARE} by default. The rest pays for the learning curve, so 1 means no curve.`,
 	);
 
+/** The value of `training.testRecordsPerSite` that gives the final evaluation 64-bit sums. */
+export const MAXIMUM_ROOM = "maximum";
+
 export const testRecordsPerSite = z
-	.int()
-	.min(1)
-	.max(1e11)
+	.union([z.int().min(1).max(1e11), z.literal(MAXIMUM_ROOM)])
 	.optional()
 	.describe(
-		"Makes room in the final evaluation for this many test records at each participant, by rounding its sums more coarsely. By default, the participants share room for 532 million equally.",
+		"Makes room in the final evaluation for this many test records at each participant, by rounding its sums more coarsely. `maximum` uses 64-bit sums, which hold 34 billion each at full precision. By default, the participants share room for 532 million equally, or get `maximum` if the submitter's test set needs more.",
 	);
 
 /** The keys of `training` that decide when a job evaluates. */

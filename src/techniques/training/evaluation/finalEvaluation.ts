@@ -9,9 +9,12 @@
  * ring instead, which is post-processing. Each sum is therefore sent a second time on a coarse grid, which adds almost no
  * sensitivity and says how often the fine one wrapped. Nothing would show that a coarse sum wrapped, so a participant whose
  * public size exceeds {@link testRecordRoom} refuses the job.
+ *
+ * With {@link MAXIMUM_ROOM}, only the three fine sums are sent, modulo 2^64, where they cannot wrap.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
+import { fromWide, toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import type { RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
 import type { LocalContribution } from "../../../jobs/sumRounds.ts";
@@ -23,6 +26,8 @@ import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../priv
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
+import { MAXIMUM_ROOM } from "./evaluationBudget.ts";
+import { MAX_TEST_RECORDS } from "./exactEvaluation.ts";
 import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
 
 const SUMS = 3;
@@ -57,6 +62,16 @@ export interface FinalEvaluationPlan {
 	readonly noiseMultiplier: number;
 	/** Standard deviation of one participant's noise, in integer units; 0 without privacy. */
 	readonly sigmaLocal: number;
+	/** Present if the sums have 64 bits. */
+	readonly isWide?: true;
+}
+
+/** The value of `training.testRecordsPerSite`. */
+type Room = number | typeof MAXIMUM_ROOM;
+
+/** Returns the ring of a plan's sum. Both kinds take the same number of bytes. */
+export function finalRing({ isWide }: FinalEvaluationPlan): { length: number; modulusBits: number } {
+	return isWide ? { length: SUMS, modulusBits: WIDE_BITS } : FINAL_RING;
 }
 
 /** The keys of a job's `privacy` that the final evaluation depends on. */
@@ -72,8 +87,9 @@ function protectsOrganizations(privacy: Privacy): boolean {
  * Returns the most test records, or persons where those are protected, that each participant may add to the sums. It
  * ignores a plan's spare room, so it never shrinks if a job starts with fewer participants than it was accepted for.
  */
-export function testRecordRoom(privacy: Privacy, who: Participation, testRecordsPerSite?: number): number {
+export function testRecordRoom(privacy: Privacy, who: Participation, testRecordsPerSite?: Room): number {
 	if (protectsOrganizations(privacy)) return Number.POSITIVE_INFINITY;
+	if (testRecordsPerSite === MAXIMUM_ROOM) return MAX_TEST_RECORDS;
 	return testRecordsPerSite ?? roomAt(FINEST_SCALE, who);
 }
 
@@ -90,14 +106,16 @@ export function planFinalEvaluation(
 	privacy: Privacy,
 	who: Participation,
 	noiseMultiplier: number,
-	testRecordsPerSite = 0,
+	testRecordsPerSite: Room = 0,
 ): FinalEvaluationPlan {
 	const largest = roomAt(1, who);
-	const units = protectsOrganizations(privacy) ? 1 : testRecordsPerSite;
+	const isWide = testRecordsPerSite === MAXIMUM_ROOM;
+	const width = isWide && { isWide };
+	const units = isWide || protectsOrganizations(privacy) ? 1 : testRecordsPerSite;
 	if (units > largest)
 		throw new AlthingError(
 			"privacy.no_headroom",
-			`The final evaluation has room for at most ${largest} test records at each of ${who.participants} participants. Lower training.testRecordsPerSite.`,
+			`The final evaluation has room for at most ${largest} test records at each of ${who.participants} participants. Lower training.testRecordsPerSite, or set it to ${MAXIMUM_ROOM}.`,
 		);
 	const { participants, minimumSurvivors, cohorts = 1 } = who;
 	const counts =
@@ -107,16 +125,16 @@ export function planFinalEvaluation(
 	for (let scale = FINEST_SCALE; scale >= 1; scale /= 2) {
 		if (units > roomAt(scale, who)) continue;
 		const [fine, coarse] = [reachAt(scale), reachAt(scale / COARSE_STEP)];
-		const reach = Math.sqrt(fine * fine + coarse * coarse);
-		if (noiseMultiplier === 0) return { scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0 };
+		const reach = isWide ? fine : Math.sqrt(fine * fine + coarse * coarse);
+		if (noiseMultiplier === 0) return { scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0, ...width };
 		const sensitivity = Math.max(reach, (MIN_SIGMA * Math.sqrt(counts.minimumSurvivors)) / noiseMultiplier);
 		const { sigmaLocal } = planNoiseShares({ ...counts, noiseMultiplier, sensitivity });
 		if (sigmaLocal * Math.sqrt(participants * cohorts) <= MAX_DEVIATION)
-			return { scale, sensitivity, noiseMultiplier, sigmaLocal };
+			return { scale, sensitivity, noiseMultiplier, sigmaLocal, ...width };
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		"The noise of the final evaluation does not fit 32 bits. Raise privacy.epsilon or training.finalEvaluationShare.",
+		"The noise of the final evaluation does not fit its sums. Raise privacy.epsilon or training.finalEvaluationShare.",
 		{ noiseMultiplier },
 	);
 }
@@ -141,19 +159,20 @@ function samplerOf(sigma: number): GaussianSampler {
  */
 export function finalContribution(
 	privacy: Privacy,
-	{ scale, sensitivity, sigmaLocal }: FinalEvaluationPlan,
+	{ scale, sensitivity, sigmaLocal, isWide }: FinalEvaluationPlan,
 	{ lossSum, correct, examples }: Evaluation,
 	words?: FillWords,
 ): LocalContribution {
 	const unit = protectsOrganizations(privacy) ? scale / Math.max(1, examples) : scale;
 	const sums = [lossSum / LOSS_BOUND, correct, examples - correct].map((sum) => sum * unit);
-	const integers = Float64Array.from([...sums, ...sums.map((sum) => sum / COARSE_STEP)], Math.round);
+	const coarse = isWide ? [] : sums.map((sum) => sum / COARSE_STEP);
+	const integers = Float64Array.from([...sums, ...coarse], Math.round);
 	const sampler = sigmaLocal === 0 ? undefined : samplerOf(sigmaLocal);
 	const isShare = privacy.mechanism === "distributed_gaussian";
 	if (sampler !== undefined)
 		addGaussian(integers, { name: "final evaluation", isShare, sensitivity, sampler }, words);
 	return {
-		vector: Uint32Array.from(integers),
+		vector: isWide ? toWide(integers) : Uint32Array.from(integers),
 		level: 0,
 		samplerDistance: sampler?.totalVariationDistance ?? 0,
 		participations: [],
@@ -165,7 +184,7 @@ export function finalContribution(
  * @param largestError as for {@link metricsOf}
  */
 export function finalMetrics(
-	{ sigmaLocal }: FinalEvaluationPlan,
+	{ sigmaLocal, isWide }: FinalEvaluationPlan,
 	{ sum, survivors }: { readonly sum: Uint32Array; readonly survivors: number },
 	largestError: number | undefined,
 ): RoundMetrics {
@@ -174,7 +193,7 @@ export function finalMetrics(
 		const [fine, coarse] = [signed[index]!, signed[SUMS + index]! * COARSE_STEP];
 		return fine + MODULUS * Math.round((coarse - fine) / MODULUS);
 	};
-	const [loss, score, rest] = [unwrapped(0), unwrapped(1), unwrapped(2)];
+	const [loss = 0, score = 0, rest = 0] = isWide ? fromWide(sum) : [0, 1, 2].map(unwrapped);
 	const noiseVariance = survivors * sigmaLocal * sigmaLocal;
 	return metricsOf({ loss, score, count: score + rest, noiseVariance, isCountDerived: true }, largestError);
 }
@@ -206,6 +225,6 @@ export function finalCharges(
 }
 
 /** The mechanism's parameters, for the records that an auditor reads. */
-export function finalMechanism({ scale: _, ...mechanism }: FinalEvaluationPlan): object {
+export function finalMechanism({ scale: _, isWide: _isWide, ...mechanism }: FinalEvaluationPlan): object {
 	return { ...mechanism, finalEvaluation: true };
 }

@@ -19,8 +19,9 @@ import {
 	sitesPerPerson,
 	unitContradiction,
 } from "../../../jobs/keys/privacyUnit.ts";
-import { recordCap } from "../../../jobs/keys/recordCap.ts";
+import { MAX_RECORD_CAP, recordCap } from "../../../jobs/keys/recordCap.ts";
 import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
+import { sumBits } from "../../../jobs/keys/sumBits.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import { finalEvaluationShare, testRecordsPerSite } from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
@@ -34,7 +35,8 @@ const MAX_PAIRS = 64;
 /** A person's rows share one record's weight, so more rows cost time but hardly any noise. */
 const DEFAULT_ROWS_PER_PERSON = 32;
 const USUAL_CAP = 100_000;
-const MAX_RECORDS_PER_SITE = 1e9;
+/** Without a stated cap, the grid of a person's weights is chosen for this many persons. */
+const MAX_DECLARED_PERSONS = 8e9;
 /** The value of `data.maximumRecordsPerSite` that leaves the cap to the sizes that participants declare. */
 export const DECLARED_CAP = "declared";
 
@@ -182,7 +184,7 @@ export const treeJobSchema = z.strictObject({
 	description: jobDescription,
 	data: describedData.extend({
 		maximumRecordsPerSite: z
-			.union([z.int().min(100).max(MAX_RECORDS_PER_SITE), z.literal(DECLARED_CAP)])
+			.union([z.int().min(100).max(MAX_RECORD_CAP), z.literal(DECLARED_CAP)])
 			.default(USUAL_CAP)
 			.describe(
 				"A public upper bound on each organization's training records, or persons with `privacy.unit: person`. It determines the integer scale of the sums. `declared` uses the largest public size among the participants, and is the default of a job with noise that leaves out `privacy.mechanism` or `privacy.delta`.",
@@ -220,7 +222,7 @@ export const treeJobSchema = z.strictObject({
 		.optional()
 		.describe("Selects the participants that contribute to each round. By default, all contribute."),
 	aggregation: z
-		.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs, contributionTimeoutMs })
+		.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs, contributionTimeoutMs, sumBits })
 		.prefault({}),
 });
 
@@ -228,10 +230,11 @@ export type TreeJob = z.infer<typeof treeJobSchema>;
 export type ResolvedTreeJob = TreeJob & { data: { description: DatasetSchema } };
 
 /** Returns the most training records or persons at one participant; without `who`, the most in any federation. */
-export function treeRecordCap({ data }: TreeJob, who?: Participation): number {
-	const { maximumRecordsPerSite: cap } = data;
+export function treeRecordCap(spec: TreeJob, who?: Participation): number {
+	const { maximumRecordsPerSite: cap } = spec.data;
 	if (cap !== DECLARED_CAP) return cap;
-	return who === undefined ? MAX_RECORDS_PER_SITE : recordCap(undefined, who, USUAL_CAP);
+	const largest = treePersonBounds(spec) === undefined ? MAX_RECORD_CAP : MAX_DECLARED_PERSONS;
+	return who === undefined ? largest : Math.min(largest, recordCap(undefined, who, USUAL_CAP));
 }
 
 /** Returns the limits on a person's contribution, if the person is the unit of privacy. */

@@ -8,6 +8,7 @@ import type { Rows } from "../../../data/batches/plannedBatches.ts";
 import { exampleLoss, exampleScore } from "../../../learning/loss.ts";
 import type { Task } from "../../../learning/model.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
+import { addExactly } from "../../training/evaluation/exactEvaluation.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import { binned } from "../bins/binnedRecords.ts";
 import type { Table } from "../job/table.ts";
@@ -88,9 +89,7 @@ export class Examples {
 				losses += loss < LOSS_BOUND ? onGrid(loss) : LOSS_BOUND;
 				scores += onGrid(exampleScore(task, logits, labels[row]!));
 			}
-			sums.lossSum += onGrid(losses / rows.length);
-			sums.correct += onGrid(scores / rows.length);
-			sums.examples++;
+			addExactly(sums, losses / rows.length, scores / rows.length);
 		});
 		return sums;
 	}

@@ -57,6 +57,12 @@ export function largestStep(table: Table): StepSize {
 	};
 }
 
+/** Returns the most histogram cells that any step of the job combines into one coordinate. */
+export function cellsPerCoordinate({ spec, columns }: Table): number {
+	if (spec.model.kind === "boosted_trees") return 1;
+	return columns.reduce((most, { bins }) => Math.max(most, bins), (PAIR_CELLS + 1) ** 2);
+}
+
 /** Returns upper bounds on the size of the final model. */
 export function largestModel(table: Table): { readonly parameters: number; readonly stateBytes: number } {
 	const { spec, columns, outputs, namedPairs } = table;

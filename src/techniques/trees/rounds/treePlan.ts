@@ -12,11 +12,14 @@
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
+import { WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
-import { knownShares, type Participation } from "../../../jobs/participation.ts";
+import type { JobPlan } from "../../../jobs/jobPlan.ts";
+import { NARROW_BITS } from "../../../jobs/keys/sumBits.ts";
+import type { Participation } from "../../../jobs/participation.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
-import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
+import { slackDelta } from "../../../privacy/noiseShares.ts";
 import {
 	calibrateEvaluations,
 	calibrateSteps,
@@ -25,7 +28,12 @@ import {
 	sitesOf,
 } from "../../../privacy/planning/severalSites.ts";
 import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
-import { divideEvaluationBudget, isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
+import {
+	divideEvaluationBudget,
+	isFinalEvaluation,
+	MAXIMUM_ROOM,
+} from "../../training/evaluation/evaluationBudget.ts";
+import { MAX_TEST_RECORDS } from "../../training/evaluation/exactEvaluation.ts";
 import {
 	type FinalEvaluationPlan,
 	finalCharges,
@@ -41,19 +49,8 @@ import {
 import { maxSampleSize } from "../../training/plan/recordReach.ts";
 import { tableOf } from "../job/table.ts";
 import { type ResolvedTreeJob, treeRecordCap } from "../job/treeJob.ts";
-import { evaluates, largestStep } from "../rounds/schedule.ts";
-import type { StepSize } from "../state/step.ts";
-
-export interface PartPlan {
-	readonly length: number;
-	/** The integer units per record or person, or per organization if the privacy unit is `client`. */
-	readonly scale: number;
-	/** L2, in integer units. */
-	readonly sensitivity: number;
-	/** Both are 0 without noise. Sigma is per participant, in integer units. */
-	readonly noiseMultiplier: number;
-	readonly sigmaLocal: number;
-}
+import { cellsPerCoordinate, evaluates, largestStep } from "../rounds/schedule.ts";
+import { NARROW_ROOM, type PartPlan, planPart, protectsOrganizations, wideRoom } from "./partPlan.ts";
 
 export interface TreePlan {
 	readonly step: PartPlan;
@@ -64,21 +61,14 @@ export interface TreePlan {
 	/** The bound on a participant's coordinates before noise, in integer units. */
 	readonly coordinateBound: number;
 	readonly report?: ReportPlan | undefined;
+	/** Present if the sums have 64 bits. */
+	readonly isWide?: true;
 }
 
-export const MODULUS_BITS = 32;
 /** The number of test metrics: loss, score and record count. */
 export const METRIC_COUNT = 3;
-/** The ring's positive half is divided equally between the sums and their noise. */
-const ROOM = 2 ** (MODULUS_BITS - 2);
-export const NOISE_TAIL = 12;
-const MAX_SCALE = 2 ** 16;
-/** The range of sigma that the proof for distributed noise and the sampler cover. */
-const MIN_SIGMA = 4;
-const MAX_SIGMA = 2 ** 22;
-/** Generous margins for floating-point error in a record's norm and in the rounding of a coordinate. */
-const LENGTH_MARGIN = 1 + 2 ** -20;
-const ROUNDING_MARGIN = 1 + 2 ** -4;
+/** A plan is coarse if rounding raises a sensitivity by more than this factor. */
+const COARSE = 1.1;
 
 /** @throws AlthingError `job.model_mismatch`, `job.invalid`, `privacy.no_headroom`, `privacy.no_honest_noise` */
 export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
@@ -92,21 +82,55 @@ export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
 		spec.training.finalEvaluationShare,
 		new Array<number>(evaluationsOf(spec)).fill(even),
 	);
-	const plan = {
-		step: planPart(spec, who, largestStep(tableOf(spec)), sampled, ofStep),
-		evaluation: planPart(spec, who, figures, records, even * curveFactor),
-		...(finalMultiplier !== undefined && {
-			final: planFinalEvaluation(spec.privacy, who, finalMultiplier, spec.training.testRecordsPerSite),
-		}),
-		coordinateBound: Math.floor(ROOM / who.participants),
-		report,
-	};
-	requireRoomInDelta(spec, plan, who);
-	return plan;
+	const table = tableOf(spec);
+	const stepPart = { ...largestStep(table), records: sampled, noiseMultiplier: ofStep };
+	const evaluationPart = { ...figures, records, noiseMultiplier: even * curveFactor };
+	for (const isWide of spec.aggregation.sumBits === undefined ? [false, true] : [true]) {
+		const [stepRoom, evaluationRoom] = isWide
+			? [wideRoom(who, records, cellsPerCoordinate(table)), wideRoom(who, MAX_TEST_RECORDS, 1)]
+			: [NARROW_ROOM, NARROW_ROOM];
+		const step = planPart(spec, who, stepPart, stepRoom);
+		const evaluation = planPart(spec, who, evaluationPart, evaluationRoom);
+		if (step === undefined || evaluation === undefined) continue;
+		const plan = {
+			step,
+			evaluation,
+			...(finalMultiplier !== undefined && {
+				final: planFinalEvaluation(spec.privacy, who, finalMultiplier, testRecordsOf(spec, isWide)),
+			}),
+			coordinateBound: Math.floor(stepRoom.sumBound / who.participants),
+			report,
+			...(isWide && { isWide }),
+		};
+		requireRoomInDelta(spec, plan, who);
+		return plan;
+	}
+	throw new AlthingError(
+		"privacy.no_headroom",
+		"The noise of this job is beyond the sampler's range. Raise privacy.epsilon, or lower training.rounds.",
+		{ participants: who.participants },
+	);
 }
 
-export function protectsOrganizations({ privacy }: ResolvedTreeJob): boolean {
-	return privacy.mechanism !== "none" && privacy.unit === "client";
+/** Returns the room that the final evaluation is planned for. It has 64 bits whenever the other rounds do. */
+export function testRecordsOf(
+	{ training }: ResolvedTreeJob,
+	isWide = false,
+): typeof training.testRecordsPerSite {
+	return isWide ? MAXIMUM_ROOM : training.testRecordsPerSite;
+}
+
+/** Returns the ring of the training rounds. */
+export function ringOf({ evaluation, step, isWide }: TreePlan): { length: number; modulusBits: number } {
+	return { length: evaluation.length + step.length, modulusBits: isWide ? WIDE_BITS : NARROW_BITS };
+}
+
+/** See {@link JobPlan.sumWidth}. */
+export function sumWidthOf({ evaluation, step, isWide }: TreePlan): JobPlan["sumWidth"] {
+	if (isWide) return "wide";
+	return [step, evaluation].some(({ sensitivity, scale }) => sensitivity > COARSE * scale)
+		? "coarse"
+		: undefined;
 }
 
 function evaluationsOf({ training }: ResolvedTreeJob): number {
@@ -129,35 +153,6 @@ function multipliersOf(spec: ResolvedTreeJob): readonly [step: number, evaluatio
 		];
 	const both = calibrated(training.rounds + evaluationsOf(spec));
 	return [both, both];
-}
-
-/** Returns the finest integer scale at which the participants' sums and their noise fit the ring. */
-function planPart(
-	spec: ResolvedTreeJob,
-	who: Participation,
-	{ length, touched }: StepSize,
-	records: number,
-	noiseMultiplier: number,
-): PartPlan {
-	const { participants, minimumSurvivors } = who;
-	const [units, changed] = protectsOrganizations(spec) ? [1, length] : [records, touched];
-	const counts =
-		spec.privacy.mechanism === "site_gaussian"
-			? { minimumSurvivors: 1, knownShares: 0, maximumContributors: 1 }
-			: { minimumSurvivors, knownShares: knownShares(who), maximumContributors: participants };
-	for (let scale = Math.min(MAX_SCALE, Math.floor(ROOM / (participants * units))); scale >= 1; scale >>= 1) {
-		const reach = scale * LENGTH_MARGIN + Math.sqrt(changed) * ROUNDING_MARGIN;
-		if (noiseMultiplier === 0) return { length, scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0 };
-		const sensitivity = Math.max(reach, (MIN_SIGMA * Math.sqrt(counts.minimumSurvivors)) / noiseMultiplier);
-		const { sigmaLocal } = planNoiseShares({ ...counts, noiseMultiplier, sensitivity });
-		if (sigmaLocal <= MAX_SIGMA && NOISE_TAIL * sigmaLocal * Math.sqrt(participants) < ROOM)
-			return { length, scale, sensitivity, noiseMultiplier, sigmaLocal };
-	}
-	throw new AlthingError(
-		"privacy.no_headroom",
-		`The noisy sums of ${participants} participants with up to ${treeRecordCap(spec, who)} records each do not fit ${MODULUS_BITS} bits. Lower data.maximumRecordsPerSite, or raise privacy.epsilon.`,
-		{ participants },
-	);
 }
 
 /** The guarantee must hold including everything that is charged to delta outside the accountant. */

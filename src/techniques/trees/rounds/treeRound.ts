@@ -1,10 +1,10 @@
 /** Both ends of a round: a participant's noisy integers, and the next state computed from their sum. */
 
 import type { AppliedSum, LocalContribution, OpenedSum } from "../../../jobs/sumRounds.ts";
-import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
 import { addGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { residuesOf, signedSums } from "../../../privacy/signedSums.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { finalContribution, finalMetrics } from "../../training/evaluation/finalEvaluation.ts";
 import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
@@ -13,14 +13,9 @@ import { errorOf, maxErrorOf } from "../../training/release/labelUnit.ts";
 import type { Table } from "../job/table.ts";
 import { sumOfSquares } from "../state/step.ts";
 import { encodeTreeState, type TreeState } from "../state/treeState.ts";
+import { type PartPlan, protectsOrganizations } from "./partPlan.ts";
 import { evaluates, stepOf } from "./schedule.ts";
-import {
-	METRIC_COUNT,
-	MODULUS_BITS,
-	type PartPlan,
-	protectsOrganizations,
-	type TreePlan,
-} from "./treePlan.ts";
+import { METRIC_COUNT, ringOf, type TreePlan } from "./treePlan.ts";
 
 /**
  * With unit `client`, record counts are unknown, so each organization's vector counts as this many records.
@@ -53,9 +48,9 @@ export class Contributor {
 	 * Encodes the sums as integers, before noise is added.
 	 * @param sums from `RoundSums`
 	 */
-	integers(round: number, sums: Float64Array): Int32Array {
+	integers(round: number, sums: Float64Array): Float64Array {
 		const { evaluation, step } = this.#plan;
-		const integers = new Int32Array(METRIC_COUNT + step.length);
+		const integers = new Float64Array(METRIC_COUNT + step.length);
 		const figures = sums.subarray(0, METRIC_COUNT).map((figure) => figure / Math.sqrt(METRIC_COUNT));
 		if (evaluates(this.#table.spec.training, round)) integers.set(this.#encoded(figures, evaluation));
 		integers.set(this.#encoded(sums.subarray(METRIC_COUNT), step), METRIC_COUNT);
@@ -77,7 +72,7 @@ export class Contributor {
 		for (const [part, noise] of this.#noise.entries()) addGaussian(parts[part]!, noise, words);
 		const reported = this.#plan.report && noisedReport(sums[0]!, sums[2]!, this.#plan.report);
 		return {
-			vector: toRing(integers, MODULUS_BITS),
+			vector: residuesOf(integers, ringOf(this.#plan).modulusBits),
 			level: 0,
 			samplerDistance: Math.max(
 				reported?.samplerDistance ?? 0,
@@ -88,12 +83,12 @@ export class Contributor {
 		};
 	}
 
-	#encoded(values: Float64Array, { scale }: PartPlan): Int32Array {
+	#encoded(values: Float64Array, { scale }: PartPlan): Float64Array {
 		const bound = this.#plan.coordinateBound;
 		const factor = protectsOrganizations(this.#table.spec)
 			? scale / (Math.sqrt(sumOfSquares(values)) || 1)
 			: scale;
-		const integers = new Int32Array(values.length);
+		const integers = new Float64Array(values.length);
 		for (let i = 0; i < values.length; i++)
 			integers[i] = Math.max(-bound, Math.min(bound, Math.round(values[i]! * factor)));
 		return integers;
@@ -115,7 +110,7 @@ export function applySum(
 		const metrics = finalMetrics(plan.final!, { sum, survivors }, largestError);
 		return { state: encodeTreeState(state), metrics };
 	}
-	const values = new Float64Array(fromRing(sum, MODULUS_BITS));
+	const values = signedSums(sum, ringOf(plan).modulusBits);
 	const unit = plan.step.scale / (protectsOrganizations(table.spec) ? RECORDS_OF_ORGANIZATION : 1);
 	for (let i = METRIC_COUNT; i < values.length; i++) values[i]! /= unit;
 	const next = stepOf(table, state).next(

@@ -50,12 +50,12 @@ export interface StepSize {
 }
 
 const GRID = 2 ** 18;
-/** Doubles hold integers up to 2^53, and no step adds more than 2^3 to a sum for one person. */
-const EXACT_STEPS = 2 ** 50;
+/** Doubles hold integers up to 2^53, and a record or person adds at most 1, plus rounding error, to a sum. */
+const EXACT_STEPS = 9e15;
 
 /**
  * Returns a grid on which a weight of 1/k loses no precision, or else the finest one that keeps all sums exact.
- * @param persons a public bound on a participant's persons, at most 2^30
+ * @param persons a public bound on a participant's persons, at most 34 billion
  */
 export function gridFor(rowsPerPerson: number, persons: number): number {
 	let grid = GRID;

@@ -4,7 +4,7 @@
  */
 import type { Table } from "../job/table.ts";
 import { cellOf } from "../model/treeModel.ts";
-import { type Step, startsOf, sumOfSquares, weighted } from "../state/step.ts";
+import { onGrid, type Step, startsOf, sumOfSquares, weighted } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { type Contrasts, squaredReach } from "./contrasts.ts";
 
@@ -13,15 +13,17 @@ export interface ContrastSums extends Omit<Step, "next"> {
 	parts(vector: Float64Array): Float64Array[];
 }
 
-/**
- * Keeps a record's contribution to a histogram small enough for exact sums, even if no contrast covers it.
- */
-const MIN_SQUARED_REACH = 1 / 64;
+/** Bounds what a record adds to a histogram, even if no contrast covers it. */
+const MAX_VALUE = 8;
+const MIN_SQUARED_REACH = 1 / MAX_VALUE ** 2;
 
 /**
  * A record adds the outer product of its residual and its values in all contrasts. The norm of that product
  * is the product of the two norms, and it is clipped as a whole. Typical records lose less this way than
  * under a per-column bound.
+ *
+ * Sums are exact only for values up to 1. The bulk of a larger value therefore goes into a second set of histograms,
+ * whose grid is coarser by {@link MAX_VALUE}. The two sets are added before anything is rounded or noised.
  */
 export function contrastSums(
 	{ spec, outputs }: Table,
@@ -33,11 +35,16 @@ export function contrastSums(
 	const histogramStarts = startsOf(all.map(({ shares }) => shares.length * outputs));
 	const vectorStarts = startsOf(all.map(({ values }) => values.length * outputs));
 	const places = new Int32Array(all.length);
+	const bulkStart = histogramStarts.at(-1)!;
+	const addToTerms = (histograms: Float64Array, offset: number, value: number) => {
+		if (value !== 0)
+			for (let term = 0; term < places.length; term++) histograms[places[term]! + offset]! += value;
+	};
 	const parts = (vector: Float64Array) =>
 		all.map((_, i) => vector.subarray(vectorStarts[i], vectorStarts[i + 1]));
 	return {
 		edges: state.bins.map(({ edges }) => edges),
-		histogramLength: histogramStarts.at(-1)!,
+		histogramLength: 2 * bulkStart,
 		parts,
 		add(histograms, example) {
 			const { bins, offset, residual } = example;
@@ -51,8 +58,9 @@ export function contrastSums(
 			const factor = clippingNorm === undefined ? 1 : 1 / Math.max(clippingNorm, length);
 			for (let k = 0; k < outputs; k++) {
 				const value = weighted(example, residual[k]! * factor);
-				if (value !== 0)
-					for (let term = 0; term < places.length; term++) histograms[places[term]! + k]! += value;
+				const bulk = Math.abs(value) > example.weight ? onGrid(value, example.grid / MAX_VALUE) : 0;
+				addToTerms(histograms, k, value - bulk);
+				addToTerms(histograms, bulkStart + k, bulk);
 			}
 		},
 		vector(histograms) {
@@ -60,7 +68,8 @@ export function contrastSums(
 			for (const [term, part] of parts(vector).entries())
 				for (const [i, contrast] of all[term]!.values.entries())
 					for (let cell = 0, at = histogramStarts[term]!; cell < contrast.length; cell++)
-						for (let k = 0; k < outputs; k++) part[i * outputs + k]! += contrast[cell]! * histograms[at++]!;
+						for (let k = 0; k < outputs; k++, at++)
+							part[i * outputs + k]! += contrast[cell]! * (histograms[at]! + histograms[bulkStart + at]!);
 			return vector;
 		},
 	};

@@ -21,6 +21,7 @@ import type { TallyPasses } from "../../../../src/techniques/evaluation/passes.t
 import { evaluations, type ResolvedEvaluationJob } from "../../../../src/techniques/evaluation/technique.ts";
 import { inUnits, VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { repeated, sitesOf, wideTotal } from "../wideSumsForTests.ts";
 
 const who = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 const sites = [1, 2, 3].map((seed) => signingKeyFromSeed(new Uint8Array(32).fill(seed)).peer);
@@ -209,6 +210,40 @@ describe("across sites", () => {
 		});
 		expect(figures.sites?.gaps.accuracy?.interval[0]).toBeGreaterThan(0.2);
 		expect(() => jobPlan.answer!(encodeCanonical({ sums: [1], survivors: 3 }))).toThrow("damaged");
+	});
+
+	it.each([0, 2])("measures ten billion test records at ten sites, with %i classes", async (classes) => {
+		const { spec } = planned(classes);
+		const ten = { ...sitesOf(10), largestSize: 1e10 };
+		const plan = evaluations.plan(spec, ten);
+		const jobPlan = evaluations.jobPlan(spec, ten, plan) as SumPlan;
+		const records = await recordsOf(classes, (dose) => (classes === 0 ? dose + 7 : Number(dose > 60)));
+		const models = [classes === 0 ? network(0, "linear_regression", [0.5, 0]) : threshold];
+		const copies = (Math.floor(1e10 / records.heldOutRows) - 1) | 1;
+		const sums = repeated(
+			await exactTally(records, { ...(jobPlan.passes as TallyPasses), models, site: 0 }),
+			copies,
+		);
+		const [site, round] = [{ plan } as LocalJob, { round: 0, state: new Uint8Array() }];
+		const vectors: Uint32Array[] = [];
+		while (vectors.length < 10)
+			vectors.push(
+				(await evaluationWorkerTasks.contribute(site, { ...round, streamed: { kind: "sums", sums } })).result
+					.vector,
+			);
+		const { result } = await evaluationWorkerTasks.apply(site, {
+			...round,
+			sum: wideTotal(vectors),
+			survivors: 10,
+		});
+		const right = records.doses.filter((dose) => dose < 50 || dose > 60).length / records.heldOutRows;
+		expect(jobPlan.answer!(result.state)).toMatchObject({
+			records: expect.closeTo(10 * copies * records.heldOutRows, -3),
+			measures:
+				classes === 0
+					? { meanAbsoluteError: { value: expect.closeTo(7, 3) } }
+					: { accuracy: { value: expect.closeTo(right, 7) } },
+		});
 	});
 
 	it("refuses by what is public, before a record is read", () => {

@@ -107,7 +107,7 @@ describe("a site's vector", () => {
 					// A class that only the record that leaves had would rename the others' codes, not move them.
 					const [one, other] = [all, without].map((list) =>
 						queryLocalVector(peopleRecords(list), spec, plan),
-					) as [Int32Array, Int32Array];
+					) as [Float64Array, Float64Array];
 					const differences = Array.from(one, (value, i) => value - other[i]!);
 					expect(Math.max(...differences.map(Math.abs))).toBeLessThanOrEqual(plan.unitsPerRecord);
 					const length = Math.sqrt(differences.reduce((sum, value) => sum + value * value, 0));
@@ -184,8 +184,14 @@ describe("query plans", () => {
 	it("are refused where they cannot be kept", () => {
 		const pure = parseQuerySpec({ kind: "count", privacy: { epsilon: 1 } });
 		expect(() => planQuery(pure, who)).toThrow(expect.objectContaining({ code: "query.needs_delta" }));
-		const huge = parseQuerySpec({ kind: "count", privacy, maximumRecordsPerSite: 1e9 });
-		expect(() => planQuery(huge, who)).toThrow(expect.objectContaining({ code: "privacy.no_headroom" }));
+		const huge = parseQuerySpec({
+			kind: "count",
+			privacy: { noiseMultiplier: 0.2 },
+			maximumRecordsPerSite: 2e10,
+		});
+		expect(() => planQuery(huge, { ...who, participants: 1e4, minimumSurvivors: 1e4 })).toThrow(
+			expect.objectContaining({ code: "privacy.no_headroom" }),
+		);
 		const count = parseQuerySpec({ kind: "count", privacy });
 		expect(() => planQuery(count, { ...who, corruption: 4 })).toThrow(
 			expect.objectContaining({ code: "privacy.no_honest_noise" }),

@@ -260,9 +260,10 @@ describe("the noise", () => {
 			maximumRecordsPerSite: persons,
 		});
 		expect(planQuery(count(1000, { delta: 1e-6 }), who).encoding.coordinateBound).toBe(1_024_000);
-		expect(() => planQuery(count(1e6, { delta: 1e-6 }), who)).toThrow(/1000000 persons each/);
-		expect(planLocally(count(2 ** 20, {})).event).toMatchObject({ sensitivity: 1024 });
-		expect(() => planLocally(count(2 ** 20 + 1, {}))).toThrow(/Lower the bounds/);
+		expect(planQuery(count(2 ** 30, { delta: 1e-6 }), who).encoding.modulusBits).toBe(64);
+		expect(() => planQuery(count(2 ** 30 + 1, { delta: 1e-6 }), who)).toThrow(/Lower the bounds/);
+		expect(planLocally(count(2 ** 30, {})).event).toMatchObject({ sensitivity: 1024 });
+		expect(() => planLocally(count(2 ** 30 + 1, {}))).toThrow(/Lower the bounds/);
 	});
 });
 

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { recordCap, statedRecordCap } from "../../../../jobs/keys/recordCap.ts";
+import { MAX_NARROW_CAP, recordCap, statedRecordCap } from "../../../../jobs/keys/recordCap.ts";
 import { clamp, tableCellOf } from "../../../queries/localVector.ts";
 import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
 import {
@@ -31,7 +31,7 @@ export const groupKeys = {
 		.describe(
 			"results over fewer records, or fewer persons if the schema names a person, are withheld. With joined columns, the result is withheld if fewer than about this many records account for a column's variance; normally distributed columns need about three times this many. No effect with differential privacy",
 		),
-	maximumRecordsPerSite: statedRecordCap.describe(
+	maximumRecordsPerSite: statedRecordCap(MAX_NARROW_CAP).describe(
 		"public limit on one organization's records; an organization with a larger public size refuses the job. By default, the largest public size among the participants. No effect on differentially private or encrypted sums",
 	),
 };

@@ -191,9 +191,9 @@ describe("a person's rows", () => {
 
 	it("keep sums exact at the largest size", () => {
 		expect(gridFor(1, 100)).toBe(2 ** 18);
-		expect(gridFor(MAX_ROWS_PER_PERSON, 2 ** 22)).toBe(2 ** 28);
-		expect(gridFor(MAX_ROWS_PER_PERSON, 2 ** 22 + 1)).toBe(2 ** 27);
-		expect(gridFor(MAX_ROWS_PER_PERSON, 1e9)).toBe(2 ** 20);
+		expect(gridFor(MAX_ROWS_PER_PERSON, 2 ** 24)).toBe(2 ** 28);
+		expect(gridFor(MAX_ROWS_PER_PERSON, 2 ** 25)).toBe(2 ** 27);
+		expect(gridFor(MAX_ROWS_PER_PERSON, 8e9)).toBe(2 ** 20);
 	});
 });
 

@@ -1,0 +1,42 @@
+/**
+ * Writes into a new job that it needs 64-bit sums, so that members without `wide-sums` are told to upgrade before anyone
+ * accepts. A job that those members can run is left as it is.
+ */
+import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { techniqueOf } from "../../../src/catalog/techniques.ts";
+import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import { MAXIMUM_ROOM } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { oversizedTestSet } from "./testSetRoom.ts";
+
+type Planned = Pick<JobPlan, "sumWidth" | "testRecordRoom">;
+
+/**
+ * @param plan for all members, at the stated cap or the submitter's public size
+ * @param own the submitter's dataset, with its public sizes
+ * @returns undefined if the job needs no change
+ */
+export function widened(
+	spec: ResolvedSpecification,
+	plan: Planned,
+	own: Parameters<typeof oversizedTestSet>[2] | undefined,
+): ResolvedSpecification | undefined {
+	if (plan.sumWidth === "wide" || (plan.sumWidth === "coarse" && techniqueOf(spec).alone))
+		return withDefault(spec, "aggregation", "sumBits", WIDE_BITS);
+	if (own !== undefined && oversizedTestSet(spec, plan, own) !== undefined)
+		return withDefault(spec, "training", "testRecordsPerSite", MAXIMUM_ROOM);
+	return undefined;
+}
+
+function withDefault<Spec>(spec: Spec, section: string, key: string, value: unknown): Spec | undefined {
+	const keys = (spec as Record<string, Record<string, unknown>>)[section];
+	return keys?.[key] === undefined ? { ...spec, [section]: { ...keys, [key]: value } } : undefined;
+}
+
+/** Returns the notice for the submitter of a job that would be more precise with 64 bits. */
+export function coarseSumNotices({ sumWidth }: Planned): string[] {
+	if (sumWidth !== "coarse") return [];
+	return [
+		"At these public sizes, 32-bit sums are rounded coarsely. For full precision at the same epsilon, set aggregation.sumBits to 64 in the job file.",
+	];
+}

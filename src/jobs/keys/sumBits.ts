@@ -1,0 +1,25 @@
+/**
+ * The width of a job's secure sums. Without the key, a plan takes 32 bits wherever they fit, as builds without
+ * `wide-sums` do, and 64 bits where those builds refuse to plan. So two builds never derive different plans.
+ */
+import { z } from "zod";
+import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
+import { MAX_NARROW_CAP } from "./recordCap.ts";
+
+export const NARROW_BITS = 32;
+
+export const sumBits = z
+	.literal(WIDE_BITS)
+	.optional()
+	.describe(
+		"Uses 64-bit sums, which doubles their traffic. By default, sums have 32 bits if the public sizes fit, and otherwise 64.",
+	);
+
+export interface SumBitsChoice {
+	readonly sumBits?: typeof WIDE_BITS | undefined;
+}
+
+/** Whether a job has a key or a record cap that builds without `wide-sums` cannot read. */
+export function needsWideSums(aggregation: SumBitsChoice, statedCap: number | string | undefined): boolean {
+	return aggregation.sumBits !== undefined || (typeof statedCap === "number" && statedCap > MAX_NARROW_CAP);
+}
