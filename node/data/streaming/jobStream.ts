@@ -223,10 +223,11 @@ export class JobStream {
 		result(): Promise<Evaluation>;
 	}> {
 		const trainer = await this.#training();
-		const { lossBound, final } = this.#options.plan;
+		const { lossBound } = this.#options.plan;
+		const isExact = this.#options.spec.training.testRecordsPerSite !== undefined;
 		const byPerson = this.#byPerson;
 		if (byPerson !== undefined)
-			return { every: [], result: () => byPerson.evaluate(trainer, parameters, lossBound, final?.isWide) };
+			return { every: [], result: () => byPerson.evaluate(trainer, parameters, lossBound, isExact) };
 		const evaluate = (block: Rows) => trainer.evaluate(parameters, block, lossBound);
 		const heldOut = this.#heldOut;
 		if (heldOut !== undefined) return { every: [], result: () => evaluate(heldOut) };
@@ -234,7 +235,7 @@ export class JobStream {
 		const evaluation = { lossSum: 0, correct: 0, examples: 0 };
 		const take = async (block: Rows) => {
 			kept?.add(block);
-			if (final?.isWide)
+			if (isExact)
 				return await trainer.scoreRows(parameters, block, lossBound, (loss, score) =>
 					addExactly(evaluation, loss, score),
 				);

@@ -205,6 +205,17 @@ describe("a job's stream", () => {
 		}
 	});
 
+	it("evaluates on a grid if the test set may have billions of records", { tags: "slow" }, async () => {
+		const evaluated = async (room: object) => {
+			const training = { rounds: 6, expectedBatch: 2000, finalEvaluationShare: 0.8, ...room };
+			const { stream, state } = opened({ training, privacy: { ...PRIVACY, samplingRate: 0.01 } }, 0.3);
+			return (await stream.round(0, state)).evaluation!;
+		};
+		const [plain, exact] = [await evaluated({}), await evaluated({ testRecordsPerSite: "maximum" })];
+		expect(exact).toEqual({ ...plain, lossSum: expect.toSatisfy((sum) => Number.isInteger(sum * 2 ** 15)) });
+		expect(Math.abs(exact.lossSum - plain.lossSum)).toBeLessThan(plain.examples * 2 ** -16);
+	});
+
 	it("sums the gradients of all records for jobs that take them all", async () => {
 		const { stream, state, spec } = opened({
 			training: { rounds: 4, expectedBatch: undefined },
