@@ -1,10 +1,13 @@
-"""One of three ranks that test_ranks.py starts. All run the same tests in step; a function stands in for the node."""
+"""Runs the named cases on three ranks, for test_ranks.py. All run the same tests in step; a function stands in for the node."""
 
 from __future__ import annotations
 
+import multiprocessing
 import os
+import pickle
 import signal
 import sys
+import tempfile
 import threading
 import unittest
 from typing import Any, Callable
@@ -14,11 +17,12 @@ import numpy
 import torch
 from althing_node import AlthingError
 from althing_node.persons import Persons
-from althing_node.torch import ranks, training
+from althing_node.torch import ranks, rendezvous, training
 from torch import nn
 from torch.utils.data import TensorDataset
 
-RANK = int(os.environ["RANK"])
+# Set in each process.
+RANK = -1
 ROWS, NORM = 30, 0.9
 # Each person's rows would fall to several ranks if rows were divided.
 IDS = numpy.arange(ROWS) % 7
@@ -64,15 +68,23 @@ def train(node: Callable[[Ask], object], leader: int = 0, **given: Any) -> Any:
         node(ask)
         ask("finished")
 
-    with mock.patch.multiple(training, serve=serve, reaches_node=lambda _: RANK >= leader):
+    with mock.patch.multiple(training, serve=serve, local_node=lambda _: "node" if RANK >= leader else None):
         return training.train(**{"name": "ranks", "model": linear(), "records": dataset(), "losses": cross_entropy, **given})
 
 
 class Case(unittest.TestCase):
+    def setUp(self) -> None:
+        torch.distributed.barrier()
+
     def refused(self, code: str, text: str, **given: Any) -> None:
         with self.assertRaisesRegex(AlthingError, text) as caught:
             train(lambda ask: self.fail(ask("clippedSum", range(ROWS), norm=NORM)), **given)
         self.assertEqual(caught.exception.code, code)
+
+    def train_alone(self, name: str = "ranks", during: Callable[[], object] = lambda: None, **given: Any) -> None:
+        with mock.patch.object(training, "serve", side_effect=lambda *_, **__: during()) as serve:
+            training.train(name, linear(), dataset(), cross_entropy, **given)
+        self.assertNotIn("answers", serve.call_args.kwargs)
 
     def lose_last_rank(self, end: Callable[[], object]) -> None:
         def losses(model: Any, batch: Any) -> torch.Tensor:
@@ -83,7 +95,7 @@ class Case(unittest.TestCase):
         self.refused("trainer.rank_failed", "start all ranks again", losses=losses)
 
 
-class Alive(Case):
+class Core(Case):
     def check_clipping(self, ask: Ask, gradients: numpy.ndarray) -> None:
         everyone = numpy.arange(len(gradients))
         whole = ask("clippedSum", everyone, norm=NORM)
@@ -97,6 +109,8 @@ class Alive(Case):
             self.assertLessEqual(ask("evaluate", few, bound=1)["lossSum"], len(few))
         close(ask("gradientSum", everyone)["values"], gradients.sum(0))
 
+    @mock.patch.object(pickle, "loads", None)
+    @mock.patch.object(torch.distributed.distributed_c10d, "_unpickler", None)
     def test_a_record_moves_the_sum_by_at_most_the_norm(self) -> None:
         train(lambda ask: self.check_clipping(ask, GRADIENTS))
 
@@ -109,6 +123,79 @@ class Alive(Case):
             close(numpy.linalg.norm(clipped(GRADIENTS[rows[1]]) - drawn, axis=1).min(), 0)
 
         train(node, persons=IDS)
+
+    def test_a_record_less_in_the_dataset_moves_no_other_to_a_rank_with_other_code(self) -> None:
+        inputs, sums = numpy.tile(INPUTS[:3], (10, 1)) + INPUTS / 1000, []
+        for first in (0, 1):
+            train(
+                lambda ask: sums.append(ask("clippedSum", range(ROWS - first), norm=NORM)["values"]),
+                records=dataset(inputs[first:], 0 * LABELS[first:]),
+                losses=lambda model, batch: cross_entropy(model, batch) * [1, -1, 0.1][RANK],
+            )
+        if RANK == 0:
+            self.assertLess(numpy.linalg.norm(sums[0] - sums[1]), NORM + 1e-5)
+
+    def test_batch_normalization_sees_whole_batches(self) -> None:
+        def node(ask: Ask) -> None:
+            for chosen in (list(range(ROWS)), [0, 1, 3]):
+                weight = torch.tensor(START).view(2, 4).requires_grad_()
+                inputs, labels = dataset()[chosen]
+                scores = nn.functional.batch_norm(inputs @ weight.T, None, None, training=True)
+                nn.functional.cross_entropy(scores, labels, reduction="sum").backward()
+                close(ask("gradientSum", chosen)["values"], weight.grad.flatten())
+
+        train(node, model=linear(nn.BatchNorm1d(2, affine=False)))
+
+    def test_sharded_records_are_refused(self) -> None:
+        self.refused("trainer.ranks_differ", "records", records=dataset(INPUTS[RANK::3], LABELS[RANK::3]))
+
+    @mock.patch.object(rendezvous, "ALONE_SECONDS", 0.2)
+    def test_one_rank_trains_alone_while_the_others_wait_in_a_collective(self) -> None:
+        if RANK == 1:
+            with self.assertLogs("althing_node"):
+                self.train_alone()
+        torch.distributed.barrier()
+
+
+class Thorough(Case):
+    def test_each_record_is_computed_on_one_rank_and_every_rank_has_some(self) -> None:
+        times = torch.zeros(3, ROWS)
+
+        def losses(model: Any, batch: Any) -> torch.Tensor:
+            if numpy.array_equal(model[0].weight.detach().flatten(), START):
+                times[RANK] += batch[2].bincount(minlength=ROWS)
+            return cross_entropy(model, batch)
+
+        records = TensorDataset(*dataset().tensors, torch.arange(ROWS))
+        train(lambda ask: ask("clippedSum", range(ROWS), norm=NORM), records=records, losses=losses)
+        torch.distributed.all_reduce(times)
+        close(times.sum(0), numpy.ones(ROWS))
+        self.assertGreater(times.sum(1).min(), 3)
+
+    def test_records_with_nan_count_as_zero(self) -> None:
+        def node(ask: Ask) -> None:
+            with self.assertLogs("althing_node"):
+                found = ask("clippedSum", range(ROWS), norm=NORM)
+            close(found["values"], clipped(GRADIENTS)[:-6].sum(0))
+            self.assertEqual(found["failed"], 6)
+            self.assertEqual(ask("evaluate", range(ROWS - 6, ROWS), bound=1)["lossSum"], 6)
+
+        inputs = INPUTS.copy()
+        inputs[-6:, 0] = numpy.nan
+        train(node, records=dataset(inputs))
+
+    def test_all_get_the_buffers_that_local_epochs_set(self) -> None:
+        model, eye = linear(), torch.eye(2)
+        before = {"unset": None, "grown": torch.ones(1), "empty": torch.ones(0), "sparse": eye.to_sparse()}
+        after = {"unset": torch.tensor(True), "grown": eye.bfloat16(), "sparse": eye.flip(0).to_sparse(), "new": eye[:, 1]}
+        for name, one in before.items():
+            model.register_buffer(name, one)
+        train(
+            lambda ask: ask("update", range(ROWS), epochs=1, batch=ROWS, learningRate=0.5),
+            model=model,
+            epoch=lambda *_: [model.register_buffer(name, one) for name, one in after.items()],
+        )
+        torch.testing.assert_close(dict(model.named_buffers()), {**before, **after})
 
     def test_the_rank_beside_the_node_leads_and_all_get_the_model(self) -> None:
         def node(ask: Ask) -> None:
@@ -124,18 +211,21 @@ class Alive(Case):
         train(lambda ask: ask("update", range(ROWS), epochs=1, batch=ROWS, learningRate=0.5), model=model)
         close(model[1].running_mean, numpy.log(SCORES).mean(0))
 
-    def test_a_failing_record_counts_as_zero_even_if_its_rank_has_no_other(self) -> None:
+    def test_a_failing_record_counts_as_zero_and_the_leader_logs_it(self) -> None:
         def node(ask: Ask) -> None:
             with self.assertLogs("althing_node") as logs:
                 found = ask("gradientSum", [0, 1, 2])
             close(found["values"], GRADIENTS[[0, 2]].sum(0))
             self.assertEqual(found["failed"], 1)
-            self.assertRegex(logs.output[0], r"index 1 \(IndexError at \S+ on rank 1\)")
+            self.assertRegex(logs.output[0], r"index 1 \(IndexError at \S+ on rank \d\)")
 
-        train(node, records=dataset(labels=numpy.where(numpy.arange(ROWS) == 1, 99, LABELS)))
+        records = dataset(labels=numpy.where(numpy.arange(ROWS) == 1, 99, LABELS))
+        owner = int.from_bytes(training.record_hashes(records)[0][1][:4], "little") % 3
+        train(node, leader=(owner + 1) % 3, records=records)
 
     def test_ranks_that_differ_are_refused(self) -> None:
-        changed, frozen = INPUTS.copy(), linear()
+        changed, frozen, plain = INPUTS.copy(), linear(), linear()
+        plain.scale = torch.ones(1)
         changed[0, 0] += 1
         frozen.register_buffer("scale", torch.ones(1))
         for what, other in [
@@ -145,10 +235,9 @@ class Alive(Case):
             ("persons", {"persons": None}),
             ("models", {"model": linear(nn.Tanh())}),
             ("models", {"model": frozen}),
-            ("trainer names", {"name": "other"}),
+            ("models", {"model": plain}),
         ]:
             self.refused("trainer.ranks_differ", f"0 and 2 have different {what}", **{"persons": IDS, **(other if RANK == 2 else {})})
-        self.refused("trainer.ranks_differ", "records", records=dataset(INPUTS[RANK::3], LABELS[RANK::3]))
 
     def test_wrapped_models_are_refused(self) -> None:
         self.refused("trainer.ranks_unsupported", "SyncBatchNorm", model=linear(nn.SyncBatchNorm(2)))
@@ -162,11 +251,27 @@ class Alive(Case):
             self.refused("trainer.rank_failed", "Rank 2 failed")
             self.lose_last_rank(self.fail)
 
-    def test_one_rank_can_train_alone(self) -> None:
+    @mock.patch.object(rendezvous, "ALONE_SECONDS", 1)
+    def test_ranks_of_different_trainers_or_nodes_train_alone(self) -> None:
+        self.train_alone(distributed=False)
+        self.train_alone(f"trainer-{RANK}")
+        with mock.patch.object(rendezvous, "local_node", lambda _: f"node-{RANK}"):
+            self.train_alone()
+
+    def test_late_ranks_do_not_replace_one_that_trains_alone(self) -> None:
+        barrier = torch.distributed.barrier
         if RANK == 0:
-            with mock.patch.object(training, "serve") as serve:
-                training.train("ranks", linear(), dataset(), cross_entropy, distributed=False)
-            serve.assert_called_once()
+            with mock.patch.object(rendezvous, "ALONE_SECONDS", 0):
+                self.train_alone(during=lambda: (barrier(), barrier()))
+        else:
+            barrier()
+            self.refused("trainer.rank_late", "distributed=True")
+            barrier()
+
+    @mock.patch.multiple(rendezvous, ALONE_SECONDS=0, ARRIVAL_SECONDS=0.5)
+    def test_ranks_that_are_required_and_never_arrive_are_named(self) -> None:
+        if RANK == 0:
+            self.refused("trainer.rank_failed", r"Ranks \[1, 2\] have not called", distributed=True)
 
 
 class Killed(Case):
@@ -181,7 +286,25 @@ class Frozen(Case):
         self.lose_last_rank(lambda: os.kill(os.getpid(), signal.SIGSTOP))
 
 
-if __name__ == "__main__":
+def run_rank(rank: int, folder: str) -> None:
+    global RANK
+    RANK = rank
+    os.environ.update(GLOO_SOCKET_IFNAME="lo", ALTHING_DATA_DIR=folder)
     torch.set_num_threads(1)
-    torch.distributed.init_process_group("gloo", f"file://{sys.argv.pop(1)}", rank=RANK, world_size=3)
+    torch.distributed.init_process_group("gloo", f"file://{folder}/store", rank=RANK, world_size=3)
+    rendezvous.POLL_SECONDS = 0.01
     unittest.main(failfast=True, warnings="ignore")
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as scratch:
+        # Forked, so that PyTorch is loaded once.
+        processes = [multiprocessing.get_context("fork").Process(target=run_rank, args=(rank, scratch)) for rank in range(3)]
+        for process in processes:
+            process.start()
+        # The last rank is lost in the last case.
+        for process in processes[:2]:
+            process.join(120)
+        for process in processes:
+            process.kill()
+    sys.exit([process.exitcode for process in processes[:2]] != [0, 0])

@@ -1,5 +1,6 @@
 """A PyTorch model as a node asks it. Needs PyTorch."""
 
+import tracemalloc
 import types
 import unittest
 import warnings
@@ -196,12 +197,19 @@ class TestTraining(unittest.TestCase):
         numpy.testing.assert_array_equal(sums[0], sums[1])
         self.assertGreater(numpy.abs(sums[1] - sums[2]).max(), 1e-3)
 
+    def test_a_digest_takes_little_more_than_its_bytes(self):
+        records = list(range(2000))
+        tracemalloc.start()
+        self.addCleanup(tracemalloc.stop)
+        record_hashes(records)
+        self.assertLess(tracemalloc.get_traced_memory()[1] / len(records), 60)
+
     def test_records_that_differ_beyond_their_digests_are_not_interchangeable(self):
         # Printing a long tensor leaves out its middle.
         wrapped = [types.SimpleNamespace(x=torch.eye(2000)[place]) for place in (500, 501)]
         with self.assertWarnsRegex(UserWarning, "2 records .* same side"):
             digests, shapes = record_hashes(wrapped)
-        self.assertEqual((len(set(digests)), shapes), (1, [INCOMPLETE] * 2))
+        self.assertEqual((len(set(digests)), list(shapes)), (1, [INCOMPLETE] * 2))
         digests, shapes = record_hashes([(torch.ones(size), 1) for size in [(2, 3), (3, 2), (2, 3)]])
         self.assertEqual((len(set(digests)), len(set(shapes)), shapes[0]), (1, 2, shapes[2]))
         self.assertNotIn(INCOMPLETE, shapes)

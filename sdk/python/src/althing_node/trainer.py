@@ -22,6 +22,7 @@ import numpy
 from .answers import Answers, Arrays, Facts
 from .connection import AlthingError, SocketConnection, refusal
 from .models import read_safetensors
+from .packed_digests import words_of
 from .persons import Persons
 
 PROTOCOL = 1
@@ -123,7 +124,7 @@ def serve(
         Exception: the model's error, if it fails to evaluate every record tested before attaching.
     """
     persons = digests if isinstance(digests, Persons) else None
-    records = numpy.frombuffer(b"".join(digests.digests if isinstance(digests, Persons) else digests), numpy.dtype("<u4"))
+    records = words_of(digests.digests if isinstance(digests, Persons) else digests)
     layers = {key.rpartition(".")[0] for key, _ in model.layout}
     said = {
         "protocol": PROTOCOL,
@@ -139,7 +140,7 @@ def serve(
     # Jobs may start from these, and not from any that were trained on the records since.
     brought = {"digests": records, "parameters": numpy.array(model.read())}
     if shapes is not None:
-        brought["shapes"] = numpy.array(shapes, numpy.uint32)
+        brought["shapes"] = numpy.asarray(shapes, numpy.uint32)
     answers = answers or Answers(model, persons)
     if (unclipped := answers.try_out(len(digests))) is not None:
         said["unclipped"] = unclipped
@@ -181,14 +182,16 @@ def serve(
             node, question = _until_back(attach)
 
 
-def reaches_node(directory: str | os.PathLike[str] | None) -> bool:
-    """Whether the node runs on this machine. A shared file system shows its socket on other machines too."""
-    with contextlib.closing(SocketConnection(str(_data_directory(directory) / _SOCKET), WAIT_SECONDS)) as connection:
+def local_node(directory: str | os.PathLike[str] | None) -> str | None:
+    """Identifies the node, if it runs on this machine. A shared file system shows its socket on other machines too."""
+    path = _data_directory(directory) / _SOCKET
+    with contextlib.closing(SocketConnection(str(path), WAIT_SECONDS)) as connection:
         try:
             connection.connect()
+            status = path.stat()
         except OSError:
-            return False
-    return True
+            return None
+    return f"{status.st_ino}/{status.st_ctime_ns}"
 
 
 def _data_directory(directory: str | os.PathLike[str] | None) -> Path:

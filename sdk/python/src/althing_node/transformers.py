@@ -27,7 +27,7 @@ from .isolation import computable
 from .persons import Persons, persons_in
 from .torch.batches import moved
 from .torch.digests import record_hashes
-from .torch.ranks import rank_count
+from .torch.rendezvous import rendezvous
 from .torch.training import TorchModel
 from .trainer import serve
 
@@ -74,16 +74,17 @@ def train(
         TypeError: a per-record loss cannot be derived from the trainer's loss. Pass `losses`.
         ValueError: a person ID is missing or invalid.
     """
-    if rank_count() > 1:
-        raise AlthingError(
-            "A Hugging Face `Trainer` must run as one process. For several ranks, pass its model to `althing_node.torch.train`.",
-            code="trainer.ranks_unsupported",
-        )
-    started = time.monotonic()
-    grouped = persons_in(trainer.train_dataset, persons)
-    model = _TrainerModel(trainer, losses, correct, grouped)
-    digests, shapes = record_hashes(model.records) if grouped is None else (grouped, None)
-    serve(name, model, digests, directory, shapes=shapes)
+    with rendezvous(name, directory, None) as meeting:
+        if meeting is not None:
+            raise AlthingError(
+                "A Hugging Face `Trainer` must train on one rank. For several, pass its model to `althing_node.torch.train`.",
+                code="trainer.ranks_unsupported",
+            )
+        started = time.monotonic()
+        grouped = persons_in(trainer.train_dataset, persons)
+        model = _TrainerModel(trainer, losses, correct, grouped)
+        digests, shapes = record_hashes(model.records) if grouped is None else (grouped, None)
+        serve(name, model, digests, directory, shapes=shapes)
     return model.finish(time.monotonic() - started)
 
 

@@ -10,8 +10,12 @@ import numpy
 from torch import nn
 
 from ..errors import AlthingError
+from ..packed_digests import words_of
 from ..persons import Persons
+from ..trainer import digest
+from .digests import state_bytes_of
 from .ranks import Ranks
+from .state import unregistered_tensors
 
 if TYPE_CHECKING:
     from .training import TorchModel
@@ -20,8 +24,7 @@ if TYPE_CHECKING:
 _COMMUNICATING = {"DistributedDataParallel", "FullyShardedDataParallel", "FSDPModule", "SyncBatchNorm", "DTensor"}
 _ADDRESS_OR_DEVICE = re.compile(r"0x[0-9a-fA-F]+|cuda:\d+|GPU \d+")
 _REMEDIES = {
-    "trainer names": "Pass the same name on every rank.",
-    "models": "Build the same model on every rank, and load or seed its frozen parameters and buffers.",
+    "models": "Build the same model on every rank, and load or seed its frozen parameters, buffers and other tensors.",
     "records": "Pass the whole dataset in the same order on every rank: do not shard it, and seed any random split.",
     "persons": "Pass the same `persons` on every rank.",
 }
@@ -38,15 +41,15 @@ def require_plain(model: nn.Module) -> None:
 
 
 def require_same(
-    ranks: Ranks, name: str, model: nn.Module, trained: TorchModel, hashes: tuple[Sequence[bytes], Sequence[int]], persons: Persons | None
+    ranks: Ranks, model: nn.Module, trained: TorchModel, hashes: tuple[Sequence[bytes], Sequence[int]], persons: Persons | None
 ) -> None:
     """Raises `trainer.ranks_differ` on every rank unless all hold the same. Trainable values come with each request."""
     layers = _ADDRESS_OR_DEVICE.sub("", repr(model)), [one.training for one in model.modules()]
+    tensors = {name: digest(state_bytes_of(one)).hex() for name, one in unregistered_tensors(model).items()}
     own = {
-        "trainer names": name,
         "records": _hash_of(*hashes),
         "persons": None if persons is None else _hash_of(persons.digests, persons.owners),
-        "models": (layers, [str(one.dtype) for one in model.parameters()], trained.layout, trained.base, trained.unclipped is None),
+        "models": (layers, tensors, [str(one.dtype) for one in model.parameters()], trained.layout, trained.base, trained.unclipped is None),
     }
     with ranks.together():
         held = ranks.gather(own)
@@ -56,8 +59,5 @@ def require_same(
                 raise AlthingError(f"Ranks 0 and {rank} have different {what}. {_REMEDIES[what]}", code="trainer.ranks_differ")
 
 
-def _hash_of(digests: Sequence[bytes], numbers: Sequence[int] | numpy.ndarray) -> tuple[int, bytes]:
-    whole = hashlib.sha256(numpy.asarray(numbers, "<i8").tobytes())
-    for one in digests:
-        whole.update(one)
-    return len(digests), whole.digest()
+def _hash_of(digests: Sequence[bytes], numbers: Sequence[int] | numpy.ndarray) -> list[str]:
+    return [hashlib.sha256(values.data).hexdigest() for values in (words_of(digests), numpy.asarray(numbers))]

@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
+import array
 import collections
 import warnings
-from typing import Any
+from typing import Any, Iterable, Sequence
 
 import numpy
 import torch
 
 from ..isolation import FailedRecords
+from ..packed_digests import PackedDigests
 from ..trainer import INCOMPLETE, digest
 from .batches import steady_items
+from .state import is_dense
 
 UNREADABLE = digest(b"althing/unreadable-record")
 # Types whose `repr` shows the whole value.
 SCALARS = (bool, int, float, complex, str, bytes, type(None), numpy.number, numpy.bool_)
 
 
-def record_hashes(records: Any) -> tuple[list[bytes], list[int]]:
+def record_hashes(records: Any) -> tuple[PackedDigests, Sequence[int]]:
     """The `digests` and `shapes` that `serve` takes. Unreadable records share a digest, whatever their position."""
     failed = FailedRecords()
 
@@ -26,11 +29,23 @@ def record_hashes(records: Any) -> tuple[list[bytes], list[int]]:
         item = next(steady_items(records, part.tolist()))
         return digest(*_parts(item)), _shape_hash(item)
 
-    indices = numpy.arange(len(records))[:, None]
-    hashes = [next(failed.bisect(index, of_record), (UNREADABLE, INCOMPLETE)) for index in indices]
+    digests, shapes = PackedDigests(), array.array("I")
+    for index in range(len(records)):
+        one, shape = next(failed.bisect(numpy.array([index]), of_record), (UNREADABLE, INCOMPLETE))
+        digests.data += one
+        shapes.append(shape)
     failed.report(len(records))
-    _warn_of_shared_digests([one for one, shape in hashes if shape == INCOMPLETE and one != UNREADABLE])
-    return [one for one, _ in hashes], [shape for _, shape in hashes]
+    incomplete = (digests[index] for index, shape in enumerate(shapes) if shape == INCOMPLETE)
+    _warn_of_shared_digests(one for one in incomplete if one != UNREADABLE)
+    return digests, shapes
+
+
+def state_bytes_of(value: torch.Tensor) -> bytes:
+    """Like `bytes_of`, for a model's tensor, which may be sparse."""
+    if is_dense(value):
+        return bytes_of(value)
+    entries = (value if value.is_sparse else value.to_sparse()).coalesce()
+    return bytes_of(entries.indices()) + bytes_of(entries.values())
 
 
 def bytes_of(value: torch.Tensor) -> bytes:
@@ -71,7 +86,7 @@ def _shape(item: Any) -> str | None:
     return type(item).__name__ if isinstance(item, SCALARS) else None
 
 
-def _warn_of_shared_digests(incomplete: list[bytes]) -> None:
+def _warn_of_shared_digests(incomplete: Iterable[bytes]) -> None:
     sharing = sum(count for count in collections.Counter(incomplete).values() if count > 1)
     if sharing > 0:
         warnings.warn(

@@ -2,38 +2,28 @@
 
 Ranks may compute or wait for a job for days, so no timeout can bound that. Instead, every rank answers a roll call each
 second, from a thread while it is busy. Data are exchanged only after a roll call in which no rank was busy.
+They are JSON and raw numbers. PyTorch's collectives for objects use pickle, with which a peer could run code.
 """
 
 from __future__ import annotations
 
-import atexit
 import contextlib
-import os
+import json
 import threading
 from datetime import timedelta
-from typing import Any, Iterator, TypeVar
+from typing import Any, Iterator
 
 import numpy
 import torch
 from torch import distributed
 
 from ..errors import AlthingError
-
-T = TypeVar("T")
+from .rendezvous import Meeting
 
 ROLL_CALL_SECONDS = 1
 # A rank that is silent for this long is lost. It also bounds one transfer of the parameters.
 SILENCE_SECONDS = 120
-# Ranks load their records and models at different speeds.
-ARRIVAL = timedelta(minutes=30)
 _READY, _BUSY, _FAILED = range(3)
-
-
-def rank_count() -> int:
-    """The number of processes that the launcher started, or 1 without a launcher."""
-    if distributed.is_available() and distributed.is_initialized():
-        return distributed.get_world_size()
-    return int(os.environ.get("WORLD_SIZE", 1)) if "RANK" in os.environ else 1
 
 
 class Ranks:
@@ -43,18 +33,13 @@ class Ranks:
     by all ranks, inside `together`.
     """
 
-    def __enter__(self) -> Ranks:
+    def __init__(self, meeting: Meeting):
+        self.own, self.count, self._store = meeting.own, meeting.count, meeting.store
         self._failure: AlthingError | None = None
+
+    def __enter__(self) -> Ranks:
         with self._exchanging():
-            if not distributed.is_initialized():
-                distributed.init_process_group("gloo", timeout=ARRIVAL)
-                atexit.register(lambda: distributed.is_initialized() and distributed.destroy_process_group())
-            arrival = distributed.new_group(backend="gloo", timeout=ARRIVAL)
-            distributed.all_reduce(torch.zeros(1, device="cpu"), group=arrival)
-            self._group = distributed.new_group(backend="gloo", timeout=timedelta(seconds=SILENCE_SECONDS))
-            distributed.destroy_process_group(arrival)
-        self.own: int = distributed.get_rank()
-        self.count: int = distributed.get_world_size()
+            self._group = distributed.ProcessGroupGloo(self._store, self.own, self.count, timedelta(seconds=SILENCE_SECONDS))
         self._begin_work()
         return self
 
@@ -67,7 +52,6 @@ class Ranks:
                 with contextlib.suppress(AlthingError):
                     self._roll_call(_FAILED)
         finally:
-            distributed.destroy_process_group(self._group)
             del self._group
 
     def require_all(self) -> None:
@@ -84,23 +68,34 @@ class Ranks:
             yield
         self._begin_work()
 
-    def gather(self, value: T) -> list[T]:
-        values: list[Any] = [None] * self.count
-        distributed.all_gather_object(values, value, group=self._group)
-        return values
+    def gather(self, value: Any) -> list[Any]:
+        """Returns each rank's JSON value."""
+        text = numpy.frombuffer(json.dumps(value).encode(), numpy.uint8)
+        ends = numpy.cumsum(self._numbers(len(text)))
+        texts = numpy.zeros(ends[-1], numpy.uint8)
+        texts[ends[self.own] - len(text) : ends[self.own]] = text
+        self._group.allreduce([torch.from_numpy(texts)]).wait()
+        return [json.loads(one.tobytes()) for one in numpy.split(texts, ends[:-1])]
 
     def broadcast(self, value: Any, source: int) -> Any:
-        box = [value]
-        distributed.broadcast_object_list(box, source, group=self._group)
-        return box[0]
+        """Returns the JSON value of `source`."""
+        return self.gather(value if self.own == source else None)[source]
 
     def fill(self, values: numpy.ndarray, source: int) -> None:
         """Overwrites `values` with those of `source`."""
-        distributed.broadcast(torch.from_numpy(values), source, group=self._group)
+        if values.size > 0:
+            self._group.broadcast(torch.from_numpy(values), source).wait()
 
     def add_up(self, values: numpy.ndarray, target: int) -> None:
         """Leaves the sum in the `values` of `target`. Those of the other ranks become undefined."""
-        distributed.reduce(torch.from_numpy(values), target, group=self._group)
+        self._group.reduce(torch.from_numpy(values), target).wait()
+
+    def _numbers(self, own: int) -> list[int]:
+        """Returns each rank's number."""
+        table = numpy.zeros(self.count, numpy.int64)
+        table[self.own] = own
+        self._group.allreduce([torch.from_numpy(table)]).wait()
+        return table.tolist()
 
     def _wait_for_all(self) -> None:
         while _BUSY in self._roll_call(_READY):
@@ -108,11 +103,8 @@ class Ranks:
 
     def _roll_call(self, state: int) -> list[int]:
         self.require_all()
-        table = numpy.zeros(self.count, numpy.int64)
-        table[self.own] = state
         with self._exchanging():
-            distributed.all_reduce(torch.from_numpy(table), group=self._group)
-        states: list[int] = table.tolist()
+            states = self._numbers(state)
         if _FAILED in states:
             raise self._fail(f"Rank {states.index(_FAILED)} failed")
         return states

@@ -1,20 +1,26 @@
 """Divides the node's requests among ranks. One rank, the leader, is attached to the node.
 
-A record or person belongs to one rank, by its index alone, and is clipped there as a whole. The ranks' sums are added in
-double precision and rounded once, so the sensitivity is that of one process. There is no answer without every rank's sum.
+A record or person belongs to one rank, and is clipped there as a whole. The ranks' sums are added in double precision and
+rounded once, so the sensitivity is that of one process. There is no answer without every rank's sum.
+
+The digest decides the rank. If the index did, one more record would move all later ones to other ranks, and any difference
+between the ranks' code or arithmetic would count once for each of them.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import warnings
+from typing import TYPE_CHECKING, Sequence
 
 import numpy
-from torch import Tensor, nn
+from torch import nn
 
 from ..answers import Answers, Arrays, Facts, is_protected
 from ..isolation import FailedElsewhere, describe
+from ..packed_digests import words_of
 from ..persons import Persons
 from .ranks import Ranks
+from .shared_buffers import share_buffers
 
 if TYPE_CHECKING:
     from .training import TorchModel
@@ -23,10 +29,15 @@ if TYPE_CHECKING:
 class SharedAnswers(Answers):
     """The leader calls `answer` for each request and then `dismiss`. The other ranks call `follow`."""
 
-    def __init__(self, trained: TorchModel, module: nn.Module, persons: Persons | None, ranks: Ranks, leader: int):
+    def __init__(self, trained: TorchModel, module: nn.Module, held: Sequence[bytes] | Persons, ranks: Ranks, leader: int):
+        persons, digests = (held, held.digests) if isinstance(held, Persons) else (None, held)
         super().__init__(trained, persons)
         trained.rounds_sums = False
         self._module, self._ranks, self._leader = module, ranks, leader
+        self._is_own = words_of(digests).reshape(len(digests), -1)[:, 0] % ranks.count == ranks.own
+        self._mixes_records = trained.unclipped is not None
+        if self._mixes_records:
+            warnings.warn(f"Rank {leader} computes alone, because dividing a batch could change this model's results.", stacklevel=3)
         # Without record-level privacy, training may change buffers, such as running means. The leader's count.
         self._buffers_may_differ = False
 
@@ -39,10 +50,9 @@ class SharedAnswers(Answers):
                 request = self._ranks.broadcast(None, self._leader)
                 if request is None:
                     return
-                arrays = {"parameters": numpy.empty(self._size, numpy.float32)}
-                self._ranks.fill(arrays["parameters"], self._leader)
-            facts, records, buffers = request
-            self._set_buffers(buffers)
+                facts, count, self._buffers_may_differ = request
+                arrays, records = {"parameters": numpy.empty(self._size, numpy.float32)}, numpy.empty(count, numpy.int64)
+                self._take_from_leader(arrays["parameters"], records)
             self._compute_share(facts, arrays, records)
             self._failed.clear()
 
@@ -52,25 +62,24 @@ class SharedAnswers(Answers):
 
     def _compute(self, facts: Facts, arrays: Arrays, records: numpy.ndarray) -> tuple[Facts, Arrays]:
         changes_buffers = facts["kind"] in ("gradientSum", "update") and not is_protected(facts)
-        # Local epochs are no sum over records.
-        if facts["kind"] == "update":
+        # Neither local epochs nor batches whose records mix are a sum over records.
+        if facts["kind"] == "update" or (self._mixes_records and facts["kind"] != "finished"):
             self._buffers_may_differ |= changes_buffers
             return super()._compute(facts, arrays, records)
-        buffers = {name: one.detach().cpu() for name, one in self._module.named_buffers() if self._buffers_may_differ}
-        self._buffers_may_differ = changes_buffers
         arrays["parameters"] = numpy.require(arrays["parameters"], numpy.float32, ["C", "W"])
         with self._ranks.together():
-            self._ranks.broadcast((facts, records, buffers), self._leader)
-            self._ranks.fill(arrays["parameters"], self._leader)
+            self._ranks.broadcast((facts, len(records), self._buffers_may_differ), self._leader)
+            self._take_from_leader(arrays["parameters"], records)
+        self._buffers_may_differ = changes_buffers
         return self._compute_share(facts, arrays, records)
 
     def _compute_share(self, facts: Facts, arrays: Arrays, records: numpy.ndarray) -> tuple[Facts, Arrays]:
         """Computes this rank's records. On the leader, returns the answer for all records."""
         ranks = self._ranks
-        said, sums = super()._compute(facts, arrays, records[records % ranks.count == ranks.own])
+        said, sums = super()._compute(facts, arrays, records[self._is_own[records]])
         error = self._failed.first_error
         with ranks.together():
-            shares = ranks.gather((said, self._failed.indices, None if error is None else describe(error)))
+            shares = ranks.gather((said, list(self._failed.indices), None if error is None else describe(error)))
             for values in sums.values():
                 ranks.add_up(values, self._leader)
         for rank, (_, indices, cause) in enumerate(shares):
@@ -78,7 +87,8 @@ class SharedAnswers(Answers):
                 self._failed.add(index, FailedElsewhere(f"{cause} on rank {rank}"))
         return {name: sum(share[name] for share, _, _ in shares) for name in said}, sums
 
-    def _set_buffers(self, buffers: dict[str, Tensor]) -> None:
-        for name, one in self._module.named_buffers():
-            if name in buffers:
-                one.data = buffers[name].to(one.device)
+    def _take_from_leader(self, parameters: numpy.ndarray, records: numpy.ndarray) -> None:
+        self._ranks.fill(parameters, self._leader)
+        self._ranks.fill(records, self._leader)
+        if self._buffers_may_differ:
+            share_buffers(self._module, self._ranks, self._leader)

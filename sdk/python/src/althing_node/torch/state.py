@@ -57,6 +57,17 @@ def _reachable(roots: list[Any]) -> list[Any]:
     return list(found.values())
 
 
+def unregistered_tensors(model: nn.Module) -> dict[str, Tensor]:
+    """The tensors that are plain attributes of the modules, by name."""
+    return {
+        f"{prefix}.{name}".lstrip("."): value
+        for prefix, layer in model.named_modules()
+        for name, value in vars(layer).items()
+        # Weight normalization, spectral normalization and pruning compute such an attribute from parameters.
+        if isinstance(value, Tensor) and not any(hasattr(layer, f"{name}_{part}") for part in ("orig", "v"))
+    }
+
+
 def is_dense(one: Tensor) -> bool:
     """Whether a tensor can be compared value by value, unlike one in any sparse layout."""
     return one.layout == torch.strided

@@ -16,18 +16,19 @@ from torch.utils.data import DataLoader, Dataset, Subset
 
 from ..isolation import computable
 from ..persons import Persons, persons_in
-from ..trainer import reaches_node, serve
+from ..trainer import local_node, serve
 from .agreement import require_plain, require_same
 from .batches import Batches, Collate, PersonBatches, in_parts
 from .clipping import ClippedSum, Losses, one_loss_each, totals_for
-from .digests import bytes_of, record_hashes
+from .digests import record_hashes, state_bytes_of
 from .evaluation import Evaluation
 from .independence import RecordsMix
 from .persons import ClippedMeans
-from .ranks import Ranks, rank_count
+from .ranks import Ranks
+from .rendezvous import rendezvous
 from .shared_answers import SharedAnswers
 from .spectral import SpectralNorms
-from .state import ModelState, is_dense
+from .state import ModelState, unregistered_tensors
 
 # Batches of an evaluation, and of a step whose job does not say how large they are.
 RECORDS_AT_ONCE = 256
@@ -47,7 +48,7 @@ def train(
     batch: int = RECORDS_AT_ONCE,
     collate: Collate | None = None,
     directory: str | os.PathLike[str] | None = None,
-    distributed: bool = True,
+    distributed: bool | None = None,
 ) -> nn.Module:
     """Waits for a job that names this trainer, trains its rounds, and returns the trained model.
 
@@ -69,7 +70,8 @@ def train(
             With 1, records cannot influence each other through the batch, whatever the model does.
         collate: turns a list of items into a batch, like a `DataLoader`'s `collate_fn`.
         directory: the node's data directory, if it is not the default.
-        distributed: with False, this process trains alone even if it is one of several ranks.
+        distributed: whether all ranks of the launcher call `train`. By default, a rank trains alone if no other joins it
+            within 30 seconds. True waits for 30 minutes, and False does not wait.
 
     Raises:
         AlthingError: the node refused this process, or ranks differ or failed. The message says what to do.
@@ -83,18 +85,19 @@ def train(
         grouped = persons_in(records, persons)
         return TorchModel(model, records, losses, persons=grouped, epoch=epoch, correct=correct, batch=batch, collate=collate), grouped
 
-    if not distributed or rank_count() == 1:
-        trained, grouped = adapt()
-        digests, shapes = record_hashes(records) if grouped is None else (grouped, None)
-        serve(name, trained, digests, directory, shapes=shapes)
-        return model
-    with Ranks() as ranks:
+    with rendezvous(name, directory, distributed) as meeting:
+        if meeting is None:
+            trained, grouped = adapt()
+            digests, shapes = record_hashes(records) if grouped is None else (grouped, None)
+            serve(name, trained, digests, directory, shapes=shapes)
+            return model
+    with Ranks(meeting) as ranks:
         require_plain(model)
         trained, grouped = adapt()
         hashes = record_hashes(records)
-        require_same(ranks, name, model, trained, hashes, grouped)
-        leader = _leader_of(ranks, reaches_node(directory))
-        answers = SharedAnswers(trained, model, grouped, ranks, leader)
+        require_same(ranks, model, trained, hashes, grouped)
+        leader = _leader_of(ranks, local_node(directory) is not None)
+        answers = SharedAnswers(trained, model, hashes[0] if grouped is None else grouped, ranks, leader)
         if ranks.own == leader:
             digests, shapes = hashes if grouped is None else (grouped, None)
             serve(name, trained, digests, directory, shapes=shapes, answers=answers)
@@ -355,7 +358,7 @@ def _hashes_of_rest(model: nn.Module) -> tuple[str, str]:
     for name, value in sorted({**dict(model.named_buffers()), **state}.items()):
         # PEFT keeps an unused copy of a layer that is trained, random at every start.
         if name not in trained and ".original_module." not in name:
-            content = bytes_of(value) if is_dense(value) else _sparse_bytes_of(value)
+            content = state_bytes_of(value)
             for digest in (whole, former) if name in state else (whole,):
                 digest.update(f"{name}\0".encode())
                 digest.update(content)
@@ -364,21 +367,10 @@ def _hashes_of_rest(model: nn.Module) -> tuple[str, str]:
 
 def _warn_of_unregistered_tensors(model: nn.Module) -> None:
     """A plain attribute may hold results of the records, so it is never hashed. If it is random, the models differ."""
-    names = [
-        f"{prefix}.{name}".lstrip(".")
-        for prefix, layer in model.named_modules()
-        for name, value in vars(layer).items()
-        # Weight normalization, spectral normalization and pruning compute such an attribute from parameters.
-        if isinstance(value, torch.Tensor) and not any(hasattr(layer, f"{name}_{part}") for part in ("orig", "v"))
-    ]
+    names = unregistered_tensors(model)
     if names:
         warnings.warn(
             f"{', '.join(names)}: a tensor that is neither a parameter nor a buffer is not compared between organizations. "
             "If the model's answers depend on it, register it with `register_buffer`.",
             stacklevel=3,
         )
-
-
-def _sparse_bytes_of(value: torch.Tensor) -> bytes:
-    entries = (value if value.is_sparse else value.to_sparse()).coalesce()
-    return bytes_of(entries.indices()) + bytes_of(entries.values())
