@@ -31,12 +31,22 @@ sys.argv.pop(0)
 runpy.run_path(sys.argv[0], run_name="__main__")
 `;
 
+/** Runs a script with its records in the opposite order. */
+const REORDERED = `
+import runpy, sys
+from althing_node import trainer
+serve = trainer.serve
+trainer.serve = lambda name, model, digests: serve(name, model, digests[::-1])
+sys.argv.pop(0)
+runpy.run_path(sys.argv[0], run_name="__main__")
+`;
+
 let fleet: Fleet;
 const children: ChildProcess[] = [];
 
-function startTrainer(node: FleetNode, isInterrupted = false): Promise<unknown> {
+function startTrainer(node: FleetNode, wrapper?: string): Promise<unknown> {
 	const script = [join(CODE, "train.py"), join(node.directory, "digits.csv")];
-	const child = spawn(PYTHON, isInterrupted ? ["-c", INTERRUPTED, ...script] : script, {
+	const child = spawn(PYTHON, wrapper === undefined ? script : ["-c", wrapper, ...script], {
 		env: { PYTHONPATH: SDK, ALTHING_DATA_DIR: node.directory, PYTHONDONTWRITEBYTECODE: "1" },
 		stdio: "ignore",
 	});
@@ -46,7 +56,7 @@ function startTrainer(node: FleetNode, isInterrupted = false): Promise<unknown> 
 
 /** Submits a job, and resolves when the first node's trainer has been interrupted. */
 async function interruptedJob(nodes: readonly FleetNode[], keys: object) {
-	const exits = nodes.map((node, place) => startTrainer(node, place === 0));
+	const exits = nodes.map((node, place) => startTrainer(node, place === 0 ? INTERRUPTED : undefined));
 	const label = { kind: "class", column: "digit", classes: [..."0123456789"] };
 	const description = { name: "digits-v1", label, features: { heldBy: "trainer" } };
 	const set = `held-${children.length}`;
@@ -103,13 +113,19 @@ describe.skipIf(!HAS_NUMPY)("a trainer that is interrupted and started again", {
 		await Promise.all([...exits, startTrainer(fleet.node(0)), expectPaidInFull(id, 4)]);
 	});
 
-	it("rejoins a round under MPC", { tags: "release" }, async () => {
+	it("rejoins a round under MPC, also after a start with the wrong records", {
+		tags: "release",
+	}, async () => {
 		const { id, exits } = await interruptedJob(fleet.nodes, {
 			training: { algorithm: "fedavg", rounds: ROUNDS, localBatch: 128, evaluateEveryRounds: 1 },
 			privacy: { mechanism: "site_gaussian", epsilon: 2, delta: 1e-6, samplingRate: 0.2 },
 			robustness: { mode: "secret_sharing", rule: "coordinate_median", attackers: 1 },
 			aggregation: { phaseTimeoutMs: 10_000 },
 		});
+		void startTrainer(fleet.node(0), REORDERED);
+		await fleet
+			.node(0)
+			.untilJob(id, ({ reason }) => /have changed.*continues when its trainer/.test(`${reason}`));
 		await Promise.all([...exits, startTrainer(fleet.node(0)), expectPaidInFull(id, 4)]);
 	});
 });

@@ -8,10 +8,9 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { NO_ANSWER } from "../../../../src/techniques/training/local/attachedTrainer.ts";
 import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
-import { endsJobHere, isOwnFailure, isTransient } from "../failures.ts";
+import { endsJobHere, isOwnFailure } from "../failures.ts";
 import { RoundMeter } from "../roundMeter.ts";
 import {
 	channelOf,
@@ -24,6 +23,7 @@ import {
 	type RunView,
 	type StartedJob,
 } from "../run.ts";
+import { TrainerWait } from "./trainerWait.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
 const NAME = "alone";
@@ -58,7 +58,7 @@ class CentralRun implements Run {
 	/** The model and optimizer state after the last round. */
 	#state: Uint8Array;
 	#stopping = false;
-	readonly #stopped = Promise.withResolvers<void>();
+	readonly #trainer: TrainerWait;
 	#training: Promise<void> = Promise.resolve();
 
 	/**
@@ -96,6 +96,7 @@ class CentralRun implements Run {
 		this.#node = node;
 		this.#work = work;
 		this.#site = site;
+		this.#trainer = new TrainerWait(() => site.nextAttachment(job), node);
 		this.#meter = new RoundMeter(node.nowMs);
 		this.#last = last;
 		this.#state = state;
@@ -128,7 +129,7 @@ class CentralRun implements Run {
 
 	async stop(): Promise<void> {
 		this.#stopping = true;
-		this.#stopped.resolve();
+		this.#trainer.stop();
 		await this.#training;
 	}
 
@@ -136,25 +137,9 @@ class CentralRun implements Run {
 		const { plan } = this.#job;
 		while (this.round < plan.rounds) {
 			if (this.#stopping) return;
-			// Taken before the round, because the trainer can be back before its failure is known here.
-			const reattached = this.#site.nextAttachment(this.#job);
-			try {
-				await this.#oneRound(this.round);
-			} catch (error) {
-				if (reattached === undefined || !isTransient(error)) throw error;
-				// The next try restarts a managed trainer, finds another one away, or ends the job if it keeps failing.
-				if (error.code !== NO_ANSWER) await this.#waitFor(reattached, error);
-			}
+			await this.#trainer.retry(() => this.#oneRound(this.round));
 		}
 		await this.#node.onEvent({ kind: "done" });
-	}
-
-	async #waitFor(reattached: Promise<void>, { code, message }: AlthingError): Promise<void> {
-		if (this.#stopping) return;
-		const reason = `${message}. The job continues when its trainer attaches again`;
-		await this.#node.onEvent({ kind: "withdrawn", code, reason });
-		await Promise.race([reattached, this.#stopped.promise]);
-		if (!this.#stopping) await this.#node.onEvent({ kind: "continues" });
 	}
 
 	async #oneRound(round: number): Promise<void> {

@@ -42,6 +42,7 @@ import {
 	storedFor,
 } from "../run.ts";
 import { SharedTrainingWork } from "./sharedTrainingWork.ts";
+import { TrainerWait } from "./trainerWait.ts";
 
 const NAME = "training_on_shares";
 const WHY_GONE: Readonly<Record<Gone["why"], string>> = {
@@ -54,7 +55,13 @@ export function sharedTrainingRuns(site: LocalWork): RunKind {
 	const work = new SharedTrainingWork(site);
 	return {
 		name: NAME,
-		open: (job, node) => SharedTrainingRun.open(job as StartedJob<SharedPlan>, node, work),
+		open: (job, node) =>
+			SharedTrainingRun.open(
+				job as StartedJob<SharedPlan>,
+				node,
+				work,
+				new TrainerWait(() => site.nextAttachment(job), node),
+			),
 		recover: (jobId, records) => work.recover(jobId, records),
 		// Only the plan knows how many may leave, so the run decides.
 		lacks: () => [],
@@ -64,6 +71,7 @@ export function sharedTrainingRuns(site: LocalWork): RunKind {
 
 class SharedTrainingRun extends ChannelRun<SharedPlan> {
 	readonly #work: SharedTrainingWork;
+	readonly #trainer: TrainerWait;
 	readonly #machine: MpcRounds;
 	protected readonly channel: JobChannel<
 		RoundMessage,
@@ -84,20 +92,29 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 		job: StartedJob<SharedPlan>,
 		node: RunSurroundings,
 		work: SharedTrainingWork,
+		trainer: TrainerWait,
 	): Promise<SharedTrainingRun> {
-		return new SharedTrainingRun(job, node, work, await storedFor(roundBytesNeeded(job.records), node));
+		return new SharedTrainingRun(
+			job,
+			node,
+			work,
+			trainer,
+			await storedFor(roundBytesNeeded(job.records), node),
+		);
 	}
 
 	private constructor(
 		job: StartedJob<SharedPlan>,
 		node: RunSurroundings,
 		work: SharedTrainingWork,
+		trainer: TrainerWait,
 		stored: ReadonlyMap<string, Uint8Array>,
 	) {
 		super(job, node);
 		const { self, charter } = node;
 		const { jobId, spec, participants, participation, seed, plan } = job;
 		this.#work = work;
+		this.#trainer = trainer;
 		this.#machine = new MpcRounds({
 			self,
 			federationId: job.federationId,
@@ -122,6 +139,7 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 					{
 						lastRound: this.#lastRound,
 						opened: { stage: (stage) => this.#openedIn(stage) },
+						trainer,
 						load: (hash) => ownShares(hash, node),
 					},
 					task,
@@ -173,6 +191,7 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 
 	override async stop(): Promise<void> {
 		await this.channel.stop();
+		this.#trainer.stop();
 		await this.#work.stop(this.job.jobId);
 	}
 

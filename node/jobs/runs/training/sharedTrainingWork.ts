@@ -3,7 +3,7 @@
  * the budget.
  */
 
-import { hasCode } from "../../../../crypto/error.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import {
 	type MpcTaskResult,
@@ -12,7 +12,6 @@ import {
 	roundsIn,
 } from "../../../../protocols/mpc/index.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { NO_ANSWER } from "../../../../src/techniques/training/local/attachedTrainer.ts";
 import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import type { WorkerPool } from "../../../workers/workerPool.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
@@ -21,6 +20,7 @@ import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { partyThread } from "../mpc/mpcWork.ts";
 import type { PartyAnswer, PartyTask } from "../mpc/partyWorker.ts";
 import type { ProvenRound, Recovered } from "../run.ts";
+import type { TrainerWait } from "./trainerWait.ts";
 import { type Progress, TrainingWork } from "./trainingWork.ts";
 
 /**
@@ -46,6 +46,7 @@ interface OpenedStages {
 
 export interface SharedProgress extends Progress {
 	readonly opened: OpenedStages;
+	readonly trainer: Pick<TrainerWait, "retry">;
 	/** Reads a blob that the protocol stored, by hash. */
 	load(hash: Uint8Array): Promise<Uint8Array>;
 }
@@ -134,7 +135,12 @@ export class SharedTrainingWork {
 		);
 	}
 
-	#contribution(job: SharedJob, progress: Progress, round: number, state: Uint8Array): Promise<Contribution> {
+	#contribution(
+		job: SharedJob,
+		progress: SharedProgress,
+		round: number,
+		state: Uint8Array,
+	): Promise<Contribution> {
 		const { contributions } = this.#trainingOf(job.jobId);
 		const known = contributions.get(round);
 		if (known !== undefined) return known;
@@ -146,18 +152,15 @@ export class SharedTrainingWork {
 
 	async #contribute(
 		job: SharedJob,
-		progress: Progress,
+		progress: SharedProgress,
 		round: number,
 		state: Uint8Array,
 	): Promise<Contribution> {
 		const task = { kind: "contribute", round, generation: 0, state } as const;
-		const made = await this.#training
-			.execute({ ...job, plan: job.whole }, progress, task)
-			.catch((error: unknown) => {
-				if (!hasCode(error, NO_ANSWER)) throw error;
-			});
-		// The computation needs every party. The next try waits for the trainer, or ends the job if it keeps failing.
-		if (made === undefined) return await this.#contribute(job, progress, round, state);
+		const made = await progress.trainer.retry(() =>
+			this.#training.execute({ ...job, plan: job.whole }, progress, task),
+		);
+		if (made === undefined) throw new AlthingError("mpc.interrupted", "the job has stopped on this node");
 		const { vector, publicPart } = made as Extract<typeof made, { kind: "contribution" }>;
 		const attempt = this.#site.charges.attempts(job.jobId, round);
 		await this.#site.charges.charge({ ...job, plan: job.whole }, round, attempt);
