@@ -144,8 +144,8 @@ export async function readHeld(
 	const twin = registered().find(({ name, content }) => name !== unread.name && content === first.content);
 	const { digests = new Uint32Array(), ...surveyed } = twin === undefined ? first : await splitLike(twin);
 	const dataset = revised({ ...unread, ...surveyed, columns: [] }, twin ?? before);
-	const persons = unit === "person" && { persons: personSketchOfDigests(sketchKey, digests) };
-	return { dataset, sketch: { ...sketchOfDigests(sketchKey, digests), ...persons }, twin };
+	const persons = unit === "person" && { persons: await personSketchOfDigests(sketchKey, digests) };
+	return { dataset, sketch: { ...(await sketchOfDigests(sketchKey, digests)), ...persons }, twin };
 }
 
 /**

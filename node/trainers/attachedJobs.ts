@@ -105,7 +105,7 @@ export class AttachedJobs {
 		const { records } = await this.#attachments.require(name);
 		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
-		const { train, heldOut } = records.dealt(split);
+		const { train, heldOut } = await records.dealt(split);
 		return {
 			trainingRows: train.rows,
 			heldOutRows: heldOut.rows,
@@ -209,7 +209,10 @@ export class AttachedJobs {
 			);
 		this.#attachments.release(attached);
 		const { correlation } = plan;
-		const slots = correlation && records.slots(split, correlation.minimumSeparation);
+		// Taken before the split, which may be slow: a job that is forgotten meanwhile must not get a new thread.
+		const thread = this.#threadOf(jobId);
+		const parts = await records.dealt(split);
+		const slots = correlation && (await records.slots(split, correlation.minimumSeparation));
 		const checked = this.#checked.get(attached) ?? new Set();
 		this.#checked.set(attached, checked);
 		let hasFailed = false;
@@ -228,11 +231,11 @@ export class AttachedJobs {
 				this.#onFailure(name, jobId, error, !hidesFailures(spec.privacy));
 			},
 		};
-		const here = { ...job, records: { kind: "parts", ...records.dealt(split), slots } } as const;
+		const here = { ...job, records: { kind: "parts", ...parts, slots } } as const;
 		const count = (isFailure: boolean) =>
 			this.#failures.set(jobId, isFailure ? (this.#failures.get(jobId) ?? 0) + 1 : 0);
 		try {
-			const result = await this.#threadOf(jobId).run(questioning, { job: here, ...task }, transfer);
+			const result = await thread.run(questioning, { job: here, ...task }, transfer);
 			count(hasFailed);
 			return result;
 		} catch (error) {

@@ -241,9 +241,15 @@ export class Attachments implements TrainerRequests {
 		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf({ layout })))
 			throw badAttachment("its parameters do not match its layout");
 		const session = toHex(randomBytes(16));
-		const records = new HeldRecords(digests, shapes, said.data.unit);
+		const records = await HeldRecords.of(digests, shapes, said.data.unit);
+		// The trainer may have been removed meanwhile.
+		this.#approvals.require(name);
 		const attached = { session, layout, base, formerBase, records, jobs, clipsLayers, unclipped };
-		this.#parameters.set(attached, parameters);
+		// A view keeps the whole message in memory, which is wasteful if most of it is digests.
+		this.#parameters.set(
+			attached,
+			parameters.length < records.digests.length ? parameters.slice() : parameters,
+		);
 		this.of(name).attach(attached);
 		this.#arrivals.get(name)?.resolve();
 		this.#arrivals.delete(name);

@@ -6,6 +6,7 @@
  * If the trainer's unit is the person, a record is a person and its digest is a hash of the ID. The node then
  * learns nothing about rows, not even their number.
  */
+import { createHash } from "node:crypto";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields, sha256 } from "../../crypto/primitives/hash.ts";
@@ -16,14 +17,13 @@ import { OccurrenceCounter } from "../../src/data/occurrenceCounter.ts";
 import { heldOutThreshold, type SplitDataset } from "../../src/data/split/partition.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
 import { featureOfIndex, indicesOf } from "../../src/techniques/training/local/recordIndices.ts";
+import { inTurns } from "../workers/inTurns.ts";
 
 const DIGEST_WORDS = 8;
 /** The node keeps every digest in memory. */
 const MAX_RECORDS = 100_000_000;
 /** The digests and shapes of that many records. */
 export const MAX_HELD_BYTES = 4 * (DIGEST_WORDS + 1) * MAX_RECORDS;
-/** Node hashes less than 2 GiB in one call. */
-const HASHED_BYTES = 2 ** 28;
 
 /**
  * The digest that the Python client gives every record it fails to read. Such records may differ, so they must not share
@@ -64,57 +64,65 @@ export function heldSplitOf(dataset: {
 }
 
 export class HeldRecords {
-	/** The record digests, 8 words each. */
-	readonly #digests: Uint32Array;
-	readonly #shapes: Uint32Array | undefined;
+	/** The SHA-256 of each record, 8 words each. Callers must not modify it. */
+	readonly digests: Uint32Array;
+	/** A hash of the records and their order. */
+	readonly content: string;
 	readonly count: number;
 	readonly unit: HeldUnit;
-	#content: string | undefined;
-	#occurrences: Uint32Array | undefined;
-	#dealt: { readonly key: string; readonly parts: SplitDataset } | undefined;
-	#slots: { readonly train: Dataset; readonly count: number; readonly slots: Uint32Array } | undefined;
+	readonly #shapes: Uint32Array | undefined;
+	#occurrences: Promise<Uint32Array> | undefined;
+	#dealt: { readonly key: string; readonly parts: Promise<SplitDataset> } | undefined;
+	#slots:
+		| { readonly train: Dataset; readonly count: number; readonly slots: Promise<Uint32Array> }
+		| undefined;
+
+	private constructor(
+		digests: Uint32Array,
+		shapes: Uint32Array | undefined,
+		unit: HeldUnit,
+		content: string,
+	) {
+		this.digests = digests;
+		this.content = content;
+		this.count = digests.length / DIGEST_WORDS;
+		this.unit = unit;
+		this.#shapes = shapes;
+	}
 
 	/**
 	 * @param shapes for each record, a hash of what its digest leaves out, or {@link INCOMPLETE}
 	 * @throws AlthingError `trainer.bad_message` for missing, malformed or too many digests, or a repeated person
 	 */
-	constructor(
+	static async of(
 		digests: Float32Array | Uint32Array | undefined,
 		shapes?: Float32Array | Uint32Array,
 		unit: HeldUnit = "record",
-	) {
+	): Promise<HeldRecords> {
 		if (!(digests instanceof Uint32Array) || digests.length === 0 || digests.length % DIGEST_WORDS !== 0)
 			throw badAttachment("it has no records");
-		this.count = digests.length / DIGEST_WORDS;
-		if (this.count > MAX_RECORDS) throw badAttachment(`it has more than ${MAX_RECORDS} records`);
-		if (shapes !== undefined && !(shapes instanceof Uint32Array && shapes.length === this.count))
+		const count = digests.length / DIGEST_WORDS;
+		if (count > MAX_RECORDS) throw badAttachment(`it has more than ${MAX_RECORDS} records`);
+		if (shapes !== undefined && !(shapes instanceof Uint32Array && shapes.length === count))
 			throw badAttachment("it must send one shape for each record");
+		if (unit === "person" && shapes !== undefined) throw badAttachment("a person's digest has no shape");
 		// Copy, so that the rest of the message can be freed.
-		this.#digests = digests.slice();
-		this.#shapes = shapes?.slice();
-		this.unit = unit;
-		if (unit === "record") return;
+		const ownDigests = new Uint32Array(digests.length);
+		const ownShapes = shapes && new Uint32Array(count);
+		const hash = createHash("sha256");
+		await inTurns(count, (from, to) => {
+			const part = digests.subarray(from * DIGEST_WORDS, to * DIGEST_WORDS);
+			hash.update(part);
+			ownDigests.set(part, from * DIGEST_WORDS);
+			ownShapes?.set(shapes!.subarray(from, to), from);
+		});
+		const records = new HeldRecords(ownDigests, ownShapes, unit, hash.digest("hex"));
+		if (unit === "record") return records;
 		// A person with two digests would be sampled twice, and could be in both the training and the test set.
-		if (shapes !== undefined) throw badAttachment("a person's digest has no shape");
-		this.#occurrences = this.#countOccurrences();
-		if (this.#occurrences.some((earlier) => earlier > 0))
+		records.#occurrences = records.#countOccurrences();
+		if ((await records.#occurrences).includes(1))
 			throw badAttachment("it must send one digest for each person, but a digest is repeated");
-	}
-
-	/** The SHA-256 of each record, 8 words each. Callers must not modify it. */
-	get digests(): Uint32Array {
-		return this.#digests;
-	}
-
-	/** A hash of the records and their order. */
-	get content(): string {
-		const { buffer, byteOffset, byteLength } = this.#digests;
-		const bytes = new Uint8Array(buffer, byteOffset, byteLength);
-		const parts = Array.from({ length: Math.ceil(byteLength / HASHED_BYTES) }, (_, part) =>
-			bytes.subarray(part * HASHED_BYTES, (part + 1) * HASHED_BYTES),
-		);
-		this.#content ??= toHex(sha256(...parts));
-		return this.#content;
+		return records;
 	}
 
 	equals({ content, unit }: HeldRecords): boolean {
@@ -122,58 +130,90 @@ export class HeldRecords {
 	}
 
 	/** Returns the record indices of the training and test sets, as single-feature datasets. */
-	dealt(split: HeldSplit): SplitDataset {
+	dealt(split: HeldSplit): Promise<SplitDataset> {
 		const key = `${toHex(split.splitKey)}/${split.countsOccurrences}`;
-		if (this.#dealt?.key !== key) {
-			const threshold = heldOutThreshold(HELD_OUT_FRACTION);
-			const hashOf = this.#hashes("althing/held-split/1", split);
-			const sides = new Uint8Array(this.count);
-			for (let record = 0; record < this.count; record++) sides[record] = hashOf(record) < threshold ? 1 : 0;
-			this.#dealt = { key, parts: { train: numbered(sides, 0), heldOut: numbered(sides, 1) } };
-		}
+		if (this.#dealt?.key !== key) this.#dealt = { key, parts: this.#deal(split) };
 		return this.#dealt.parts;
 	}
 
 	/** Returns each training record's slot in a cycle of `count` rounds, for correlated noise. */
-	slots(split: HeldSplit, count: number): Uint32Array {
-		const { train } = this.dealt(split);
-		if (this.#slots?.train !== train || this.#slots.count !== count) {
-			const hashOf = this.#hashes("althing/held-participation/1", split);
-			this.#slots = { train, count, slots: indicesOf(train).map((record) => hashOf(record) % count) };
-		}
-		return this.#slots.slots;
+	async slots(split: HeldSplit, count: number): Promise<Uint32Array> {
+		const { train } = await this.dealt(split);
+		if (this.#slots?.train !== train || this.#slots.count !== count)
+			this.#slots = { train, count, slots: this.#assignSlots(split, train, count) };
+		return await this.#slots.slots;
 	}
 
-	#hashes(domain: string, { splitKey, countsOccurrences }: HeldSplit): (record: number) => number {
+	async #deal(split: HeldSplit): Promise<SplitDataset> {
+		const threshold = heldOutThreshold(HELD_OUT_FRACTION);
+		const hashOf = await this.#hashes("althing/held-split/1", split);
+		const sides = new Uint8Array(this.count);
+		let heldOutRows = 0;
+		await inTurns(this.count, (from, to) => {
+			for (let record = from; record < to; record++) {
+				sides[record] = hashOf(record) < threshold ? 1 : 0;
+				heldOutRows += sides[record]!;
+			}
+		});
+		return {
+			train: await numbered(sides, 0, this.count - heldOutRows),
+			heldOut: await numbered(sides, 1, heldOutRows),
+		};
+	}
+
+	async #assignSlots(split: HeldSplit, { features }: Dataset, count: number): Promise<Uint32Array> {
+		const hashOf = await this.#hashes("althing/held-participation/1", split);
+		// Shared, or each round would copy them to the job's thread.
+		const slots = new Uint32Array(new SharedArrayBuffer(features.byteLength));
+		await inTurns(slots.length, (from, to) => {
+			const records = indicesOf({ features: features.subarray(from, to) });
+			slots.set(
+				records.map((record) => hashOf(record) % count),
+				from,
+			);
+		});
+		return slots;
+	}
+
+	async #hashes(
+		domain: string,
+		{ splitKey, countsOccurrences }: HeldSplit,
+	): Promise<(record: number) => number> {
 		const hash = new SipHash(hashFields(domain, splitKey).subarray(0, 16));
 		if (!countsOccurrences) return (record) => hash.uint48(this.#digestOf(record));
 		this.#occurrences ??= this.#countOccurrences();
-		const occurrences = this.#occurrences;
+		const occurrences = await this.#occurrences;
 		const words = new Uint32Array(DIGEST_WORDS + 1);
 		return (record) => {
 			for (let word = 0; word < DIGEST_WORDS; word++)
-				words[word] = this.#digests[record * DIGEST_WORDS + word]!;
+				words[word] = this.digests[record * DIGEST_WORDS + word]!;
 			words[DIGEST_WORDS] = occurrences[record]!;
 			return hash.uint48(words);
 		};
 	}
 
 	/** How many records before each one are known to be identical to it. */
-	#countOccurrences(): Uint32Array {
-		const counter = new OccurrenceCounter();
-		const bytes = Buffer.from(this.#digests.buffer);
-		return new Uint32Array(this.count).map((_, record) => {
+	async #countOccurrences(): Promise<Uint32Array> {
+		// Growing a large table would take seconds in one turn.
+		const counter = new OccurrenceCounter(this.count);
+		const bytes = Buffer.from(this.digests.buffer);
+		const earlierThan = (record: number) => {
 			const at = 4 * DIGEST_WORDS * record;
 			const shape = this.#shapes?.[record];
 			const isUnreadable =
 				bytes[at] === UNREADABLE[0] && UNREADABLE.every((byte, i) => bytes[at + i] === byte);
 			if (shape === INCOMPLETE || isUnreadable) return 0;
 			return counter.add(bytes.readUIntLE(at, 6), (bytes.readUIntLE(at + 6, 6) + (shape ?? 0)) % 2 ** 48);
+		};
+		const occurrences = new Uint32Array(this.count);
+		await inTurns(this.count, (from, to) => {
+			for (let record = from; record < to; record++) occurrences[record] = earlierThan(record);
 		});
+		return occurrences;
 	}
 
 	#digestOf(record: number): Uint32Array {
-		return this.#digests.subarray(record * DIGEST_WORDS, (record + 1) * DIGEST_WORDS);
+		return this.digests.subarray(record * DIGEST_WORDS, (record + 1) * DIGEST_WORDS);
 	}
 }
 
@@ -182,10 +222,12 @@ export function badAttachment(why: string): AlthingError {
 }
 
 /** The records on one side of the split. */
-function numbered(sides: Uint8Array, side: number): Dataset {
-	const rows = sides.reduce((count, one) => count + (one === side ? 1 : 0), 0);
+async function numbered(sides: Uint8Array, side: number, rows: number): Promise<Dataset> {
 	const features = sharedFloats(rows);
-	for (let record = 0, row = 0; row < rows; record++)
-		if (sides[record] === side) features[row++] = featureOfIndex(record);
+	let row = 0;
+	await inTurns(sides.length, (from, to) => {
+		for (let record = from; record < to; record++)
+			if (sides[record] === side) features[row++] = featureOfIndex(record);
+	});
 	return { features, labels: sharedFloats(rows), rows, columns: ["record"], labelNames: [] };
 }

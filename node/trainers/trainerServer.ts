@@ -125,6 +125,8 @@ export class TrainerServer {
 	}
 
 	async #sendNext(name: string, session: string, response: ServerResponse, waitMs = WAIT_MS): Promise<void> {
+		// A process may end while its records are being hashed.
+		if (response.destroyed) return this.#requests.left(name, session);
 		response.once("close", () => {
 			if (!response.writableEnded) this.#requests.left(name, session);
 		});

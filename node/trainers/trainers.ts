@@ -5,6 +5,7 @@ import {
 	measureInfluence,
 	requireBoundedMetrics,
 	requireSameSums,
+	TESTED_RECORDS,
 } from "../../src/techniques/training/local/influence.ts";
 import type { Ask } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -89,7 +90,10 @@ export class Trainers implements TrainerService {
 		await this.#approvals.requireSameCode(name);
 		requireClipping(attached);
 		const parameters = this.#attachments.parametersOf(name, attached);
-		const numbers = Uint32Array.from({ length: attached.records.count }, (_, record) => record);
+		const numbers = Uint32Array.from(
+			{ length: Math.min(TESTED_RECORDS, attached.records.count) },
+			(_, record) => record,
+		);
 		const ask: Ask = (message) => this.#attachments.of(name).ask(message);
 		const found = await measureInfluence(ask, parameters, numbers, { norm: CHECKED_NORM });
 		await requireSameSums(ask, parameters, numbers);

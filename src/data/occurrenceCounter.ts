@@ -12,13 +12,21 @@ export const MAX_DISTINCT = 6_000_000;
 
 /** Peak memory of a counter of this many distinct hashes, while it doubles for the last time. */
 export function counterBytes(distinct: number): number {
-	const slots = 2 ** Math.ceil(Math.log2(Math.max(INITIAL_SLOTS, distinct / MAX_LOAD)));
-	return 1.5 * slots * SLOT_WORDS * Uint32Array.BYTES_PER_ELEMENT;
+	return 1.5 * slotsFor(distinct) * SLOT_WORDS * Uint32Array.BYTES_PER_ELEMENT;
+}
+
+function slotsFor(distinct: number): number {
+	return 2 ** Math.ceil(Math.log2(Math.max(INITIAL_SLOTS, distinct / MAX_LOAD)));
 }
 
 export class OccurrenceCounter {
-	#table = new Uint32Array(INITIAL_SLOTS * SLOT_WORDS);
+	#table: Uint32Array;
 	#distinct = 0;
+
+	/** @param capacity the number of distinct hashes that fit before the table grows */
+	constructor(capacity = 0) {
+		this.#table = new Uint32Array(slotsFor(capacity) * SLOT_WORDS);
+	}
 
 	get distinct(): number {
 		return this.#distinct;

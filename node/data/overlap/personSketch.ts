@@ -2,6 +2,7 @@
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { type PersonHash, personHash } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
+import { inTurns } from "../../workers/inTurns.ts";
 import { BottomK } from "./bottomK.ts";
 import { MIN_OVERLAP } from "./overlap.ts";
 import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
@@ -34,10 +35,12 @@ export class PersonSketchBuilder {
  * Sketches the persons of a trainer. A table's hash of an id is the beginning of a trainer's digest of it.
  * @param digests SHA-256 of each person's id, 8 words each
  */
-export function personSketchOfDigests(key: Uint8Array, digests: Uint32Array): PersonSketch {
+export async function personSketchOfDigests(key: Uint8Array, digests: Uint32Array): Promise<PersonSketch> {
 	const builder = new PersonSketchBuilder(key);
-	for (let at = 0; at < digests.length; at += DIGEST_WORDS)
-		builder.add({ rows: 1, persons: digests.subarray(at, at + PERSON_WORDS) });
+	await inTurns(digests.length / DIGEST_WORDS, (from, to) => {
+		for (let at = from * DIGEST_WORDS; at < to * DIGEST_WORDS; at += DIGEST_WORDS)
+			builder.add({ rows: 1, persons: digests.subarray(at, at + PERSON_WORDS) });
+	});
 	return builder.finish();
 }
 

@@ -5,6 +5,7 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
+import { inTurns } from "../../workers/inTurns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { BottomK } from "./bottomK.ts";
 
@@ -197,22 +198,19 @@ export class SketchBuilder {
 }
 
 export const DIGEST_WORDS = 8;
-const DIGEST_CHUNK_ROWS = 4096;
 
 /**
  * Sketches the records of a trainer as a table whose columns are three 24-bit pieces of each record's digest.
  * @param digests SHA-256 of each record, 8 words each
  */
-export function sketchOfDigests(key: Uint8Array, digests: Uint32Array): Sketch {
+export async function sketchOfDigests(key: Uint8Array, digests: Uint32Array): Promise<Sketch> {
 	const pieces = [0, 1, 2];
 	const builder = new SketchBuilder(key, { allColumns: pieces.map((i) => `\0digest ${i}`) }, pieces.length);
-	const records = digests.length / DIGEST_WORDS;
-	for (let first = 0; first < records; first += DIGEST_CHUNK_ROWS) {
-		const length = Math.min(DIGEST_CHUNK_ROWS, records - first);
+	await inTurns(digests.length / DIGEST_WORDS, (from, to) => {
 		// The pieces are negative, so that none is mistaken for the code of a word.
 		const piece = (i: number) =>
-			Float32Array.from({ length }, (_, row) => -(digests[(first + row) * DIGEST_WORDS + i]! >>> 8));
-		builder.add(pieces.map(piece), length);
-	}
+			new Float32Array(to - from).map((_, row) => -(digests[(from + row) * DIGEST_WORDS + i]! >>> 8));
+		builder.add(pieces.map(piece), to - from);
+	});
 	return builder.finish();
 }

@@ -7,11 +7,11 @@ const HASH = "ab".repeat(32);
 
 afterEach(() => void vi.useRealTimers());
 
-describe("an attached process", () => {
+describe("an attached process", async () => {
 	const about = {
 		layout: [["w", [3]]] as const,
 		base: HASH,
-		records: new HeldRecords(new Uint32Array(8)),
+		records: await HeldRecords.of(new Uint32Array(8)),
 		clipsLayers: false,
 	};
 	const message = { facts: { kind: "gradientSum" }, arrays: {} };
@@ -55,7 +55,11 @@ describe("an attached process", () => {
 		attachment.attach({ session: "first", ...about });
 		const answer = attachment.ask(message);
 		await attachment.next("first", 1000);
-		attachment.attach({ session: "second", ...about, records: new HeldRecords(new Uint32Array(8).fill(1)) });
+		attachment.attach({
+			session: "second",
+			...about,
+			records: await HeldRecords.of(new Uint32Array(8).fill(1)),
+		});
 		const following = attachment.next("second", 1);
 		await expect(answer).rejects.toMatchObject({ code: "trainer.other_records" });
 		expect(await following).toBeUndefined();

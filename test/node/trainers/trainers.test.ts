@@ -106,7 +106,7 @@ describe("an organization's trainers", () => {
 	const dataset = (digests = arrays().digests) => ({
 		name: "held",
 		splitKey: new Uint8Array(32),
-		content: new HeldRecords(digests).content,
+		content: createHash("sha256").update(digests).digest("hex"),
 	});
 
 	/** Answers what a process is asked until the round is over, or another process has come. @returns which */
@@ -369,7 +369,9 @@ describe("an organization's trainers", () => {
 			expect(jobs.refusal("ward", approved)).toBeUndefined();
 			await expect(contribute(jobOf())).rejects.toMatchObject(otherUnit);
 			expect(
-				new HeldRecords(arrays().digests, undefined, "person").equals(new HeldRecords(arrays().digests)),
+				(await HeldRecords.of(arrays().digests, undefined, "person")).equals(
+					await HeldRecords.of(arrays().digests),
+				),
 			).toBe(false);
 		});
 
@@ -405,49 +407,52 @@ it("a job is refused for which a trainer has not got what it takes", () => {
 	expect(refusalOfTrainer({ ...jobOf(), plan: { model: {} as never } })).toMatch(/model.kind to trainer/);
 });
 
-it("held records are dealt by their hashes alone: one record more moves no other", () => {
+it("held records are dealt by their hashes alone: one record more moves no other", async () => {
 	const key = { splitKey: new Uint8Array(32).fill(7), countsOccurrences: true };
 	const digests = Uint32Array.from({ length: 8000 }, (_, i) => (i * 2654435761) >>> 0);
-	const all = new HeldRecords(digests);
-	const without = new HeldRecords(digests.slice(8));
-	const { train, heldOut } = all.dealt(key);
+	const all = await HeldRecords.of(digests);
+	const without = await HeldRecords.of(digests.slice(8));
+	const { train, heldOut } = await all.dealt(key);
 	expect(heldOut.rows / all.count).toBeGreaterThan(0.15);
 	expect(heldOut.rows / all.count).toBeLessThan(0.25);
-	const moved = [...without.dealt(key).train.features].map((record) => record + 1);
+	const moved = [...(await without.dealt(key)).train.features].map((record) => record + 1);
 	expect(moved).toEqual([...train.features].filter((record) => record > 0));
-	const slots = all.slots(key, 4);
-	expect(slots.slice(train.features[0] === 0 ? 1 : 0)).toEqual(without.slots(key, 4));
+	const slots = await all.slots(key, 4);
+	expect(slots.slice(train.features[0] === 0 ? 1 : 0)).toEqual(await without.slots(key, 4));
 	expect(new Set(slots)).toEqual(new Set([0, 1, 2, 3]));
 	expect(all.equals(without)).toBe(false);
-	expect(() => new HeldRecords(new Uint32Array(9))).toThrow(
+	await expect(HeldRecords.of(new Uint32Array(9))).rejects.toThrow(
 		expect.objectContaining({ code: "trainer.bad_message" }),
 	);
 });
 
-it("identical held records are split by occurrence, unless they were unreadable or the split is a legacy one", () => {
-	const heldOutRows = (digest: Buffer, countsOccurrences: boolean) => {
+it("identical held records are split by occurrence, unless they were unreadable or the split is a legacy one", async () => {
+	const heldOutRows = async (digest: Buffer, countsOccurrences: boolean) => {
 		const digests = new Uint32Array(new Uint8Array(Buffer.concat(Array(1000).fill(digest))).buffer);
-		return new HeldRecords(digests).dealt({ splitKey: new Uint8Array(32), countsOccurrences }).heldOut.rows;
+		const records = await HeldRecords.of(digests);
+		return (await records.dealt({ splitKey: new Uint8Array(32), countsOccurrences })).heldOut.rows;
 	};
 	// UNREADABLE of sdk/python/src/althing_node/torch/training.py.
 	const unreadable = Buffer.from("9d8460e43aa4a2157d463a96687c205e79886c0095e09c310757d084c1951d11", "hex");
-	expect(Math.abs(heldOutRows(Buffer.alloc(32, 1), true) - 200)).toBeLessThan(50);
-	expect([0, 1000]).toContain(heldOutRows(Buffer.alloc(32, 1), false));
-	expect([0, 1000]).toContain(heldOutRows(unreadable, true));
+	expect(Math.abs((await heldOutRows(Buffer.alloc(32, 1), true)) - 200)).toBeLessThan(50);
+	expect([0, 1000]).toContain(await heldOutRows(Buffer.alloc(32, 1), false));
+	expect([0, 1000]).toContain(await heldOutRows(unreadable, true));
 });
 
-it("held records that differ beyond their digests do not move each other", () => {
+it("held records that differ beyond their digests do not move each other", async () => {
 	const split = { splitKey: new Uint8Array(32), countsOccurrences: true };
-	const heldOut = (shapes: Uint32Array) => {
-		const records = new HeldRecords(new Uint32Array(8 * shapes.length), shapes);
-		return [...records.dealt(split).heldOut.features].map((record) => shapes[record]).sort();
+	const heldOut = async (shapes: Uint32Array) => {
+		const records = await HeldRecords.of(new Uint32Array(8 * shapes.length), shapes);
+		return [...(await records.dealt(split)).heldOut.features].map((record) => shapes[record]).sort();
 	};
 	const shapes = Uint32Array.from({ length: 200 }, (_, record) => 1 + (record % 2));
-	const ofSecondShape = (all: Uint32Array) => heldOut(all).filter((shape) => shape === 2);
-	expect(ofSecondShape(shapes).length).toBeGreaterThan(5);
-	expect(ofSecondShape(shapes)).toEqual(ofSecondShape(shapes.filter((shape) => shape === 2)));
-	expect([0, 200]).toContain(heldOut(new Uint32Array(200)).length);
-	expect(() => new HeldRecords(new Uint32Array(16), new Uint32Array(1))).toThrow(/one shape for each record/);
+	const ofSecondShape = async (all: Uint32Array) => (await heldOut(all)).filter((shape) => shape === 2);
+	expect((await ofSecondShape(shapes)).length).toBeGreaterThan(5);
+	expect(await ofSecondShape(shapes)).toEqual(await ofSecondShape(shapes.filter((shape) => shape === 2)));
+	expect([0, 200]).toContain((await heldOut(new Uint32Array(200))).length);
+	await expect(HeldRecords.of(new Uint32Array(16), new Uint32Array(1))).rejects.toThrow(
+		/one shape for each record/,
+	);
 });
 
 it("a process that hangs is started again, as soon as it is stopped", async () => {

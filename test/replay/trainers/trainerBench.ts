@@ -96,7 +96,7 @@ export async function openBench(
 			return {
 				sums,
 				course: [attached.layout, attached.base, start, ...course, await ended],
-				parts: partsOf(attached),
+				parts: await partsOf(attached),
 			};
 		},
 		async close() {
@@ -109,8 +109,8 @@ export async function openBench(
 	};
 }
 
-function partsOf({ records }: Attached): string[][] {
-	const { train, heldOut } = records.dealt({ splitKey: new Uint8Array(32), countsOccurrences: true });
+async function partsOf({ records }: Attached): Promise<string[][]> {
+	const { train, heldOut } = await records.dealt({ splitKey: new Uint8Array(32), countsOccurrences: true });
 	return [train, heldOut].map(({ features }) =>
 		Array.from(features, (record) => records.digests.subarray(8 * record, 8 * record + 8).join()),
 	);

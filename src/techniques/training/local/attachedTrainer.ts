@@ -24,7 +24,7 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
-import { type AskedClipping, measureInfluence } from "./influence.ts";
+import { type AskedClipping, measureInfluence, TESTED_RECORDS } from "./influence.ts";
 import { indicesOf } from "./recordIndices.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
 
@@ -93,7 +93,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	) {
 		this.#model = model;
 		this.parameterCount = parameterCount(model);
-		this.#records = indicesOf(trainingRecords);
+		this.#records = indicesOf({ features: trainingRecords.features.subarray(0, TESTED_RECORDS) });
 		this.#protectsRecords = clipsExamples(privacy);
 		this.#hidesFailures = hidesFailures(privacy);
 		this.#privateFacts = this.#protectsRecords ? { private: true } : {};

@@ -8,7 +8,8 @@ import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
 
-const MAX_RECORDS = 32;
+/** The tests use only the first records. */
+export const TESTED_RECORDS = 32;
 /** The number of records that are removed, one at a time. */
 const LEFT_OUT = 3;
 /** Tolerance for float32 sums. */
@@ -50,7 +51,7 @@ export async function measureInfluence(
 	const { norm } = clipping;
 	const sumOf = (chosen: Uint32Array) =>
 		askSum(ask, { kind: "clippedSum", ...clipping }, { parameters, records: chosen });
-	const chosen = records.slice(0, MAX_RECORDS);
+	const chosen = records.slice(0, TESTED_RECORDS);
 	// The answer's buffer is as large as the model and not shared, so it can be released.
 	const all = await sumOf(chosen);
 	let largest = 0;
@@ -78,7 +79,7 @@ export async function requireSameSums(
 	parameters: Float32Array,
 	records: Uint32Array,
 ): Promise<void> {
-	const arrays = { parameters, records: records.slice(0, MAX_RECORDS) };
+	const arrays = { parameters, records: records.slice(0, TESTED_RECORDS) };
 	const clipped = await askSum(ask, { kind: "clippedSum", norm: UNREACHED }, arrays);
 	const plain = await askSum(ask, { kind: "gradientSum" }, arrays);
 	const [length, other] = [distance(clipped), distance(plain)];
@@ -103,7 +104,7 @@ export async function requireBoundedMetrics(
 	records: Uint32Array,
 	lossBound: number,
 ): Promise<void> {
-	const chosen = records.slice(0, MAX_RECORDS);
+	const chosen = records.slice(0, TESTED_RECORDS);
 	const testMetricsOf = async (some: Uint32Array) => {
 		const facts = { kind: "evaluate", bound: lossBound, steady: true };
 		const { lossSum, correct, failed } = (await ask({ facts, arrays: { parameters, records: some } })).facts;

@@ -59,7 +59,7 @@ async function open(directory = join(folder, "node")): Promise<void> {
 		defaults: { epsilon: 10, delta: 1e-5 },
 	});
 	const survey = async (_name: string, split: HeldSplit) => {
-		const { train, heldOut } = held.dealt(split);
+		const { train, heldOut } = await held.dealt(split);
 		return {
 			trainingRows: train.rows,
 			heldOutRows: heldOut.rows,
@@ -466,7 +466,7 @@ it("tells a data scientist the shared account, but not whether the records are e
 });
 
 /** Registers records `from` to `to` of a trainer, whose digests depend on their scale. */
-function addHeld(
+async function addHeld(
 	name: string,
 	trainer: string,
 	{
@@ -481,7 +481,7 @@ function addHeld(
 			.update(`${(from + i + 1) * scale}`)
 			.digest(),
 	);
-	held = new HeldRecords(new Uint32Array(new Uint8Array(Buffer.concat(digests)).buffer));
+	held = await HeldRecords.of(new Uint32Array(new Uint8Array(Buffer.concat(digests)).buffer));
 	const description = { name: "held", label: schemaOf(A).label, features: { heldBy: "trainer" } };
 	return datasets.add({ name, path: `trainer://${trainer}`, description, ...more }, context);
 }
