@@ -19,6 +19,8 @@ import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Caller } from "../../api/call.ts";
 import type { JobPlanRequest } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import { locationOf } from "../../data/registered.ts";
+import { isFolder, listFolder } from "../../data/sources/folders/listing.ts";
 import type { Basis } from "./forecastTask.ts";
 import { completedJobs, type ReleasingJobs, releasesOf } from "./releases.ts";
 
@@ -78,14 +80,14 @@ export function basisText(basis: Basis): string {
 }
 
 /**
- * Rejects a stand-in that is a registered dataset's file. It cannot detect a copy, so the operator must vouch
- * that the file is public.
+ * Rejects a stand-in that shares a file with a registered dataset. It cannot detect a copy, so the operator must
+ * vouch that the file is public.
  * @throws AlthingError `rpc.forbidden`, `policy.private_stand_in`
  */
 export async function requireStandIn(
 	path: string,
 	caller: Caller,
-	datasets: Pick<Datasets, "list">,
+	datasets: Pick<Datasets, "list" | "get">,
 ): Promise<void> {
 	if (caller.role !== "admin") {
 		throw new AlthingError(
@@ -98,9 +100,14 @@ export async function requireStandIn(
 			({ dev, ino }) => `${dev}/${ino}`,
 			() => file,
 		);
-	const given = await identity(path);
+	const identities = async (files: readonly { readonly path: string }[]) =>
+		new Set(await Promise.all(files.map((file) => identity(file.path))));
+	const given = await identities([{ path }, ...((await isFolder(path)) ? await listFolder({ path }) : [])]);
 	for (const dataset of await datasets.list()) {
-		if ((await identity(dataset.path)) !== given) continue;
+		const registered = datasets.get(dataset.name);
+		const location = registered && locationOf(registered);
+		const own = await identities([dataset, ...(location?.kind === "folder" ? location.files : [])]);
+		if (own.isDisjointFrom(given)) continue;
 		throw new AlthingError(
 			"policy.private_stand_in",
 			`${path} holds the records of dataset ${dataset.name}. Forecasts are not charged to a privacy budget, so they require public records.`,

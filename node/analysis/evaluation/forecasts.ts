@@ -29,7 +29,7 @@ export type ForecastThread = WorkerPool<ForecastTask, ForecastResult>;
 
 interface ForecastParts {
 	readonly store: Pick<Store, "collection">;
-	readonly datasets: Pick<Datasets, "forAdmission" | "list">;
+	readonly datasets: Pick<Datasets, "forAdmission" | "list" | "get">;
 	readonly jobs: ReleasingJobs & Pick<AllJobs, "training">;
 	readonly thread: Pick<ForecastThread, "run">;
 }

@@ -36,7 +36,7 @@ export function registerData(program: Command, bind: Bind): void {
 	>(
 		withGroundsFlags(data.command("add <name> <location>"))
 			.description(
-				"register a file, a folder of Parquet or CSV files, a Postgres table or a remote Parquet file as a dataset",
+				"register a file, a folder of Parquet or CSV files on disk or S3, a Postgres table or a remote Parquet file as a dataset",
 			)
 			.requiredOption(
 				"--schema, --description <name|file>",
@@ -105,6 +105,7 @@ export function registerData(program: Command, bind: Bind): void {
 
 	bind<{
 		name?: string;
+		credentials?: string;
 		label?: string;
 		person?: string;
 		output?: string;
@@ -114,8 +115,9 @@ export function registerData(program: Command, bind: Bind): void {
 	}>(
 		data
 			.command("describe <file>")
-			.description("draft a schema from a file's columns, for you to complete")
+			.description("draft a schema from the columns of a file or folder, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
+			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
 			.option("--label <column>", "column that models will predict")
 			.option("--person <column>", "column that identifies persons")
 			.option(

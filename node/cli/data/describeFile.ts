@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
-import { lookInto } from "../../data/describing/fileLook.ts";
+import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import {
 	likelyLabel,
 	openIn,
@@ -13,6 +13,7 @@ import {
 	unitIn,
 } from "../../data/describing/proposal.ts";
 import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
+import { locate } from "../../data/sources/locate.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
 import { quoted } from "../common/text.ts";
@@ -27,6 +28,7 @@ export interface DescribeOptions {
 	readonly output?: string;
 	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
+	readonly credentials?: string;
 	readonly force?: true;
 }
 
@@ -41,11 +43,7 @@ export async function describeFile(
 	out: Output,
 ): Promise<{ readonly text: string; readonly isComplete: boolean; readonly addFlags: string }> {
 	const { label, person, output, force = false } = options;
-	const {
-		columns: looks,
-		hasHeader,
-		warnings,
-	} = await lookInto({ path, sheet: options.sheet }, options.decimal);
+	const { columns: looks, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
 	const absent = [label, person].find(
 		(column) => column !== undefined && !looks.some(({ name }) => name === column),
@@ -76,7 +74,10 @@ export async function describeFile(
 		});
 	const grounds =
 		isTerminal && output !== undefined ? await askingOnTerminal((ask) => askGrounds(ask, {}), "skip") : {};
-	const addFlags = groundsArguments(grounds)
+	const addFlags = [
+		...(options.credentials ? ["--credentials", options.credentials] : []),
+		...groundsArguments(grounds),
+	]
 		.map((word) => ` ${quoted(word)}`)
 		.join("");
 	return { text, isComplete: openIn(parse(text)).length === 0, addFlags };
@@ -91,6 +92,17 @@ export async function describeFile(
 			columns: looks.map((look) => ({ ...look, unit: unitIn(look.name) })),
 		};
 	}
+}
+
+function lookAt(path: string, { sheet, credentials, decimal }: DescribeOptions): Promise<FileLook> {
+	const file = locate({ path, sheet, credentials });
+	if (file.kind !== "file")
+		throw new AlthingError(
+			"data.bad_address",
+			"This command reads a local file or folder, or a folder on S3.",
+		);
+	// No node takes part: the user's own process reads, with the user's own credentials.
+	return lookInto(file, decimal, { remote: {} });
 }
 
 /** Derives a valid schema name from a file name. */

@@ -13,6 +13,7 @@ import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
+import { isFolder } from "../../data/sources/folders/listing.ts";
 import { type Cell, cellWriter } from "../../models/cells.ts";
 import { inputCodesOf, outsideCohort } from "../../models/rows.ts";
 import { unreadableFile } from "../common/inputFile.ts";
@@ -142,6 +143,7 @@ async function passOf(
 	description: DatasetSchema,
 	options: Reading,
 ): Promise<Pass> {
+	if (await isFolder(path)) return tablePass(path, folder, description, options);
 	const start = await startOf(path);
 	const text = decodedText(start);
 	if (text.trim() === "") return () => [];

@@ -7,6 +7,7 @@ import { resolve } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { derivationFacts } from "../../../src/data/derivation/derivationText.ts";
 import { privacyUnitOf } from "../../../src/data/schema.ts";
+import { isAddress } from "../../data/sources/address.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Session } from "../common/session.ts";
 import { againstMajority, constantWarning } from "./baseline.ts";
@@ -25,6 +26,11 @@ export async function train(
 	file: string,
 	options: TrainOptions,
 ): Promise<Trained> {
+	if (isAddress(file))
+		throw new AlthingError(
+			"data.bad_address",
+			"This command reads a local file or folder. Register a remote source with `althing data add`, and submit a job.",
+		);
 	const spent = { description: 0, size: 0, training: 0 };
 	const run: Run = { client, out, path: resolve(file), options, spent, warnings: [] };
 	try {

@@ -2,22 +2,21 @@
  * Infers the kind of each column of a file, for `althing data describe`. It never infers bounds or
  * categories: a schema is public, so those must come from public knowledge and not from the records.
  */
-import { AlthingError } from "../../../crypto/error.ts";
 import { ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
 import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import type { TextFormat } from "../files/textFormat.ts";
-import type { LockedEngine } from "../sources/engine/lockedEngine.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
-import type { Table, TableColumn } from "../sources/engine/table.ts";
+import type { TableColumn } from "../sources/engine/table.ts";
 import { textSql } from "../sources/engine/tableTexts.ts";
-import { openTable } from "../sources/fileSource.ts";
-import { type FileLocation, recognized, type UnreadFile } from "../sources/location.ts";
+import { isFolder, listFolder } from "../sources/folders/listing.ts";
+import type { FileAccess } from "../sources/remoteSettings.ts";
+import { isPartitionColumn, partitionOf } from "../sources/tables/partitions.ts";
 import { isIdentifierName } from "./identifiers.ts";
 import { WORDS } from "./publicWords.ts";
 import { isRepeatedId } from "./repeatedIds.ts";
+import { type NamedFile, type OpenedTable, openUndescribed, visitFolder } from "./undescribed.ts";
 
 export interface ColumnLook {
 	readonly name: string;
@@ -33,8 +32,6 @@ export interface ColumnLook {
 	readonly isRepeatedId?: true;
 }
 
-export type NamedFile = Pick<UnreadFile, "path" | "sheet">;
-
 export interface FileLook {
 	/** The columns, excluding row names. */
 	readonly columns: readonly ColumnLook[];
@@ -44,64 +41,85 @@ export interface FileLook {
 
 /** The number of leading records that are inspected. */
 const SAMPLE_ROWS = 20_000;
+/** The number of files of a folder that are inspected, and of their cells that are held in memory. */
+const SAMPLE_FILES = 8;
+const SAMPLE_CELLS = 2_000_000;
 /** A numeric column with more distinct values is not treated as classes. */
 const MAX_CLASSES = 20;
 /** The minimum number of records needed to distinguish names from categories. */
 const FEWEST_NAMED = 20;
-const LIMITS = { threads: 1, memoryMiB: 256 };
 const YES_NO: FeatureColumn = { name: "", kind: "yes-no" };
 
 /**
- * Opens a file that has no schema yet. The caller must close the engine.
- * @throws AlthingError `data.*` if the file cannot be read, `data.no_columns` for images
+ * Infers each column's kind from the first records of a file, or of several files of a folder.
+ * @throws AlthingError as {@link visitFolder}
  */
-export async function openUndescribed(
-	{ path, sheet }: NamedFile,
-	limits = LIMITS,
-): Promise<{
-	readonly table: Table;
-	readonly engine: LockedEngine;
-	readonly kind: FileLocation["kind"];
-	readonly format: TextFormat | undefined;
-}> {
-	const location = await recognized({ path, sheet });
-	const { kind, format } = location;
-	if (kind === "idx")
-		throw new AlthingError(
-			"data.no_columns",
-			`${path} holds images, which have no column names. Give the number of pixels in the schema instead: features: { count: 784, bounds: [0, 255], scale: unit }.`,
-			{ path },
-		);
-	return { ...(await openTable(location, { limits })), kind, format };
-}
-
-/**
- * Infers each column's kind from the first records.
- * @throws AlthingError as {@link openUndescribed}
- */
-export async function lookInto(file: NamedFile, decimal?: DecimalMark): Promise<FileLook> {
+export async function lookInto(
+	file: NamedFile,
+	decimal?: DecimalMark,
+	access: FileAccess = {},
+): Promise<FileLook> {
+	if (await isFolder(file.path)) return lookIntoFolder(file, decimal, access);
 	const opened = await openUndescribed(file);
 	try {
 		const looks: ColumnLook[] = [];
-		const { columns, warnings = [] } = opened.table;
-		for (const column of columns.filter(({ isRowNames }) => !isRowNames))
+		for (const column of ownColumns(opened))
 			looks.push(lookOf(column, await cellCounts(opened, column, SAMPLE_ROWS), decimal));
-		const ofColumns = columns.flatMap(({ name, isRowNames, warning }) =>
-			isRowNames ? rowNamesWarning(name) : (warning ?? []),
-		);
-		return {
-			columns: looks,
-			hasHeader: opened.format?.header !== "none",
-			warnings: [...warnings, ...ofColumns],
-		};
+		return fileLookOf(opened, looks);
 	} finally {
 		opened.engine.close();
 	}
 }
 
+/** Takes files from all over the folder, because partitions differ and persons recur across them. */
+async function lookIntoFolder(
+	folder: NamedFile,
+	decimal: DecimalMark | undefined,
+	access: FileAccess,
+): Promise<FileLook> {
+	const files = await listFolder(folder, access);
+	const groups = Map.groupBy(files, (_, index) => Math.floor((index * SAMPLE_FILES) / files.length));
+	const cells: Map<string, number>[] = [];
+	const [first] = await visitFolder(folder, [...groups.values()], access, async (opened) => {
+		const columns = ownColumns(opened);
+		const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / columns.length / groups.size));
+		for (const [place, column] of columns.entries()) {
+			cells[place] ??= new Map();
+			for (const [text, count] of await cellCounts(opened, column, rows))
+				cells[place].set(text, count + (cells[place].get(text) ?? 0));
+		}
+		return opened;
+	});
+	const partitions = files.flatMap(({ path }) => partitionOf(folder.path, path));
+	const looks = ownColumns(first!).map((column, place) => {
+		const inPaths = isPartitionColumn(column) ? partitions.filter(({ name }) => name === column.name) : [];
+		return lookOf(
+			column,
+			new Map([...inPaths.map(({ value }) => [value, 1] as const), ...cells[place]!]),
+			decimal,
+		);
+	});
+	return fileLookOf(first!, looks);
+}
+
+function ownColumns({ table }: OpenedTable): TableColumn[] {
+	return table.columns.filter(({ isRowNames }) => !isRowNames);
+}
+
+function fileLookOf({ table, format }: OpenedTable, columns: readonly ColumnLook[]): FileLook {
+	const ofColumns = table.columns.flatMap(({ name, isRowNames, warning }) =>
+		isRowNames ? rowNamesWarning(name) : (warning ?? []),
+	);
+	return {
+		columns,
+		hasHeader: format?.header !== "none",
+		warnings: [...(table.warnings ?? []), ...ofColumns],
+	};
+}
+
 /** Counts each distinct text in a column's first `rows` records. The order depends on the records. */
 export async function cellCounts(
-	{ table, engine }: Awaited<ReturnType<typeof openUndescribed>>,
+	{ table, engine }: OpenedTable,
 	column: TableColumn,
 	rows: number,
 ): Promise<Map<string, number>> {

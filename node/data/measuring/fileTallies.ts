@@ -8,9 +8,8 @@ import type { DecidedFormats, StatedFormats } from "../../../src/data/features/c
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
-import { type NamedFile, openUndescribed } from "../describing/fileLook.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
-import { tableTexts } from "../sources/engine/tableTexts.ts";
+import { type NamedFile, openTexts } from "../describing/undescribed.ts";
 import { pointConventionOf } from "../sources/sourceFormats.ts";
 import { ColumnTally } from "./columnTally.ts";
 import type { MeasuringPlan } from "./measuringPlan.ts";
@@ -46,7 +45,7 @@ type CellReader = (cell: string, isDrawn: boolean) => void;
 const LIMITS = { threads: 1, memoryMiB: 512 };
 
 /**
- * Opens a file for the duration of `use`.
+ * Opens a file or folder for the duration of `use`.
  * @param file with `person`, the tallies count one row of each person, drawn at random
  * @throws AlthingError `data.*` if the file cannot be read
  */
@@ -55,14 +54,7 @@ export async function withUndescribedFile<T>(
 	stated: StatedFormats,
 	use: (file: UndescribedFile) => Promise<T>,
 ): Promise<T> {
-	const { table, engine, format, kind } = await openUndescribed(file, LIMITS);
-	const texts = tableTexts(engine, table);
-	const { connection } = engine;
-	// The engine's own errors may quote a record.
-	const explained = <Result>(pending: Promise<Result>): Promise<Result> =>
-		pending.catch((error: unknown) => {
-			throw table.explain(error);
-		});
+	const { table, texts, format, kind, records: allRows, close } = await openTexts(file, LIMITS);
 
 	async function pass(readers: ReadonlyMap<string, CellReader>, isDrawn?: Uint8Array): Promise<void> {
 		const places = table.columns.flatMap(({ name }, place) => (readers.has(name) ? [place] : []));
@@ -79,8 +71,6 @@ export async function withUndescribedFile<T>(
 	}
 
 	try {
-		const counted = () => explained(connection.runAndReadAll(`SELECT count(*) FROM ${table.from}`));
-		const allRows = table.records ?? Number((await counted()).getRows()[0]?.[0]);
 		const drawn =
 			file.person === undefined ? undefined : await oneRowOfEach(table, texts, file.person, allRows);
 		const rows = drawn?.persons ?? allRows;
@@ -150,7 +140,7 @@ export async function withUndescribedFile<T>(
 		};
 		return await use({ header, publicRows, tally });
 	} finally {
-		engine.close();
+		close();
 	}
 }
 

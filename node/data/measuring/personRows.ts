@@ -21,7 +21,7 @@ export interface DrawnRows {
  * @throws AlthingError `data.no_person` if there is no such column, `data.missing_person`
  */
 export async function oneRowOfEach(
-	table: Table,
+	table: Pick<Table, "name" | "columns">,
 	texts: SourceTexts,
 	person: string,
 	rows: number,

@@ -161,7 +161,8 @@ async function valuesInFile(
 	path: string,
 	columns: readonly CategoryColumn[],
 ): Promise<(readonly [string, number])[][]> {
-	const { cellCounts, openUndescribed } = await import("../describing/fileLook.ts");
+	const { openUndescribed } = await import("../describing/undescribed.ts");
+	const { cellCounts } = await import("../describing/fileLook.ts");
 	const opened = await openUndescribed({ path });
 	try {
 		const lists = [];

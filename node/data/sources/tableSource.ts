@@ -171,7 +171,10 @@ export class TableSource implements RecordSource {
 }
 
 /** Describes a table's person column, with the SQL for its cells as text. */
-export function personColumn(table: Table, place: number): PersonColumn & { readonly sql: string } {
+export function personColumn(
+	table: Pick<Table, "name" | "columns">,
+	place: number,
+): PersonColumn & { readonly sql: string } {
 	const column = table.columns[place]!;
 	const type = column.type === "FLOAT" ? "float32" : isNumeric(column) ? "number" : "text";
 	return { source: table.name, name: column.name, type, sql: textSql(column) };

@@ -4,12 +4,13 @@ import { unescape as percentDecoded } from "node:querystring";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import { sqlName, sqlText } from "../engine/lockedEngine.ts";
-import type { Table } from "../engine/table.ts";
+import type { Table, TableColumn } from "../engine/table.ts";
 
 /** The cells that a file's path gives to all its records. */
 export type Partition = readonly { readonly name: string; readonly value: string }[];
 
 const MISSING = "__HIVE_DEFAULT_PARTITION__";
+const ALIAS_SUFFIX = "=(partition)";
 
 export function partitionOf(folder: string, path: string): Partition {
 	return relative(folder, dirname(path))
@@ -33,7 +34,7 @@ export function notAmong(partition: Partition, columns: readonly { readonly name
 export function withPartition(table: Table, partition: Partition): Table {
 	const added = notAmong(partition, table.columns).map((cell) => ({
 		...cell,
-		alias: `${cell.name}=(partition)`,
+		alias: cell.name + ALIAS_SUFFIX,
 	}));
 	if (added.length === 0) return table;
 	const cells = added.map(({ value, alias }) => `${sqlText(value)} AS ${sqlName(alias)}`);
@@ -47,6 +48,11 @@ export function withPartition(table: Table, partition: Partition): Table {
 		],
 		...(table.seekable && { seekable: { ...table.seekable, from: widened(table.seekable.from) } }),
 	};
+}
+
+/** Whether {@link withPartition} added a column. */
+export function isPartitionColumn(column: TableColumn): boolean {
+	return column.sqlName === column.name + ALIAS_SUFFIX;
 }
 
 /** Returns a file's path for messages. Partition values are cells, so they are left out. */
