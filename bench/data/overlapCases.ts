@@ -1,6 +1,8 @@
 /** Seeded tables, pairs of them that do or do not share records, and their comparison in memory. */
+
 import { fileURLToPath } from "node:url";
 import { legacyRawCodeOf } from "../../node/data/files/legacyRawCode.ts";
+import { lookUp } from "../../node/data/overlap/lookup.ts";
 import { overlapping } from "../../node/data/overlap/overlap.ts";
 import { type Sketch, SketchBuilder } from "../../node/data/overlap/sketch.ts";
 import { inOrderOfNames } from "../../node/data/sources/engine/table.ts";
@@ -152,10 +154,10 @@ export async function compareTables(
 	const key = Uint8Array.from({ length: 32 }, () => 256 * random());
 	const sketch = stored(sketchOf(key, earlier));
 	let rereads = 0;
-	const [relation] = await overlapping(key, sketchOf(key, added), [sketch], async (visit) => {
+	const [relation] = await overlapping(key, sketchOf(key, added), [sketch], (lookups) => {
 		const { layout, raw } = asSource(added);
 		rereads++;
-		visit({ rows: rowsOf(added), raw, columns: [], labels: new Float64Array(0) }, layout);
+		return lookUp(key, lookups, layout, [{ rows: rowsOf(added), raw }]);
 	});
 	return { overlaps: relation === "overlaps", rereads };
 }

@@ -34,9 +34,9 @@ export class OccurrenceCounter {
 
 	/**
 	 * @param first with `second`, the two halves of a hash, each uniform in [0, 2^48)
-	 * @returns how many times the hash was added before
+	 * @returns how many times the hash was added before, up to 2^32 - 1
 	 */
-	add(first: number, second: number): number {
+	add(first: number, second: number, times = 1): number {
 		if (this.#distinct >= (MAX_LOAD * this.#table.length) / SLOT_WORDS) this.#grow();
 		const table = this.#table;
 		const upper = upperWord(first, second);
@@ -47,7 +47,26 @@ export class OccurrenceCounter {
 			table[at + 2] = upper;
 			this.#distinct++;
 		}
-		return table[at + COUNT]!++;
+		const before = table[at + COUNT]!;
+		table[at + COUNT] = Math.min(0xffffffff, before + times);
+		return before;
+	}
+
+	/** Returns both halves and the count of each hash, in triples. */
+	entries(): Float64Array {
+		const table = this.#table;
+		const slots = table.length / SLOT_WORDS;
+		const entries = new Float64Array(3 * this.#distinct);
+		// In the order of their slots, they would pile up in one run of a smaller table. Any odd stride visits all slots.
+		const stride = (0.618 * slots) | 1;
+		for (let slot = 0, to = 0; to < entries.length; slot = (slot + stride) % slots) {
+			const at = slot * SLOT_WORDS;
+			if (table[at + COUNT] === 0) continue;
+			entries[to++] = table[at]! + (table[at + 2]! >>> 16) * 2 ** 32;
+			entries[to++] = table[at + 1]! + (table[at + 2]! & 0xffff) * 2 ** 32;
+			entries[to++] = table[at + COUNT]!;
+		}
+		return entries;
 	}
 
 	has(first: number, second: number): boolean {

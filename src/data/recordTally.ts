@@ -11,6 +11,12 @@ export class RecordTally {
 	add(record: number): void {
 		if (this.count++ < NAMED_RECORDS) this.first.push(record);
 	}
+
+	/** Adds the tally of later records, whose numbers start anew after `before` records. */
+	merge({ count, first }: Tallied, before: number): void {
+		this.count += count;
+		this.first.push(...first.slice(0, NAMED_RECORDS - this.first.length).map((record) => before + record));
+	}
 }
 
 /**
@@ -19,7 +25,7 @@ export class RecordTally {
  */
 export type LineFinder = (records: readonly number[]) => Promise<readonly number[] | undefined>;
 
-type Tallied = Pick<RecordTally, "count" | "first">;
+export type Tallied = Pick<RecordTally, "count" | "first">;
 
 /**
  * Looks up the lines of all tallies in one pass.

@@ -2,13 +2,14 @@
  * Recognizes a column that seems to identify persons with several rows, by its name and its values. This is a
  * heuristic, so it only ever causes a warning.
  */
+
 import { hash } from "node:crypto";
-import { chunksUntil } from "../../../src/data/cancellation.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
+import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { BottomK } from "../overlap/bottomK.ts";
+import { BottomK, type SamplePart } from "../overlap/bottomK.ts";
+import { textsUntil } from "../sources/sourceFormats.ts";
 
 const ID_WORD = "(?:id|identifier|uuid|guid|key|no|nr|nbr|num|number|nummer|ref|hash|pseudonym)";
 const PERSON_WORD =
@@ -71,8 +72,36 @@ export function repeatedIdWarning(column: string): string {
 	return `Column "${column}" looks like an identifier that occurs in several rows, but the schema names no person. ${personAdvice(column)}`;
 }
 
+/** Runs {@link idSamplesIn} on each shard of a source, and hands over the answers in their order. */
+export type IdSampler = (
+	places: readonly number[],
+	take: (samples: readonly SamplePart<string>[]) => void,
+) => Promise<void>;
+
 /**
- * Finds a source's repeated identifiers in a pass of its own, which ends as soon as no column is a candidate. A
+ * Samples the distinct values of some columns, with their counts.
+ * @param isCandidate judges a column, by its index, on the first chunk. The others' samples stay empty.
+ * @throws AlthingError `data.*`
+ */
+export async function idSamplesIn(
+	texts: SourceTexts,
+	places: readonly number[],
+	isCandidate: (index: number, cells: readonly string[]) => boolean = () => true,
+): Promise<SamplePart<string>[]> {
+	const samples = places.map(() => new BottomK<string>(SAMPLED_VALUES, SAMPLE_RANGE));
+	let candidates: number[] | undefined;
+	for await (const cells of texts.chunks(places)) {
+		candidates ??= [...places.keys()].filter((i) => isCandidate(i, cells[i]!));
+		if (candidates.length === 0) break;
+		for (const i of candidates)
+			for (const text of cells[i]!)
+				samples[i]!.add(Number.parseInt(hash("sha256", text).slice(0, 12), 16), () => text);
+	}
+	return samples.map((sample) => sample.part());
+}
+
+/**
+ * Finds a source's repeated identifiers in a pass of its own, unless the first rows leave no candidate. A
  * feature is a candidate only by its name, and the label never is.
  * @param excluded columns to leave out
  * @returns the names of the columns
@@ -83,9 +112,10 @@ export async function repeatedIdsIn(
 	{ label }: DatasetSchema,
 	excluded: readonly string[],
 	signal: AbortSignal,
+	sampler?: IdSampler,
 ): Promise<string[]> {
-	const { texts } = source;
-	if (texts === undefined) return [];
+	if (source.texts === undefined) return [];
+	const texts = textsUntil(source, signal);
 	const skipped = new Set([...excluded, ...(label.kind === "none" ? [] : [label.column])].map(caseless));
 	const features = new Set(source.columns.map(caseless));
 	const columns = texts.columns.flatMap(({ name, holds, isRowNames }, place) => {
@@ -95,21 +125,22 @@ export async function repeatedIdsIn(
 		return [{ name, place, hint, sample: new BottomK<string>(SAMPLED_VALUES, SAMPLE_RANGE) }];
 	});
 	if (columns.length === 0) return [];
-	const chunks = () => texts.chunks(columns.map(({ place }) => place));
-	let candidates: [index: number, column: (typeof columns)[number]][] | undefined;
-	for await (const cells of chunksUntil(
-		{ name: source.name, interrupt: () => source.interrupt(), chunks },
-		signal,
-	)) {
-		candidates ??= [...columns.entries()].filter(
-			([i, { hint }]) => hint !== undefined || hasIdValues(cells[i]!),
-		);
-		if (candidates.length === 0) break;
-		for (const [i, { sample }] of candidates)
-			for (const text of cells[i]!)
-				sample.add(Number.parseInt(hash("sha256", text).slice(0, 12), 16), () => text);
+	let candidates = columns;
+	const places = () => candidates.map(({ place }) => place);
+	const isCandidate = (i: number, cells: readonly string[]) =>
+		columns[i]!.hint !== undefined || hasIdValues(cells);
+	const take = (samples: readonly SamplePart<string>[]) => {
+		for (const [i, { sample }] of candidates.entries()) sample.merge(samples[i]!);
+	};
+	if (sampler === undefined) take(await idSamplesIn(texts, places(), isCandidate));
+	else {
+		for await (const cells of texts.chunks(places())) {
+			candidates = columns.filter((_, i) => isCandidate(i, cells[i]!));
+			break;
+		}
+		if (candidates.length > 0) await sampler(places(), take);
 	}
-	return columns
+	return candidates
 		.filter(({ name, sample }) =>
 			isRepeatedId(name, new Map(sample.sample().map(({ item, count }) => [item, count]))),
 		)

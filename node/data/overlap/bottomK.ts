@@ -15,19 +15,45 @@ export class BottomK<Item> {
 	}
 
 	/** @param item called only for a hash that enters the sample */
-	add(hash: number, item: () => Item): void {
+	add(hash: number, item: () => Item, count = 1): void {
 		if (hash >= this.threshold) return;
 		const known = this.#entries.get(hash);
-		if (known !== undefined) known.count++;
-		else if (this.#entries.set(hash, { hash, count: 1, item: item() }).size === 2 * this.#k) this.sample();
+		if (known !== undefined) known.count += count;
+		else if (this.#entries.set(hash, { hash, count, item: item() }).size >= 2 * this.#k) this.sample();
+	}
+
+	part(): SamplePart<Item> {
+		const entries = this.sample();
+		return { entries, threshold: this.threshold };
+	}
+
+	/** Adds the sample of a later stream, with the same result as adding its items. */
+	merge({ entries, threshold }: SamplePart<Item>): void {
+		if (threshold < this.threshold) {
+			this.threshold = threshold;
+			for (const hash of this.#entries.keys()) if (hash >= threshold) this.#entries.delete(hash);
+		}
+		for (const { hash, count, item } of entries) this.add(hash, () => item, count);
 	}
 
 	/** The k distinct items with the smallest hashes, in ascending order. Lowers the threshold to fit. */
-	sample(): { readonly hash: number; readonly count: number; readonly item: Item }[] {
+	sample(): Entry<Item>[] {
 		const sorted = [...this.#entries.values()].sort((a, b) => a.hash - b.hash);
 		const dropped = sorted.splice(this.#k);
 		for (const { hash } of dropped) this.#entries.delete(hash);
 		this.threshold = dropped[0]?.hash ?? this.threshold;
 		return sorted;
 	}
+}
+
+interface Entry<Item> {
+	readonly hash: number;
+	readonly count: number;
+	readonly item: Item;
+}
+
+/** A sample as plain data. */
+export interface SamplePart<Item> {
+	readonly entries: readonly Entry<Item>[];
+	readonly threshold: number;
 }

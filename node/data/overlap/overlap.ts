@@ -2,13 +2,14 @@
  * Decides whether two tables hold largely the same records, by the containment of the smaller one in the larger
  * (Broder, "On the resemblance and containment of documents", 1997).
  */
+
 import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
-import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
 import { containment, countsAgree } from "./evidence.ts";
 import { growthTest } from "./growth.ts";
-import { keyReader, Projection } from "./projection.ts";
-import { DIGEST_RANGE, rowHash, type Sketch, type SourceLayout, Tokenizer } from "./sketch.ts";
+import type { Lookup } from "./lookup.ts";
+import { Projection } from "./projection.ts";
+import { DIGEST_RANGE, rowHash, type Sketch } from "./sketch.ts";
 
 /** Two tables share a budget if they overlap in at least this fraction of the smaller table's records. */
 export const MIN_OVERLAP = 0.2;
@@ -20,8 +21,8 @@ const PAIRINGS_IN_A_PASS = 4;
 /** `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance. */
 export type Relation = "overlaps" | "contains" | "distinct";
 
-/** Reads all rows of the added table again. */
-export type Reread = (visit: (chunk: ColumnChunk, layout: SourceLayout) => void) => Promise<void>;
+/** Reads all rows of the added table again, and answers as `lookUp` does. */
+export type Reread = (lookups: readonly Lookup[]) => Promise<Float64Array>;
 
 /**
  * @param key the node's secret 32-byte key, with which all sketches were made
@@ -54,21 +55,17 @@ export async function overlapping(
 		...growth.flatMap((test) => (test?.needsPass ? [test] : [])),
 	];
 	if (readers.length === 0 || reread === undefined) return relations();
-	let tokenizer: Tokenizer | undefined;
-	await reread(({ raw = [], rows }, layout) => {
-		tokenizer ??= new Tokenizer(key, layout, raw.length);
-		for (let row = 0; row < rows; row++) {
-			const tokens = tokenizer.tokens(raw, row);
-			for (const reader of readers) reader.add(tokens);
-		}
-	});
+	const counts = await reread(readers.map(({ lookup }) => lookup));
+	let at = 0;
+	for (const reader of readers) for (const digest of reader.lookup.digests) reader.add(digest, counts[at++]!);
 	for (const { index, screen } of screens) found[index] ||= screen.overlap() >= MIN_OVERLAP;
 	return relations();
 }
 
 /** Looks up every row of the added table in the sample of an earlier one. */
 interface Screen {
-	add(tokens: Uint32Array): void;
+	readonly lookup: Lookup;
+	add(digest: number, rows: number): void;
 	overlap(): number;
 }
 
@@ -124,13 +121,9 @@ class Comparison {
 	screen(): Screen {
 		const probe = this.#projected(this.#earlier, 0, () => true).probe(this.#lacking === 0);
 		const matches = new Map([...probe.keys, ...probe.decoys].map((key) => [key, 0]));
-		const keyAt = keyReader(this.#hash, this.#columns(1));
 		return {
-			add: (tokens) => {
-				const key = keyAt(tokens, 0);
-				const count = matches.get(key);
-				if (count !== undefined) matches.set(key, count + 1);
-			},
+			lookup: { columns: this.#columns(1), digests: [...matches.keys()] },
+			add: (digest, rows) => matches.set(digest, rows),
 			overlap: () =>
 				this.#canProbeEarlier ? this.#ofSmaller(this.#earlier, containment(probe, matches, 1)) : 0,
 		};

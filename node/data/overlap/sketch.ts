@@ -7,7 +7,7 @@ import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { inTurns } from "../../workers/inTurns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
-import { BottomK } from "./bottomK.ts";
+import { BottomK, type SamplePart } from "./bottomK.ts";
 
 /** Row digests are integers below this. */
 export const DIGEST_RANGE = 2 ** 48;
@@ -129,12 +129,25 @@ function booleanCodes(): { readonly min: number; readonly read: (code: number) =
 	return { min: Math.min(...codes.keys()), read: (cell) => codes.get(cell) ?? cell };
 }
 
+interface ColumnRange {
+	min: number;
+	max: number;
+	isWhole: boolean;
+}
+
+/** An unfinished sketch of some of a table's rows, as plain data. */
+export interface SketchPart {
+	readonly rows: number;
+	readonly sample: SamplePart<Uint32Array>;
+	readonly columns: readonly (ColumnRange & { values: SamplePart<undefined> })[];
+}
+
 /** Builds a sketch in one pass. Memory does not grow with the number of rows. */
 export class SketchBuilder {
 	readonly #tokenizer: Tokenizer;
 	readonly #hash: SipHash;
 	readonly #sample: BottomK<Uint32Array>;
-	readonly #columns: { values: BottomK<undefined>; min: number; max: number; isWhole: boolean }[];
+	readonly #columns: (ColumnRange & { values: BottomK<undefined> })[];
 	#rows = 0;
 
 	/** @param width number of raw columns, at least 1 */
@@ -169,6 +182,24 @@ export class SketchBuilder {
 				if (cell < column.min) column.min = cell;
 				if (cell > column.max) column.max = cell;
 			}
+		}
+		this.#rows += rows;
+	}
+
+	part(): SketchPart {
+		const columns = this.#columns.map((column) => ({ ...column, values: column.values.part() }));
+		return { rows: this.#rows, sample: this.#sample.part(), columns };
+	}
+
+	/** Adds later rows of the same table. */
+	merge({ rows, sample, columns }: SketchPart): void {
+		this.#sample.merge(sample);
+		for (const [i, own] of this.#columns.entries()) {
+			const { values, min, max, isWhole } = columns[i]!;
+			own.values.merge(values);
+			own.min = Math.min(own.min, min);
+			own.max = Math.max(own.max, max);
+			own.isWhole &&= isWhole;
 		}
 		this.#rows += rows;
 	}

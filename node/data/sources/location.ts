@@ -45,6 +45,9 @@ const folderFileSchema = fileLocationSchema
 	.omit({ texts: true, formats: true, mapping: true })
 	.required({ records: true })
 	.extend({
+		/** The file's terms in the dataset's digests of these names. They add up modulo 2^52, however the records are filed. */
+		content: z.int().optional(),
+		fingerprint: z.int().optional(),
 		/** Present for an object on S3, whose path is s3://BUCKET/KEY and whose version is its ETag. */
 		credentialsFile: z.string().optional(),
 	});

@@ -3,11 +3,14 @@
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import { isFolder } from "./folders/listing.ts";
+import type { Examiner } from "./folders/manifest.ts";
 import {
+	type FolderLocation,
 	recognized,
 	requireUnchanged,
 	type StreamedLocation,
@@ -74,6 +77,20 @@ async function openReader(
 	}
 }
 
+/** Reads a folder on other threads or machines. */
+export interface ExaminingPasses {
+	readonly examine: Examiner;
+	readonly gather: (folder: FolderLocation) => EvidenceGatherer;
+}
+
+interface Examining {
+	readonly stated?: StatedFormats | undefined;
+	readonly signal?: AbortSignal | undefined;
+	/** The paths of a folder's files to leave out. */
+	readonly except?: readonly string[] | undefined;
+	readonly passes?: ExaminingPasses | undefined;
+}
+
 /**
  * Determines how to read an unregistered source: its file type and the format of each column in the schema.
  * @param stated formats that override those of the schema and the mapping, by the source's own column names
@@ -83,14 +100,18 @@ export async function examined(
 	unread: StreamedLocation | UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,
-	{ stated = statedOf(unread), signal }: { stated?: StatedFormats | undefined; signal?: AbortSignal } = {},
+	{ stated = statedOf(unread), signal, except, passes }: Examining = {},
 ): ReturnType<typeof withFormats> {
 	if (unread.kind === "file" && (await isFolder(unread.path))) {
-		const options = { ...settings, limits: limitsOf(settings), signal };
-		const listed = await (await import("./folders/manifest.ts")).manifestOf(unread, description, options);
+		const { manifestOf } = await import("./folders/manifest.ts");
+		const listed = await manifestOf(unread, description, examiningOptions(settings, signal), {
+			except,
+			examine: passes?.examine,
+		});
 		const { location, warnings } = await examined(listed.location, description, settings, {
 			stated,
-			...(signal && { signal }),
+			signal,
+			passes,
 		});
 		return { location, warnings: [...listed.warnings, ...warnings] };
 	}
@@ -98,7 +119,12 @@ export async function examined(
 	if (found.kind === "idx") return { location: found, warnings: [] };
 	const source = await openLocation(found, description, settings, { raw: false, signal });
 	const local = fileSchema(description, found.mapping);
-	return withFormats(found, source, local, stated, signal).finally(() => source.close());
+	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
+	return withFormats(found, source, local, stated, signal, gather).finally(() => source.close());
+}
+
+export function examiningOptions(settings: StreamSettings, signal: AbortSignal | undefined) {
+	return { ...settings, limits: limitsOf(settings), signal };
 }
 
 function limitsOf({ engineThreads, engineMemoryMiB }: StreamSettings) {

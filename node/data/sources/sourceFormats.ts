@@ -6,7 +6,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { chunksUntil } from "../../../src/data/cancellation.ts";
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
+import { decideFormats, type EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
 import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -38,6 +38,7 @@ export async function withFormats(
 	description: DatasetSchema,
 	stated: StatedFormats,
 	signal: AbortSignal | undefined,
+	gather?: EvidenceGatherer,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
 	if (texts === undefined) return { location, warnings: [] };
@@ -49,13 +50,10 @@ export async function withFormats(
 	];
 	const dialects = textFormatsOf(location);
 	const [format] = dialects;
-	const interrupt = () => source.interrupt();
 	const { formats, plain, ...decided } = await decideFormats({
 		source: name,
-		texts: {
-			...texts,
-			chunks: (...asked) => chunksUntil({ name, interrupt, chunks: () => texts.chunks(...asked) }, signal),
-		},
+		texts: textsUntil(source, signal),
+		gather,
 		columns: described.map(({ place, as }) => ({ place, as, name: header[place]! })),
 		stated: overriding(formatsIn(description), stated),
 		pointConvention: pointConventionOf({ kind: location.kind, format }),
@@ -75,6 +73,17 @@ export async function withFormats(
 	const parsed = new Set(plain[format.decimal === "," ? "comma" : "point"]);
 	const unparsed = described.filter(({ as, place }) => as.kind === "number" && !parsed.has(place));
 	return { location: { ...location, formats, texts: unparsed.map(({ place }) => place) }, warnings };
+}
+
+/** Returns a table's texts, whose passes end when the signal aborts. */
+export function textsUntil(source: RecordSource, signal: AbortSignal | undefined): SourceTexts {
+	const { name } = source;
+	const texts = source.texts!;
+	const interrupt = () => source.interrupt();
+	return {
+		...texts,
+		chunks: (...asked) => chunksUntil({ name, interrupt, chunks: () => texts.chunks(...asked) }, signal),
+	};
 }
 
 /** With a decimal comma, the JSON number 1.234 would be read as 1234. @throws AlthingError `data.ambiguous_numbers` */

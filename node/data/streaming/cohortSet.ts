@@ -54,9 +54,9 @@ export async function withCohortSizes(set: RegisteredStream, signal: AbortSignal
 export async function reading<T>(
 	{ location, description, settings }: StreamedSet,
 	read: (source: RecordSource) => Promise<T>,
-	{ raw = false, keysOnly = false } = {},
+	options: Partial<Parameters<typeof openLocation>[3]> = {},
 ): Promise<T> {
-	const source = await openLocation(location, description, settings, { raw, keysOnly });
+	const source = await openLocation(location, description, settings, { raw: false, ...options });
 	try {
 		return await read(source);
 	} finally {

@@ -30,5 +30,7 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 			const shard = new HistogramStream(recordsOf({ ...task.set, float32Codes: true }, signal), task.spec);
 			return { kind: "sums", sums: await shard.totals(task.round, task.state) };
 		}
+		default:
+			return (await import("./registration/tasks.ts")).runRegistrationTask(task, signal);
 	}
 }

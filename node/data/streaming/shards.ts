@@ -1,6 +1,6 @@
 /** Cuts a folder into shards: runs of consecutive files, each of which one map task reads. */
 import type { MapExecutor } from "./mapExecutor.ts";
-import type { MapTask, RegisteredStream, StreamedSet } from "./streamTasks.ts";
+import type { MapTask, RegisteredStream } from "./streamTasks.ts";
 
 /** A lost task is repeated whole. A larger file is a task of its own. */
 export const MAX_SHARD_BYTES = 2 ** 30;
@@ -32,15 +32,22 @@ export function grouped<File extends Pick<SizedFile, "sizeBytes">>(
 	return groups;
 }
 
-/** Returns the shards of a folder. Any other dataset is its own only shard. */
-export function shardsOf<Set extends StreamedSet>(set: Set, executor: Pick<MapExecutor, "minTasks">): Set[] {
+/** Returns a task for each shard of a folder. Any other dataset is its own only shard. */
+export function shardTasks<Task extends MapTask>(
+	task: Task,
+	executor: Pick<MapExecutor, "minTasks">,
+): Task[] {
+	const { set } = task;
 	const { location } = set;
-	if (location.kind !== "folder") return [set];
+	if (location.kind !== "folder") return [task];
 	return grouped(location.files, executor).map((files) => ({
-		...set,
-		location: { ...location, files },
-		shardRows: files.reduce((sum, { records }) => sum + records, 0),
+		...task,
+		set: { ...set, location: { ...location, files }, shardRows: rowsIn(files) },
 	}));
+}
+
+export function rowsIn(files: readonly { readonly records: number }[]): number {
+	return files.reduce((sum, { records }) => sum + records, 0);
 }
 
 /**
@@ -58,6 +65,8 @@ export function isSeparable(
 }
 
 /** Returns the files of a folder that a task reads. */
-export function filesOf({ set: { location } }: MapTask): readonly SizedFile[] {
+export function filesOf(task: MapTask): readonly SizedFile[] {
+	if (task.kind === "examine") return task.files;
+	const { location } = task.set;
 	return location.kind === "folder" ? location.files : [];
 }

@@ -40,7 +40,7 @@ export async function eachAnswer<Kind extends StreamResult["kind"]>(
 		}
 	};
 	try {
-		if (!ended.aborted) await executor.map(tasks, fill, ended);
+		if (tasks.length > 0 && !ended.aborted) await executor.map(tasks, fill, ended);
 	} catch (error) {
 		if (!ended.aborted) failed.abort(error);
 	}

@@ -2,11 +2,13 @@
 
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { EvidenceRequest, ShardEvidence } from "../../../src/data/formats/decideFormats.ts";
 import type { PersonCounts } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
-import type { DataSummary } from "../../../src/data/survey/recordSurvey.ts";
+import type { SplitPart } from "../../../src/data/split/splitSurvey.ts";
+import type { DataSummary, RecordsPart } from "../../../src/data/survey/recordSurvey.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
@@ -17,9 +19,12 @@ import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
+import type { SamplePart } from "../overlap/bottomK.ts";
+import type { Lookup } from "../overlap/lookup.ts";
 import type { Relation } from "../overlap/overlap.ts";
-import type { Sketch } from "../overlap/sketch.ts";
+import type { Sketch, SketchPart } from "../overlap/sketch.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
+import type { Examined, FileRun } from "../sources/folders/manifest.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
 
@@ -31,11 +36,15 @@ export interface StreamedSet {
 	readonly splitKey: Uint8Array;
 	readonly split: SplitKind;
 	readonly settings: StreamSettings;
+	/** The number of rows at the location, if it is one shard of a folder. */
+	readonly shardRows?: number;
 }
 
 export interface SurveyedSet extends StreamedSet {
 	/** The node's secret 32-byte key, to sketch the records in the same pass. */
 	readonly sketchKey?: Uint8Array;
+	/** The paths of files to leave out when a folder is listed. */
+	readonly except?: readonly string[] | undefined;
 	/** The column formats declared by the operator. */
 	readonly stated?: StatedFormats | undefined;
 	/** The stored formats of a registered dataset, which are not detected again. */
@@ -57,8 +66,45 @@ export type SummingTask =
 	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: ParticipantQuery }
 	| ({ readonly kind: "histogramTotals"; readonly set: RegisteredStream } & TreeRound);
 
+export interface FileDigests {
+	readonly content: number;
+	readonly fingerprint: number;
+}
+
+/** One shard's totals, as plain data. */
+export interface SurveyPart {
+	readonly records: RecordsPart;
+	readonly split: SplitPart;
+	readonly keys: Float64Array;
+	readonly sketch: SketchPart | undefined;
+	readonly rawHeldOutRows: number;
+	readonly files: readonly FileDigests[];
+}
+
+export type RegistrationTask =
+	/** Recognizes, counts and hashes files. */
+	| ({ readonly kind: "examine"; readonly set: StreamedSet & { readonly location: UnreadFile } } & FileRun)
+	/** Collects evidence on the notation of numbers and dates that are held as text. */
+	| { readonly kind: "formats"; readonly set: StreamedSet; readonly request: EvidenceRequest }
+	| { readonly kind: "validate"; readonly set: SurveyedSet; readonly folderRows: number }
+	/** Samples the columns that may identify persons. */
+	| { readonly kind: "identifiers"; readonly set: StreamedSet; readonly places: readonly number[] }
+	/** Counts the rows that equal sampled rows of other datasets. */
+	| {
+			readonly kind: "lookUp";
+			readonly set: StreamedSet;
+			readonly key: Uint8Array;
+			readonly lookups: readonly Lookup[];
+	  };
+
+type RegistrationResult =
+	| { readonly kind: "examined"; readonly files: readonly (Examined | undefined)[] }
+	| { readonly kind: "evidence"; readonly evidence: ShardEvidence }
+	| { readonly kind: "validated"; readonly part: SurveyPart }
+	| { readonly kind: "identifiers"; readonly samples: readonly SamplePart<string>[] };
+
 /** A task over some of a folder's files. See mapTasks.ts. */
-export type MapTask = SummingTask;
+export type MapTask = SummingTask | RegistrationTask;
 
 export type StreamTask =
 	| MapTask
@@ -99,6 +145,12 @@ export type StreamTask =
 	/** Frees a job's resources before its thread exits. */
 	| { readonly kind: "close" };
 
+/** A task as its thread receives it, with the `minTasks` of the executor that the thread may use. */
+export interface ThreadTask {
+	readonly task: StreamTask;
+	readonly minTasks: number;
+}
+
 export interface Surveyed {
 	readonly location: StreamedLocation;
 	/** The names of the feature columns. */
@@ -122,6 +174,7 @@ export interface Surveyed {
 }
 
 export type StreamResult =
+	| RegistrationResult
 	| { readonly kind: "surveyed"; readonly surveyed: Surveyed }
 	| { readonly kind: "overlap"; readonly found: readonly Relation[] }
 	| { readonly kind: "collected"; readonly parts: SplitDataset }

@@ -2,11 +2,14 @@
  * Handle of a streaming worker thread. The thread is never terminated, because interrupting DuckDB's native
  * calls would crash the process. On request it abandons its passes at the next chunk and exits.
  */
-import { Worker } from "node:worker_threads";
+
+import { MessageChannel, Worker } from "node:worker_threads";
 import { AlthingError } from "../../../crypto/error.ts";
 import { builtScript } from "../../workers/builtScript.ts";
 import { type ReplyMessage, restoreError, type TaskMessage } from "../../workers/messages.ts";
-import type { StreamResult, StreamTask } from "./streamTasks.ts";
+import { serveMaps } from "./executorPort.ts";
+import type { MapExecutor } from "./mapExecutor.ts";
+import type { StreamResult, StreamTask, ThreadTask } from "./streamTasks.ts";
 
 /**
  * A small young generation is collected often, which promptly frees DuckDB's chunks of half a megabyte each.
@@ -23,13 +26,16 @@ export class StreamThread {
 	readonly #worker: Worker;
 	readonly #waiting = new Map<number, Waiting>();
 	readonly #exit: Promise<void>;
+	#executor: MapExecutor | undefined;
 	#nextId = 1;
 	#ended: AlthingError | undefined;
 
 	constructor() {
 		const script = builtScript(new URL("./streamWorker.ts", import.meta.url));
 		const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB };
-		this.#worker = new Worker(script, { resourceLimits });
+		const { port1, port2 } = new MessageChannel();
+		serveMaps(port1, (...pass) => this.#executor!.map(...pass));
+		this.#worker = new Worker(script, { resourceLimits, workerData: port2, transferList: [port2] });
 		const exit = Promise.withResolvers<void>();
 		this.#exit = exit.promise;
 		this.#worker.on("message", (reply: ReplyMessage) => this.#reply(reply));
@@ -44,14 +50,17 @@ export class StreamThread {
 	/**
 	 * Runs a task concurrently with any others. Rejects with the task's own error, `workers.crashed`, or
 	 * `data.pass_ended` once the thread is asked to end.
+	 * @param executor runs the thread's passes over folders from now on; a map task needs none
 	 */
-	run(task: StreamTask): Promise<StreamResult> {
+	run(task: StreamTask, executor = this.#executor): Promise<StreamResult> {
 		if (this.#ended !== undefined) return Promise.reject(this.#ended);
+		this.#executor = executor;
+		const sent: ThreadTask = { task, minTasks: executor?.minTasks ?? 1 };
 		return new Promise((resolve, reject) => {
 			const id = this.#nextId++;
 			this.#waiting.set(id, { resolve, reject });
 			this.#worker.ref();
-			this.#worker.postMessage({ id, task } satisfies TaskMessage);
+			this.#worker.postMessage({ id, task: sent } satisfies TaskMessage);
 		});
 	}
 

@@ -1,6 +1,6 @@
 /** Worker thread that reads a dataset for one job, query or registration. */
 
-import { chunksUntil } from "../../../src/data/cancellation.ts";
+import { workerData } from "node:worker_threads";
 import { collectParts, collectRecords } from "../../../src/data/collect.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
@@ -11,14 +11,14 @@ import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localD
 import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
-import type { Relation } from "../overlap/overlap.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
+import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import type { JobStream } from "./jobStream.ts";
 import { runMapTask } from "./mapTasks.ts";
-import type { RegisteredStream, StreamResult, StreamTask } from "./streamTasks.ts";
-import { surveySet } from "./surveySet.ts";
+import type { Mapper } from "./slots.ts";
+import type { RegisteredStream, StreamResult, StreamTask, ThreadTask } from "./streamTasks.ts";
 
 /** A thread serves one job. */
 let stream: Promise<JobStream> | undefined;
@@ -49,29 +49,23 @@ async function streamOf({
 	return stream;
 }
 
-async function compare({
-	key,
-	added,
-	earlier,
-	set,
-}: Extract<StreamTask, { kind: "overlap" }>): Promise<Relation[]> {
-	const { overlapping } = await import("../overlap/overlap.ts");
-	if (set === undefined) return overlapping(key, added, earlier);
-	return overlapping(key, added, earlier, (visit) => {
-		const pass = async (source: RecordSource) => {
-			for await (const chunk of chunksUntil(source, ending.signal)) visit(chunk, source);
-		};
-		return reading(set, pass, { raw: true });
-	});
-}
-
-async function run(task: Exclude<StreamTask, { kind: "close" }>): Promise<TaskOutcome<StreamResult>> {
-	const { signal } = ending;
+async function run(
+	task: Exclude<StreamTask, { kind: "close" }>,
+	mapper: Mapper,
+): Promise<TaskOutcome<StreamResult>> {
+	const { signal, executor } = mapper;
 	switch (task.kind) {
-		case "survey":
-			return { result: { kind: "surveyed", surveyed: await surveySet(task.set, signal) } };
-		case "overlap":
-			return { result: { kind: "overlap", found: await compare(task) } };
+		case "survey": {
+			const { surveySet } = await import("./surveySet.ts");
+			return { result: { kind: "surveyed", surveyed: await surveySet(task.set, signal, executor) } };
+		}
+		case "overlap": {
+			const { overlapping } = await import("../overlap/overlap.ts");
+			const { rereading } = await import("./registration/passes.ts");
+			const { key, added, earlier, set } = task;
+			const found = await overlapping(key, added, earlier, set && rereading(set, key, mapper));
+			return { result: { kind: "overlap", found } };
+		}
 		case "collect": {
 			const set = await withCohortSizes(task.set, signal);
 			const { description, splitKey: key, split: kind, trainingRows, heldOutRows } = set;
@@ -145,9 +139,11 @@ async function close(): Promise<TaskOutcome<StreamResult>> {
 	return { result: { kind: "closed" } };
 }
 
-serveTasks<StreamTask, StreamResult>((task) => {
+const map = mapThrough(workerData);
+
+serveTasks<ThreadTask, StreamResult>(({ task, minTasks }) => {
 	if (task.kind === "close") return close();
-	const outcome = run(task);
+	const outcome = run(task, { executor: { minTasks, map }, signal: ending.signal });
 	underWay.add(outcome);
 	outcome.catch(() => {}).finally(() => underWay.delete(outcome));
 	return outcome;

@@ -18,7 +18,7 @@ import type { TrainingPlan } from "../../../src/techniques/training/plan/trainin
 import type { Relation } from "../overlap/overlap.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import { FolderPasses } from "./folderPasses.ts";
-import { isSeparable, shardsOf } from "./shards.ts";
+import { isSeparable, shardTasks } from "./shards.ts";
 import { answer, type Mapper, sumOfAnswers } from "./slots.ts";
 import type {
 	RegisteredStream,
@@ -91,7 +91,7 @@ export class DataStreams {
 			this.#jobs.set(jobId, thread);
 		}
 		try {
-			return await thread.run(await this.#confirmed(task));
+			return await this.#run(thread, task, jobId);
 		} catch (error) {
 			// A thread that crashed is replaced in the next round.
 			if (
@@ -209,10 +209,7 @@ export class DataStreams {
 		if (!isSeparable(whole.set, { usesSplit })) return answer(await this.#once(whole), "sums").sums;
 		const mapper = this.#mapper(whole.set, jobId);
 		const task = (await this.#confirmed(whole)) as SummingTask;
-		return sumOfAnswers(
-			mapper,
-			shardsOf(task.set, mapper.executor).map((set) => ({ ...task, set })),
-		);
+		return sumOfAnswers(mapper, shardTasks(task, mapper.executor));
 	}
 
 	#mapper({ settings }: StreamedSet, jobId?: string): Mapper {
@@ -224,7 +221,12 @@ export class DataStreams {
 	}
 
 	#once(task: StreamTask): Promise<StreamResult> {
-		return this.#pool.using(async (thread) => thread.run(await this.#confirmed(task)));
+		return this.#pool.using((thread) => this.#run(thread, task));
+	}
+
+	async #run(thread: StreamThread, task: StreamTask, jobId?: string): Promise<StreamResult> {
+		const settings = "set" in task ? task.set?.settings : undefined;
+		return thread.run(await this.#confirmed(task), settings && this.folders.executor(settings, jobId));
 	}
 
 	async #confirmed(task: StreamTask): Promise<StreamTask> {

@@ -13,31 +13,55 @@ import { caseless } from "../../../src/data/features/text.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isLegacySplit, personSplitter, splitterOf } from "../../../src/data/split/split.ts";
-import { SplitSurvey } from "../../../src/data/split/splitSurvey.ts";
-import { type DataSummary, surveyRecords, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
-import { KeyTally, type RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
+import { changed, isLegacySplit, personSplitter } from "../../../src/data/split/split.ts";
+import { type DataSummary, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
+import type { RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
 import { unusable } from "../../../src/data/survey/unusableRecords.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import { repeatedIdsIn, repeatedIdWarning } from "../describing/repeatedIds.ts";
+import { type IdSampler, repeatedIdsIn, repeatedIdWarning } from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { PersonSketchBuilder } from "../overlap/personSketch.ts";
-import { SketchBuilder } from "../overlap/sketch.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
 import { examined, openLocation } from "../sources/openLocation.ts";
 import { repeatedKeyWarning } from "../splitWarnings.ts";
+import type { MapExecutor } from "./mapExecutor.ts";
+import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
+import { checksRepeats, SurveyTotals } from "./registration/surveyTotals.ts";
+import { rowsIn } from "./shards.ts";
+import type { Mapper } from "./slots.ts";
 import type { Surveyed, SurveyedSet } from "./streamTasks.ts";
 
-/** @throws AlthingError `data.*` with everything that is wrong with the records; `data.pass_ended` */
-export async function surveySet(set: SurveyedSet, signal: AbortSignal): Promise<Surveyed> {
+/**
+ * @param executor reads the shards of a folder; without it, this thread reads everything
+ * @throws AlthingError `data.*` with everything that is wrong with the records; `data.pass_ended`
+ */
+export async function surveySet(
+	{ except, ...set }: SurveyedSet,
+	signal: AbortSignal,
+	executor?: MapExecutor,
+): Promise<Surveyed> {
 	const { location: given, description, settings, stated, known } = set;
+	const mapper = executor && { executor, signal };
+	const surveyOf = (location: StreamedLocation) =>
+		// A person's rows are counted together, and may be in any file.
+		surveyAt(
+			{ ...set, location },
+			signal,
+			location.kind === "folder" && description.person === undefined ? mapper : undefined,
+		);
 	if (known !== undefined) {
 		const found = given.kind === "file" ? await recognized(given, description) : given;
-		return surveyAt({ ...found, ...known }, set, signal);
+		return surveyOf({ ...found, ...known });
 	}
-	const { location, warnings } = await examined(given, description, settings, { stated, signal });
-	const surveyed = await surveyAt(location, set, signal);
+	const passes = mapper && examiningPasses(set, mapper);
+	const { location, warnings } = await examined(given, description, settings, {
+		stated,
+		signal,
+		except,
+		passes,
+	});
+	const surveyed = await surveyOf(location);
 	return { ...surveyed, summary: withWarnings(surveyed.summary, warnings) };
 }
 
@@ -45,36 +69,32 @@ export async function surveySet(set: SurveyedSet, signal: AbortSignal): Promise<
 type SplitCounts = Pick<Surveyed, "split" | "dealtBy" | "heldOutRows" | "occurrences" | "persons">;
 
 async function surveyAt(
-	location: StreamedLocation,
-	set: SurveyedSet,
+	set: SurveyedSet & { readonly location: StreamedLocation },
 	signal: AbortSignal,
+	mapper: Mapper | undefined,
 ): Promise<Surveyed> {
-	const { description, splitKey: key, split: kind, settings, sketchKey } = set;
+	const { location, description, splitKey: key, split: kind, settings, sketchKey } = set;
 	const local = fileSchema(description, location.mapping);
-	const source = await openLocation(location, description, settings, { raw: true, cells: true });
+	const source = await openLocation(location, description, settings, { raw: true, cells: true, signal });
 	try {
 		const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
-		const splitSurvey = new SplitSurvey(split);
-		const rawSplitter = kind === "raw" ? splitterOf(split, source, description) : undefined;
 		const personSurvey =
 			kind === "person" ? new PersonSurvey(key, personSplitter(split).isHeldOut) : undefined;
 		const personSketch =
 			description.person === undefined ? undefined : sketchKey && new PersonSketchBuilder(sketchKey);
-		const keys = new KeyTally();
-		let rawHeldOutRows = 0;
-		let sketch: SketchBuilder | undefined;
-		const { summary, content } = await surveyRecords(source, description, signal, (chunk) => {
-			const { raw = [], rows } = chunk;
-			if (sketchKey !== undefined) sketch ??= new SketchBuilder(sketchKey, source, raw.length);
-			sketch?.add(raw, rows);
-			splitSurvey.add(chunk);
-			personSurvey?.add(chunk);
-			personSketch?.add(chunk);
-			if (description.person === undefined) keys.add(chunk.keys ?? []);
-			for (let row = 0; row < rows; row++) if (rawSplitter?.isHeldOut(chunk, row)) rawHeldOutRows++;
-		});
+		const folderRows = location.kind === "folder" ? rowsIn(location.files) : 0;
+		const totals = new SurveyTotals(set, source, folderRows);
+		if (mapper !== undefined) await validateShards(set, folderRows, totals, mapper);
+		else
+			await totals.read(signal, (chunk) => {
+				personSurvey?.add(chunk);
+				personSketch?.add(chunk);
+			});
+		const { records, keys, sketch, rawHeldOutRows } = totals;
+		const summary = await records.summary(source.columns, source.texts?.linesOf);
+		if (location.kind === "folder" && summary.rows !== folderRows) throw changed(source.name);
 		requireRecords(source, location, summary, description);
-		const found = splitSurvey.finish();
+		const found = totals.split.finish();
 		const allColumns = digestOfNames(source.allColumns);
 		const cellColumns = digestOfNames(source.cellColumns ?? source.allColumns);
 		const byPerson = personSurvey?.finish();
@@ -98,18 +118,22 @@ async function surveyAt(
 			};
 		};
 		const counted = await countSplit();
-		const checksRepeats = description.person === undefined && set.known === undefined;
-		const warnings = checksRepeats ? await repetitionWarnings(source, local, keys.finish(), signal) : [];
+		const sampler = mapper && idSampler(set, mapper);
+		const warnings = checksRepeats(set)
+			? await repetitionWarnings(source, local, keys.finish(), signal, sampler)
+			: [];
+		const files =
+			location.kind === "folder" && location.files.map((file, i) => ({ ...file, ...totals.files[i] }));
 		const isNewFile = "sizeBytes" in location && set.known === undefined;
 		const version = isNewFile && (await versionOf(location));
 		const digest = isNewFile && (await digestOf(location, signal));
 		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
 		return {
-			location: { ...location, ...(digest && version && { digest, version }) },
+			location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
 			columns: source.columns,
 			...counted,
-			content: `${allColumns}/${summary.rows}/${content}`,
+			content: `${allColumns}/${summary.rows}/${records.content}`,
 			fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
 			trainingRows: summary.rows - counted.heldOutRows,
 			summary: withWarnings({ ...summary, ...(byPerson && { persons: byPerson.summary }) }, warnings),
@@ -126,9 +150,10 @@ async function repetitionWarnings(
 	description: DatasetSchema,
 	repeatedKeys: RepeatedKeys | undefined,
 	signal: AbortSignal,
+	sampler: IdSampler | undefined,
 ): Promise<string[]> {
 	const key = keyColumnsOf(description);
-	const ids = await repeatedIdsIn(source, description, key.length === 1 ? key : [], signal);
+	const ids = await repeatedIdsIn(source, description, key.length === 1 ? key : [], signal, sampler);
 	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ids.map(repeatedIdWarning)];
 }
 

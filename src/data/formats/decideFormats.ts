@@ -6,7 +6,7 @@ import { isLenient } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../features/numberTexts.ts";
 import { answerer, type Question } from "./formatAnswers.ts";
 import type { Convention } from "./formatChoice.ts";
-import { DateEvidence, NumberEvidence } from "./formatEvidence.ts";
+import { DateEvidence, type EvidencePart, NumberEvidence } from "./formatEvidence.ts";
 import { type FormatFinding, reportFindings } from "./formatFindings.ts";
 import { type FormatColumn, formatsByColumn, mayHold } from "./statedFormats.ts";
 
@@ -19,7 +19,22 @@ export interface FormatRequest {
 	readonly stated: StatedFormats;
 	/** How strongly the file type implies that the point in 1.234 is a decimal mark. */
 	readonly pointConvention: Convention;
+	/** Reads the cells instead of `texts`. */
+	readonly gather?: EvidenceGatherer | undefined;
 }
+
+export type EvidenceRequest = Pick<FormatRequest, "columns" | "stated">;
+
+export interface ShardEvidence {
+	readonly rows: number;
+	readonly parts: readonly EvidencePart[];
+}
+
+/** Runs {@link evidenceIn} on each shard of a source, and hands over the answers in their order. */
+export type EvidenceGatherer = (
+	request: EvidenceRequest,
+	take: (evidence: ShardEvidence) => void,
+) => Promise<void>;
 
 export interface FormatDecision {
 	readonly formats: DecidedFormats;
@@ -44,7 +59,9 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 	const { source, texts, columns, pointConvention } = request;
 	const stated = formatsByColumn(request.stated, columns);
 	const questions = columns.flatMap((column, i) => questionsOf(column, stated[i]!, texts));
-	await gatherEvidence(texts, questions);
+	if (request.gather === undefined) await gatherEvidence(texts, questions);
+	else if (questions.length > 0)
+		await request.gather({ columns, stated: request.stated }, merging(questions));
 
 	const formats = new Map(columns.map((column, i) => [column, stated[i]!]));
 	const toRestate = new Map(formats);
@@ -74,6 +91,25 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 	};
 }
 
+/** Collects the evidence of one shard. @throws AlthingError as {@link formatsByColumn}, and any read error */
+export async function evidenceIn(
+	texts: SourceTexts,
+	{ columns, stated }: EvidenceRequest,
+): Promise<ShardEvidence> {
+	const formats = formatsByColumn(stated, columns);
+	const questions = columns.flatMap((column, i) => questionsOf(column, formats[i]!, texts));
+	const rows = await gatherEvidence(texts, questions);
+	return { rows, parts: questions.map(({ evidence }) => evidence.part()) };
+}
+
+function merging(questions: readonly Question[]): (shard: ShardEvidence) => void {
+	let before = 0;
+	return ({ rows, parts }) => {
+		for (const [i, { evidence }] of questions.entries()) evidence.merge(parts[i]!, before);
+		before += rows;
+	};
+}
+
 function listed(formats: ReadonlyMap<FormatColumn, ColumnFormat>): DecidedFormats {
 	return [...formats].flatMap(([{ name }, format]) =>
 		Object.keys(format).length === 0 ? [] : [{ column: name, ...format }],
@@ -99,9 +135,10 @@ function questionsOf(column: FormatColumn, format: ColumnFormat, texts: SourceTe
 	];
 }
 
-async function gatherEvidence(texts: SourceTexts, questions: readonly Question[]): Promise<void> {
+/** @returns the number of records read */
+async function gatherEvidence(texts: SourceTexts, questions: readonly Question[]): Promise<number> {
 	const places = [...new Set(questions.map(({ column }) => column.place))];
-	if (places.length === 0) return;
+	if (places.length === 0) return 0;
 	const indexOf = new Map(places.map((place, index) => [place, index]));
 	const withStandIns = new Set(places);
 	for (const { column, evidence } of questions)
@@ -114,4 +151,5 @@ async function gatherEvidence(texts: SourceTexts, questions: readonly Question[]
 		}
 		before += chunk[0]!.length;
 	}
+	return before;
 }

@@ -11,8 +11,15 @@ import { DATE_ORDERS, type DateParts, dateParts, dayWithin } from "../features/d
 import { dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
 import { normalText } from "../features/text.ts";
-import { RecordTally } from "../recordTally.ts";
+import { RecordTally, type Tallied } from "../recordTally.ts";
 import { ANY_FRACTION, ANY_WHOLE } from "./standIns.ts";
+
+/** The evidence of some consecutive records, as plain data. */
+export interface EvidencePart extends Pick<FormatEvidence, "values" | "valuesWithoutFormat" | "texts"> {
+	readonly tallies: readonly Tallied[];
+	readonly differences: readonly number[];
+	readonly isPlain?: NumberEvidence["isPlain"];
+}
 
 /** Each format is an index into {@link DECIMAL_MARKS} or {@link DATE_ORDERS}. The first is the conventional one. */
 export abstract class FormatEvidence {
@@ -55,6 +62,24 @@ export abstract class FormatEvidence {
 	/** Whether two formats read some record as different values. */
 	differ(one: number, other: number): boolean {
 		return ((this.#differences[one]! >> other) & 1) === 1;
+	}
+
+	part(): EvidencePart {
+		const { values, valuesWithoutFormat, texts } = this;
+		return { values, valuesWithoutFormat, texts, tallies: this.tallies(), differences: this.#differences };
+	}
+
+	/** Adds the evidence of the records that follow the first `before`. */
+	merge(part: EvidencePart, before: number): void {
+		this.values += part.values;
+		this.valuesWithoutFormat += part.valuesWithoutFormat;
+		this.texts += part.texts;
+		for (const [i, tally] of this.tallies().entries()) tally.merge(part.tallies[i]!, before);
+		for (const [format, bits] of part.differences.entries()) this.#differences[format]! |= bits;
+	}
+
+	protected tallies(): RecordTally[] {
+		return [...this.against, ...this.changedBy, this.ambiguous, this.open];
 	}
 
 	/** Counts a value that needs no format. */
@@ -123,6 +148,15 @@ export class NumberEvidence extends FormatEvidence {
 		} else this.#addOther(cell, record);
 	}
 
+	override part(): EvidencePart {
+		return { ...super.part(), isPlain: this.isPlain };
+	}
+
+	override merge(part: EvidencePart, before: number): void {
+		super.merge(part, before);
+		for (const mark of DECIMAL_MARKS) this.isPlain[mark] &&= part.isPlain![mark];
+	}
+
 	#addOther(cell: string, record: number): void {
 		this.isPlain.point &&= PLAIN.point.test(cell);
 		this.isPlain.comma &&= PLAIN.comma.test(cell);
@@ -169,6 +203,10 @@ export class DateEvidence extends FormatEvidence {
 		else if (this.#bounds !== undefined || WITH_SEPARATORS.test(text)) this.#addOrdered(text, record);
 		else if (text.length >= SHORTEST_DATE && dateParts(text)?.hasCentury) this.countValue();
 		else this.texts++;
+	}
+
+	protected override tallies(): RecordTally[] {
+		return [...super.tallies(), ...this.withoutCentury];
 	}
 
 	#addOrdered(text: string, record: number): void {

@@ -14,7 +14,8 @@ import type { Split } from "./split.ts";
  */
 export const MAX_COUNTED_TRAINING_ROWS = 4_000_000;
 
-const DIGEST_RANGE = 2 ** 52;
+/** Digests of records add up modulo this. */
+export const DIGEST_RANGE = 2 ** 52;
 
 export interface SurveyedSplit {
 	/** `cells` if occurrences were not requested or the dataset is too large. */
@@ -31,11 +32,22 @@ export interface SurveyedSplit {
 	readonly assignment: string;
 }
 
+/** The survey of a shard, as plain data. */
+export interface SplitPart {
+	/** With the occurrence number 0 for every row. */
+	readonly heldOutRows: number;
+	readonly fingerprint: number;
+	/** If occurrences are counted, the content and reading hashes of each row, in pairs. */
+	readonly rows: Float64Array;
+}
+
 export class SplitSurvey {
 	readonly #hashes: RowHashes;
 	readonly #threshold: number;
 	readonly #maxTrainingRows: number;
 	#counted: CountedRows | undefined;
+	/** A shard lists its rows instead of counting them, because they may recur in other shards. */
+	readonly #listed: number[] | undefined;
 	#heldOutRows = 0;
 	#fingerprint = 0;
 
@@ -43,11 +55,16 @@ export class SplitSurvey {
 	 * @param split occurrences are counted only if its kind is `occurrences`; the fingerprint is always
 	 *   computed
 	 */
-	constructor({ kind, key, heldOutFraction }: Split, maxTrainingRows = MAX_COUNTED_TRAINING_ROWS) {
+	constructor(
+		{ kind, key, heldOutFraction, isShard }: Split & { readonly isShard?: boolean },
+		maxTrainingRows = MAX_COUNTED_TRAINING_ROWS,
+	) {
 		this.#hashes = new RowHashes(key);
 		this.#threshold = heldOutThreshold(heldOutFraction);
 		this.#maxTrainingRows = maxTrainingRows;
-		if (kind === "occurrences") this.#counted = new CountedRows(this.#hashes, this.#threshold);
+		if (kind !== "occurrences") return;
+		if (isShard) this.#listed = [];
+		else this.#counted = new CountedRows(this.#hashes, this.#threshold);
 	}
 
 	add(chunk: ColumnChunk): void {
@@ -56,9 +73,30 @@ export class SplitSurvey {
 			const hash = this.#hashes.split(content, 0);
 			this.#fingerprint = (this.#fingerprint + content) % DIGEST_RANGE;
 			if (hash < this.#threshold) this.#heldOutRows++;
-			this.#counted?.add(content, this.#hashes.reading(chunk, row, content), hash);
-			if (this.#counted?.exceeds(this.#maxTrainingRows)) this.#counted = undefined;
+			this.#listed?.push(content, this.#hashes.reading(chunk, row, content));
+			if (this.#counted) this.#count(content, this.#hashes.reading(chunk, row, content), hash);
 		}
+	}
+
+	get fingerprint(): number {
+		return this.#fingerprint;
+	}
+
+	part(): SplitPart {
+		const rows = new Float64Array(this.#listed ?? []);
+		return { heldOutRows: this.#heldOutRows, fingerprint: this.#fingerprint, rows };
+	}
+
+	merge({ heldOutRows, fingerprint, rows }: SplitPart): void {
+		this.#heldOutRows += heldOutRows;
+		this.#fingerprint = (this.#fingerprint + fingerprint) % DIGEST_RANGE;
+		for (let at = 0; at < rows.length; at += 2)
+			this.#count(rows[at]!, rows[at + 1]!, this.#hashes.split(rows[at]!, 0));
+	}
+
+	#count(content: number, reading: number, firstHash: number): void {
+		this.#counted?.add(content, reading, firstHash);
+		if (this.#counted?.exceeds(this.#maxTrainingRows)) this.#counted = undefined;
 	}
 
 	finish(): SurveyedSplit {

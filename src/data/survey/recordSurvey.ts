@@ -1,13 +1,7 @@
-/**
- * Validates all records of a source against its schema, in one pass. The summary has counts and line numbers
- * but never a cell. The counts are exact, so only the operator may see them.
- */
-
-import { chunksUntil } from "../cancellation.ts";
-import type { ColumnChunk, RecordSource } from "../columns.ts";
+import type { ColumnChunk } from "../columns.ts";
 import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
 import type { PersonSummary } from "../persons/personSurvey.ts";
-import { type LineFinder, placeNamer, RecordTally } from "../recordTally.ts";
+import { type LineFinder, placeNamer, RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
 
 const FINDINGS = ["missing", "unreadable", "outside"] as const;
@@ -44,6 +38,17 @@ export function withWarnings(summary: DataSummary, more: readonly string[]): Dat
 	return more.length === 0 ? summary : { ...summary, warnings: [...(summary.warnings ?? []), ...more] };
 }
 
+type TallyPart = Record<(typeof FINDINGS)[number], Tallied> & Record<"least" | "largest", number>;
+
+/** The survey of some consecutive records, as plain data. */
+export interface RecordsPart {
+	readonly rows: number;
+	readonly content: number;
+	readonly tallies: readonly TallyPart[];
+	/** The number of records of each class. */
+	readonly seen: readonly number[];
+}
+
 /** Running statistics of one column's codes. */
 class Tally {
 	readonly missing = new RecordTally();
@@ -72,6 +77,17 @@ class Tally {
 		}
 	}
 
+	part(): TallyPart {
+		const { missing, unreadable, outside } = this;
+		return { missing, unreadable, outside, least: this.#least, largest: this.#largest };
+	}
+
+	merge(part: TallyPart, before: number): void {
+		for (const finding of FINDINGS) this[finding].merge(part[finding], before);
+		this.#least = Math.min(this.#least, part.least);
+		this.#largest = Math.max(this.#largest, part.largest);
+	}
+
 	/** Whether clamping maps all of several distinct values to one. */
 	get flattened(): boolean {
 		if (this.#bounds === undefined || !(this.#least < this.#largest)) return false;
@@ -98,7 +114,7 @@ function contentOf(raw: readonly Float32Array[], rows: number): number {
 	return sum;
 }
 
-class RecordSurvey {
+export class RecordSurvey {
 	readonly #description: DatasetSchema;
 	readonly #features: readonly { readonly column: FeatureColumn; readonly tally: Tally }[];
 	readonly #label: Tally | undefined;
@@ -126,6 +142,23 @@ class RecordSurvey {
 		if (raw !== undefined) this.#content = (this.#content + contentOf(raw, rows)) % CONTENTS;
 	}
 
+	part(): RecordsPart {
+		const tallies = this.#tallies.map((tally) => tally.part());
+		return { rows: this.#rows, content: this.#content, tallies, seen: this.#seen.map(({ count }) => count) };
+	}
+
+	/** Adds the survey of the next records. */
+	merge({ rows, content, tallies, seen }: RecordsPart): void {
+		for (const [i, tally] of this.#tallies.entries()) tally.merge(tallies[i]!, this.#rows);
+		for (const [i, own] of this.#seen.entries()) own.count += seen[i]!;
+		this.#rows += rows;
+		this.#content = (this.#content + content) % CONTENTS;
+	}
+
+	get #tallies(): Tally[] {
+		return [...this.#features.map(({ tally }) => tally), ...(this.#label ? [this.#label] : [])];
+	}
+
 	/** The digest of the records, which does not depend on their order. */
 	get content(): number {
 		return this.#content;
@@ -134,9 +167,8 @@ class RecordSurvey {
 	/** @param names the source's feature names, for a positional schema */
 	async summary(names: readonly string[], linesOf: LineFinder | undefined): Promise<DataSummary> {
 		const { label } = this.#description;
-		const tallies = [...this.#features.map(({ tally }) => tally), ...(this.#label ? [this.#label] : [])];
 		const placesOf = await placeNamer(
-			tallies.flatMap((tally) => FINDINGS.map((finding) => tally[finding])),
+			this.#tallies.flatMap((tally) => FINDINGS.map((finding) => tally[finding])),
 			linesOf,
 		);
 		const columns = this.#features.map(({ column, tally }, place) =>
@@ -147,26 +179,6 @@ class RecordSurvey {
 		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
 		return { rows: this.#rows, columns, unseenClasses };
 	}
-}
-
-/**
- * Checks all records in one pass. Invalid cells do not throw (see unusableRecords.ts).
- * @param visit called with every chunk
- * @throws AlthingError `data.*` from the source, or `data.pass_ended` when the signal aborts
- */
-export async function surveyRecords(
-	source: RecordSource,
-	description: DatasetSchema,
-	signal?: AbortSignal,
-	visit?: (chunk: ColumnChunk) => void,
-): Promise<{ readonly summary: DataSummary; readonly content: number }> {
-	const survey = new RecordSurvey(description);
-	for await (const chunk of chunksUntil(source, signal)) {
-		survey.add(chunk);
-		visit?.(chunk);
-	}
-	const summary = await survey.summary(source.columns, source.texts?.linesOf);
-	return { summary, content: survey.content };
 }
 
 function boundsOf(column: FeatureColumn): readonly [number, number] | undefined {

@@ -3,6 +3,8 @@ import { hash } from "node:crypto";
 import { matchesNobody } from "../keys/fields.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
 
+const HASH_RANGE = 2 ** 48;
+
 export interface RepeatedKeys {
 	/** Keys that have more than one row. */
 	readonly keys: number;
@@ -15,6 +17,8 @@ export interface RepeatedKeys {
 export class KeyTally {
 	readonly #counter = new OccurrenceCounter();
 	readonly #maxKeys: number;
+	/** Only keys with a smaller hash are tracked. */
+	#threshold = HASH_RANGE;
 	#repeated = 0;
 	#maxRows = 1;
 	#isPartial = false;
@@ -22,6 +26,25 @@ export class KeyTally {
 	/** @param maxKeys the number of distinct keys, in order of appearance, to track through the whole source */
 	constructor(maxKeys = MAX_DISTINCT) {
 		this.#maxKeys = maxKeys;
+	}
+
+	/**
+	 * Returns a tally that samples the keys by their hash if there may be too many, so that it merges over shards.
+	 * @param rows of the whole source, or 0 if they are unknown
+	 */
+	static forRows(rows: number, maxKeys = MAX_DISTINCT): KeyTally {
+		const tally = new KeyTally(maxKeys);
+		tally.#isPartial = rows > maxKeys;
+		if (tally.#isPartial) tally.#threshold *= maxKeys / 2 / rows;
+		return tally;
+	}
+
+	part(): Float64Array {
+		return this.#counter.entries();
+	}
+
+	merge(part: Float64Array): void {
+		for (let at = 0; at < part.length; at += 3) this.#count(part[at]!, part[at + 1]!, part[at + 2]!);
 	}
 
 	add(keys: readonly string[]): void {
@@ -38,14 +61,18 @@ export class KeyTally {
 		const digest = hash("sha256", key, "hex");
 		const first = Number.parseInt(digest.slice(0, 12), 16);
 		const second = Number.parseInt(digest.slice(12, 24), 16);
+		// A placeholder such as NA does not identify a person.
+		if (first < this.#threshold && !matchesNobody(key)) this.#count(first, second, 1);
+	}
+
+	#count(first: number, second: number, times: number): void {
 		if (this.#counter.distinct >= this.#maxKeys && !this.#counter.has(first, second)) {
 			this.#isPartial = true;
 			return;
 		}
-		const rows = this.#counter.add(first, second) + 1;
-		// A placeholder such as NA does not identify a person.
-		if (rows === 1 || matchesNobody(key)) return;
-		if (rows === 2) this.#repeated++;
+		const before = this.#counter.add(first, second, times);
+		const rows = before + times;
+		if (before < 2 && rows >= 2) this.#repeated++;
 		this.#maxRows = Math.max(this.#maxRows, rows);
 	}
 }

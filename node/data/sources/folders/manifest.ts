@@ -15,12 +15,25 @@ import { withLocalFile } from "./localFile.ts";
 
 type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
 
-interface Examined {
+export interface Examined {
 	readonly file: FolderFile;
 	/** What all files must share, by its name in messages. */
 	readonly traits: Readonly<Record<string, unknown>>;
 	readonly warnings: readonly string[];
 }
+
+/** Consecutive files of a listing, from the one at index `first`. */
+export interface FileRun {
+	readonly files: readonly ListedFile[];
+	readonly first: number;
+}
+
+/** Runs {@link examinedFiles} on all files, and hands over the answers in their order. */
+export type Examiner = (
+	folder: UnreadFile,
+	files: readonly ListedFile[],
+	take: (found: readonly (Examined | undefined)[]) => void,
+) => Promise<void>;
 
 const MAX_FILE_WARNINGS = 10;
 
@@ -29,24 +42,22 @@ export async function manifestOf(
 	unread: UnreadFile,
 	description: DatasetSchema,
 	options: Options,
+	{
+		except,
+		examine,
+	}: { readonly except?: readonly string[] | undefined; readonly examine?: Examiner | undefined } = {},
 ): Promise<{ readonly location: FolderLocation; readonly warnings: readonly string[] }> {
 	const { path: folder, mapping } = unread;
-	const paths = await listFolder(unread, options);
+	const known = new Set(except);
+	const paths = (await listFolder(unread, options)).filter(({ path }) => !known.has(path));
 	const files: FolderFile[] = [];
 	const doubts: string[] = [];
 	let shared: Examined["traits"] | undefined;
-	for (const [index, listed] of paths.entries()) {
-		const { path } = listed;
-		if (options.signal?.aborted) throw passEnded(folder);
-		const found = await withLocalFile(listed, options, (local) =>
-			examinedFile(unread, listed, local, description, options),
-		).catch((error: unknown) => {
-			// A Parquet file without bytes was cut short.
-			if (hasCode(error, "data.empty") && !/\.parquet$/i.test(path)) return undefined;
-			throw withoutValues(error, folder, path, index);
-		});
-		if (found === undefined || found.file.records === 0) continue;
-		const shown = `${shownPath(folder, path)} (file ${index + 1})`;
+	let seen = 0;
+	const add = (found: Examined | undefined) => {
+		seen++;
+		if (found === undefined || found.file.records === 0) return;
+		const shown = `${shownPath(folder, found.file.path)} (file ${seen})`;
 		shared ??= found.traits;
 		for (const [trait, value] of Object.entries(shared))
 			if (!isDeepStrictEqual(value, found.traits[trait]))
@@ -56,11 +67,14 @@ export async function manifestOf(
 				);
 		files.push(found.file);
 		doubts.push(...found.warnings.map((warning) => `${shown}: ${warning}`));
-	}
+	};
+	const take = (found: readonly (Examined | undefined)[]) => found.forEach(add);
+	await (examine?.(unread, paths, take) ??
+		examinedFiles(unread, { files: paths, first: 0 }, description, options).then(take));
 	if (files.length === 0)
 		throw new AlthingError(
 			"data.empty",
-			`Data folder ${folder} has no Parquet or CSV file with records. Check the path.`,
+			`Data folder ${folder} has no ${except ? "new " : ""}Parquet or CSV file with records. Check the path.`,
 			{ path: folder },
 		);
 	const distinct = new Set(
@@ -78,6 +92,36 @@ export async function manifestOf(
 			...counted.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}.`),
 		],
 	};
+}
+
+/**
+ * Recognizes, counts and hashes each file.
+ * @returns undefined for an empty file
+ * @throws AlthingError as {@link manifestOf}
+ */
+export async function examinedFiles(
+	unread: UnreadFile,
+	{ files, first }: FileRun,
+	description: DatasetSchema,
+	options: Options,
+): Promise<(Examined | undefined)[]> {
+	const found: (Examined | undefined)[] = [];
+	for (const [i, listed] of files.entries()) {
+		if (options.signal?.aborted) throw passEnded(unread.path);
+		try {
+			found.push(
+				await withLocalFile(listed, options, (local) =>
+					examinedFile(unread, listed, local, description, options),
+				),
+			);
+		} catch (error) {
+			// A Parquet file without bytes was cut short.
+			if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
+				throw withoutValues(error, unread.path, listed.path, first + i);
+			found.push(undefined);
+		}
+	}
+	return found;
 }
 
 async function examinedFile(

@@ -1,0 +1,106 @@
+/** Everything that registration counts, in a form that merges over consecutive shards. */
+import { chunksUntil } from "../../../../src/data/cancellation.ts";
+import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
+import { MAX_DISTINCT } from "../../../../src/data/occurrenceCounter.ts";
+import { type Splitter, splitterOf } from "../../../../src/data/split/split.ts";
+import { DIGEST_RANGE, SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
+import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
+import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
+import { HELD_OUT_FRACTION } from "../../../../src/techniques/training/local/localData.ts";
+import { SketchBuilder } from "../../overlap/sketch.ts";
+import type { FolderFile } from "../../sources/location.ts";
+import type { FileDigests, SurveyedSet, SurveyPart } from "../streamTasks.ts";
+
+export class SurveyTotals {
+	readonly records: RecordSurvey;
+	readonly split: SplitSurvey;
+	readonly keys: KeyTally;
+	/** One entry for each file of a folder. */
+	readonly files: FileDigests[] = [];
+	sketch: SketchBuilder | undefined;
+	/** The size of the test set under the split `raw`. */
+	rawHeldOutRows = 0;
+	readonly #set: SurveyedSet;
+	readonly #source: RecordSource;
+	readonly #rawSplitter: Splitter | undefined;
+
+	/**
+	 * @param source opened with raw codes and cells
+	 * @param folderRows the rows of the whole folder, or 0 for any other source
+	 */
+	constructor(set: SurveyedSet, source: RecordSource, folderRows: number) {
+		// Of so many rows, far more are for training than are ever counted, so shards need not list theirs.
+		const kind = set.split === "occurrences" && folderRows > MAX_DISTINCT ? "cells" : set.split;
+		const split = { kind, key: set.splitKey, heldOutFraction: HELD_OUT_FRACTION };
+		this.#set = set;
+		this.#source = source;
+		this.#rawSplitter = kind === "raw" ? splitterOf(split, source, set.description) : undefined;
+		this.records = new RecordSurvey(set.description);
+		this.split = new SplitSurvey({ ...split, isShard: set.shardRows !== undefined });
+		this.keys = KeyTally.forRows(folderRows);
+	}
+
+	/**
+	 * Reads the source. Invalid cells do not throw (see unusableRecords.ts).
+	 * @param visit called with every chunk
+	 * @throws AlthingError `data.*` from the source, or `data.pass_ended`
+	 */
+	async read(signal: AbortSignal, visit?: (chunk: ColumnChunk) => void): Promise<void> {
+		const { location } = this.#set;
+		const files: readonly FolderFile[] = location.kind === "folder" ? location.files : [];
+		let before = { content: 0, fingerprint: 0 };
+		let fileRows = 0;
+		for await (const chunk of chunksUntil(this.#source, signal)) {
+			this.#add(chunk);
+			visit?.(chunk);
+			fileRows += chunk.rows;
+			if (fileRows !== files[this.files.length]?.records) continue;
+			const now = { content: this.records.content, fingerprint: this.split.fingerprint };
+			const added = (key: keyof FileDigests) => (now[key] - before[key] + DIGEST_RANGE) % DIGEST_RANGE;
+			this.files.push({ content: added("content"), fingerprint: added("fingerprint") });
+			[before, fileRows] = [now, 0];
+		}
+	}
+
+	part(): SurveyPart {
+		const { records, split, keys, sketch, rawHeldOutRows, files } = this;
+		return {
+			records: records.part(),
+			split: split.part(),
+			keys: keys.part(),
+			sketch: sketch?.part(),
+			rawHeldOutRows,
+			files,
+		};
+	}
+
+	/** Adds the next shard, with the same result as reading its records. */
+	merge(part: SurveyPart): void {
+		this.records.merge(part.records);
+		this.split.merge(part.split);
+		this.keys.merge(part.keys);
+		this.#sketchOf(this.#source.allColumns!.length)?.merge(part.sketch!);
+		this.rawHeldOutRows += part.rawHeldOutRows;
+		this.files.push(...part.files);
+	}
+
+	#add(chunk: ColumnChunk): void {
+		const { raw = [], keys = [], rows } = chunk;
+		this.records.add(chunk);
+		this.#sketchOf(raw.length)?.add(raw, rows);
+		this.split.add(chunk);
+		if (checksRepeats(this.#set)) this.keys.add(keys);
+		for (let row = 0; row < rows; row++) if (this.#rawSplitter?.isHeldOut(chunk, row)) this.rawHeldOutRows++;
+	}
+
+	#sketchOf(width: number): SketchBuilder | undefined {
+		const { sketchKey } = this.#set;
+		this.sketch ??= sketchKey && new SketchBuilder(sketchKey, this.#source, width);
+		return this.sketch;
+	}
+}
+
+/** Whether to look for signs that persons have several rows. */
+export function checksRepeats({ description, known }: SurveyedSet): boolean {
+	return description.person === undefined && known === undefined;
+}

@@ -1,0 +1,142 @@
+/** A folder that is registered in shards gives what one reader finds. */
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { schemaFrom } from "../../../../node/data/declarations.ts";
+import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
+import type { FolderLocation, UnreadFile } from "../../../../node/data/sources/location.ts";
+import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
+import { rereading } from "../../../../node/data/streaming/registration/passes.ts";
+import { SurveyTotals } from "../../../../node/data/streaming/registration/surveyTotals.ts";
+import { surveySet } from "../../../../node/data/streaming/surveySet.ts";
+import { MAX_DISTINCT, OccurrenceCounter } from "../../../../src/data/occurrenceCounter.ts";
+import { doubtful } from "../../../../src/data/survey/recordSurvey.ts";
+import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
+import { SETTINGS } from "../reading.ts";
+import { lines, signal, tableWriter, unruly } from "./executors.ts";
+
+const write = tableWriter();
+const key = new Uint8Array(32).fill(7);
+const HEADER = "visit;patient_id;age;day;ill";
+const description = schemaFrom({
+	name: "visits",
+	key: "visit",
+	ignore: ["patient_id"],
+	label: { kind: "class", column: "ill", classes: ["no", "yes", "maybe"] },
+	features: {
+		scale: "unit",
+		columns: {
+			age: { kind: "number", bounds: [0, 120] },
+			day: { kind: "date", bounds: ["2020-01-01", "2030-01-01"] },
+		},
+	},
+});
+const common = {
+	description,
+	splitKey: key,
+	sketchKey: key,
+	split: "occurrences",
+	settings: SETTINGS,
+} as const;
+const survey = (location: UnreadFile, executor?: MapExecutor, more = {}) =>
+	surveySet({ ...common, location, ...more }, signal, executor);
+const aged = (...ages: string[]) =>
+	write(
+		HEADER,
+		ages.map((age, i) => [`v${i};p;${age};2021-01-01;no`]),
+	).folder;
+
+describe("registering a folder in shards", { tags: "slow" }, () => {
+	it("equals one reader and one file, in any grouping", async () => {
+		const row = (i: number) => `v${i};p${i};${i % 100};03/04/2021;no`;
+		// Only one file reveals the notation and has a second class. Rows repeat only across files.
+		const { folder, file } = write(HEADER, [
+			lines(30, row),
+			[],
+			["w;q;130,5;13/04/2021;yes"],
+			lines(200, row),
+		]);
+		const alone = await survey(folder);
+		for (const executor of [unruly(1), unruly(99)]) {
+			expect(await survey(folder, executor)).toEqual(alone);
+			expect([...new Set(executor.seen.map(({ kind }) => kind))]).toEqual([
+				"examine",
+				"formats",
+				"validate",
+				"identifiers",
+			]);
+		}
+		const { location, summary: _, ...whole } = await survey(file);
+		expect(alone).toMatchObject({ ...whole, location: { formats: location.formats } });
+		expect(alone.occurrences?.repeatedRows).toBe(30);
+		expect(alone.summary.unseenClasses).toEqual(["maybe"]);
+		expect(alone.summary.columns[0]!.where).toEqual({ outside: "record 31" });
+		expect(alone.summary.warnings?.join()).toMatch(/30 keys have.*"patient_id" looks like/);
+		for (const digest of ["content", "fingerprint"] as const) {
+			const sum = (alone.location as FolderLocation).files.reduce(
+				(all, one) => (all + one[digest]!) % 2 ** 52,
+				0,
+			);
+			expect(whole[digest].split("/")[2]).toBe(String(sum));
+		}
+		const reread = rereading({ ...common, location: alone.location }, key, { executor: unruly(99), signal });
+		expect(await reread([{ columns: [0, 1, 2, 3, 4], digests: [...whole.sketch!.digests] }])).toEqual(
+			whole.sketch!.counts,
+		);
+	});
+
+	it("judges bounds and notation on the total", async () => {
+		const doubts = async (...ages: string[]) => doubtful((await survey(aged(...ages), unruly(9))).summary);
+		expect(await doubts("130", "50")).toEqual([]);
+		expect(await doubts("130", "120")).toEqual(['the public bounds make all values of "age" the same']);
+		await expect(doubts("1.5", "2,5")).rejects.toMatchObject({ code: "data.not_numeric" });
+	});
+
+	it("leaves out known files, and is refused if none is left", async () => {
+		const folder = aged("1", "2");
+		const without = (...files: number[]) =>
+			survey(folder, unruly(9), { except: files.map((i) => `${folder.path}/${i}.csv`) });
+		expect((await without(0)).summary.rows).toBe(1);
+		await expect(without(0, 1)).rejects.toMatchObject({ code: "data.empty" });
+	});
+});
+
+it("counts occurrences only in a folder of up to 6 million rows", () => {
+	const kindAt = (rows: number) => new SurveyTotals(common as never, {} as never, rows).split.finish().kind;
+	expect([MAX_DISTINCT, MAX_DISTINCT + 1].map(kindAt)).toEqual(["occurrences", "cells"]);
+});
+
+it("merges bottom-k samples into the sample of all items", () => {
+	fc.assert(
+		fc.property(fc.array(fc.array(fc.nat(29))), (streams) => {
+			const merged = new BottomK<number>(3, 30);
+			for (const stream of streams) {
+				const own = new BottomK<number>(3, 30);
+				for (const hash of stream) own.add(hash, () => hash);
+				merged.merge(own.part());
+			}
+			const all = streams.flat().sort((a, b) => a - b);
+			const distinct = [...new Set(all)];
+			const entries = distinct
+				.slice(0, 3)
+				.map((hash) => ({ hash, item: hash, count: all.filter((one) => one === hash).length }));
+			expect(merged.part()).toEqual({ entries, threshold: distinct[3] ?? 30 });
+		}),
+	);
+});
+
+it("samples the keys of a large folder alike in every shard", () => {
+	const repeats = (maxKeys: number) => {
+		const [merged, shard] = [KeyTally.forRows(2000, maxKeys), KeyTally.forRows(2000, maxKeys)];
+		shard.add(lines(1000, (i) => `k${i}`));
+		for (const part of [shard.part(), shard.part()]) merged.merge(part);
+		return merged.finish();
+	};
+	expect(repeats(2000)).toEqual({ keys: 1000, maxRows: 2, isPartial: false });
+	expect(repeats(1999)).toEqual({ keys: expect.closeTo(500, -2), maxRows: 2, isPartial: true });
+});
+
+it("does not wrap the count of a key with ten billion rows", () => {
+	const counter = new OccurrenceCounter();
+	counter.add(2 ** 48 - 1, 2 ** 47, 1e10);
+	expect([...counter.entries()]).toEqual([2 ** 48 - 1, 2 ** 47, 2 ** 32 - 1]);
+});
