@@ -1,5 +1,6 @@
 /** Downloads an object to a temporary file, and verifies it before any record is read. */
 import { createHash, randomUUID } from "node:crypto";
+import { appendFileSync } from "node:fs";
 import { type FileHandle, open, rm } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
@@ -76,8 +77,13 @@ async function fill(file: FileHandle, object: PinnedObject, access: FileAccess):
 		for await (const chunk of answer as AsyncIterable<Buffer>) {
 			receivedBytes += chunk.length;
 			if (receivedBytes > sizeBytes) throw differs();
-			hash.update(chunk);
-			await file.appendFile(chunk).catch(unwritable(access));
+			if (digest !== undefined) hash.update(chunk);
+			try {
+				// Readers have threads of their own, and the thread pool would cost more than these small writes.
+				appendFileSync(file.fd, chunk);
+			} catch (error) {
+				unwritable(access)(error as NodeJS.ErrnoException);
+			}
 		}
 	};
 	await getFromS3({ bucket, key, credentialsFile, headers }, access, read).catch((error: unknown) => {
