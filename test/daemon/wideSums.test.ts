@@ -54,7 +54,7 @@ it("queries, trees and evaluations take 64 bits without being told to", {
 	const network = await train(large, {
 		model: { kind: "softmax_regression" },
 		training: { rounds: 2, expectedBatch: 20_000, optimizer: "sgd" },
-		privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6, samplingRate: 1e-6 },
+		privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-10, samplingRate: 1e-6 },
 	});
 	expect(network.spec).toMatchObject({ training: { testRecordsPerSite: "maximum" } });
 	for (const node of fleet.nodes)
