@@ -138,9 +138,9 @@ describe("a private job for tables", () => {
 		expect([...publicPart!]).toEqual([127]);
 	});
 
-	it("is refused where the ring or delta has no room", () => {
+	it("takes 64 bits where 32 have no room, and is refused where delta has none", () => {
 		const data = { set: "table", description: patients.description, maximumRecordsPerSite: 1e9 };
-		expect(() => planTrees(job({}, { data }), WHO)).toThrow(/Lower data.maximumRecordsPerSite/);
+		expect(planTrees(job({}, { data }), WHO).isWide).toBe(true);
 		expect(() => planTrees(job({ epsilon: 90 }), WHO)).toThrow(/cannot be guaranteed/);
 	});
 });
