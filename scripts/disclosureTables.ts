@@ -6,6 +6,7 @@ import type { StatedItem } from "../src/audit/statedDisclosure.ts";
 import { fullText } from "../src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "../src/catalog/disclosureText.ts";
 import { checkAnyJob, parseAnyJob, resolveSpecification } from "../src/catalog/specification.ts";
+import { asProposed } from "../src/catalog/techniques.ts";
 import { catalog } from "../src/data/catalog.ts";
 import type { Specification } from "../src/jobs/specification.ts";
 
@@ -22,7 +23,7 @@ export function shippedJobs(): Specification[] {
 
 /** The shipped jobs, and the variants without noise of those that ship with noise only. */
 function examples() {
-	const shipped = shippedJobs();
+	const shipped = shippedJobs().map(asProposed);
 	const withoutNoise = shipped
 		.filter(({ name }) => ["breast-cancer-vertical", "spambase-boosted-trees"].includes(name))
 		.map((job) => checkAnyJob({ ...job, privacy: { mechanism: "none" } }));

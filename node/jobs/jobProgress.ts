@@ -15,7 +15,7 @@ import type { Logger } from "../logging/logger.ts";
 import type { NodeMetrics } from "../logging/metrics.ts";
 import type { Network } from "../network/port.ts";
 import { withCohortRule } from "./admission/charterFloor.ts";
-import { DivergedJobs, endsJobHere } from "./runs/failures.ts";
+import { DivergedJobs, endsJobForAll, endsJobHere } from "./runs/failures.ts";
 import { agreementEvent, type JobEventData, organizationOf, restartEvent } from "./runs/jobEvents.ts";
 import type { FinishedRound, RoundModel } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
@@ -148,6 +148,7 @@ export class JobProgress {
 			case "withdrawn":
 				this.#diverged.withdrawn(job.jobId, event.code, event.reason, this.#options.nowMs());
 				if (endsJobHere(event.code)) job.endFor(new AlthingError(event.code, event.reason));
+				else if (endsJobForAll(event.code)) job.abort(event.reason);
 				else await this.setState(job, "waiting", event.reason);
 				return;
 			case "paid":

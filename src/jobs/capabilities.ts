@@ -12,6 +12,7 @@ interface JobFeature {
 
 export const JOB_CAPABILITIES = {
 	studies: { what: "the technique `study`" },
+	"large-studies": { what: "studies with 64-bit sums or a contribution timeout" },
 	"automatic-optimizer": { what: "the automatic optimizer", avoid: "set another training.optimizer" },
 	"declared-batch": { what: "a batch size from declared sizes", avoid: "set training.expectedBatch" },
 	"implied-input-shape": { what: "an input shape from the schema", avoid: "set model.inputShape" },

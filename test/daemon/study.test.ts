@@ -1,10 +1,10 @@
 /** The shipped study on three nodes: exact, private with a node killed on the way, and through the one-line forms. */
 import { execFile } from "node:child_process";
-import { readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { parse } from "yaml";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import type { GlmFit, KaplanMeier, StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
@@ -142,6 +142,70 @@ it("althing fit chooses the family and prints the table", async () => {
 	expect(misspelled).toMatchObject({
 		code: 2,
 		stderr: expect.stringMatching(/"arm"\?.*Nothing was proposed/s),
+	});
+});
+
+describe("with a folder at one node", () => {
+	const data = { set: "wards" };
+	const wards = Array.from({ length: 40 }, (_, ward) => `w${ward}`);
+	const description = {
+		name: "wards",
+		label: { kind: "class", column: "outcome", classes: ["alive", "died"] },
+		features: {
+			scale: "unit",
+			columns: {
+				arm: { kind: "category", values: ["control", "treatment"] },
+				ward: { kind: "category", values: wards },
+				hours: { kind: "number", bounds: [0, 20_000] },
+			},
+		},
+	};
+	const stays = Array.from({ length: 12_000 }, (_, row) => [
+		row % 3 === 0 ? "treatment" : "control",
+		wards[row % 40]!,
+		String(row + 1),
+		row % 7 < 4 + (row % 3) ? "died" : "alive",
+	]);
+
+	beforeAll(async () => {
+		const textOf = (part: number) =>
+			["arm,ward,hours,outcome", ...stays.slice(2400 * part, 2400 * (part + 1))].join("\n");
+		for (const [index, node] of fleet.nodes.entries()) {
+			const folder = join(node.directory, "wards");
+			await mkdir(folder);
+			for (const part of index === 0 ? [0, 3, 4] : [index])
+				await writeFile(join(folder, `${part}.csv`), textOf(part));
+			const path = index === 0 ? folder : join(folder, `${index}.csv`);
+			await node.call("data.add", { name: data.set, path, description, stream: index === 0, accept: true });
+		}
+	});
+
+	it("an exact study has the pooled result", async () => {
+		const [fit] = (await answerOf(await submit({ data, analyses: [BY_ARM] }))).analyses as [GlmFit];
+		const { ratio, error } = twoByTwo(stays);
+		expect(fit.coefficients[1]).toMatchObject({
+			estimate: expect.closeTo(Math.log(ratio), 7),
+			standardError: expect.closeTo(error, 7),
+		});
+	});
+
+	it("a private study in 64 bits counts every record once", { tags: "release" }, async () => {
+		const job = await submit({
+			data,
+			privacy: { mechanism: "distributed_gaussian", epsilon: 2 },
+			aggregation: { sumBits: 64, contributionTimeoutMs: 60_000 },
+			analyses: [{ kind: "table_one", columns: ["arm"] }],
+		});
+		expect((await answerOf(job)).analyses).toMatchObject([{ records: expect.closeTo(stays.length, -2) }]);
+	});
+
+	it("too many event times end the study at every node", async () => {
+		const analyses = [{ kind: "cox", formula: "Surv(hours, outcome) ~ arm + strata(ward)" }];
+		const job = await submit({ data, analyses });
+		for (const node of fleet.nodes) {
+			const { reason } = await node.untilJob(job, ({ state }) => state === "aborted");
+			expect(reason).toMatch(/ended it: .* more than 4369 distinct times.* Round the time/);
+		}
 	});
 });
 

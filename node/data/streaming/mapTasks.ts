@@ -1,7 +1,9 @@
 /** The map step of every pass over a folder. It keeps no state, so any thread or process may run it, and run it again. */
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
+import { openLocation } from "../sources/openLocation.ts";
 import { groupingOf, heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
 import type { MapTask, StreamResult } from "./streamTasks.ts";
+import { partsOf } from "./studyPasses.ts";
 
 /**
  * Tasks and results survive a structured clone, as by `v8.serialize`. Both are secret: tasks hold keys and seeds, and
@@ -16,6 +18,17 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 				streamedSums(source, set.description, query, { ...groupingOf(set), signal }),
 			);
 			return { kind: "sums", sums };
+		}
+		case "study": {
+			const { tallySources } = await import("../../../src/techniques/study/passes/studyPass.ts");
+			const { set, question } = task;
+			const sources = partsOf(set).map(
+				(location) => () => openLocation(location, set.description, set.settings, { raw: false, signal }),
+			);
+			return {
+				kind: "studyTallies",
+				tallies: await tallySources(question, sources, { ...groupingOf(set), signal }),
+			};
 		}
 		case "tally": {
 			const { exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");

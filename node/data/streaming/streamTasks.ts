@@ -16,6 +16,7 @@ import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOu
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { StudyProgress, StudyQuestion, Tallies } from "../../../src/techniques/study/passes/question.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
@@ -104,10 +105,14 @@ type RegistrationResult =
 	| { readonly kind: "identifiers"; readonly samples: readonly SamplePart<string>[] };
 
 /** A task over some of a folder's files. See mapTasks.ts. */
-export type MapTask = SummingTask | RegistrationTask;
+export type MapTask =
+	| SummingTask
+	| RegistrationTask
+	| { readonly kind: "study"; readonly set: RegisteredStream; readonly question: StudyQuestion };
 
 export type StreamTask =
 	| MapTask
+	| { readonly kind: "studyProgress"; readonly question: StudyQuestion; readonly tallies: Tallies }
 	/** Detects the format, validates every record, and counts the training and test sets. */
 	| { readonly kind: "survey"; readonly set: SurveyedSet }
 	/** Compares the sketch of a dataset with earlier ones, and reads `set` again if samples cannot decide. */
@@ -183,6 +188,8 @@ export type StreamResult =
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
 	| { readonly kind: "figures"; readonly figures: TestMetrics }
+	| { readonly kind: "studyTallies"; readonly tallies: Tallies }
+	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }
 	| { readonly kind: "minimum"; readonly isMet: boolean }
 	| { readonly kind: "digest"; readonly digest: string | undefined }
 	| { readonly kind: "closed" };

@@ -110,6 +110,10 @@ async function run(
 			);
 			return { result: { kind: "figures", figures } };
 		}
+		case "studyProgress": {
+			const { progressAfter } = await import("../../../src/techniques/study/passes/studyPass.ts");
+			return { result: { kind: "studyProgress", progress: progressAfter(task.question, task.tallies) } };
+		}
 		case "digest":
 			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };
 		case "minimum": {

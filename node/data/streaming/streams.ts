@@ -13,6 +13,7 @@ import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOu
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { Known, StudyRound } from "../../../src/techniques/study/passes/question.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { Relation } from "../overlap/overlap.ts";
@@ -30,6 +31,7 @@ import type {
 	SurveyedSet,
 } from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";
+import { isReadByFile, talliesOf } from "./studyPasses.ts";
 import { IDLE_MS, ThreadPool } from "./threadPool.ts";
 
 type Location = StreamedSet["location"];
@@ -41,6 +43,8 @@ export class DataStreams {
 	readonly folders = new FolderPasses(this.#pool);
 	/** By job, ends its passes over shards. */
 	readonly #endings = new Map<string, AbortController>();
+	/** By job, what the passes of a study have found for its later rounds. */
+	readonly #findings = new Map<string, Known>();
 	#collectedMs = Number.NEGATIVE_INFINITY;
 	readonly #stopping = new AbortController();
 
@@ -82,6 +86,29 @@ export class DataStreams {
 			return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
 		const totals = await this.#summed(whole, { jobId });
 		return answer(await this.#once({ kind: "histogramResult", totals, ...round }), "sums").sums;
+	}
+
+	/**
+	 * Returns this participant's values for a study's round, before noise. All rounds of a job must read the same records.
+	 * @throws AlthingError `data.*`, `study.*`
+	 */
+	async study(jobId: string, set: RegisteredStream, round: StudyRound): Promise<Float64Array> {
+		const { executor, signal } = this.#mapper(set, jobId);
+		const mapper = { executor: isReadByFile(set) ? executor : this.#pool.executor(1), signal };
+		let question = { ...round, known: this.#findings.get(jobId) ?? (new Map() as Known) };
+		for (;;) {
+			const tallies = await talliesOf(
+				mapper,
+				{ ...set, location: await this.#confirm(set.location) },
+				question,
+			);
+			const result = await this.#once({ kind: "studyProgress", question, tallies });
+			const { known, values } = answer(result, "studyProgress").progress;
+			question = { ...round, known };
+			if (values === undefined) continue;
+			if (!signal.aborted) this.#findings.set(jobId, known);
+			return values;
+		}
 	}
 
 	async #ofJob(jobId: string, task: StreamTask): Promise<StreamResult> {
@@ -190,6 +217,7 @@ export class DataStreams {
 	async forget(jobId: string): Promise<void> {
 		this.#endings.get(jobId)?.abort();
 		this.#endings.delete(jobId);
+		this.#findings.delete(jobId);
 		const thread = this.#jobs.get(jobId);
 		this.#jobs.delete(jobId);
 		await thread?.close();

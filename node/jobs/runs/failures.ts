@@ -39,6 +39,11 @@ export function endsJobHere(code: string): boolean {
 	return ["workers.memory", "training.diverged", "trainer.keeps_failing"].includes(code);
 }
 
+/** Whether a contribution that the others must wait for can never succeed. They are told the error's message. */
+export function endsJobForAll(code: string): boolean {
+	return code === "study.too_many_times";
+}
+
 /** The trainer is gone, or came back with other code, records or weights. */
 const UNTIL_RESTARTED = [
 	NO_ANSWER,

@@ -23,6 +23,7 @@ import { isTallyPasses } from "../../../src/techniques/evaluation/passes.ts";
 import { type KeyedRecords, keyedRecords } from "../../../src/techniques/psi/keyedRecords.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
+import { isStudyPasses } from "../../../src/techniques/study/passes/question.ts";
 import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
@@ -257,6 +258,11 @@ export class LocalWork {
 		const set = datasets.streamed(name, description);
 		if (set === undefined) return undefined;
 		if (isNoPasses(passes)) throw new AlthingError("data.cannot_stream", passes.because);
+		if (isStudyPasses(passes)) {
+			await requirePinnedData(this.#options.store, jobId, this.#dataset(job));
+			const asked = { spec: passes.spec, plan: passes.plan, peer: this.self, state };
+			return { kind: "sums", sums: await streams.study(jobId, set, asked) };
+		}
 		if (isHistogramPasses(passes))
 			return {
 				kind: "sums",

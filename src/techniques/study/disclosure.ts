@@ -27,12 +27,16 @@ const INDIRECT = [
 	"every sum over the other participants, by subtracting one's own part. The disclosure guards test pooled counts only, so such a sum can cover a single organization or record",
 	"the values of a few records, if two analyses cover nearly the same ones, as when one of them drops a record with a missing value; and an organization's own totals, if only its records have some level. The disclosure guards test neither",
 	"for each sum, whether another participant's values exceeded its range, and from its repetitions the order of magnitude of the largest",
-	"for each sum in high precision, also the total of the participants' coarsely rounded and randomly blurred parts. Like the last digits of any total of rounded parts, it depends slightly on how the sum is split among the participants",
 ];
+const LAST_DIGITS =
+	"in the last digits of each total, a trace of how it is split among the participants, because each rounds its own part";
+/** Only in the 32-bit ring. */
+const COARSE_TOTALS =
+	"for each sum in high precision, also the total of the participants' coarsely rounded and randomly blurred parts. Like the last digits of any total of rounded parts, it depends slightly on how the sum is split among the participants";
 
 type Numbered = readonly [index: number, spec: AnalysisSpec];
 
-export function studyDisclosure({ privacy, analyses }: ResolvedStudyJob): Disclosure {
+export function studyDisclosure({ privacy, analyses, aggregation }: ResolvedStudyJob): Disclosure {
 	const item = (id: string, what: string, details: readonly string[]): DisclosedItem => ({
 		...aggregated(id, what, privacy),
 		details,
@@ -43,6 +47,7 @@ export function studyDisclosure({ privacy, analyses }: ResolvedStudyJob): Disclo
 		const what = `noisy sums over the participants for ${count}, and the results that follow from them`;
 		return statementOf([item("aggregate", what, listed), DECLARED_SIZE], [OWN_METHODS]);
 	}
+	const isWide = aggregation.sumBits !== undefined;
 	const families = [...Map.groupBy(analyses.entries(), ([, spec]) => familyOf(spec))];
 	const rounds = "the number of rounds, which shows how fast the fits converge or whether one is refused";
 	return statementOf(
@@ -53,8 +58,8 @@ export function studyDisclosure({ privacy, analyses }: ResolvedStudyJob): Disclo
 			),
 			item(
 				"indirect",
-				"small counts, totals of coarsely rounded parts, the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record",
-				INDIRECT,
+				`small counts, ${isWide ? "" : "totals of coarsely rounded parts, "}the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record`,
+				[...INDIRECT, isWide ? LAST_DIGITS : COARSE_TOTALS],
 			),
 			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },
 			PUBLIC_SIZE,

@@ -2,7 +2,9 @@
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
@@ -13,9 +15,9 @@ import { studyDisclosure } from "./disclosure.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
 import { analysisLabel } from "./job/analysisText.ts";
 import { boundsOf, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
+import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { presentStudy } from "./presentation/presentStudy.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
-import { MODULUS_BITS } from "./rounds/request.ts";
 import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
 import { answerIn, runningState } from "./rounds/studyState.ts";
 
@@ -35,7 +37,13 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	},
 	hash: studyHash,
 	traits: traitsOf,
-	capabilities: () => ["studies"],
+	// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
+	proposed: (spec) =>
+		spec.privacy.mechanism === "none"
+			? { ...spec, aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }
+			: spec,
+	capabilities: ({ aggregation: { sumBits, contributionTimeoutMs } }) =>
+		capabilitiesWhere({ studies: true, "large-studies": (sumBits ?? contributionTimeoutMs) !== undefined }),
 	disclosure: studyDisclosure,
 	present: presentStudy,
 	reporting: async () => ({
@@ -82,8 +90,9 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 }
 
 function studyJobPlan(spec: ResolvedStudyJob, who: Participation, plan: StudyPlan): SumPlan {
-	const { rounds, length, pending, noise, stateBytes, valuesPerRow } = plan;
-	const ring = { length, modulusBits: MODULUS_BITS } as const;
+	const { rounds, length, pending, noise, stateBytes, valuesPerRow, modulusBits } = plan;
+	const ring = { length, modulusBits };
+	const passes: StudyPasses = { kind: "study", spec, plan };
 	// The noise comes from a rounded multiplier by square roots and fractions, so it is identical on every processor.
 	const agreed = { ...hashedParticipation(who), rounds, length, pending, noise: noise ?? null };
 	return {
@@ -99,14 +108,25 @@ function studyJobPlan(spec: ResolvedStudyJob, who: Participation, plan: StudyPla
 		footprintBytes: ({ participants, rows, columns }) =>
 			sumBytes(ring, participants) +
 			2 * stateBytes +
-			rows * (columns + 1 + valuesPerRow) * Float64Array.BYTES_PER_ELEMENT,
+			Math.max(rows, BLOCK_ROWS) * (columns + 1 + valuesPerRow) * Float64Array.BYTES_PER_ELEMENT,
 		messageBytes: stateBytes,
-		passes: { kind: "none", because: "a study needs all records in memory" },
+		passes,
+		sumWidth: sumWidthOf(plan),
 		mechanism: (round) =>
 			spec.privacy.mechanism === "none"
 				? {}
 				: { noiseMultiplier: noise!.roundMultipliers[round], privacyUnit: spec.privacy.unit ?? "record" },
 	};
+}
+
+/** Sums count as coarse if their rounding raises the noise by more than this factor. */
+const MAX_ROUNDING_COST = 1.1;
+
+function sumWidthOf({ modulusBits, noise }: StudyPlan): SumPlan["sumWidth"] {
+	if (modulusBits === WIDE_BITS) return "wide";
+	return noise?.analyses.some(({ scale, sensitivity }) => sensitivity > MAX_ROUNDING_COST * scale)
+		? "coarse"
+		: undefined;
 }
 
 function foresee(job: ResolvedStudyJob, { noise, organizations }: StudyPlan, units: number): string[] {

@@ -1,7 +1,9 @@
 /** The worker tasks of a study. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { wordCount } from "../../../crypto/masking/wideRing.ts";
 import type { JobCache } from "../../jobs/jobCache.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";
+import { passedFor } from "../../jobs/passes.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
 import type { StudyTable } from "./contract/table.ts";
 import { type Study, studyOf } from "./job/analyses.ts";
@@ -9,7 +11,7 @@ import type { ResolvedStudyJob } from "./job/studyJob.ts";
 import { disagreement, Replay } from "./rounds/replay.ts";
 import type { StudyPlan } from "./rounds/studyPlan.ts";
 import { runningIn } from "./rounds/studyState.ts";
-import { studyTable } from "./rounds/studyTable.ts";
+import { codesIn, organizationOf, studyTable } from "./rounds/studyTable.ts";
 
 type Job = LocalJob<ResolvedStudyJob, StudyPlan>;
 
@@ -23,7 +25,7 @@ class OpenStudy {
 	constructor({ spec, plan }: Job) {
 		this.#study = studyOf(spec, plan.organizations);
 		this.#plan = plan;
-		this.replay = new Replay(this.#study, plan.noise);
+		this.replay = new Replay(this.#study, plan);
 	}
 
 	get bytes(): number {
@@ -40,16 +42,11 @@ class OpenStudy {
 }
 
 function readTable({ records, peer = "" }: Job, { setting, columns }: Study): StudyTable {
-	const organization = setting.organizations.indexOf(peer);
-	if (records?.kind !== "whole" || organization < 0)
+	if (records?.kind !== "whole")
 		throw new AlthingError("workers.protocol", "a study needs all records of a participant");
-	const { rows, personStarts, features, labels } = records.dataset;
-	const width = records.dataset.columns.length;
-	const codesOf = (name: string) => {
-		const index = setting.columns.findIndex((column) => column.name === name);
-		return index === width ? (row: number) => labels[row]! : (row: number) => features[row * width + index]!;
-	};
-	return studyTable({ rows, personStarts, codesOf }, columns, organization);
+	const { rows, personStarts } = records.dataset;
+	const codesOf = codesIn(records.dataset, setting);
+	return studyTable({ rows, personStarts, codesOf }, columns, organizationOf(setting, peer));
 }
 
 export function studyWorkerTasks(cache: JobCache): SumTasks {
@@ -60,14 +57,15 @@ export function studyWorkerTasks(cache: JobCache): SumTasks {
 			async (open) => work(open),
 		);
 	return {
-		contribute: (job: Job, { round, state }) =>
+		contribute: (job: Job, { round, state, streamed }) =>
 			using(job, (open) => {
 				const running = runningIn(state);
 				// The charge follows the round and the noise follows the state, so a repeated sum would be charged wrongly.
 				if (job.plan.noise !== undefined && round !== running.totals.length) throw disagreement();
+				const own = passedFor(job, streamed, "sums")?.sums ?? open.tableOf(job);
 				const { words, samplerDistance } = open.replay
 					.at(running)
-					.contribute(open.tableOf(job), job.plan.length);
+					.contribute(own, wordCount(job.plan.length, job.plan.modulusBits));
 				return {
 					result: { vector: words, level: 0, samplerDistance, participations: [] },
 					transfer: [words.buffer as ArrayBuffer],

@@ -2,12 +2,13 @@
  * An analysis is a generator: it yields a request for a sum, receives the total, and finally returns its result. It must
  * be a deterministic function of the job and the totals, because each node rebuilds it from the certified totals.
  */
+import type { LocalValues } from "./scan.ts";
 import type { StudyTable } from "./table.ts";
 
 export type Steps<Sum, Result> = Generator<Sum, Result, Float64Array>;
 
 /** A sum without noise. */
-export interface ExactSum {
+export interface ExactSum extends LocalValues {
 	/** Identifies the step, so that nodes that disagree about it never add their vectors. */
 	readonly name: string;
 	readonly length: number;
@@ -22,10 +23,8 @@ export interface ExactSum {
 	 * takes twice its `length` of the analysis's `maxLength`. It does not apply to counts.
 	 */
 	readonly precise?: boolean;
-	/** Is called before the total is returned, if the span had to be multiplied by `factor`. */
+	/** Is called before the total is returned, if a wider span or the 64-bit ring multiplied its resolution by `factor`. */
 	widened?(factor: number): void;
-	/** Returns this participant's `length` values. */
-	local(table: StudyTable): Float64Array;
 }
 
 /** A sum with Gaussian noise. Each unit's vector is clipped to `bound` before it is added. */

@@ -12,7 +12,7 @@ export type StudyColumn = { readonly name: string } & (
 	| { readonly kind: "category"; readonly levels: readonly string[] }
 );
 
-/** One participant's cohort, with the training and test sets together. It may have no rows. */
+/** One participant's cohort, with the training and test sets together, or a block of it. It may have no rows. */
 export interface StudyTable {
 	readonly rows: number;
 	/**

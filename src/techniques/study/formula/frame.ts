@@ -21,7 +21,7 @@ export function frameOf(
 	const removed = model.removed.map(({ values }) => values(table));
 	const complete = finiteRows(table.rows, [...variables, ...removed, y, time, offset, weight, stratum]);
 	const { x, sourceRows } = matrixOf(products, variables, complete);
-	const kept = (values: Float64Array) => Float64Array.from(sourceRows, (row) => values[row]!);
+	const kept = (values: Float64Array) => gathered(values, sourceRows);
 	const tableUnitStarts = startsAmong(sourceRows, table.unitStarts);
 	return {
 		rows: sourceRows.length,
@@ -36,15 +36,30 @@ export function frameOf(
 			.filter((_, index) => "levels" in model.variables[index]!)
 			.map((one) => new Uint8Array(kept(one))),
 		sourceRows,
-		unitStarts: tableUnitStarts.filter((start, unit) => start !== tableUnitStarts[unit + 1]),
+		unitStarts: distinct(tableUnitStarts),
 		tableUnitStarts,
 	};
+}
+
+// A streamed study builds its frames in every pass, so these are plain loops instead of the typed arrays' methods.
+function gathered(values: Float64Array, rows: Uint32Array): Float64Array {
+	const kept = new Float64Array(rows.length);
+	for (let i = 0; i < rows.length; i++) kept[i] = values[rows[i]!]!;
+	return kept;
+}
+
+function distinct(ascending: Uint32Array): Uint32Array {
+	const values = ascending.slice();
+	let count = 1;
+	for (let i = 1; i < values.length; i++) if (values[i] !== values[count - 1]) values[count++] = values[i]!;
+	return values.subarray(0, count);
 }
 
 /** A row without weight is not in the fit, so it must not count toward a disclosure guard. It gets NaN. */
 function weightOf(model: Model, table: StudyTable, rowWeights: RowWeights | undefined): Float64Array {
 	const own = model.weights?.values(table) ?? new Float64Array(table.rows).fill(1);
 	const given = rowWeights?.(table);
+	if (model.weights === undefined && given === undefined) return own;
 	return own.map((weight, row) => {
 		const product = weight * (given?.[row] ?? 1);
 		return product > 0 ? product : Number.NaN;
@@ -64,7 +79,10 @@ function finiteRows(rows: number, columns: readonly Float64Array[]): Uint32Array
 	const isFiniteRow = new Uint8Array(rows).fill(1);
 	for (const column of columns)
 		for (let row = 0; row < rows; row++) if (!Number.isFinite(column[row])) isFiniteRow[row] = 0;
-	return new Uint32Array(rows).map((_, row) => row).filter((row) => isFiniteRow[row] === 1);
+	const kept = new Uint32Array(rows);
+	let count = 0;
+	for (let row = 0; row < rows; row++) if (isFiniteRow[row] === 1) kept[count++] = row;
+	return kept.subarray(0, count);
 }
 
 /** Leaves out the rows in which an interaction overflows. */

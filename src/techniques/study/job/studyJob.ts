@@ -9,6 +9,8 @@ import {
 	rowsPerPerson,
 	unitKeys,
 } from "../../../jobs/keys/privacyUnit.ts";
+import { sumBits } from "../../../jobs/keys/sumBits.ts";
+import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { KINDS } from "./kinds.ts";
 
@@ -55,6 +57,12 @@ export const studyJobSchema = z.strictObject({
 				"The minimum number of organizations that the study starts with. Every sum holds all that started it. By default, a quorum. The start waits for every member's answer, unless that member has been offline since the proposal.",
 			),
 			phaseTimeoutMs,
+			contributionTimeoutMs: contributionTimeoutMs.describe(
+				"How long a round waits for the slowest organization's passes before it exchanges keys again. At most a day. `phaseTimeoutMs` applies by default, or if it is longer.",
+			),
+			sumBits: sumBits.describe(
+				"Uses 64-bit sums. An exact study always gets them, and a differentially private one if the public sizes do not fit 32 bits.",
+			),
 		})
 		.prefault({}),
 });

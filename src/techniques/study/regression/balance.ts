@@ -18,6 +18,8 @@ const MIN_EFFECTIVE_SHARE = 0.25;
 /** The usual limit on a standardized difference (Austin, 2009). */
 const MAX_DIFFERENCE = 0.1;
 const GROUP_SUMS = 5;
+/** Only 64-bit sums can count this many. */
+const MANY_RECORDS = 2 ** 32;
 
 export interface Weighted {
 	readonly frame: Frame;
@@ -79,16 +81,20 @@ function* groupsOf(data: Guarded, estimand: Estimand, weightedOf: WeightedOf): S
 				const at = GROUP_SUMS * frame.y[row]!;
 				const share = weight[row]! / expectedTotal;
 				own[frame.y[row]!]! += share;
-				sums[at]! += 1 / records;
+				sums[at]! += 1;
 				sums[at + 1]! += share;
 				sums[at + 2]! += share * share;
-				if (Math.abs(logOdds[row]! - cohortLogOdds) > log(EXTREME_ODDS)) sums[at + 4]! += 1 / records;
+				if (Math.abs(logOdds[row]! - cohortLogOdds) > log(EXTREME_ODDS)) sums[at + 4]! += 1;
 			}
 			for (const g of [0, 1]) sums[GROUP_SUMS * g + 3]! += own[g]! ** 2;
 		}
+		for (const at of [0, 4, GROUP_SUMS, GROUP_SUMS + 4]) sums[at]! /= records;
 		return sums;
 	};
-	const sum = { name: "treatment groups", length: 2 * GROUP_SUMS, span: 2, local };
+	// The squared shares add up to the inverse of the effective size.
+	const ofSquares = records < MANY_RECORDS ? 2 : 2 ** 16 / records;
+	const span = Float64Array.from([0, 1].flatMap(() => [2, 2, ofSquares, ofSquares, 2]));
+	const sum = { name: "treatment groups", length: 2 * GROUP_SUMS, span, local };
 	const { total } = yield* preciseSum(sum, data.organizations);
 	return [0, 1].map((g) => {
 		const [size = 0, share = 0, squares = 0, unitSquares = 0, extreme = 0] = total.subarray(GROUP_SUMS * g);

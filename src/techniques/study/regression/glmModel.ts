@@ -129,7 +129,7 @@ export function* solve(model: GlmModel): Steps<ExactSum, Solution> {
 		penalty: model.penalty,
 		isQuadratic: !family,
 		standardError: (logLikelihood) => errorUnit(model, logLikelihood),
-		derivatives: (point) => (table) => derivatives(model, point, table),
+		derivatives: (point) => ({ local: (table) => derivatives(model, point, table) }),
 	};
 	if (!family || (data.design.hasIntercept && data.offset.spread === 0)) return yield* newton(problem);
 	return yield* newton({ ...problem, start: yield* projectedStart(model, family, problem) });
@@ -155,7 +155,7 @@ function projectedStart(
 		...problem,
 		name: `${model.name} projection`,
 		size: problem.mass * (level ** 2 + rootMeanSquare(offset) ** 2 + 1),
-		derivatives: (point) => (table) => derivatives(squares, point, table),
+		derivatives: (point) => ({ local: (table) => derivatives(squares, point, table) }),
 	});
 }
 

@@ -5,6 +5,7 @@
 import { hasCode } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
+import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Moments } from "./moments.ts";
@@ -161,19 +162,25 @@ function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
 		...factorPartitions(options.design).map(({ subject }) => subject),
 		...listOf(variablesOf(options)).map(({ name }) => name),
 	];
-	const local = (table: StudyTable) => {
+	function* scans(): Scans<Float64Array> {
 		const failures = new Float64Array(1 + subjects.length);
-		if (options.design.frame(table, options.weights).rows === 0) return failures;
+		const steps = applyRules(options);
+		const units = yield* scansOf(steps.next().value as ExactSum);
+		if (units[0] === 0) return failures;
 		try {
-			const steps = applyRules(options);
-			for (let step = steps.next(); !step.done; ) step = steps.next(step.value.local(table));
+			for (let step = steps.next(units); !step.done; ) step = steps.next(yield* scansOf(step.value));
 		} catch (error) {
 			if (!hasCode(error, "study.disclosive")) throw error;
 			failures[1 + subjects.indexOf(error.facts.subject as string)] = 1;
 		}
 		return failures;
+	}
+	const failures = yield {
+		name: "organizations",
+		length: 1 + subjects.length,
+		span: "counts",
+		...valuesFrom(scans),
 	};
-	const failures = yield { name: "organizations", length: 1 + subjects.length, span: "counts", local };
 	const first = failures.findIndex((organizations) => organizations > 0);
 	if (first < 0) return;
 	const fault =

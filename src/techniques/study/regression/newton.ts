@@ -14,7 +14,7 @@ import {
 	unpackUpper,
 } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { StudyTable } from "../contract/table.ts";
+import type { LocalValues } from "../contract/scan.ts";
 import { notConverged, refuseCollinear, separation } from "./noEstimate.ts";
 import { preciseSum } from "./preciseSum.ts";
 
@@ -34,8 +34,8 @@ export interface Point {
 	readonly basis: Float64Array;
 }
 
-/** Returns a participant's log likelihood, score and packed information matrix, one after the other, for z. */
-export type LocalDerivatives = (table: StudyTable) => Float64Array;
+/** A participant's log likelihood, score and packed information matrix, one after the other, for z. */
+export type LocalDerivatives = LocalValues;
 
 export interface NewtonProblem {
 	/** The prefix of the sums' names. */
@@ -177,13 +177,13 @@ function* evaluate(
 	const { beta } = point;
 	const count = beta.length;
 	const prepared = problem.derivatives(point);
-	const local = typeof prepared === "function" ? prepared : yield* prepared;
+	const values = "local" in prepared ? prepared : yield* prepared;
 	// The scores of unlike organizations are large and cancel, but their squares are bounded by about the deviance.
 	const scoreSpan = 8 * Math.sqrt(size);
 	const span = new Float64Array(1 + count + packedLength(count)).fill(HEADROOM).fill(scoreSpan, 1, 1 + count);
 	span[0] = HEADROOM * size;
 	const { total, rounding } = yield* preciseSum(
-		{ name, length: span.length, span, local },
+		{ name, length: span.length, span, ...values },
 		problem.organizations,
 	);
 

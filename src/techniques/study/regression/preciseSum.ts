@@ -6,9 +6,9 @@ export interface PreciseTotal {
 	readonly rounding: number;
 }
 
-/** Requests a sum at the resolution of two words, and bounds its rounding error. */
+/** Requests a sum in high precision, and bounds its rounding error. */
 export function* preciseSum(
-	sum: Pick<ExactSum, "name" | "length" | "span" | "local">,
+	sum: Pick<ExactSum, "name" | "length" | "span" | "local" | "scans">,
 	organizations: number,
 ): Steps<ExactSum, PreciseTotal> {
 	let widening = 1;

@@ -1,4 +1,5 @@
-/** The encodings of exact sums in 32-bit words. None of them lets a total wrap around unnoticed. */
+/** The encodings of exact sums. None of them lets a total wrap around unnoticed. */
+import { fromWide, toWide } from "../../../../crypto/masking/wideRing.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 
 export interface Grid {
@@ -8,18 +9,50 @@ export interface Grid {
 	totalOf(words: Uint32Array, coordinate: number): number;
 }
 
+/** Counts in the 64-bit ring. Their total is exact in a double. */
+export function wideCountGrid(participants: number): Grid {
+	const largest = Math.floor(Number.MAX_SAFE_INTEGER / participants);
+	return {
+		write(values, words) {
+			words.set(toWide(values));
+			return areCounts(values, largest);
+		},
+		totalOf: wideAt,
+	};
+}
+
+/**
+ * One element of the 64-bit ring per value, with at least 2^46 steps per span for up to 2^16 participants. Steps finer
+ * than a double's would show the last digits of a small part below those of a large one.
+ */
+export function wideGrid(spans: Float64Array, participants: number): Grid {
+	const largest = Math.min(2 ** 50, Math.floor(2 ** 62 / participants));
+	return {
+		write(values, words) {
+			words.set(toWide(values.map((value, i) => Math.round(fractionOf(value, spans[i]!) * largest))));
+			return fits(values, spans);
+		},
+		totalOf: (words, i) => (wideAt(words, i) / largest) * spans[i]!,
+	};
+}
+
+function wideAt(words: Uint32Array, coordinate: number): number {
+	return fromWide(words.subarray(2 * coordinate, 2 * coordinate + 2))[0]!;
+}
+
+/** Counts in the 32-bit ring. */
 export function countGrid(participants: number): Grid {
 	const largest = Math.floor((2 ** 32 - 1) / participants);
 	return {
 		write(values, words) {
 			words.set(values);
-			return values.every((value) => Number.isInteger(value) && value >= 0 && value <= largest);
+			return areCounts(values, largest);
 		},
 		totalOf: (words, i) => words[i]!,
 	};
 }
 
-/** One word per value. */
+/** One element of the 32-bit ring per value. */
 export function realGrid(spans: Float64Array, participants: number): Grid {
 	const largest = Math.floor((2 ** 31 - 1) / participants);
 	return {
@@ -36,7 +69,9 @@ export function realGrid(spans: Float64Array, participants: number): Grid {
 const REFINEMENT = 2 ** 16;
 
 /**
- * Two words per value. The fine word is the whole value modulo 2^32, and the coarse word only locates the total among
+ * Two elements of the 32-bit ring per value.
+ *
+ * The fine word is the whole value modulo 2^32, and the coarse word only locates the total among
  * the multiples of 2^32. An exact coarse total would reveal the sum of the participants' rounding errors, as a limb
  * reveals carries, so each participant blurs its coarse word. ../README.md bounds what the blur lets through.
  */
@@ -65,6 +100,10 @@ export function preciseGrid(spans: Float64Array, participants: number): Grid {
 /** Zero fits any span, even an empty one. */
 function fractionOf(value: number, span: number): number {
 	return value === 0 ? 0 : value / span;
+}
+
+function areCounts(values: Float64Array, largest: number): boolean {
+	return values.every((value) => Number.isInteger(value) && value >= 0 && value <= largest);
 }
 
 function fits(values: Float64Array, spans: Float64Array): boolean {

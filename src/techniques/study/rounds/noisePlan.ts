@@ -10,8 +10,8 @@ import { planNoiseShares } from "../../../privacy/noiseShares.ts";
 import { type SitesChoice, sitesOf } from "../../../privacy/planning/severalSites.ts";
 import { MAX_SIGMA } from "../../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta } from "../../../privacy/slack.ts";
-import { type AnalysisNoise, sensitivityOf } from "./noisedSums.ts";
-import { MODULUS_BITS } from "./request.ts";
+import { type AnalysisNoise, MAX_COORDINATE, sensitivityOf } from "./noisedSums.ts";
+import type { StudyBits } from "./request.ts";
 
 export interface NoiseDemand {
 	/** The shares of the analysis's sums. Sum i is revealed in round i + 1. */
@@ -26,8 +26,6 @@ export interface NoisePlan {
 	readonly roundMultipliers: readonly number[];
 }
 
-/** The ring's positive half is divided equally between the sums and their noise. */
-const ROOM = 2 ** (MODULUS_BITS - 2);
 /** The number of standard deviations of noise that fit. */
 export const NOISE_TAIL = 12;
 const MAX_SCALE = 2 ** 20;
@@ -52,6 +50,7 @@ export function planNoise(
 	demands: readonly NoiseDemand[],
 	noiseMultiplier: number,
 	who: Participation,
+	bits: StudyBits = 32,
 ): NoisePlan {
 	const allWeights = sumOf(demands.map(({ budgetWeight }) => budgetWeight));
 	// Dividing by the shares' sum keeps the guarantee even if they add up to more than 1.
@@ -66,6 +65,7 @@ export function planNoise(
 				demand,
 				fractions[i]!.map((fraction) => multiplierOf(fraction) * MARGIN),
 				who,
+				bits,
 			),
 		),
 		roundMultipliers: Array.from({ length: rounds }, (_, round) =>
@@ -79,19 +79,22 @@ function planAnalysis(
 	{ shares, maxLength }: NoiseDemand,
 	multipliers: readonly number[],
 	who: Participation,
+	bits: StudyBits,
 ): AnalysisNoise {
 	const { participants, minimumSurvivors } = who;
 	const counts = { minimumSurvivors, knownShares: knownShares(who), maximumContributors: participants };
-	const coordinateBound = Math.floor(ROOM / participants);
+	// The ring's positive half is divided equally between the sums and their noise.
+	const room = 2 ** (bits - 2);
+	const coordinateBound = Math.min(MAX_COORDINATE, Math.floor(room / participants));
 	const units = recordCap(undefined, who);
 	const leastSensitivity = (MIN_SIGMA * Math.sqrt(minimumSurvivors)) / Math.min(...multipliers);
 	for (let scale = Math.min(MAX_SCALE, Math.floor(coordinateBound / units)); scale >= 1; scale >>= 1) {
-		const sensitivity = Math.max(sensitivityOf(scale, maxLength), leastSensitivity);
+		const sensitivity = Math.max(sensitivityOf(scale, maxLength, bits), leastSensitivity);
 		const sigmasLocal = multipliers.map(
 			(noiseMultiplier) => planNoiseShares({ ...counts, noiseMultiplier, sensitivity }).sigmaLocal,
 		);
 		const largest = Math.max(...sigmasLocal);
-		if (largest > MAX_SIGMA || NOISE_TAIL * largest * Math.sqrt(participants) >= ROOM) continue;
+		if (largest > MAX_SIGMA || NOISE_TAIL * largest * Math.sqrt(participants) >= room) continue;
 		// Each participant's rounding adds a variance of 1/12.
 		const mus = sigmasLocal.map(
 			(sigma, i) => scale / Math.sqrt(participants * (sigma * sigma + 1 / 12) * shares[i]!),
@@ -100,7 +103,7 @@ function planAnalysis(
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`The noisy sums of ${participants} participants with up to ${units} records each do not fit ${MODULUS_BITS} bits. Raise privacy.epsilon, or use fewer analyses or smaller datasets.`,
+		`The noisy sums of ${participants} participants with up to ${units} records each do not fit ${bits} bits. Raise privacy.epsilon, or use fewer analyses or smaller datasets.`,
 		{ participants },
 	);
 }

@@ -1,9 +1,13 @@
 /** Sums with distributed Gaussian noise: clipping, integer encoding and noise shares. ../README.md has the proof. */
+import { WIDE_BITS, wordCount } from "../../../../crypto/masking/wideRing.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { residuesOf, signedSums } from "../../../privacy/signedSums.ts";
+import { addTerms, type Layers } from "../../../statistics/exactSummation.ts";
 import type { NoisedSum, PrivateAnalysis } from "../contract/analysis.ts";
+import { type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { type Request, type Requests, requirePlanned, unusableTotals } from "./request.ts";
+import { type Request, type Requests, requirePlanned, type StudyBits, unusableTotals } from "./request.ts";
 
 /** The encoding and noise of one analysis. All but `mu` are in integer units. */
 export interface AnalysisNoise {
@@ -19,17 +23,22 @@ export interface AnalysisNoise {
 	readonly mu: number;
 }
 
-/** The steps per clipping bound in which units are added. The sum of 2^30 units is still exact in a double. */
-const FINE_SCALE = 2 ** 22;
+/** The steps per clipping bound in which units are added. Equal units round alike, so more units need finer steps. */
+const FINE_SCALE = { 32: 2 ** 22, 64: 2 ** 36 } as const;
+/** The sum of this many units is exact in a double. */
+const UNITS_PER_DOUBLE = 2 ** 16;
+/** Up to this size, floating-point error moves a participant's coordinate by at most 1/4. */
+export const MAX_COORDINATE = 2 ** 49;
 /** Covers floating-point error in a norm of up to 2^20 coordinates, and in rescaling a total. */
 const MARGIN = 1 + 2 ** -20;
 /** Within this range, underflow cannot hide a relevant part of a norm. */
 const MIN_BOUND = 1e-100;
 const MAX_BOUND = 1e100;
 
-/** Bounds the L2 distance between the results of {@link clippedIntegers} with and without one unit. */
-export function sensitivityOf(scale: number, length: number): number {
-	return (scale + Math.sqrt(length) * (1 + scale / (2 * FINE_SCALE))) * MARGIN;
+/** Bounds the L2 distance between the results of {@link integersOf} with and without one unit. */
+export function sensitivityOf(scale: number, length: number, bits: StudyBits): number {
+	const rounding = bits === WIDE_BITS ? 1.5 : 1;
+	return (scale + Math.sqrt(length) * (rounding + scale / (2 * FINE_SCALE[bits]))) * MARGIN;
 }
 
 /**
@@ -41,6 +50,7 @@ export function* noisedRequests<Result>(
 	analysis: PrivateAnalysis<Result>,
 	noise: AnalysisNoise,
 	samplerOf: (sigma: number) => GaussianSampler = tableGaussian,
+	bits: StudyBits = 32,
 ): Requests<Result> {
 	const steps = analysis.steps(noise.mu);
 	// Consecutive sums often have the same noise, and building a sampler takes milliseconds.
@@ -51,38 +61,57 @@ export function* noisedRequests<Result>(
 		requirePlanned(sum, index, { maxSums: noise.sigmasLocal.length, maxLength: analysis.maxLength });
 		if (!(sum.bound >= MIN_BOUND && sum.bound <= MAX_BOUND)) throw unusableTotals();
 		const sigma = noise.sigmasLocal[index]!;
-		const words = yield requestOf(sum, noise, () => {
+		const words = yield requestOf(sum, noise, bits, () => {
 			if (sampler?.sigma !== sigma) sampler = samplerOf(sigma);
 			return sampler;
 		});
-		step = steps.next(Float64Array.from(words, (word) => ((word | 0) / noise.scale) * sum.bound));
+		step = steps.next(signedSums(words, bits).map((total) => (total / noise.scale) * sum.bound));
 	}
 	return step.value;
 }
 
-function requestOf(sum: NoisedSum, noise: AnalysisNoise, samplerOf: () => GaussianSampler): Request {
+function requestOf(
+	sum: NoisedSum,
+	noise: AnalysisNoise,
+	bits: StudyBits,
+	samplerOf: () => GaussianSampler,
+): Request {
+	const fineScale = FINE_SCALE[bits];
+	function* scans(): Scans<Float64Array> {
+		return (yield { sums: sum.length, add: (block, { sums }) => addUnits(sum, block, fineScale, sums) }).sums;
+	}
 	return {
 		name: `${sum.name}, ${sum.length} values`,
-		length: sum.length,
-		encode(table, random) {
-			const integers = clippedIntegers(sum, table, noise);
+		length: wordCount(sum.length, bits),
+		valueCount: sum.length,
+		scans,
+		encode(own, random) {
+			const totals = own instanceof Float64Array ? own : scanTable(scans(), own);
+			const integers = integersOf(totals, fineScale, noise);
 			const sampler = samplerOf();
 			addGaussian(
 				integers,
 				{ name: "study", isShare: true, sensitivity: noise.sensitivity, sampler },
 				random,
 			);
-			return { words: new Uint32Array(integers.buffer), samplerDistance: sampler.totalVariationDistance };
+			return { words: residuesOf(integers, bits), samplerDistance: sampler.totalVariationDistance };
 		},
 	};
 }
 
-/** Returns the sum of this participant's clipped vectors, in integer units. */
-function clippedIntegers(
-	sum: NoisedSum,
-	table: StudyTable,
+/** Converts the sum of all of this participant's clipped vectors from fine steps to integer units. */
+function integersOf(
+	totals: Float64Array,
+	fineScale: number,
 	{ scale, coordinateBound }: AnalysisNoise,
-): Int32Array {
+): Float64Array {
+	return totals.map((total) =>
+		Math.max(-coordinateBound, Math.min(coordinateBound, Math.round((total / fineScale) * scale))),
+	);
+}
+
+/** Adds the clipped vector of each of a table's units, exactly. */
+function addUnits(sum: NoisedSum, table: StudyTable, fineScale: number, sums: Layers): void {
 	const totals = new Float64Array(sum.length);
 	const vector = new Float64Array(sum.length);
 	const { unitStarts } = table;
@@ -90,15 +119,16 @@ function clippedIntegers(
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
 		try {
 			write(unitStarts[unit]!, unitStarts[unit + 1]!, vector);
-			addClipped(vector, sum.bound, totals);
+			addClipped(vector, sum.bound, fineScale, totals);
 		} catch {
 			// The unit counts as zeros, like one whose vector is not finite.
 		}
 		vector.fill(0);
+		if ((unit + 1) % UNITS_PER_DOUBLE > 0) continue;
+		addTerms(sums, totals);
+		totals.fill(0);
 	}
-	return Int32Array.from(totals, (total) =>
-		Math.max(-coordinateBound, Math.min(coordinateBound, Math.round((total / FINE_SCALE) * scale))),
-	);
+	addTerms(sums, totals);
 }
 
 function writerOf(sum: NoisedSum, table: StudyTable): ReturnType<NoisedSum["local"]> {
@@ -109,11 +139,11 @@ function writerOf(sum: NoisedSum, table: StudyTable): ReturnType<NoisedSum["loca
 	}
 }
 
-/** Adds a unit's vector in steps of `bound / FINE_SCALE`, unless its norm is not finite. */
-function addClipped(vector: Float64Array, bound: number, totals: Float64Array): void {
+/** Adds a unit's vector in steps of `bound / fineScale`, unless its norm is not finite. */
+function addClipped(vector: Float64Array, bound: number, fineScale: number, totals: Float64Array): void {
 	let squares = 0;
 	for (let i = 0; i < vector.length; i++) squares += vector[i]! * vector[i]!;
 	if (!(squares > 0 && squares < Number.POSITIVE_INFINITY)) return;
-	const factor = FINE_SCALE / Math.max(bound, Math.sqrt(squares));
+	const factor = fineScale / Math.max(bound, Math.sqrt(squares));
 	for (let i = 0; i < vector.length; i++) totals[i]! += Math.floor(vector[i]! * factor + 0.5);
 }

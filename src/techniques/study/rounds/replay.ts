@@ -3,8 +3,7 @@ import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { AppliedSum } from "../../../jobs/sumRounds.ts";
 import type { Study } from "../job/analyses.ts";
-import type { NoisePlan } from "./noisePlan.ts";
-import { StudyRun } from "./studyRun.ts";
+import { type Encoding, StudyRun } from "./studyRun.ts";
 import {
 	bytesOfWords,
 	finalState,
@@ -17,15 +16,15 @@ import {
 /** Keeps the last run, so that a round costs one step. Its results depend on the given state alone. */
 export class Replay {
 	readonly #study: Study;
-	readonly #noise: NoisePlan | undefined;
+	readonly #encoding: Encoding;
 	#run: StudyRun;
 	/** The totals that the run has taken. */
 	#taken: Uint8Array[] = [];
 
-	constructor(study: Study, noise: NoisePlan | undefined) {
+	constructor(study: Study, encoding: Encoding) {
 		this.#study = study;
-		this.#noise = noise;
-		this.#run = new StudyRun(study, noise);
+		this.#encoding = encoding;
+		this.#run = new StudyRun(study, encoding);
 	}
 
 	/**
@@ -35,7 +34,7 @@ export class Replay {
 	at({ totals, pending }: RunningState): StudyRun {
 		const isPrefix = this.#taken.every((taken, i) => i < totals.length && equalBytes(taken, totals[i]!));
 		if (!isPrefix) {
-			this.#run = new StudyRun(this.#study, this.#noise);
+			this.#run = new StudyRun(this.#study, this.#encoding);
 			this.#taken = [];
 		}
 		for (const next of totals.slice(this.#taken.length)) this.#take(next);

@@ -2,20 +2,27 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import type { ExactSum, NoisedSum } from "../contract/analysis.ts";
+import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 
-export const MODULUS_BITS = 32;
+/** A value takes one word of the 32-bit ring, and two words of the 64-bit ring. */
+export type StudyBits = 32 | 64;
 
 export interface Request {
 	/** Equal at all nodes that agree on the step and its encoding. */
 	readonly name: string;
 	/** The number of words. */
 	readonly length: number;
+	/** The number of values that {@link scans} returns. */
+	readonly valueCount: number;
+	/** Computes this participant's values, without noise, from streamed records. */
+	scans(): Scans<Float64Array>;
 	/**
 	 * Returns this participant's words. It never throws, because dropping out would reveal something about the records.
+	 * @param own the records in memory, or the result of {@link scans}
 	 * @param random defaults to the system's generator
 	 */
-	encode(table: StudyTable, random?: FillWords): EncodedPart;
+	encode(own: StudyTable | Float64Array, random?: FillWords): EncodedPart;
 }
 
 export interface EncodedPart {
@@ -24,7 +31,7 @@ export interface EncodedPart {
 	readonly samplerDistance: number;
 }
 
-/** Yields requests, receives their totals modulo 2^32, and returns the analysis's result. */
+/** Yields requests, receives their totals in the ring, and returns the analysis's result. */
 export type Requests<Result> = Generator<Request, Result, Uint32Array>;
 
 const NO_RECORDS: StudyTable = {

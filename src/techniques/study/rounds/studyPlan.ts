@@ -1,4 +1,7 @@
 /** The size, noise and charges of a study's rounds, as a pure function of the job and its participants. */
+
+import { hasCode } from "../../../../crypto/error.ts";
+import { WIDE_BITS, wordCount } from "../../../../crypto/masking/wideRing.ts";
 import type { ContributionFacts, RoundCharge, TotalCharge } from "../../../jobs/charges.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import { composed } from "../../../privacy/accounting/events.ts";
@@ -8,16 +11,16 @@ import { releaseEvent } from "../../../privacy/planning/severalSites.ts";
 import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
 import { type BuiltAnalysis, kindOf, type Study, studyOf } from "../job/analyses.ts";
 import type { ResolvedStudyJob, StudyPrivacy } from "../job/studyJob.ts";
-import { FLAG_WORDS, MAX_REPETITIONS } from "./exactSums.ts";
-import { calibrateStudy, type NoisePlan, planNoise } from "./noisePlan.ts";
-import { StudyRun } from "./studyRun.ts";
+import { FLAG_ELEMENTS, MAX_REPETITIONS } from "./exactSums.ts";
+import { calibrateStudy, planNoise } from "./noisePlan.ts";
+import { type Encoding, StudyRun } from "./studyRun.ts";
 import { WORD_BYTES } from "./studyState.ts";
 
-export interface StudyPlan {
+export interface StudyPlan extends Encoding {
 	readonly organizations: readonly string[];
 	/** The maximum number of rounds. */
 	readonly rounds: number;
-	/** The number of words in every round's vector. */
+	/** The number of ring elements in every round's vector. */
 	readonly length: number;
 	/** An upper estimate of the size of a global state. */
 	readonly stateBytes: number;
@@ -25,8 +28,6 @@ export interface StudyPlan {
 	readonly valuesPerRow: number;
 	/** The names of the first round's sums. */
 	readonly pending: readonly string[];
-	/** Absent in an exact study. */
-	readonly noise?: NoisePlan;
 }
 
 /** An exact study repeats a round whose sum was lost. */
@@ -45,19 +46,20 @@ export function planStudy(job: ResolvedStudyJob, who: Participation): StudyPlan 
 	const sumOver = (sizeOf: (built: BuiltAnalysis) => number) =>
 		study.analyses.reduce((sum, built) => sum + sizeOf(built), 0);
 	const { privacy } = job;
-	const noise = privacy.mechanism === "none" ? undefined : noiseOf(study, privacy, who);
+	const encoding = encodingOf(job, study, who);
+	const elementBytes = WORD_BYTES * wordCount(1, encoding.modulusBits);
 	const plan = {
 		organizations,
 		rounds: maxRounds(study),
-		length: sumOver(wordsOf),
+		length: sumOver(elementsOf),
 		stateBytes: sumOver(
 			(built) =>
 				TEXT_BYTES_PER_ANALYSIS +
-				wordsOf(built) * Math.max(WORD_BYTES * roundsOf(built), ANSWER_BYTES_PER_WORD),
+				elementsOf(built) * Math.max(elementBytes * roundsOf(built), ANSWER_BYTES_PER_WORD),
 		),
 		valuesPerRow: study.columns.length + sumOver((built) => VECTORS_PER_ANALYSIS + 2 * indicatorsOf(built)),
-		pending: new StudyRun(study, noise).pending,
-		...(noise && { noise }),
+		pending: new StudyRun(study, encoding).pending,
+		...encoding,
 	};
 	if (privacy.mechanism !== "none")
 		requireSlackFits(privacy, plan.rounds * slackOfRound(privacy, plan, MAX_SAMPLER_DISTANCE));
@@ -76,15 +78,22 @@ function roundsOf({ mode, analysis }: BuiltAnalysis): number {
 	return mode === "exact" ? analysis.maxSums + MAX_REPETITIONS : analysis.shares.length;
 }
 
-function wordsOf({ mode, analysis }: BuiltAnalysis): number {
-	return analysis.maxLength + (mode === "exact" ? FLAG_WORDS : 0);
+function elementsOf({ mode, analysis }: BuiltAnalysis): number {
+	return analysis.maxLength + (mode === "exact" ? FLAG_ELEMENTS : 0);
 }
 
 function indicatorsOf({ columns }: BuiltAnalysis): number {
 	return columns.reduce((sum, column) => sum + (column.kind === "category" ? column.levels.length : 1), 0);
 }
 
-function noiseOf({ analyses }: Study, privacy: StudyPrivacy, who: Participation): NoisePlan {
+/** Follows the rule of src/jobs/keys/sumBits.ts. */
+function encodingOf(
+	{ privacy, aggregation }: ResolvedStudyJob,
+	{ analyses }: Study,
+	who: Participation,
+): Encoding {
+	const modulusBits = aggregation.sumBits ?? 32;
+	if (privacy.mechanism === "none") return { modulusBits };
 	const demands = analyses
 		.filter((built) => built.mode === "private")
 		.map(({ spec, analysis: { shares, maxLength } }) => ({
@@ -92,7 +101,13 @@ function noiseOf({ analyses }: Study, privacy: StudyPrivacy, who: Participation)
 			maxLength,
 			budgetWeight: kindOf(spec).budgetWeight,
 		}));
-	return planNoise(demands, calibrateStudy(privacy), who);
+	const multiplier = calibrateStudy(privacy);
+	try {
+		return { modulusBits, noise: planNoise(demands, multiplier, who, modulusBits) };
+	} catch (error) {
+		if (!hasCode(error, "privacy.no_headroom")) throw error;
+		return { modulusBits: WIDE_BITS, noise: planNoise(demands, multiplier, who, WIDE_BITS) };
+	}
 }
 
 function slackOfRound(privacy: StudyPrivacy, plan: StudyPlan, samplerDistance: number): number {

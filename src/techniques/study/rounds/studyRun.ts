@@ -4,16 +4,18 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
+import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { AnalysisAnswer, AnalysisResult, Refusal, StudyAnswer } from "../contract/answer.ts";
 import type { WithWeights } from "../contract/kind.ts";
+import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Study } from "../job/analyses.ts";
 import { analysisLabel } from "../job/analysisText.ts";
 import { exactRequests } from "./exactSums.ts";
 import { noisedRequests } from "./noisedSums.ts";
 import type { NoisePlan } from "./noisePlan.ts";
-import { type EncodedPart, type Request, type Requests, unusableTotals } from "./request.ts";
+import { type EncodedPart, type Request, type Requests, type StudyBits, unusableTotals } from "./request.ts";
 
 type AnalysisRequests = Requests<WithWeights<AnalysisResult>>;
 
@@ -26,16 +28,21 @@ type Progress =
 			readonly rowWeights?: RowWeights | undefined;
 	  };
 
+export interface Encoding {
+	readonly modulusBits: StudyBits;
+	/** Absent in an exact study. */
+	readonly noise?: NoisePlan;
+}
+
 export class StudyRun {
 	readonly #study: Study;
-	readonly #noise: NoisePlan | undefined;
+	readonly #encoding: Encoding;
 	readonly #progress: Progress[];
 	#rounds = 0;
 
-	/** @param noise required for a differentially private study */
-	constructor(study: Study, noise: NoisePlan | undefined) {
+	constructor(study: Study, encoding: Encoding) {
 		this.#study = study;
-		this.#noise = noise;
+		this.#encoding = encoding;
 		this.#progress = study.analyses.map(() => ({ stage: "waiting" }));
 		this.#startReady();
 	}
@@ -50,12 +57,28 @@ export class StudyRun {
 		return this.#pending().reduce((sum, { request }) => sum + request.length, 0);
 	}
 
-	/** Returns this participant's vector of `length` words for the next round. */
-	contribute(table: StudyTable, length: number): EncodedPart {
+	/** Returns the scans of each sum of the next round, by the index of its analysis. */
+	scans(): Map<number, Scans<Float64Array>> {
+		return new Map(this.#pending().map(({ index, request }) => [index, request.scans()]));
+	}
+
+	/**
+	 * Returns this participant's vector of `length` words for the next round.
+	 * @param own the records in memory, or the results of {@link scans}, one after the other
+	 * @throws AlthingError `workers.protocol` if those have the wrong length
+	 */
+	contribute(own: StudyTable | Float64Array, length: number): EncodedPart {
+		const pending = this.#pending();
+		const valueCount = pending.reduce((sum, { request }) => sum + request.valueCount, 0);
+		if (own instanceof Float64Array && own.length !== valueCount)
+			throw new AlthingError("workers.protocol", "a pass computed other sums than the study's round has");
 		const words = new Uint32Array(length);
-		let samplerDistance = 0;
-		for (const { request, offset } of this.#pending()) {
-			const part = request.encode(table);
+		let [samplerDistance, start] = [0, 0];
+		for (const { request, offset } of pending) {
+			const part = request.encode(
+				own instanceof Float64Array ? own.subarray(start, start + request.valueCount) : own,
+			);
+			start += request.valueCount;
 			words.set(part.words, offset);
 			samplerDistance = Math.max(samplerDistance, part.samplerDistance);
 		}
@@ -108,9 +131,10 @@ export class StudyRun {
 
 	#requestsOf(index: number, weights: RowWeights | undefined): AnalysisRequests {
 		const built = this.#study.analyses[index]!;
+		const { modulusBits, noise } = this.#encoding;
 		return built.mode === "exact"
-			? exactRequests(built.analysis, this.#study.setting.organizations.length, weights)
-			: noisedRequests(built.analysis, this.#noise!.analyses[index]!);
+			? exactRequests(built.analysis, this.#study.setting.organizations.length, weights, modulusBits)
+			: noisedRequests(built.analysis, noise!.analyses[index]!, tableGaussian, modulusBits);
 	}
 
 	#step(index: number, requests: AnalysisRequests, totals?: Uint32Array): void {

@@ -1,5 +1,7 @@
 /** A participant's records as the analyses see them. */
-import type { StudyColumn, StudyTable } from "../contract/table.ts";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Dataset, Floats } from "../../../data/dataset.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 
 /** One participant's records in the codes of src/data/features/featureEncoder.ts. */
 export interface StudyRecords {
@@ -8,6 +10,26 @@ export interface StudyRecords {
 	readonly personStarts?: Uint32Array | undefined;
 	/** Returns a function from a row to its code in the column. */
 	codesOf(column: string): (row: number) => number;
+}
+
+/** Reads row-major records, from the row `first` on. The setting lists the label after the features. */
+export function codesIn(
+	{ features, labels, columns: { length: width } }: Dataset<Floats>,
+	setting: StudySetting,
+	first = 0,
+): StudyRecords["codesOf"] {
+	return (name) => {
+		const index = setting.columns.findIndex((column) => column.name === name);
+		return index === width
+			? (row) => labels[first + row]!
+			: (row) => features[(first + row) * width + index]!;
+	};
+}
+
+/** @throws AlthingError `workers.protocol` unless the peer takes part */
+export function organizationOf({ organizations }: StudySetting, peer: string): number {
+	if (organizations.includes(peer)) return organizations.indexOf(peer);
+	throw new AlthingError("workers.protocol", "only a participant contributes to a study");
 }
 
 /** Reads the columns once. No value causes an error. */

@@ -1,7 +1,9 @@
 /** The two kinds of baseline hazard of a Cox model: each organization's own, and a common one on a time grid. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { addTerms } from "../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { Scans, Tally } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
@@ -9,8 +11,16 @@ import type { Point } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { disclosive, isSmall, MIN_COUNT, unitsByPart } from "../regression/smallCounts.ts";
 import type { CellTotals } from "./efron.ts";
-import { ownRisks, predictorsOf, type Risks, risksOf } from "./partialLikelihood.ts";
+import {
+	groupSums,
+	ownRisks,
+	predictorsOf,
+	type Risks,
+	risksOf,
+	type StreamedRisks,
+} from "./partialLikelihood.ts";
 import { ownRiskSets, type RiskSets, riskSetsOf } from "./riskSets.ts";
+import { streamedOwnRisks } from "./streamedBaseline.ts";
 import { roundedTimes, type TimeGrid } from "./timeGrid.ts";
 
 /** The span of a group's sum of risks, per record. */
@@ -22,8 +32,11 @@ const MAX_MEAN_RISK = 1e4;
 /** The largest rounding error of a final sum of risks, as a share of it. */
 const MAX_ROUNDING = 1e-6;
 
-/** Returns a participant's risks at one point, and the totals of the risk sets that it belongs to. */
-export type LocalRisks = (table: StudyTable) => readonly [Risks, CellTotals];
+/** A participant's risks at one point, and the totals of the risk sets that it belongs to. */
+export interface LocalRisks {
+	inMemory(table: StudyTable): readonly [Risks<RiskSets>, CellTotals];
+	streamed(): Scans<StreamedRisks>;
+}
 
 export interface Baselines {
 	readonly warnings: readonly AnswerWarning[];
@@ -40,9 +53,13 @@ function cached<Value extends object>(compute: (table: StudyTable) => Value): (t
 }
 
 /** Each organization computes its own risk sets, so they need no sums. */
-export function ownBaselines({ frameOf, terms }: Guarded): Baselines {
-	const setsOf = cached((table) => ownRiskSets(frameOf(table), terms.length));
-	return { warnings: [], at: (point) => (table) => ownRisks(setsOf(table), point.beta, point.basis) };
+export function ownBaselines(pool: Guarded): Baselines {
+	const setsOf = cached((table) => ownRiskSets(pool.frameOf(table), pool.terms.length));
+	const at = (point: Point): LocalRisks => ({
+		inMemory: (table) => ownRisks(setsOf(table), point.beta, point.basis),
+		streamed: () => streamedOwnRisks(pool, point),
+	});
+	return { warnings: [], at };
 }
 
 /** Returns the words of the longest sum of {@link commonBaseline}, for the cells of all strata. */
@@ -142,7 +159,7 @@ function* commonRisks(
 	const span = new Float64Array(sizes.length * width).map(
 		(_, at) => RISK_SPAN * sizes[Math.floor(at / width)]! * (at % width === 0 ? 1 : size),
 	);
-	const local = (table: StudyTable) => risksAt(table).sums;
+	const local = (table: StudyTable) => groupSums(risksAt(table));
 	const sum = { name: "risk sets", length: span.length, span, local };
 	const { total, rounding } = yield* preciseSum(sum, cells.organizations);
 	const sums = total.slice();
@@ -152,7 +169,15 @@ function* commonRisks(
 		if (isFinal && (isVague || risk > MAX_MEAN_RISK * rows)) throw unevenRisks();
 		sums[group * width] = Math.max(risk, error);
 	}
-	return (table) => [risksAt(table), { ...cells.totals, sums }];
+	const totals = { ...cells.totals, sums };
+	const add = (block: StudyTable, tally: Tally) => addTerms(tally.sums, setsOf(block).eventWeight);
+	return {
+		inMemory: (table) => [risksAt(table), totals],
+		*streamed() {
+			const own = yield { lasting: "event weights", sums: totals.events.length, add };
+			return { p: beta.length, totals, ownWeight: own.sums, risksIn: risksAt };
+		},
+	};
 }
 
 function unevenRisks(): AlthingError {

@@ -20,10 +20,9 @@ import {
 import { preciseSum } from "../regression/preciseSum.ts";
 import { disclosive, MIN_COUNT, unitsByPart } from "../regression/smallCounts.ts";
 import { type Baselines, commonBaseline, commonLength, type LocalRisks, ownBaselines } from "./baselines.ts";
-import { concordantPairs } from "./concordance.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
-import { derivativesOf, logLikelihoodOf, predictorsOf, scoreScatterOf } from "./partialLikelihood.ts";
+import { localDerivatives, localSummary } from "./coxSums.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
 
@@ -98,7 +97,7 @@ interface Fitting {
 
 function* risksAt({ baselines }: Fitting, point: Point, isFinal = false): Steps<ExactSum, LocalRisks> {
 	const risks = baselines.at(point, isFinal);
-	return typeof risks === "function" ? risks : yield* risks;
+	return "inMemory" in risks ? risks : yield* risks;
 }
 
 /** The magnitude of the log partial likelihood: each event adds about the logarithm of its risk set's size. */
@@ -125,10 +124,7 @@ function* maximize(fit: Fitting): Steps<ExactSum, { solution: Solution; initial:
 		*derivatives(point) {
 			const risks = yield* risksAt(fit, point);
 			initial ??= risks;
-			return (table) => {
-				const { logLikelihood, score, information } = derivativesOf(...risks(table));
-				return Float64Array.from([logLikelihood, ...score, ...information]);
-			};
+			return localDerivatives(risks);
 		},
 	};
 	try {
@@ -162,20 +158,22 @@ function* summarize(
 ): Steps<ExactSum, CoxSummary> {
 	const { model, pool, events } = fit;
 	const final = yield* risksAt(fit, solution, true);
-	const local = (table: StudyTable) => {
-		const [risks, totals] = final(table);
-		const { sets } = risks;
-		// Pairs across organizations cannot be compared, and a common baseline's concordance would need them.
-		const pairs = model.grid ? [0, 0] : concordantPairs(sets, predictorsOf(sets, solution.beta));
-		const eventWeight = sets.eventWeight.reduce((sum, weight) => sum + weight, 0);
-		const scatter = isRobust ? scoreScatterOf(risks, totals) : [];
-		return Float64Array.from([logLikelihoodOf(...initial(table)), eventWeight, ...pairs, ...scatter]);
-	};
+	// Pairs across organizations cannot be compared, and a common baseline's concordance would need them.
+	const hasConcordance = model.grid === undefined;
+	const values = localSummary({
+		pool,
+		events,
+		beta: solution.beta,
+		initial,
+		final,
+		isRobust,
+		hasConcordance,
+	});
 	const length = SUMMARY_VALUES + (isRobust ? packedLength(solution.beta.length) : 0);
 	const pairs = 16 * events * pool.records;
 	const span = new Float64Array(length).fill(256);
 	span.set([16 * likelihoodSize(fit), 2 * pool.records, pairs, pairs]);
-	const { total } = yield* preciseSum({ name: "summary", length, span, local }, pool.organizations);
+	const { total } = yield* preciseSum({ name: "summary", length, span, ...values }, pool.organizations);
 	const [nullLogLikelihood = 0, eventWeight = 0, concordant = 0, comparable = 0] = total;
 	return {
 		nullLogLikelihood,

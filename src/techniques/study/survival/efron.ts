@@ -5,6 +5,7 @@
  * A cell is one time in one stratum. Group 2c holds the events of cell c, and group 2c + 1 its censored records.
  */
 import { log } from "../../../statistics/elementary.ts";
+import { forTiedEvents } from "./tiedEvents.ts";
 
 /** The records of all organizations that share the baseline hazard. */
 export interface CellTotals {
@@ -49,22 +50,23 @@ export function efronBaseline(
 		const [dying, surviving, d] = [2 * cell, 2 * cell + 1, events[cell]!];
 		for (let j = 0; j < width; j++)
 			atRisk[j] = atRisk[j]! * carry[cell]! + sums[dying * width + j]! + sums[surviving * width + j]!;
-		for (let k = 0; k < d; k++) {
+		forTiedEvents(d, (k, count) => {
 			const gone = k / d;
 			const risk = atRisk[0]! - gone * sums[dying * width]!;
-			const jump = eventWeight[cell]! / d / risk;
+			const jump = (count * eventWeight[cell]!) / d / risk;
 			hazard[surviving]! += jump;
 			hazard[dying]! += jump * (1 - gone);
 			for (let j = 0; j < p; j++) {
 				mean[j] = (atRisk[j + 1]! - gone * sums[dying * width + j + 1]!) / risk;
-				means[cell * p + j]! += mean[j]! / d;
+				means[cell * p + j]! += (count * mean[j]!) / d;
 				drift[surviving * p + j]! += jump * mean[j]!;
 				drift[dying * p + j]! += jump * (1 - gone) * mean[j]!;
 			}
-			if (ownWeight[cell] === 0) continue;
-			logRisk += (ownWeight[cell]! / d) * log(risk);
-			onMean?.(mean, ownWeight[cell]! / d);
-		}
+			const own = (count * ownWeight[cell]!) / d;
+			if (own === 0) return;
+			logRisk += own * log(risk);
+			onMean?.(mean, own);
+		});
 	}
 	accumulate(hazard, 1, carry);
 	accumulate(drift, p, carry);

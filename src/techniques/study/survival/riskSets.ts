@@ -9,8 +9,7 @@ export interface Cells {
 	readonly cellOfRow: Uint32Array;
 }
 
-/** Arrays by row are sorted by group. */
-export interface RiskSets {
+export interface RiskRows {
 	/** The number of terms. */
 	readonly p: number;
 	/** Shape [rows, p]. Like `offset`, it is centered, which changes no result and avoids cancellation. */
@@ -21,6 +20,10 @@ export interface RiskSets {
 	/** Each row's person, or its own index. It is below `units`. */
 	readonly unit: Uint32Array;
 	readonly units: number;
+}
+
+/** Arrays by row are sorted by group. */
+export interface RiskSets extends RiskRows {
 	/** Group g has the rows from `groupStarts[g]` up to `groupStarts[g + 1]`. */
 	readonly groupStarts: Uint32Array;
 	readonly strataStarts: readonly number[];
@@ -49,7 +52,7 @@ function distinctTimes({ rows, stratum, time }: Frame): Cells {
 }
 
 /** Returns each row's unit. */
-function unitsOfRows({ rows, unitStarts }: Frame): Uint32Array {
+export function unitsOfRows({ rows, unitStarts }: Frame): Uint32Array {
 	const units = new Uint32Array(rows);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++)
 		units.fill(unit, unitStarts[unit], unitStarts[unit + 1]);

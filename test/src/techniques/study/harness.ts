@@ -2,6 +2,7 @@
  * Runs one analysis in one process, through the encoding, clipping and noise that nodes use. Only the masks are left
  * out. Unlike a node, it rethrows every error of the analysis. Benchmarks use it too, so it does not import vitest.
  */
+import { addWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import type { FillWords } from "../../../../src/privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../../src/privacy/samplers/tableGaussian.ts";
 import type {
@@ -12,6 +13,7 @@ import type {
 	RowWeights,
 	Steps,
 } from "../../../../src/techniques/study/contract/analysis.ts";
+import { emptyTally, findingsOf, type Scans } from "../../../../src/techniques/study/contract/scan.ts";
 import type {
 	StudyColumn,
 	StudySetting,
@@ -20,7 +22,7 @@ import type {
 import { exactRequests } from "../../../../src/techniques/study/rounds/exactSums.ts";
 import { type AnalysisNoise, noisedRequests } from "../../../../src/techniques/study/rounds/noisedSums.ts";
 import { calibrateStudy, planNoise } from "../../../../src/techniques/study/rounds/noisePlan.ts";
-import type { Requests } from "../../../../src/techniques/study/rounds/request.ts";
+import type { Requests, StudyBits } from "../../../../src/techniques/study/rounds/request.ts";
 import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
@@ -67,11 +69,19 @@ interface Observed {
 	readonly onSum?: (name: string, totals: Float64Array) => void;
 }
 
-/** @param options `weights` are the `rowWeights` in the result of a propensity analysis */
+export interface ExactRun extends Observed {
+	/** The `rowWeights` in the result of a propensity analysis. */
+	readonly weights?: RowWeights | undefined;
+	/** The default is 64. */
+	readonly bits?: StudyBits;
+	/** Streams the tables, in blocks of this many units. */
+	readonly blockUnits?: number | undefined;
+}
+
 export function runExact<Result>(
 	analysis: ExactAnalysis<Result>,
 	tables: readonly StudyTable[],
-	options: Observed & { readonly weights?: RowWeights | undefined } = {},
+	options: ExactRun = {},
 ): Result {
 	const errors: unknown[] = [];
 	const watched = (sum: ExactSum) => ({
@@ -80,8 +90,9 @@ export function runExact<Result>(
 	});
 	const steps = (weights?: RowWeights) => mapped(analysis.steps(weights), watched, options);
 	const { maxSums, maxLength } = analysis;
-	const requests = exactRequests({ maxSums, maxLength, steps }, tables.length, options.weights);
-	return run(requests, tables, seededWordsForTests(1), errors);
+	const { weights, bits = WIDE_BITS, blockUnits } = options;
+	const requests = exactRequests({ maxSums, maxLength, steps }, tables.length, weights, bits);
+	return run(requests, tables, seededWordsForTests(1), errors, { bits, blockUnits });
 }
 
 export interface PrivateRun extends Observed {
@@ -149,16 +160,44 @@ function run<Result>(
 	tables: readonly StudyTable[],
 	random: FillWords,
 	errors: readonly unknown[],
+	{ bits = 32, blockUnits }: ExactRun = {},
 ): Result {
 	let step = requests.next();
 	while (!step.done) {
 		const total = new Uint32Array(step.value.length);
 		for (const table of tables) {
-			const { words } = step.value.encode(table, random);
-			for (let i = 0; i < total.length; i++) total[i]! += words[i]!;
+			const own = blockUnits ? scanBlocks(step.value.scans(), table, blockUnits) : table;
+			addInRing(total, step.value.encode(own, random).words, bits);
 		}
 		if (errors.length > 0) throw errors[0];
 		step = requests.next(total);
+	}
+	return step.value;
+}
+
+export function addInRing(total: Uint32Array, words: Uint32Array, bits: number): void {
+	if (bits === WIDE_BITS) addWide(total, words);
+	else for (let i = 0; i < total.length; i++) total[i]! += words[i]!;
+}
+
+function scanBlocks(scans: Scans<Float64Array>, table: StudyTable, blockUnits: number): Float64Array {
+	const blocks: StudyTable[] = [];
+	for (let unit = 0; unit + 1 < table.unitStarts.length; unit += blockUnits) {
+		const starts = table.unitStarts.subarray(unit, unit + blockUnits + 1);
+		const [start, end] = [starts[0]!, starts.at(-1)!];
+		blocks.push({
+			rows: end - start,
+			values: (name) => table.values(name).subarray(start, end),
+			outside: (name) => (unit === 0 ? table.outside(name) : 0),
+			unitStarts: starts.map((row) => row - start),
+			organization: table.organization,
+		});
+	}
+	let step = scans.next();
+	while (!step.done) {
+		const tally = emptyTally(step.value);
+		for (const block of blocks) step.value.add(block, tally);
+		step = scans.next(findingsOf(tally));
 	}
 	return step.value;
 }

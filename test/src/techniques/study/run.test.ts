@@ -67,7 +67,7 @@ const studyWith = (...analyses: BuiltAnalysis[]): Study => ({ setting, columns: 
 
 /** Returns every state of a study. */
 function statesOf(study: Study, replayOf: () => Replay): Uint8Array[] {
-	const states = [runningState({ totals: [], pending: new StudyRun(study, undefined).pending })];
+	const states = [runningState({ totals: [], pending: new StudyRun(study, { modulusBits: 32 }).pending })];
 	for (;;) {
 		const running = runningIn(states.at(-1)!);
 		const parts = tables.map((table) => replayOf().at(running).contribute(table, LENGTH).words);
@@ -78,7 +78,8 @@ function statesOf(study: Study, replayOf: () => Replay): Uint8Array[] {
 	}
 }
 
-const answerOf = (study: Study) => answerIn(statesOf(study, () => new Replay(study, undefined)).at(-1)!);
+const answerOf = (study: Study) =>
+	answerIn(statesOf(study, () => new Replay(study, { modulusBits: 32 })).at(-1)!);
 
 test("a table clamps numbers, drops unlisted categories and counts both", () => {
 	const over = (count: (table: (typeof tables)[number]) => number) =>
@@ -121,10 +122,10 @@ describe("a study's run", () => {
 
 describe("a replay", () => {
 	const study = studyWith(propensity, weighted);
-	const states = statesOf(study, () => new Replay(study, undefined));
+	const states = statesOf(study, () => new Replay(study, { modulusBits: 32 }));
 
 	test("gives the same states with or without its cache, even after a sum that was not certified", () => {
-		const kept = new Replay(study, undefined);
+		const kept = new Replay(study, { modulusBits: 32 });
 		kept.after(runningIn(states[0]!), new Uint32Array(LENGTH).fill(5, 0, 1));
 		kept.at(runningIn(states[1]!));
 		expect(kept.after(runningIn(states[1]!), Uint32Array.of(25, 0)).state).toEqual(states[2]);
@@ -134,7 +135,7 @@ describe("a replay", () => {
 	test("refuses a state that names other sums, has other totals or is damaged", () => {
 		const { totals, pending } = runningIn(states[1]!);
 		const disagreement = expect.objectContaining({ code: "study.disagreement" });
-		const replay = new Replay(study, undefined);
+		const replay = new Replay(study, { modulusBits: 32 });
 		expect(() => replay.at({ totals, pending: ["0: other"] })).toThrow(disagreement);
 		expect(() => replay.at({ totals: [new Uint8Array(4)], pending })).toThrow(disagreement);
 		expect(replay.at({ totals, pending }).pending).toEqual(pending);

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
+import { fromWide } from "../../../../crypto/masking/wideRing.ts";
 import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/gaussian.ts";
 import { type Mechanism, setRecorder } from "../../../../src/privacy/mechanisms/recording.ts";
 import type { ExactSum, NoisedSum } from "../../../../src/techniques/study/contract/analysis.ts";
@@ -46,7 +47,31 @@ function oneNoisedSum(length: number, bound: number, local: NoisedSum["local"]) 
 
 const refusal = (code: string) => expect.objectContaining({ code });
 
-describe("an exact sum", () => {
+describe("an exact sum in 64 bits", () => {
+	const tables = tablesOf(3);
+
+	test("is one ring element, even if it is precise", () => {
+		const analysis = totalOf([1e9, -1e9, -0.123], 1e9, 1, { precise: true });
+		expect(Math.abs(runExact(analysis, tables) + 0.123)).toBeLessThan(1e9 / 2 ** 50);
+		const request = exactRequests(analysis, 3, undefined, 64).next().value as Request;
+		expect([...request.encode(tables[0]!).words]).toEqual([0, 2 ** 18, 0, 0]);
+	});
+
+	test.each([1, 3, 4097])("does not wrap around when %i participants are at the span or beyond", (k) => {
+		for (const value of [7, -7, 14])
+			expect(runExact(totalOf(new Array(k).fill(value), 7), tablesOf(k, k))).toBeCloseTo(k * value, 7);
+	});
+
+	test("of counts is exact up to 2^53, and refused beyond", () => {
+		const most = Math.floor(Number.MAX_SAFE_INTEGER / 3);
+		expect(runExact(totalOf([most, most, most - 1], "counts"), tables)).toBe(3 * most - 1);
+		for (const bad of [most + 1, -1, 0.5, Number.NaN])
+			expect(() => runExact(totalOf([bad, 0, 0], "counts"), tables)).toThrow(refusal("study.overflow"));
+	});
+});
+
+describe("an exact sum in 32 bits", () => {
+	const runNarrow: typeof runExact = (analysis, own) => runExact(analysis, own, { bits: 32 });
 	const tables = tablesOf(3);
 
 	test("is within its resolution, after repetitions if necessary", () => {
@@ -54,7 +79,7 @@ describe("an exact sum", () => {
 		fc.assert(
 			fc.property(fc.tuple(value, value, value), (values) => {
 				const span = Math.max(1, 16 * Math.max(...values.map(Math.abs)));
-				const error = runExact(totalOf(values, 1), tables) - (values[0] + values[1] + values[2]);
+				const error = runNarrow(totalOf(values, 1), tables) - (values[0] + values[1] + values[2]);
 				expect(Math.abs(error)).toBeLessThan((5 * span) / 2 ** 31);
 			}),
 			{ seed: 1 },
@@ -66,14 +91,14 @@ describe("an exact sum", () => {
 		fc.assert(
 			fc.property(large, fc.double({ min: -1, max: 1, noNaN: true }), (value, rest) => {
 				const precise = { ...totalOf([value, -value, rest], 1e9, 1, { precise: true }), maxLength: 2 };
-				expect(Math.abs(runExact(precise, tables) - rest)).toBeLessThan((5 * 1e9) / 2 ** 46);
+				expect(Math.abs(runNarrow(precise, tables) - rest)).toBeLessThan((5 * 1e9) / 2 ** 46);
 			}),
 			{ seed: 5 },
 		);
 		const factors: number[] = [];
 		const wide = totalOf([-16, -16, -16], 1, 1, { precise: true, widened: (factor) => factors.push(factor) });
-		expect([runExact({ ...wide, maxLength: 2 }, tables), factors]).toEqual([-48, [16]]);
-		expect(() => runExact(wide, tables)).toThrow(refusal("study.failed"));
+		expect([runNarrow({ ...wide, maxLength: 2 }, tables), factors]).toEqual([-48, [16]]);
+		expect(() => runNarrow(wide, tables)).toThrow(refusal("study.failed"));
 	});
 
 	test.each([2, 3, 4, 31, 64, 1000])("that is precise survives the extreme blurs of %i participants", (k) => {
@@ -116,22 +141,22 @@ describe("an exact sum", () => {
 	});
 
 	test("does not wrap around when everyone is at the span", () => {
-		expect(runExact(totalOf([7, 7, 7], 7), tables)).toBe(21);
-		expect(runExact(totalOf([-7, -7, -7], 7), tables)).toBe(-21);
+		expect(runNarrow(totalOf([7, 7, 7], 7), tables)).toBe(21);
+		expect(runNarrow(totalOf([-7, -7, -7], 7), tables)).toBe(-21);
 	});
 
 	test("of counts is exact up to the ring's size, and refused beyond it", () => {
 		const most = (2 ** 32 - 1) / 3;
-		expect(runExact(totalOf([most, most, most], "counts"), tables)).toBe(2 ** 32 - 1);
+		expect(runNarrow(totalOf([most, most, most], "counts"), tables)).toBe(2 ** 32 - 1);
 		for (const bad of [most + 1, -1, 0.5])
-			expect(() => runExact(totalOf([bad, 0, 0], "counts"), tables)).toThrow(refusal("study.overflow"));
+			expect(() => runNarrow(totalOf([bad, 0, 0], "counts"), tables)).toThrow(refusal("study.overflow"));
 	});
 
 	test("is repeated a bounded number of times", () => {
-		expect(runExact(totalOf([2 ** 32, 0, 0], 1, 4), tables)).toBe(2 ** 32);
-		expect(() => runExact(totalOf([2 ** 32, 0, 0], 1, 5), tables)).toThrow(refusal("study.overflow"));
+		expect(runNarrow(totalOf([2 ** 32, 0, 0], 1, 4), tables)).toBe(2 ** 32);
+		expect(() => runNarrow(totalOf([2 ** 32, 0, 0], 1, 5), tables)).toThrow(refusal("study.overflow"));
 		for (const bad of [2 ** 32 + 1, Number.NaN, Number.POSITIVE_INFINITY])
-			expect(() => runExact(totalOf([bad, 0, 0], 1), tables)).toThrow(refusal("study.overflow"));
+			expect(() => runNarrow(totalOf([bad, 0, 0], 1), tables)).toThrow(refusal("study.overflow"));
 	});
 
 	test("is replaced by random words, flag included, at a participant that overflows", () => {
@@ -143,9 +168,9 @@ describe("an exact sum", () => {
 
 	test("is refused beyond the analysis's own limits", () => {
 		const analysis = totalOf([1, 1, 1], 1, 2);
-		expect(() => runExact({ ...analysis, maxSums: 1 }, tables)).toThrow(refusal("study.too_many_sums"));
-		expect(() => runExact({ ...analysis, maxLength: 0 }, tables)).toThrow(refusal("study.failed"));
-		expect(() => runExact(totalOf([1, 1, 1], Number.NaN), tables)).toThrow(refusal("study.failed"));
+		expect(() => runNarrow({ ...analysis, maxSums: 1 }, tables)).toThrow(refusal("study.too_many_sums"));
+		expect(() => runNarrow({ ...analysis, maxLength: 0 }, tables)).toThrow(refusal("study.failed"));
+		expect(() => runNarrow(totalOf([1, 1, 1], Number.NaN), tables)).toThrow(refusal("study.failed"));
 	});
 });
 
@@ -164,7 +189,7 @@ describe("a noised sum", () => {
 		const coordinate = fc.oneof(fc.double(), fc.double({ min: -2, max: 2 }));
 		const vectors = fc.array(fc.array(coordinate, { minLength: 6, maxLength: 6 }), { minLength: 1 });
 		const sampler = { sigma: 4, totalVariationDistance: 0, fill() {}, forEachBlock() {} };
-		const size = fc.constantFrom(1, 1e3, 3e8);
+		const size = fc.constantFrom(1, 1e3, 3e8, 1e10);
 		fc.assert(
 			fc.property(vectors, fc.constantFrom(1e-100, 1, 1e100), size, (units, bound, largestSize) => {
 				const analysis = oneNoisedSum(6, bound, () => (start, _, vector) => {
@@ -172,8 +197,9 @@ describe("a noised sum", () => {
 					if (Object.is(vector[0], -0)) throw new Error("an analysis failed on this record");
 				});
 				const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize };
-				const [noise] = planNoise([{ ...analysis, budgetWeight: 1 }], 20, who).analyses;
-				const request = noisedRequests(analysis, noise!, () => sampler).next().value as Request;
+				const bits = largestSize < 1e10 ? 32 : 64;
+				const [noise] = planNoise([{ ...analysis, budgetWeight: 1 }], 20, who, bits).analyses;
+				const request = noisedRequests(analysis, noise!, () => sampler, bits).next().value as Request;
 				for (const rows of [units.length, units.length - 1]) request.encode(tablesOf(rows, 1)[0]!);
 				const [whole, less] = calls.splice(0);
 				const distance = Math.hypot(...whole!.input.map((value, i) => value - less!.input[i]!));
@@ -181,6 +207,19 @@ describe("a noised sum", () => {
 			}),
 			{ seed: 2, numRuns: 300 },
 		);
+	});
+
+	test("keeps its sensitivity beside ten billion units, whose total no double holds", () => {
+		const analysis = oneNoisedSum(1, 1, () => () => {});
+		const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 1e10 };
+		const noise = planNoise([{ ...analysis, budgetWeight: 1 }], 5, who, 64).analyses[0]!;
+		const sampler = { sigma: 4, totalVariationDistance: 0, fill() {}, forEachBlock() {} };
+		const request = noisedRequests(analysis, noise, () => sampler, 64).next().value as Request;
+		const encoded = (total: bigint) => fromWide(request.encode(Float64Array.of(Number(total))).words)[0]!;
+		const [unit, all] = [2n ** 36n, 2n ** 36n * 10n ** 10n];
+		expect([encoded(all), encoded(-2n * all)]).toEqual([1e10 * noise.scale, -noise.coordinateBound]);
+		const isBounded = (total: bigint) => encoded(total + unit) - encoded(total) <= noise.sensitivity;
+		fc.assert(fc.property(fc.bigInt(-2n * all, 2n * all), isBounded), { seed: 7, numRuns: 1000 });
 	});
 
 	test("has the noise that mu states, which is that of all three shares", () => {

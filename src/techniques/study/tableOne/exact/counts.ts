@@ -1,5 +1,7 @@
 /** The first sums of an exact Table 1. They count, and apply the disclosure guards before any group's values are added. */
+import { addTerms } from "../../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
+import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/scan.ts";
 import type { StudyTable } from "../../contract/table.ts";
 import { sumOf } from "../../noisyCounts/estimates.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
@@ -37,14 +39,18 @@ export interface Counts {
 	readonly outside: readonly string[];
 }
 
-/** Counts the rows and the units in each group and part. `extra` values follow. */
+/**
+ * Counts the rows and the units in each group and part. The `extra` counts follow, and then for each of `samples` the
+ * number of participants at which it has three distinct values.
+ */
 function* tally(
 	{ groups, groupsOf }: Layout,
 	name: string,
 	divisions: readonly Division[],
 	extra: readonly ((table: StudyTable) => number)[] = [],
+	samples: readonly ((table: StudyTable) => Float64Array)[] = [],
 ) {
-	const local = (table: StudyTable) => {
+	const countsIn = (table: StudyTable) => {
 		const group = groupsOf(table);
 		const tallies = divisions.flatMap(({ parts, partsOf }) => {
 			const own = partsOf(table);
@@ -55,8 +61,17 @@ function* tally(
 		});
 		return Float64Array.from([...tallies, ...extra.map((count) => count(table))]);
 	};
-	const length = 2 * groups.length * sumOf(divisions.map(({ parts }) => parts)) + extra.length;
-	let totals: Float64Array = yield { name, length, span: "counts", local } satisfies ExactSum;
+	const counts = 2 * groups.length * sumOf(divisions.map(({ parts }) => parts)) + extra.length;
+	const add = (block: StudyTable, found: Tally) => {
+		addTerms(found.sums, countsIn(block));
+		for (const [index, valuesOf] of samples.entries()) addToSet(found, index, threeOf(valuesOf(block)));
+	};
+	function* scans(): Scans<Float64Array> {
+		const { sums, sets } = yield { sums: counts, sets: samples.map(() => 3), add };
+		return Float64Array.from([...sums, ...sets.map(({ length }) => Number(length === 3))]);
+	}
+	const length = counts + samples.length;
+	let totals: Float64Array = yield { name, length, span: "counts", ...valuesFrom(scans) } satisfies ExactSum;
 	const tallies = divisions.map(({ parts }) => {
 		const [own, size] = [totals, groups.length * parts];
 		totals = totals.subarray(2 * size);
@@ -80,14 +95,19 @@ function divisionOf(column: Column, parts: number, partOf: (value: number) => nu
 /** Returns this participant's values in one group, or in all, without missing ones. */
 export function valuesIn(layout: Layout, table: StudyTable, column: string, group?: number): Float64Array {
 	const groups = layout.groupsOf(table);
-	return table
-		.values(column)
-		.filter((value, row) => !Number.isNaN(value + groups[row]!) && (group ?? groups[row]) === groups[row]);
+	const values = table.values(column).slice();
+	let count = 0;
+	for (let row = 0; row < values.length; row++)
+		if (!Number.isNaN(values[row]! + groups[row]!) && (group ?? groups[row]) === groups[row])
+			values[count++] = values[row]!;
+	return values.subarray(0, count);
 }
 
-function hasThreeValues(values: Float64Array): boolean {
-	const second = values.find((value) => value !== values[0]);
-	return values.some((value) => value !== values[0] && value !== second);
+/** Returns up to three distinct values. */
+function threeOf(values: Float64Array): Float64Array {
+	const distinct = new Set<number>();
+	for (let i = 0; i < values.length && distinct.size < 3; i++) distinct.add(values[i]!);
+	return Float64Array.from(distinct);
 }
 
 /** Counts each group's records and values, and refuses a small group before anything else is known of it. */
@@ -107,12 +127,12 @@ function* countValues(layout: Layout) {
 			unitsOf,
 			(table) => layout.groupsOf(table).filter(Number.isNaN).length,
 			...names.map((name) => (table: StudyTable) => table.outside(name)),
-			...layout.numbers.map(
-				({ name }) =>
-					(table: StudyTable) =>
-						Number(hasThreeValues(valuesIn(layout, table, name))),
-			),
 		],
+		layout.numbers.map(
+			({ name }) =>
+				(table) =>
+					valuesIn(layout, table, name),
+		),
 	);
 	const [units = 0, dropped = 0, ...flags] = extra;
 	if (units < MIN_COUNT)

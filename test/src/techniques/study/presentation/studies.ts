@@ -42,7 +42,7 @@ export function finishedStudy(analyses: readonly object[], epsilon?: number) {
 		);
 		return { job, answer: { analyses: results, organizations: tables.length, rounds: 30 } as StudyAnswer };
 	}
-	const run = new StudyRun(study, undefined);
+	const run = new StudyRun(study, { modulusBits: 32 });
 	while (run.answer === undefined) {
 		const total = new Uint32Array(run.usedWords);
 		for (const table of tables)

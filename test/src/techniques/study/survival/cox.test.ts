@@ -7,6 +7,7 @@ import { concordantPairs } from "../../../../../src/techniques/study/survival/co
 import { coxDesignOf } from "../../../../../src/techniques/study/survival/coxModel.ts";
 import { predictorsOf } from "../../../../../src/techniques/study/survival/partialLikelihood.ts";
 import { ownRiskSets } from "../../../../../src/techniques/study/survival/riskSets.ts";
+import { MAX_STREAMED_CELL_VALUES } from "../../../../../src/techniques/study/survival/streamedBaseline.ts";
 import type { CoxSpec } from "../../../../../src/techniques/study/survival/survivalKeys.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import {
@@ -27,13 +28,13 @@ type Keys = Omit<CoxSpec, "kind">;
 function cox(
 	{ setting, tables }: Study,
 	keys: Keys,
-	options: { weights?: RowWeights; sums?: string[] } = {},
+	options: { weights?: RowWeights; sums?: string[]; blockUnits?: number } = {},
 ) {
 	const analysis = coxKind.exact(coxKind.keys.parse({ kind: "cox", ...keys }), setting);
-	return runExact(analysis, tables, { weights: options.weights, onSum: (name) => options.sums?.push(name) });
+	return runExact(analysis, tables, { ...options, onSum: (name) => options.sums?.push(name) });
 }
 
-function expectAsInR(result: CoxFit, name: string): void {
+function expectAsInR(result: CoxFit, name: string, isStreamed = false): void {
 	const { estimates, errors, logLikelihoods, wald, concordance } = references.cox[name]!;
 	expect(result.coefficients).toHaveLength(estimates!.length);
 	for (const [j, { estimate, standardError }] of result.coefficients.entries()) {
@@ -41,7 +42,8 @@ function expectAsInR(result: CoxFit, name: string): void {
 		expect(standardError! / errors![j]!).toBeCloseTo(1, 6);
 	}
 	expect(result.logLikelihood).toBeCloseTo(logLikelihoods![1]!, 3);
-	if (result.method === "stratified") expect(result.concordance).toBeCloseTo(concordance![0]!, 8);
+	if (isStreamed) expect(result).not.toHaveProperty("concordance");
+	else if (result.method === "stratified") expect(result.concordance).toBeCloseTo(concordance![0]!, 8);
 	const ratio = 2 * (logLikelihoods![1]! - logLikelihoods![0]!);
 	for (const { name, statistic } of result.tests!)
 		expect(statistic / (name === "Wald" ? wald![0]! : ratio)).toBeCloseTo(1, 5);
@@ -121,6 +123,61 @@ describe("a Cox model agrees with R's coxph", () => {
 
 	test("on 100,000 rows, with more than 2^31 pairs", { tags: ["slow"] }, () => {
 		expectAsInR(cox(largeRotterdam(), { formula: "Surv(dtime, death) ~ age + nodes" }), "large");
+	});
+});
+
+describe("a Cox model of streamed records", { tags: "slow" }, () => {
+	const streamed = { blockUnits: 400 };
+
+	test.each<[string, Keys]>([
+		["shares", { formula: weighted, weights: "share" }],
+		["strata", { formula: "Surv(dtime, death) ~ age + chemo + offset(shift) + strata(size)" }],
+		["clustered", { formula: tied }],
+		[
+			"commonWeighted",
+			{
+				formula: "Surv(dtime, death) ~ age + nodes + offset(shift) + strata(meno)",
+				weights: "share",
+				...common,
+				step: 1500,
+			},
+		],
+	])("agrees with R's coxph: %s", (name, keys) => {
+		expectAsInR(cox(rotterdam({ hasPersons: name === "clustered" }), keys, streamed), name, true);
+	});
+
+	test("takes risks beyond the range of a double, and refuses a term that is constant at each site", () => {
+		const study = withColumn("x", 1e4, (row) => 1000.1 * organizationOf(row));
+		expectAsInR(cox(study, { formula: `${tied} + offset(x)` }, streamed), "ties", true);
+		expect(() => cox(study, { formula: `${tied} + x` }, streamed)).toThrow(/"x" is constant/);
+	});
+
+	test("has a limit on distinct event times", () => {
+		const levels = sequence(40, (level) => level).map(String);
+		const limit = Math.floor(MAX_STREAMED_CELL_VALUES / (levels.length * 3));
+		const fitOf = (rows: number) => {
+			const columns = [
+				numeric(
+					"t",
+					1e4,
+					sequence(rows, (row) => row + 1),
+				),
+				numeric(
+					"e",
+					1,
+					sequence(rows, () => 1),
+				),
+				numeric(
+					"x",
+					9,
+					sequence(rows, (row) => (row * row) % 7),
+				),
+				{ name: "s", kind: "category", levels, values: sequence(rows, (row) => row % 40) } as const,
+			];
+			return cox(splitStudy(columns, { sites: 1 }), { formula: "Surv(t, e) ~ x + strata(s)" }, streamed);
+		};
+		expect(fitOf(limit).events).toBe(limit);
+		expect(() => fitOf(limit + 1)).toThrow(expect.objectContaining({ code: "study.too_many_times" }));
 	});
 });
 

@@ -1,0 +1,34 @@
+/** The passes of a study's rounds over a streamed dataset. See src/techniques/study/README.md. */
+import {
+	mergeTallies,
+	type StudyQuestion,
+	type Tallies,
+} from "../../../src/techniques/study/passes/question.ts";
+import { isSeparable, shardTasks } from "./shards.ts";
+import { eachAnswer, type Mapper } from "./slots.ts";
+import type { RegisteredStream } from "./streamTasks.ts";
+
+/** Whether a study can read a dataset's files one by one. Otherwise one reader takes all records. */
+export function isReadByFile(set: RegisteredStream): boolean {
+	return isSeparable(set, { usesSplit: false });
+}
+
+/** Returns the parts of a dataset or shard that are cut into blocks separately. */
+export function partsOf(set: RegisteredStream): RegisteredStream["location"][] {
+	const { location } = set;
+	if (location.kind !== "folder" || !isReadByFile(set)) return [location];
+	return location.files.map((file) => ({ ...location, files: [file] }));
+}
+
+/** Runs one pass over all records. @throws as {@link eachAnswer} */
+export async function talliesOf(
+	mapper: Mapper,
+	set: RegisteredStream,
+	question: StudyQuestion,
+): Promise<Tallies> {
+	const whole = { kind: "study", set, question } as const;
+	const tasks = isReadByFile(set) ? shardTasks(whole, mapper.executor) : [whole];
+	const total: Tallies = new Map();
+	await eachAnswer(mapper, tasks, "studyTallies", ({ tallies }) => mergeTallies(total, tallies));
+	return total;
+}

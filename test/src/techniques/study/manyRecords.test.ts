@@ -1,0 +1,145 @@
+/** Ten billion records at each of four sites: every pass reads 100 rows, and merges 100 million copies of its tallies. */
+import { describe, expect, test } from "vitest";
+import type { CodedRecords } from "../../../../src/data/dataset.ts";
+import type {
+	CoxFit,
+	GlmFit,
+	KaplanMeier,
+	Propensity,
+	TableOne,
+} from "../../../../src/techniques/study/contract/answer.ts";
+import {
+	mergeTallies,
+	type StudyProgress,
+	type Tallies,
+} from "../../../../src/techniques/study/passes/question.ts";
+import { progressAfter, tallySources } from "../../../../src/techniques/study/passes/studyPass.ts";
+import { studies } from "../../../../src/techniques/study/technique.ts";
+import { CURVES, GLMS, jobOf, POOLED, planOf, recordsOfSites, vector } from "./pooledTable.ts";
+import { codesOf, expectAgreement } from "./regression/fitting.ts";
+import { runStudy, type Streamed } from "./wholeStudy.ts";
+
+const COPIES = 1e8;
+const EXPECTED = JSON.parse(String(vector("copies.json")));
+const COX = { kind: "cox", formula: "Surv(days, status) ~ age + smoker" };
+const TABLE = { kind: "table_one", by: "status", columns: ["age", "stage"] };
+const PRIVATE = { privacy: { mechanism: "distributed_gaussian", epsilon: 1 } };
+
+function copiesOf(tallies: Tallies): Tallies {
+	const total: Tallies = new Map();
+	for (const bit of COPIES.toString(2)) {
+		mergeTallies(total, structuredClone(total));
+		if (bit === "1") mergeTallies(total, structuredClone(tallies));
+	}
+	return total;
+}
+
+function copied({ rows, features, labels, columns: names }: CodedRecords): Streamed {
+	const columns = names.map((_, column) => features.filter((_, at) => at % names.length === column));
+	const open = async () => ({
+		name: "copies",
+		columns: names,
+		async *chunks() {
+			yield { rows, columns, labels };
+		},
+		interrupt() {},
+		async close() {},
+	});
+	let progress: StudyProgress = { known: new Map() };
+	return async (round) => {
+		for (;;) {
+			const question = { ...round, known: progress.known };
+			progress = progressAfter(question, copiesOf(await tallySources(question, [open], { memoryMiB: 8 })));
+			if (progress.values !== undefined) return progress.values;
+		}
+	};
+}
+
+async function answersTo(spec: ReturnType<typeof jobOf>) {
+	return (await runStudy(spec, planOf(spec, 1e10), (await recordsOfSites(spec)).map(copied))).analyses;
+}
+
+describe("an exact study of 40 billion records", { tags: "slow" }, () => {
+	test("fits GLMs as statsmodels does with frequency weights", async () => {
+		for (const fit of (await answersTo(jobOf(GLMS))) as GlmFit[]) {
+			expect(fit).toMatchObject({
+				records: POOLED.records * COPIES,
+				dropped: (400 - POOLED.records) * COPIES,
+			});
+			expectAgreement(fit, EXPECTED[fit.family]);
+			expect(codesOf(fit)).toEqual(["study.outside_bounds"]);
+			const { estimate, standardError, upper } = fit.coefficients[1]!;
+			expect((upper! - estimate!) / standardError!).toBeCloseTo(1.959964, 5);
+		}
+	});
+
+	test("weights by inverse probabilities", async () => {
+		const [propensity, weighted] = (await answersTo(
+			jobOf([
+				{ kind: "propensity", name: "ipw", formula: "smoker ~ age + stage" },
+				{ kind: "glm", family: "gaussian", formula: "visits ~ smoker", weights: "ipw" },
+			]),
+		)) as [Propensity, GlmFit];
+		expectAgreement(propensity, EXPECTED.propensity);
+		expectAgreement(weighted, EXPECTED.weighted);
+		for (const [g, { records, effectiveRecords }] of propensity.groups.entries()) {
+			expect(records % COPIES).toBe(0);
+			expect(effectiveRecords / EXPECTED.effectiveRecords[g]).toBeCloseTo(1, 8);
+		}
+	});
+
+	test("fits Cox models with billions of tied events", async () => {
+		const [own, common] = await answersTo(jobOf([COX, { ...COX, baseline: "common", step: 100 }]));
+		expectAgreement(own as CoxFit, EXPECTED.cox);
+		expectAgreement(common as CoxFit, EXPECTED.commonCox);
+	});
+
+	test("has Table 1 and survival curves", async () => {
+		const [table, { curves }] = (await answersTo(jobOf([TABLE, { ...CURVES, horizon: 500 }]))) as [
+			TableOne,
+			KaplanMeier,
+		];
+		expect(table.records).toBe(4e10);
+		for (const [key, value] of Object.entries<number>(EXPECTED.age))
+			expect(table.rows[0]).toMatchObject({ overall: { [key]: expect.closeTo(value, 9) } });
+		for (const [time, estimate] of POOLED.curves.points.slice(0, 8))
+			expect(curves[1]!.points.find((point) => point.time === time)!.estimate).toBeCloseTo(estimate, 12);
+	});
+
+	test("is refused if it was signed with 32-bit sums", async () => {
+		const spec = jobOf([TABLE]);
+		const narrow = { ...spec, aggregation: { phaseTimeoutMs: 5000 } };
+		expect([spec, narrow].map(studies.capabilities!)).toEqual([["studies", "large-studies"], ["studies"]]);
+		expect(await answersTo(narrow)).toMatchObject([{ refused: { code: "study.overflow" } }]);
+	});
+});
+
+describe("a private study", { tags: "slow" }, () => {
+	test("takes 64 bits only where 32 do not fit", () => {
+		const spec = jobOf([TABLE], PRIVATE);
+		const widths = [1e4, 2 ** 28, 2 ** 28 + 1].map((size) => planOf(spec, size).sumWidth);
+		expect(widths).toEqual([undefined, "coarse", "wide"]);
+		expect(() => planOf(spec, 2 ** 49 + 1)).toThrow(expect.objectContaining({ code: "privacy.no_headroom" }));
+	});
+
+	test("of 40 billion records is within its noise", async () => {
+		// A saturated model is right, so the weights of unusual records do not change what it estimates.
+		const analyses = [
+			TABLE,
+			{ ...GLMS[0], formula: "status ~ smoker" },
+			{ ...CURVES, step: 50, horizon: 500 },
+			COX,
+		];
+		type Answers = [TableOne, GlmFit, KaplanMeier, CoxFit];
+		const [table, fit, survival, cox] = (await answersTo(jobOf(analyses, PRIVATE))) as Answers;
+		const [exact, exactSurvival] = (await answersTo(jobOf(analyses.slice(1, 3)))) as [GlmFit, KaplanMeier];
+		expect(Math.abs(table.records - 4e10)).toBeLessThan(2000);
+		expect(table.rows[0]).toMatchObject({ overall: { mean: expect.closeTo(EXPECTED.age.mean, 4) } });
+		for (const [j, { estimate, standardError }] of exact.coefficients.entries()) {
+			expect(Math.abs(fit.coefficients[j]!.estimate! - estimate!) / standardError!).toBeLessThan(0.1);
+			expect(fit.coefficients[j]!.standardError! / standardError!).toBeCloseTo(1, 1);
+		}
+		expect(Math.abs(survival.records - exactSurvival.records)).toBeLessThan(2000);
+		expect(cox.coefficients[0]!.estimate).toBeCloseTo(EXPECTED.cox.estimates[0], 2);
+	});
+});
