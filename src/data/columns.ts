@@ -12,6 +12,8 @@ export interface ColumnChunk {
 	readonly rows: number;
 	/** The index of the chunk's first record in the source, if parts are read out of order. */
 	readonly first?: number;
+	/** In a pass over all of a folder, the index of the chunk's file. */
+	readonly file?: number;
 	/** One array per feature column, holding the codes that features/featureEncoder.ts accepts. */
 	readonly columns: readonly Float64Array[];
 	/** Numeric labels or class indices, with -1 for an unlisted class and NaN for a missing label. */

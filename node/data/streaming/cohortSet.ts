@@ -7,13 +7,14 @@ import type { HeldOutRecords } from "../../../src/techniques/evaluation/heldOutB
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { type JobRecords, registeredSizes } from "./jobRecords.ts";
+import type { ShardedSet } from "./shardedSet.ts";
 import type { RegisteredStream, StreamedSet } from "./streamTasks.ts";
 
 /**
  * Opens a dataset for a pass over its training or test set.
  * @throws AlthingError `data.*`
  */
-export function openWithSplit(set: RegisteredStream): Promise<RecordSource> {
+function openWithSplit(set: RegisteredStream, signal?: AbortSignal): Promise<RecordSource> {
 	const { location, description, settings, split: kind, splitKey: key } = set;
 	const { trainingRows, heldOutRows } = registeredSizes(set);
 	const split = {
@@ -22,15 +23,16 @@ export function openWithSplit(set: RegisteredStream): Promise<RecordSource> {
 		heldOutFraction: HELD_OUT_FRACTION,
 		rows: set.shardRows ?? trainingRows + heldOutRows,
 	};
-	return openLocation(location, description, settings, { ...neededFor(kind), split });
+	return openLocation(location, description, settings, { ...neededFor(kind), split, signal });
 }
 
 /** Runs one pass on {@link openWithSplit}'s source, and closes it. */
 export async function readingWithSplit<T>(
 	set: RegisteredStream,
 	read: (source: RecordSource) => Promise<T>,
+	signal?: AbortSignal,
 ): Promise<T> {
-	const source = await openWithSplit(set);
+	const source = await openWithSplit(set, signal);
 	try {
 		return await read(source);
 	} finally {
@@ -43,10 +45,15 @@ export async function readingWithSplit<T>(
  * shard, it returns the set itself.
  * @throws AlthingError `data.*`
  */
-export async function withCohortSizes(set: RegisteredStream, signal: AbortSignal): Promise<RegisteredStream> {
+export async function withCohortSizes(
+	set: RegisteredStream,
+	signal: AbortSignal,
+	shards?: ShardedSet,
+): Promise<RegisteredStream> {
 	if (set.description.derivation === undefined || set.shardRows !== undefined) return set;
 	const { trainingRows, heldOutRows } = set;
-	const sizes = await readingWithSplit(set, (source) => cohortSizes(source, signal));
+	const sizes = await (shards?.cohortSizes() ??
+		readingWithSplit(set, (source) => cohortSizes(source, signal), signal));
 	return { ...set, ...sizes, registered: { trainingRows, heldOutRows } };
 }
 
@@ -66,7 +73,7 @@ export async function reading<T>(
 
 export function recordsOf(set: RegisteredStream, signal: AbortSignal): JobRecords {
 	return {
-		open: () => openWithSplit(set),
+		open: () => openWithSplit(set, signal),
 		records: set,
 		batchMemoryMiB: set.settings.batchMemoryMiB,
 		scratchFolder: set.settings.copiesFolder,

@@ -24,7 +24,7 @@ export class FolderPasses implements PassService {
 
 	/** Checks the cluster, if a query of this dataset would use one. @throws AlthingError `cluster.*` */
 	async requireReady(set: RegisteredStream): Promise<void> {
-		if (isSeparable(set, { usesSplit: false })) await this.#cluster?.requireReady?.();
+		if (isSeparable(set)) await this.#cluster?.requireReady?.();
 	}
 
 	progress(): PassView[] {

@@ -5,7 +5,7 @@
 
 import { hasCode } from "../../../crypto/error.ts";
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
-import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
+import type { EveryRecord, Part } from "../../../src/data/batches/streamedPass.ts";
 import { roundsAPass } from "../../../src/techniques/training/local/streamedRound.ts";
 import { type Table, tableOf } from "../../../src/techniques/trees/job/table.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
@@ -15,7 +15,9 @@ import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.t
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
-import type { TreeRound } from "./streamTasks.ts";
+import type { ShardedSet } from "./shardedSet.ts";
+import { coinsOf } from "./shards.ts";
+import type { MapTask } from "./streamTasks.ts";
 
 const BLOCK_ROWS = 4096;
 
@@ -23,12 +25,14 @@ export class HistogramStream {
 	readonly #records: JobRecords;
 	readonly #table: Table;
 	readonly #planned: PlannedRounds | undefined;
+	readonly #shards: ShardedSet | undefined;
 	#turn: Promise<unknown> = Promise.resolve();
 
-	constructor(records: JobRecords, spec: ResolvedTreeJob) {
+	constructor(records: JobRecords, spec: ResolvedTreeJob, shards?: ShardedSet) {
+		this.#shards = shards;
 		this.#records = records;
 		this.#table = tableOf(spec);
-		this.#planned = plannedRounds(records, this.#table);
+		this.#planned = plannedRounds(records, this.#table, shards);
 	}
 
 	/**
@@ -41,26 +45,19 @@ export class HistogramStream {
 		return answer;
 	}
 
-	/** Returns one shard's `RoundSums.totals`, for a job without sampling. */
-	async totals(round: number, state: Uint8Array): Promise<Float64Array> {
-		return (await this.#sums(round, state)).totals();
-	}
-
 	async #sums(round: number, state: Uint8Array): Promise<RoundSums> {
 		const table = this.#table;
 		const sums = new RoundSums(table, round, decodeTreeState(state));
-		const train = (block: Rows) =>
-			sums.addTraining(new Examples(table, block), table.spec.privacy.samplingRate);
-		const evaluate = (block: Rows) => sums.addHeldOut(new Examples(table, block));
-		const every: EveryRecord[] = sums.needsHeldOut
-			? [{ part: "heldOut", rows: BLOCK_ROWS, take: evaluate }]
-			: [];
+		const parts: Part[] = sums.needsHeldOut ? ["heldOut"] : [];
 		if (sums.needsTraining) {
-			if (this.#planned === undefined) every.push({ part: "train", rows: BLOCK_ROWS, take: train });
+			if (this.#planned === undefined) parts.push("train");
 			for (const sample of (await this.#planned?.batchesOf(round)) ?? [])
 				sums.addTraining(new Examples(table, sample), 1);
 		}
-		if (every.length > 0) await this.#read(every);
+		if (parts.length === 0) return sums;
+		const { spec } = table;
+		if (this.#shards) sums.addTotals(await this.#shards.histogramTotals({ spec, round, state }, parts));
+		else await this.#read(parts.map((part) => consumerOf(part, sums, table, spec.privacy.samplingRate)));
 		return sums;
 	}
 
@@ -81,14 +78,38 @@ export class HistogramStream {
 	}
 }
 
-/** Returns a round's exact sums, given the added totals of all shards. */
-export function sumsOfTotals({ spec, round, state }: TreeRound, totals: Float64Array): Float64Array {
-	const sums = new RoundSums(tableOf(spec), round, decodeTreeState(state));
-	sums.addTotals(totals);
-	return sums.result();
+/** Returns one shard's `RoundSums.totals`. @throws AlthingError `data.*`, `training.bad_state` */
+export async function totalsOfShard(
+	task: Extract<MapTask, { kind: "histogramTotals" }>,
+	shard: JobRecords,
+): Promise<Float64Array> {
+	const table = tableOf(task.spec);
+	const sums = new RoundSums(table, task.round, decodeTreeState(task.state));
+	const rate = task.spec.privacy.samplingRate;
+	const consumers = task.parts.map((part) => consumerOf(part, sums, table, 1));
+	const sample = consumers.find(({ part }) => part === "train" && rate < 1);
+	const plan = { sampling: { kind: "poisson", rate }, first: 0, steps: 1 } as const;
+	await passOfJob(shard, {
+		every: consumers.filter((one) => one !== sample),
+		...(sample && { sample, plan, coins: coinsOf(task) }),
+	});
+	return sums.totals();
 }
 
-function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): PlannedRounds | undefined {
+/** @param samplingRate 1 if the training records are already sampled */
+function consumerOf(part: Part, sums: RoundSums, table: Table, samplingRate: number): EveryRecord {
+	const take = (block: Rows) =>
+		part === "train"
+			? sums.addTraining(new Examples(table, block), samplingRate)
+			: sums.addHeldOut(new Examples(table, block));
+	return { part, rows: BLOCK_ROWS, take };
+}
+
+function plannedRounds(
+	job: JobRecords,
+	{ spec, encoder, person }: Table,
+	shards: ShardedSet | undefined,
+): PlannedRounds | undefined {
 	const rate = spec.privacy.samplingRate;
 	if (rate === 1) return undefined;
 	const { rounds } = spec.training;
@@ -104,7 +125,11 @@ function plannedRounds(job: JobRecords, { spec, encoder, person }: Table): Plann
 		memoryMiB: job.batchMemoryMiB,
 	};
 	try {
-		return new PlannedRounds(job, { ...work, rounds, roundsAPass: roundsAPass(work, { ...here, rounds }) });
+		return new PlannedRounds(
+			job,
+			{ ...work, rounds, roundsAPass: roundsAPass(work, { ...here, rounds }) },
+			shards,
+		);
 	} catch (error) {
 		if (hasCode(error, "data.streaming_memory")) return undefined;
 		throw error;

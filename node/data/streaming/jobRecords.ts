@@ -8,6 +8,9 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { SplitKind } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 
+/** The block size for evaluation and full gradients. */
+export const BLOCK_ROWS = 2048;
+
 type Sizes = Pick<StreamedRecords, "trainingRows" | "heldOutRows">;
 
 export interface StreamedRecords {
@@ -54,7 +57,10 @@ export function personCountsOf({ persons }: StreamedRecords): PersonCounts {
 /** @throws AlthingError `data.*` */
 export async function passOfJob(
 	{ open, records, signal }: JobRecords,
-	wanted: Pick<PassRequest, "partsBy" | "plan" | "every" | "onLot" | "onPerson" | "signal">,
+	wanted: Pick<
+		PassRequest,
+		"partsBy" | "plan" | "coins" | "sample" | "every" | "onLot" | "onPerson" | "signal"
+	>,
 ): Promise<PassResult> {
 	const { description, splitKey, split, trainingRows, heldOutRows, float32Codes } = records;
 	const source = await open();

@@ -18,7 +18,6 @@ import {
 } from "../../../src/learning/trainer.ts";
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
-import { addExactly } from "../../../src/techniques/training/evaluation/exactEvaluation.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { personBounds } from "../../../src/techniques/training/job/privacyChoice.ts";
 import { INITIAL_LOCAL_STATE, type LocalState } from "../../../src/techniques/training/local/localState.ts";
@@ -32,17 +31,18 @@ import {
 import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
+import { BLOCK_ROWS, type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
+import { gradientSums, lossSums } from "./modelSums.ts";
 import { PersonEvaluation } from "./personEvaluation.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
-
-/** The block size for evaluation and full gradients. */
-const BLOCK_ROWS = 2048;
+import type { ShardedSet } from "./shardedSet.ts";
 
 export interface JobStreamOptions extends JobRecords {
 	readonly spec: ResolvedJobSpec;
 	readonly plan: TrainingPlan;
 	readonly backend: BackendName;
+	/** Present for a folder. It runs all passes but local epochs. */
+	readonly shards?: ShardedSet | undefined;
 	/** Randomness for shuffling local epochs. Defaults to the system CSPRNG. */
 	readonly words?: RandomWords;
 }
@@ -80,11 +80,15 @@ export class JobStream {
 		};
 		this.#roundsAPass = roundsAPass(work, { ...here, rounds: spec.training.rounds });
 		if (work.kind === "batches")
-			this.#planned = new PlannedRounds(options, {
-				...work,
-				rounds: spec.training.rounds,
-				roundsAPass: this.#roundsAPass,
-			});
+			this.#planned = new PlannedRounds(
+				options,
+				{
+					...work,
+					rounds: spec.training.rounds,
+					roundsAPass: this.#roundsAPass,
+				},
+				options.shards,
+			);
 		this.#windowRows = work.kind === "epochs" ? shuffleRows(spec.training, here) : 0;
 	}
 
@@ -150,17 +154,9 @@ export class JobStream {
 		{ parameters }: GlobalState,
 		others: readonly EveryRecord[],
 	): Promise<NonNullable<StreamedRound["gradient"]>> {
-		const trainer = await this.#training();
-		const total = { sum: new Float64Array(trainer.parameterCount), examples: 0 };
-		const every: EveryRecord = {
-			part: "train",
-			rows: BLOCK_ROWS,
-			take: async (block) => {
-				const { sum, examples } = await trainer.gradientSum(parameters, block);
-				for (let i = 0; i < sum.length; i++) total.sum[i]! += sum[i]!;
-				total.examples += examples;
-			},
-		};
+		const { shards, plan, backend } = this.#options;
+		if (shards !== undefined) return shards.gradient({ model: plan.model, backend, parameters });
+		const { total, every } = gradientSums(await this.#training(), parameters);
 		await passOfJob(this.#options, { every: [every, ...others] });
 		return total;
 	}
@@ -232,23 +228,27 @@ export class JobStream {
 		const heldOut = this.#heldOut;
 		if (heldOut !== undefined) return { every: [], result: () => evaluate(heldOut) };
 		const kept = this.#roomForHeldOut();
-		const evaluation = { lossSum: 0, correct: 0, examples: 0 };
-		const take = async (block: Rows) => {
+		const { shards, plan, backend } = this.#options;
+		if (shards !== undefined) {
+			const result = async () => {
+				if (kept === undefined)
+					return shards.losses({ model: plan.model, backend, parameters }, { lossBound, isExact });
+				await shards.testRows(kept.add);
+				this.#heldOut = kept.rows;
+				return evaluate(kept.rows);
+			};
+			return { every: [], result };
+		}
+		const { total, every } = lossSums(trainer, parameters, { lossBound, isExact });
+		const take = (block: Rows) => {
 			kept?.add(block);
-			if (isExact)
-				return await trainer.scoreRows(parameters, block, lossBound, (loss, score) =>
-					addExactly(evaluation, loss, score),
-				);
-			const one = await evaluate(block);
-			evaluation.lossSum += one.lossSum;
-			evaluation.correct += one.correct;
-			evaluation.examples += one.examples;
+			return every.take(block);
 		};
 		return {
-			every: [{ part: "heldOut", rows: BLOCK_ROWS, take }],
+			every: [{ ...every, take }],
 			result: async () => {
 				this.#heldOut = kept?.rows;
-				return evaluation;
+				return total;
 			},
 		};
 	}

@@ -1,7 +1,12 @@
 /** The map step of every pass over a folder. It keeps no state, so any thread or process may run it, and run it again. */
+
+import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
+import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { groupingOf, heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
+import { BLOCK_ROWS, passOfJob } from "./jobRecords.ts";
+import { coinsOf } from "./shards.ts";
 import type { MapTask, StreamResult } from "./streamTasks.ts";
 import { partsOf } from "./studyPasses.ts";
 
@@ -14,8 +19,10 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 	switch (task.kind) {
 		case "sums": {
 			const { set, query } = task;
-			const sums = await reading(set, (source) =>
-				streamedSums(source, set.description, query, { ...groupingOf(set), signal }),
+			const sums = await reading(
+				set,
+				(source) => streamedSums(source, set.description, query, { ...groupingOf(set), signal }),
+				{ signal },
 			);
 			return { kind: "sums", sums };
 		}
@@ -33,15 +40,54 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 		case "tally": {
 			const { exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 			const set = await withCohortSizes(task.set, signal);
-			const sums = await readingWithSplit(set, (source) =>
-				exactTally(heldOutOf(set, source, signal), task.question),
+			const sums = await readingWithSplit(
+				set,
+				(source) => exactTally(heldOutOf(set, source, signal), task.question),
+				signal,
 			);
 			return { kind: "sums", sums };
 		}
 		case "histogramTotals": {
-			const { HistogramStream } = await import("./histogramStream.ts");
-			const shard = new HistogramStream(recordsOf({ ...task.set, float32Codes: true }, signal), task.spec);
-			return { kind: "sums", sums: await shard.totals(task.round, task.state) };
+			const { totalsOfShard } = await import("./histogramStream.ts");
+			return { kind: "sums", sums: await totalsOfShard(task, recordsOf(task.set, signal)) };
+		}
+		case "cohortSizes": {
+			const { trainingRows, heldOutRows } = await readingWithSplit(
+				task.set,
+				(source) => cohortSizes(source, signal),
+				signal,
+			);
+			return { kind: "sums", sums: Float64Array.of(trainingRows, heldOutRows) };
+		}
+		case "batches": {
+			const { batches } = await passOfJob(recordsOf(task.set, signal), {
+				plan: task.plan,
+				coins: coinsOf(task),
+			});
+			return { kind: "batches", part: batches!.part() };
+		}
+		case "testRows": {
+			const blocks: Rows[] = [];
+			const take = ({ features, labels, rows }: Rows) => {
+				blocks.push({ features: features.slice(), labels: labels.slice(), rows });
+			};
+			await passOfJob(recordsOf(task.set, signal), { every: [{ part: "heldOut", rows: BLOCK_ROWS, take }] });
+			return { kind: "rows", blocks };
+		}
+		case "losses":
+		case "gradient": {
+			const { modelSumsOf } = await import("./modelSums.ts");
+			return { kind: "sums", sums: await modelSumsOf(task, recordsOf(task.set, signal)) };
+		}
+		case "metrics": {
+			const { metricsPart } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
+			const { set, question } = task;
+			const part = await readingWithSplit(
+				set,
+				(source) => metricsPart(heldOutOf(set, source, signal), question),
+				signal,
+			);
+			return { kind: "metrics", part };
 		}
 		default:
 			return (await import("./registration/tasks.ts")).runRegistrationTask(task, signal);

@@ -4,12 +4,14 @@
  * the first round waits. A batch is used once, for the round that it was drawn for. Batches of missed rounds
  * are discarded, and a repeated round is drawn again.
  */
+
 import { PersonBatches } from "../../../src/data/batches/personBatches.ts";
 import { everyPersonRow } from "../../../src/data/batches/personRows.ts";
 import type { PlannedBatches, Rows } from "../../../src/data/batches/plannedBatches.ts";
-import type { PassRequest, StepSampling } from "../../../src/data/batches/streamedPass.ts";
+import type { PlannedSteps, StepSampling } from "../../../src/data/batches/streamedPass.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
+import type { ShardedSet } from "./shardedSet.ts";
 
 export interface BatchSchedule {
 	readonly sampling: StepSampling;
@@ -31,10 +33,12 @@ interface Planning {
 export class PlannedRounds {
 	readonly #records: JobRecords;
 	readonly #schedule: BatchSchedule;
+	readonly #shards: ShardedSet | undefined;
 	#current: Planning | undefined;
 	#ahead: Planning | undefined;
 
-	constructor(records: JobRecords, schedule: BatchSchedule) {
+	constructor(records: JobRecords, schedule: BatchSchedule, shards?: ShardedSet) {
+		this.#shards = shards;
 		this.#records = records;
 		this.#schedule = schedule;
 	}
@@ -94,9 +98,12 @@ export class PlannedRounds {
 		return { firstRound, endRound, batches, stop };
 	}
 
-	async #collect(plan: NonNullable<PassRequest["plan"]>, signal: AbortSignal): Promise<PlannedBatches> {
+	async #collect(plan: PlannedSteps, signal: AbortSignal): Promise<PlannedBatches> {
 		const { rowsPerPerson } = this.#schedule;
-		if (rowsPerPerson === undefined) return (await passOfJob(this.#records, { plan, signal })).batches!;
+		if (rowsPerPerson === undefined)
+			return (
+				this.#shards?.batches(plan, signal) ?? (await passOfJob(this.#records, { plan, signal })).batches!
+			);
 		const width = inputCount(this.#records.records.description);
 		const batches = new PersonBatches(plan, { width, rowsPerPerson });
 		await passOfJob(this.#records, { ...everyPersonRow("train", (block) => batches.add(block)), signal });

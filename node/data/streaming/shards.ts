@@ -1,11 +1,19 @@
 /** Cuts a folder into shards: runs of consecutive files, each of which one map task reads. */
+
+import type { FileCoins } from "../../../src/data/batches/fileCoins.ts";
+import type { FolderFile } from "../sources/location.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
-import type { MapTask, RegisteredStream } from "./streamTasks.ts";
+import type { MapTask, RegisteredStream, SampledShard } from "./streamTasks.ts";
 
 /** A lost task is repeated whole. A larger file is a task of its own. */
 export const MAX_SHARD_BYTES = 2 ** 30;
 /** Opening a file takes about as long as reading this much of it. */
 export const OPENING_BYTES = 2 ** 20;
+
+/** These tasks ignore the split, or leave the numbering of identical rows to the node. */
+const NEEDS_NO_NUMBERS: readonly string[] = ["sums", "study", "formats", "validate", "identifiers", "lookUp"];
+
+type NumberedFile = FolderFile & { readonly delivery?: { readonly numbering: number | null } | undefined };
 
 interface SizedFile {
 	readonly path: string;
@@ -40,28 +48,55 @@ export function shardTasks<Task extends MapTask>(
 	const { set } = task;
 	const { location } = set;
 	if (location.kind !== "folder") return [task];
-	return grouped(location.files, executor).map((files) => ({
-		...task,
-		set: { ...set, location: { ...location, files }, shardRows: rowsIn(files) },
-	}));
+	const isNumbered = set.split === "occurrences" && !NEEDS_NO_NUMBERS.includes(task.kind);
+	const numberingOf = ({ delivery }: NumberedFile) =>
+		!isNumbered ? null : delivery ? delivery.numbering : 0;
+	let end = 0;
+	return grouped(inseparable(location.files, numberingOf), executor).map((runs) => {
+		const files = runs.flatMap((run) => run.files);
+		const firstFile = end;
+		end += files.length;
+		const split = isNumbered && files.every((file) => numberingOf(file) === null) ? "cells" : set.split;
+		return {
+			...task,
+			set: { ...set, split, location: { ...location, files }, shardRows: rowsIn(files), firstFile },
+		};
+	});
+}
+
+/** Joins the files across which the split numbers identical rows, because one reader must count them. */
+function inseparable(files: readonly FolderFile[], numberingOf: (file: FolderFile) => number | null) {
+	const lastOf = new Map(files.map((file, index) => [numberingOf(file), index]));
+	lastOf.delete(null);
+	const runs: { files: FolderFile[]; sizeBytes: number }[] = [];
+	let last = -1;
+	for (const [index, file] of files.entries()) {
+		if (index > last) runs.push({ files: [], sizeBytes: 0 });
+		runs.at(-1)!.files.push(file);
+		runs.at(-1)!.sizeBytes += file.sizeBytes;
+		last = Math.max(last, lastOf.get(numberingOf(file)) ?? index);
+	}
+	return runs;
+}
+
+export function coinsOf({ set: { location, firstFile = 0 }, seed }: SampledShard): FileCoins {
+	return {
+		seed,
+		firstFile,
+		rows: location.kind === "folder" ? location.files.map(({ records }) => records) : [],
+	};
 }
 
 export function rowsIn(files: readonly { readonly records: number }[]): number {
 	return files.reduce((sum, { records }) => sum + records, 0);
 }
 
-/**
- * Whether a dataset is a folder in which no record's contribution depends on other files. A person's rows are bounded
- * together, and the split `occurrences` numbers identical rows across files.
- * @param usesSplit whether the pass distinguishes training and test records
- */
-export function isSeparable(
-	{ location, description, split }: RegisteredStream,
-	{ usesSplit = true } = {},
-): boolean {
-	return (
-		location.kind === "folder" && description.person === undefined && !(usesSplit && split === "occurrences")
-	);
+/** Whether a dataset can be read in shards. A person's rows may be in any file, and are bounded together. */
+export function isSeparable({
+	location,
+	description,
+}: Pick<RegisteredStream, "location" | "description">): boolean {
+	return location.kind === "folder" && description.person === undefined;
 }
 
 /** Returns the files of a folder that a task reads. */

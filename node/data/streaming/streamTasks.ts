@@ -1,5 +1,7 @@
 /** Task and result types of the streaming worker. Both are plain data. */
 
+import type { BatchesPart, Rows } from "../../../src/data/batches/plannedBatches.ts";
+import type { Part, PlannedSteps } from "../../../src/data/batches/streamedPass.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { EvidenceRequest, ShardEvidence } from "../../../src/data/formats/decideFormats.ts";
@@ -12,7 +14,7 @@ import type { DataSummary, RecordsPart } from "../../../src/data/survey/recordSu
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
-import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
+import type { MetricsPart, ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
@@ -39,6 +41,8 @@ export interface StreamedSet {
 	readonly settings: StreamSettings;
 	/** The number of rows at the location, if it is one shard of a folder. */
 	readonly shardRows?: number;
+	/** The index, in the whole folder, of a shard's first file. */
+	readonly firstFile?: number;
 }
 
 export interface SurveyedSet extends StreamedSet {
@@ -61,11 +65,40 @@ export interface TreeRound {
 	readonly state: Uint8Array;
 }
 
+export interface SampledShard {
+	readonly set: RegisteredStream;
+	/** The secret seed of the pass. See fileCoins.ts. */
+	readonly seed: Uint8Array;
+}
+
+export interface ModelAt {
+	readonly model: TrainingPlan["model"];
+	readonly backend: BackendName;
+	readonly parameters: Float32Array;
+}
+
+export interface Scoring {
+	readonly lossBound: number;
+	/** Round each record's figures, so that billions of them add up exactly. */
+	readonly isExact: boolean;
+}
+
 /** A task whose answers over disjoint records add up. */
 export type SummingTask =
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
 	| { readonly kind: "tally"; readonly set: RegisteredStream; readonly question: ParticipantQuery }
-	| ({ readonly kind: "histogramTotals"; readonly set: RegisteredStream } & TreeRound);
+	| ({ readonly kind: "histogramTotals"; readonly parts: readonly Part[] } & SampledShard & TreeRound)
+	/** Counts a cohort's training and test records. */
+	| { readonly kind: "cohortSizes"; readonly set: RegisteredStream }
+	/** Sums the losses, scores and number of the test records. */
+	| {
+			readonly kind: "losses";
+			readonly set: RegisteredStream;
+			readonly at: ModelAt;
+			readonly scoring: Scoring;
+	  }
+	/** Counts the training records, and sums their gradients. */
+	| { readonly kind: "gradient"; readonly set: RegisteredStream; readonly at: ModelAt };
 
 export interface FileDigests {
 	readonly content: number;
@@ -108,7 +141,10 @@ type RegistrationResult =
 export type MapTask =
 	| SummingTask
 	| RegistrationTask
-	| { readonly kind: "study"; readonly set: RegisteredStream; readonly question: StudyQuestion };
+	| { readonly kind: "study"; readonly set: RegisteredStream; readonly question: StudyQuestion }
+	| ({ readonly kind: "batches"; readonly plan: PlannedSteps } & SampledShard)
+	| { readonly kind: "testRows"; readonly set: RegisteredStream }
+	| { readonly kind: "metrics"; readonly set: RegisteredStream; readonly question: EvaluationRequest };
 
 export type StreamTask =
 	| MapTask
@@ -139,8 +175,6 @@ export type StreamTask =
 			readonly own?: Uint8Array | undefined;
 	  }
 	| ({ readonly kind: "histograms"; readonly set: RegisteredStream } & TreeRound)
-	/** Rounds the sum of the `histogramTotals` of all shards. */
-	| ({ readonly kind: "histogramResult"; readonly totals: Float64Array } & TreeRound)
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
 	/** Compares the training set of a cohort with a minimum size. */
@@ -180,6 +214,9 @@ export interface Surveyed {
 
 export type StreamResult =
 	| RegistrationResult
+	| { readonly kind: "batches"; readonly part: BatchesPart }
+	| { readonly kind: "rows"; readonly blocks: readonly Rows[] }
+	| { readonly kind: "metrics"; readonly part: MetricsPart }
 	| { readonly kind: "surveyed"; readonly surveyed: Surveyed }
 	| { readonly kind: "overlap"; readonly found: readonly Relation[] }
 	| { readonly kind: "collected"; readonly parts: SplitDataset }

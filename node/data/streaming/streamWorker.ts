@@ -17,34 +17,49 @@ import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import type { JobStream } from "./jobStream.ts";
 import { runMapTask } from "./mapTasks.ts";
+import { ShardedSet } from "./shardedSet.ts";
+import { isSeparable } from "./shards.ts";
 import type { Mapper } from "./slots.ts";
 import type { RegisteredStream, StreamResult, StreamTask, ThreadTask } from "./streamTasks.ts";
 
 /** A thread serves one job. */
 let stream: Promise<JobStream> | undefined;
 let histograms: Promise<HistogramStream> | undefined;
-/** The job's dataset, with the sizes of its cohort. */
-let jobSet: RegisteredStream | undefined;
+let job: SizedSet | undefined;
 /** Ends every pass of this thread. */
 const ending = new AbortController();
 /** Tasks that must settle before the thread exits. */
 const underWay = new Set<Promise<unknown>>();
 
-async function setOfJob(set: RegisteredStream): Promise<RegisteredStream> {
-	jobSet ??= await withCohortSizes(set, ending.signal);
-	return jobSet;
+/** A dataset with the sizes of its cohort, and its shards if it is separable. */
+interface SizedSet {
+	readonly set: RegisteredStream;
+	readonly shards: ShardedSet | undefined;
 }
 
-async function streamOf({
-	spec,
-	plan,
-	backend,
-	...task
-}: Extract<StreamTask, { kind: "round" }>): Promise<JobStream> {
-	const set = await setOfJob(task.set);
+function shardsOf(set: RegisteredStream, mapper: Mapper): ShardedSet | undefined {
+	return isSeparable(set) ? new ShardedSet(set, mapper) : undefined;
+}
+
+async function sized(registered: RegisteredStream, mapper: Mapper): Promise<SizedSet> {
+	const set = await withCohortSizes(registered, mapper.signal, shardsOf(registered, mapper));
+	return { set, shards: shardsOf(set, mapper) };
+}
+
+async function setOfJob(set: RegisteredStream, mapper: Mapper): Promise<SizedSet> {
+	job ??= await sized(set, mapper);
+	if (job.shards) job.shards.set = { ...job.set, location: set.location };
+	return job;
+}
+
+async function streamOf(
+	{ spec, plan, backend, ...task }: Extract<StreamTask, { kind: "round" }>,
+	mapper: Mapper,
+): Promise<JobStream> {
+	const { set, shards } = await setOfJob(task.set, mapper);
 	// Imported lazily, so that other tasks do not wait for the training engine to load.
 	stream ??= import("./jobStream.ts").then(
-		(jobs) => new jobs.JobStream({ ...recordsOf(set, ending.signal), spec, plan, backend }),
+		(jobs) => new jobs.JobStream({ ...recordsOf(set, ending.signal), spec, plan, backend, shards }),
 	);
 	return stream;
 }
@@ -87,27 +102,30 @@ async function run(
 			const { parameterCount, shared } = task.plan;
 			const counts = { parameterCount, sharedCount: shared.count };
 			const own = task.own === undefined ? INITIAL_LOCAL_STATE : decodeLocalState(task.own, counts);
-			const round = await (await streamOf(task)).round(task.round, state, own);
+			const round = await (await streamOf(task, mapper)).round(task.round, state, own);
 			return { result: { kind: "round", round }, transfer: roundBuffers(round) };
 		}
 		case "histograms": {
-			const set = await setOfJob(task.set);
+			const { set, shards } = await setOfJob({ ...task.set, float32Codes: true }, mapper);
 			histograms ??= import("./histogramStream.ts").then(
-				(jobs) => new jobs.HistogramStream(recordsOf({ ...set, float32Codes: true }, signal), task.spec),
+				(jobs) => new jobs.HistogramStream(recordsOf(set, signal), task.spec, shards),
 			);
 			const sums = await (await histograms).sums(task.round, task.state);
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
 		}
-		case "histogramResult": {
-			const { sumsOfTotals } = await import("./histogramStream.ts");
-			return { result: { kind: "sums", sums: sumsOfTotals(task, task.totals) } };
-		}
 		case "figures": {
-			const { exactMetrics } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
-			const set = await withCohortSizes(task.set, signal);
-			const figures = await readingWithSplit(set, (source) =>
-				exactMetrics(heldOutOf(set, source, signal), task.question),
+			const { exactMetrics, metricsOfParts } = await import(
+				"../../../src/techniques/evaluation/heldOutPass.ts"
 			);
+			const { set, shards } = await sized(task.set, mapper);
+			const { question } = task;
+			const figures = shards
+				? await metricsOfParts(set, question, (take) => shards.metrics(question, take))
+				: await readingWithSplit(
+						set,
+						(source) => exactMetrics(heldOutOf(set, source, signal), question),
+						signal,
+					);
 			return { result: { kind: "figures", figures } };
 		}
 		case "studyProgress": {
@@ -117,9 +135,10 @@ async function run(
 		case "digest":
 			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };
 		case "minimum": {
-			const isMet = await readingWithSplit(task.set, (source) =>
-				hasTrainingUnits(source, task.minimum, signal),
-			);
+			const sizes = await shardsOf(task.set, mapper)?.cohortSizes();
+			const isMet = sizes
+				? sizes.trainingRows >= task.minimum
+				: await readingWithSplit(task.set, (source) => hasTrainingUnits(source, task.minimum, signal));
 			return { result: { kind: "minimum", isMet } };
 		}
 		case "keys": {

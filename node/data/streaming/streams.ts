@@ -80,12 +80,7 @@ export class DataStreams {
 		jobId: string,
 		task: Omit<Extract<StreamTask, { kind: "histograms" }>, "kind">,
 	): Promise<Float64Array> {
-		const { set, ...round } = task;
-		const whole = { kind: "histogramTotals", set, ...round } as const;
-		if (!isSeparable(set) || task.spec.privacy.samplingRate !== 1)
-			return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
-		const totals = await this.#summed(whole, { jobId });
-		return answer(await this.#once({ kind: "histogramResult", totals, ...round }), "sums").sums;
+		return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
 	}
 
 	/**
@@ -172,7 +167,7 @@ export class DataStreams {
 
 	/** The exact sums of a query, before noise. @throws AlthingError `data.*`, `query.*` */
 	async sums(set: RegisteredStream, query: QuerySpec, jobId?: string): Promise<Float64Array> {
-		return this.#summed({ kind: "sums", set, query }, { usesSplit: false, jobId });
+		return this.#summed({ kind: "sums", set, query }, jobId);
 	}
 
 	/**
@@ -185,7 +180,7 @@ export class DataStreams {
 
 	/** The exact sums of an evaluation, before noise. @throws AlthingError `data.*`, `learning.*` */
 	async tally(set: RegisteredStream, question: ParticipantQuery, jobId?: string): Promise<Float64Array> {
-		return this.#summed({ kind: "tally", set, question }, { jobId });
+		return this.#summed({ kind: "tally", set, question }, jobId);
 	}
 
 	/**
@@ -230,11 +225,8 @@ export class DataStreams {
 	}
 
 	/** Runs a task on the shards of a folder and adds their answers, or on one thread if the records are not separable. */
-	async #summed(
-		whole: SummingTask,
-		{ usesSplit = true, jobId }: { usesSplit?: boolean; jobId?: string | undefined } = {},
-	): Promise<Float64Array> {
-		if (!isSeparable(whole.set, { usesSplit })) return answer(await this.#once(whole), "sums").sums;
+	async #summed(whole: SummingTask, jobId?: string): Promise<Float64Array> {
+		if (!isSeparable(whole.set)) return answer(await this.#once(whole), "sums").sums;
 		const mapper = this.#mapper(whole.set, jobId);
 		const task = (await this.#confirmed(whole)) as SummingTask;
 		return sumOfAnswers(mapper, shardTasks(task, mapper.executor));

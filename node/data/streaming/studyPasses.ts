@@ -10,7 +10,7 @@ import type { RegisteredStream } from "./streamTasks.ts";
 
 /** Whether a study can read a dataset's files one by one. Otherwise one reader takes all records. */
 export function isReadByFile(set: RegisteredStream): boolean {
-	return isSeparable(set, { usesSplit: false });
+	return isSeparable(set);
 }
 
 /** Returns the parts of a dataset or shard that are cut into blocks separately. */

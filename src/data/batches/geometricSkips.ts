@@ -13,7 +13,7 @@ const UNIT = 2n ** 53n;
 const MAX_SPAN = 4096;
 
 export class GeometricSkips {
-	readonly #words: RandomWords;
+	#words: RandomWords;
 	/** 2^53 (1 - p). */
 	readonly #failure: bigint;
 	/** The number of failures that the table covers. */
@@ -58,6 +58,11 @@ export class GeometricSkips {
 			if (drawn < this.#span) break;
 		}
 		return failures;
+	}
+
+	/** Continues with another source of randomness, which saves computing the table again. */
+	drawFrom(words: RandomWords): void {
+		this.#words = words;
 	}
 
 	/** min(G, span). */

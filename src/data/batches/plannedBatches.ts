@@ -12,6 +12,14 @@ export interface Rows {
 	readonly personStarts?: Uint32Array;
 }
 
+/** One shard's batches of records, as plain data. */
+export interface BatchesPart {
+	/** The features and the label of each record, row-major. */
+	readonly records: Float32Array;
+	/** Pairs of a step, counted from the first, and the index of a record in its batch. */
+	readonly members: Uint32Array;
+}
+
 const BLOCK_ROWS = 1024;
 
 export class PlannedBatches {
@@ -91,6 +99,28 @@ export class PlannedBatches {
 			rows: members.length,
 			...(starts && { personStarts: Uint32Array.from(starts) }),
 		};
+	}
+
+	/** Moves all batches out. They must be of records, not persons. */
+	part(): BatchesPart {
+		const records = new Float32Array(this.#rows * (this.#width + 1));
+		for (const [i, block] of this.#blocks.entries())
+			records.set(block.subarray(0, records.length - i * block.length), i * block.length);
+		const members: number[] = [];
+		for (const [step, batch = []] of this.#members.entries())
+			for (const record of batch) members.push(step, record);
+		this.discard();
+		return { records, members: new Uint32Array(members) };
+	}
+
+	/** Appends the next shard's batches of the same steps, and zeroes its records. */
+	merge({ records, members }: BatchesPart): void {
+		const before = this.#rows;
+		for (let at = 0; at < records.length; at += this.#width + 1)
+			this.add(records.subarray(at), records[at + this.#width]!);
+		for (let at = 0; at < members.length; at += 2)
+			this.assign(this.first + members[at]!, before + members[at + 1]!);
+		records.fill(0);
 	}
 
 	/** Zeroes all records and drops the remaining batches. */

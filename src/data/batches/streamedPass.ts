@@ -5,6 +5,7 @@
  * scaled or hashed, unless the split counts occurrences. Coins of test records are drawn and discarded, which
  * leaves the distribution of the others unchanged.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { passEnded } from "../cancellation.ts";
@@ -13,6 +14,7 @@ import { personAt } from "../persons/personHash.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { participationPlace } from "../split/participation.ts";
 import { changed, type SplitKind, type Splitter, splitterOf } from "../split/split.ts";
+import { type FileCoins, wordsOfFile } from "./fileCoins.ts";
 import { GeometricSkips } from "./geometricSkips.ts";
 import { PlannedBatches, type Rows } from "./plannedBatches.ts";
 import { shuffled } from "./shuffleWindow.ts";
@@ -24,7 +26,7 @@ export type StepSampling =
 	/** Those assigned to this step of a cycle of `separation` steps. */
 	| { readonly kind: "cycle"; readonly separation: number };
 
-interface PlannedSteps {
+export interface PlannedSteps {
 	readonly sampling: StepSampling;
 	readonly first: number;
 	readonly steps: number;
@@ -51,8 +53,12 @@ export interface PassRequest {
 	readonly float32Codes?: boolean | undefined;
 	/** The expected number of records. Any other count is an error. */
 	readonly knownRows?: number;
-	/** Collect the batches of the steps first .. first + steps - 1; `knownRows` is needed for it. */
+	/** Collect the batches of the steps first .. first + steps - 1; `knownRows` or `coins` is needed for it. */
 	readonly plan?: PlannedSteps;
+	/** Takes the training records that a Poisson plan of one step selects, which are then not kept as a batch. */
+	readonly sample?: EveryRecord;
+	/** The coins of a folder's files, in place of `words`. */
+	readonly coins?: FileCoins;
 	/** The parts from which every record is required. */
 	readonly every?: readonly EveryRecord[];
 	/** Randomness for shuffling the source's parts, if it has any. Not allowed with `plan`. */
@@ -101,7 +107,9 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 	const choice = plan === undefined ? undefined : choiceOf(request, plan, width, splitter);
 	const all =
 		every.length > 0 || request.count === true || splitter.needsEveryRow || (choice?.everyRecord ?? false);
-	const batches = plan === undefined ? undefined : new PlannedBatches(plan.first, plan.steps, width);
+	const sample = request.sample && new Block(request.sample, width);
+	const batches =
+		plan === undefined || sample ? undefined : new PlannedBatches(plan.first, plan.steps, width);
 	const blocks = every.map((wanted) => new Block(wanted, width));
 	const record = new Float32Array(width);
 	let heldOutRows = 0;
@@ -110,6 +118,7 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 	const parts = request.partsBy === undefined ? undefined : await source.parts?.();
 	for await (const chunk of source.chunks(parts && shuffled(parts, request.partsBy!), { lazy: !all })) {
 		if (request.signal?.aborted) throw passEnded(source.name);
+		choice?.enter?.(chunk, base);
 		const end = base + chunk.rows;
 		const first = chunk.first ?? base;
 		for (let row = all ? base : choice!.next; row < end; row = all ? row + 1 : choice!.next) {
@@ -120,6 +129,7 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 			if (heldOut) heldOutRows++;
 			else if (request.onLot && splitter.lot) request.onLot(splitter.lot());
 			request.onPerson?.(personAt(chunk, row - base), heldOut ? "heldOut" : "train");
+			if (choice?.next === row && !heldOut && sample?.add(record, label)) await sample.flush();
 			choice?.visit(row, record, label, heldOut ? undefined : batches);
 			for (const block of blocks)
 				if (heldOut === (block.part === "heldOut") && block.add(record, label)) await block.flush();
@@ -129,6 +139,7 @@ export async function passOver(request: PassRequest): Promise<PassResult> {
 		request.onProgress?.(base);
 	}
 	for (const block of blocks) await block.flush();
+	await sample?.flush();
 	record.fill(0);
 	if (base !== (request.knownRows ?? base)) throw changed(source.name);
 	return { rows: base, trainingRows: seen - heldOutRows, heldOutRows, batches };
@@ -140,21 +151,24 @@ interface Choice {
 	readonly everyRecord: boolean;
 	/** The next record that any step needs. */
 	readonly next: number;
+	/** Announces a chunk, which begins with the record `base`. */
+	enter?(chunk: ColumnChunk, base: number): void;
 	/** Assigns the record to its steps; `batches` is left out for a record of the other part. */
 	visit(row: number, record: Float32Array, label: number, batches: PlannedBatches | undefined): void;
 }
 
 function choiceOf(
-	{ knownRows, splitKey, words }: PassRequest,
+	{ knownRows, splitKey, words, coins }: PassRequest,
 	plan: PlannedSteps,
 	width: number,
 	{ lot }: Splitter,
 ): Choice {
 	const { sampling } = plan;
 	if (sampling.kind === "poisson") {
-		if (knownRows === undefined)
+		const records = coins ?? knownRows;
+		if (records === undefined)
 			throw new AlthingError("data.bad_sampling", "Poisson sampling requires a known number of records.");
-		return new PoissonChoice(sampling.rate, knownRows, plan, words);
+		return new PoissonChoice(sampling.rate, records, plan, words);
 	}
 	const { separation } = sampling;
 	const placeOf =
@@ -168,16 +182,41 @@ class PoissonChoice implements Choice {
 	readonly #first: number;
 	readonly #steps: number;
 	readonly #skips: GeometricSkips;
-	readonly #coins: number;
+	readonly #files: FileCoins | undefined;
+	#file: number | undefined;
+	/** The index after the last coin of the source, or of its current file. */
+	#coins = 0;
 	/** Index of the next success; at least the number of coins when there is none. */
 	#coin = -1;
 	next = 0;
 
-	constructor(rate: number, rows: number, { first, steps }: PlannedSteps, words: RandomWords | undefined) {
+	constructor(
+		rate: number,
+		records: number | FileCoins,
+		{ first, steps }: PlannedSteps,
+		words: RandomWords | undefined,
+	) {
 		this.#first = first;
 		this.#steps = steps;
-		this.#coins = rows * steps;
 		this.#skips = new GeometricSkips(rate, words);
+		if (typeof records === "number") this.#start(0, records);
+		else this.#files = records;
+	}
+
+	enter({ file }: ColumnChunk, base: number): void {
+		if (this.#files === undefined) return;
+		if (file === undefined)
+			throw new AlthingError("data.bad_sampling", "Only a folder has coins for each file.");
+		if (file === this.#file) return;
+		this.#file = file;
+		this.#skips.drawFrom(wordsOfFile(this.#files, file));
+		// A cohort has fewer rows than its file, and leaves the last coins unused.
+		this.#start(base, this.#files.rows[file]!);
+	}
+
+	#start(base: number, rows: number): void {
+		this.#coin = base * this.#steps - 1;
+		this.#coins = (base + rows) * this.#steps;
 		this.#advance();
 	}
 

@@ -52,11 +52,12 @@ export class ChunkDeriver {
 	 */
 	derive(chunk: ColumnChunk): ColumnChunk {
 		const { codes, cohort } = this.evaluate(chunk);
-		const { keys, persons, sides } = chunk;
+		const { keys, persons, sides, file } = chunk;
 		return {
 			rows: cohort.length,
 			columns: codes.columns.map((column) => picked(column, cohort)),
 			labels: picked(codes.labels, cohort),
+			...(file !== undefined && { file }),
 			...(keys && { keys: Array.from(cohort, (row) => keys[row]!) }),
 			...(persons && { persons: picked(persons, cohort, PERSON_WORDS) }),
 			...(sides && { sides: { heldOut: picked(sides.heldOut, cohort), lots: picked(sides.lots, cohort) } }),

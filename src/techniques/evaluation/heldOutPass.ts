@@ -23,34 +23,66 @@ import { type EvaluationRequest, shapeOf } from "./request.ts";
 const MAX_SORTED = 2 ** 23;
 const FINE_SCORE_BINS = 2048;
 
+type TestSet = Pick<HeldOutRecords, "description" | "heldOutRows">;
+
+/** What some of the test records add to the exact metrics, as plain data. */
+export interface MetricsPart {
+	readonly sums: Float64Array;
+	/** Empty unless the whole test set can be sorted. */
+	readonly kept: readonly Pick<Predictions, "outputs" | "labels">[];
+}
+
 /**
  * Computes exact metrics, which must stay at this organization.
  * @throws AlthingError `data.*`, `learning.*`, `model.not_finite`, `evaluation.no_records`
  */
-export async function exactMetrics(
-	records: HeldOutRecords,
+export function exactMetrics(records: HeldOutRecords, question: EvaluationRequest): Promise<TestMetrics> {
+	return metricsOfParts(records, question, async (take) => take(await metricsPart(records, question)));
+}
+
+/**
+ * @param read hands over the {@link metricsPart} of each shard
+ * @throws as {@link exactMetrics}
+ */
+export async function metricsOfParts(
+	set: TestSet,
 	question: EvaluationRequest,
+	read: (take: (part: MetricsPart) => void) => Promise<void>,
 ): Promise<TestMetrics> {
-	const { description, heldOutRows } = records;
+	const { heldOutRows } = set;
 	if (heldOutRows === 0) {
 		throw new AlthingError(
 			"evaluation.no_records",
 			"The dataset has no test records. Evaluate on a larger dataset.",
 		);
 	}
-	const shape = shapeOf(description, question.by);
-	const tally = new Tally({
-		...shape,
-		scoreBins: FINE_SCORE_BINS,
-		sites: 0,
-		hasReference: question.models.length > 1,
-	});
+	const { shape, tally, isSorted } = fineTally(set, question);
 	const width = widthOf(shape);
-	const kept =
-		shape.classes > 0 && description.person === undefined && heldOutRows * width <= MAX_SORTED
-			? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float32Array(heldOutRows) }
-			: undefined;
+	const kept = isSorted
+		? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float32Array(heldOutRows) }
+		: undefined;
 	let row = 0;
+	await read((part) => {
+		for (let i = 0; i < tally.sums.length; i++) tally.sums[i]! += part.sums[i]!;
+		for (const { outputs, labels } of part.kept) {
+			kept?.outputs.set(outputs, row * width);
+			kept?.labels.set(labels, row);
+			row += labels.length;
+		}
+	});
+	const figures = testMetricsOf(tally, 0, { groups: groupNames(question.by), sites: [] });
+	return kept === undefined
+		? figures
+		: { ...figures, measures: { ...figures.measures, auc: exactAuc(kept) } };
+}
+
+/** @throws as {@link exactMetrics} */
+export async function metricsPart(
+	records: HeldOutRecords,
+	question: EvaluationRequest,
+): Promise<MetricsPart> {
+	const { tally, isSorted } = fineTally(records, question);
+	const kept: MetricsPart["kept"][number][] = [];
 	for await (const block of predicted(records, question)) {
 		const { outputs, labels } = block.predictions;
 		if (!Array.from(outputs).every(Number.isFinite)) {
@@ -60,14 +92,22 @@ export async function exactMetrics(
 			);
 		}
 		tally.add(block);
-		kept?.outputs.set(outputs, row * width);
-		kept?.labels.set(labels, row);
-		row += labels.length;
+		if (isSorted) kept.push({ outputs, labels: new Float32Array(labels) });
 	}
-	const figures = testMetricsOf(tally, 0, { groups: groupNames(question.by), sites: [] });
-	return kept === undefined
-		? figures
-		: { ...figures, measures: { ...figures.measures, auc: exactAuc(kept) } };
+	return { sums: tally.sums, kept };
+}
+
+function fineTally({ description, heldOutRows }: TestSet, { by, models }: EvaluationRequest) {
+	const shape = shapeOf(description, by);
+	const tally = new Tally({
+		...shape,
+		scoreBins: FINE_SCORE_BINS,
+		sites: 0,
+		hasReference: models.length > 1,
+	});
+	const isSorted =
+		shape.classes > 0 && description.person === undefined && heldOutRows * widthOf(shape) <= MAX_SORTED;
+	return { shape, tally, isSorted };
 }
 
 /** A participant's part in a federated evaluation. */

@@ -104,8 +104,13 @@ export async function openFolder(
 			return parts;
 		},
 		async *chunks(parts, how) {
-			if (parts === undefined) return yield* ofAll((source) => source.chunks(undefined, how));
 			const signal = passSignal();
+			if (parts === undefined) {
+				for (const [index, file] of files.entries())
+					for await (const chunk of ofFile(file, signal, (source) => source.chunks(undefined, how)))
+						yield { ...chunk, file: index };
+				return;
+			}
 			for (const part of parts) {
 				const index = starts.findLastIndex((start) => start <= part.first);
 				const own = { ...part, first: part.first - starts[index]! };
