@@ -17,8 +17,10 @@ export const budgetEntries = {
 			event: privacyEventSchema,
 			extraDelta: z.number(),
 			dealing: label.optional(),
+			/** The delivery accounts that were charged, if the dataset has several. */
+			deliveries: z.array(count).readonly().optional(),
 			...chargeUnitFields,
-			/** The account's epsilon, including this charge. */
+			/** The account's epsilon, including this charge. With deliveries, the most that any has spent. */
 			epsilonAfter: z.number().optional(),
 			epsilonLimit: z.number().optional(),
 			/** The unit of `epsilonAfter`. Absent means `record`, and `mixed` is not a guarantee per person. */

@@ -1,5 +1,6 @@
 /** A privacy budget account, with its limits, current period and delegations. */
 import type { FilterWeights } from "../accounting/filter.ts";
+import type { DeliveryRules } from "./deliveries.ts";
 import type { AccountKind, ChildrenRule, CompositionRule } from "./records.ts";
 import { type TreeShape, Window, type WindowState } from "./window.ts";
 
@@ -27,6 +28,8 @@ export interface Account {
 	provisional?: true | undefined;
 	/** Set on a dataset's account once a dataset with a person column has been assigned to it. */
 	unit?: "person" | undefined;
+	/** Set on a dataset's account once it has a second delivery account. */
+	deliveries?: DeliveryRules | undefined;
 	readonly openedAt: string;
 	period: Period;
 	/** The odometer: everything ever charged under this account. Renewal does not reset it. */

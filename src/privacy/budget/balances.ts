@@ -4,14 +4,15 @@
 import type { Account, Limits } from "./account.ts";
 import { type Charge, type ChargeRequest, counts } from "./charges.ts";
 import type { ChargeRecord } from "./records.ts";
-import type { DatasetSpending, PriceList } from "./spending.ts";
+import type { Branches } from "./deliveries.ts";
+import type { PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, TightBounds, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
 import { type ChargeUnit, partitionsOf } from "./units.ts";
 import { Window } from "./window.ts";
 
 /** The cost of a plan to the records of one partition. */
-export type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta"> & ChargeUnit;
+export type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta" | "deliveries"> & ChargeUnit;
 
 /** A hypothetical charge, for what-if queries. */
 export type SupposedCharge = Omit<ChargeRequest, "round" | "chargeId" | "attempt"> &
@@ -29,7 +30,10 @@ interface Charged {
 	readonly dataset: string;
 	readonly jobId: string;
 	readonly analyst?: string | undefined;
+	readonly deliveries?: readonly number[] | undefined;
 }
+
+type Scope = Partial<Pick<Charged, "dataset" | "deliveries">>;
 
 export class Balances {
 	readonly tight = new TightBounds();
@@ -46,7 +50,7 @@ export class Balances {
 		const { record, priced, place } = charge;
 		const sums = this.#tree.sumsOf(record);
 		for (const { window } of this.#windowsOf(record, place))
-			for (const { partition, dealing } of sums) window[change](record.dataset, partition, priced, dealing);
+			for (const { partition, dealing } of sums) window[change](record.dataset, partition, priced, dealing, record.deliveries);
 	}
 
 	/**
@@ -67,7 +71,7 @@ export class Balances {
 			const sums = this.#tree.sumsOf(record);
 			for (const { owner, window } of this.#windowsOf(record, place)) {
 				if (owner !== account) continue;
-				for (const { partition, dealing } of sums) window.add(record.dataset, partition, priced, dealing);
+				for (const { partition, dealing } of sums) window.add(record.dataset, partition, priced, dealing, record.deliveries);
 			}
 		}
 	}
@@ -83,7 +87,7 @@ export class Balances {
 				const priced = this.#prices.price(one.event, one.extraDelta);
 				for (const { window } of [...this.#windowsOf(one, Number.POSITIVE_INFINITY)]) {
 					takeBack.push(window.remember(one.dataset));
-					for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing);
+					for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing, one.deliveries);
 				}
 			}
 			return ask();
@@ -106,17 +110,17 @@ export class Balances {
 
 	/**
 	 * Returns the epsilon of the current period under the given limits.
-	 * @param through considers only the branches that a charge to this dataset affects
+	 * @param scope considers only the branches that a charge to this dataset and these deliveries affects
 	 */
-	state(account: Account, limits: Limits, through?: string): Stated {
-		const losses = account.period.window.branches(through);
+	state(account: Account, limits: Limits, scope: Scope = {}): Stated {
+		const losses = lossesOf(account, account.period.window, scope);
 		if (account.composition === "adaptive") {
 			const { filterEpsilon, filterWeights } = account.period;
 			const fitted = { epsilon: filterEpsilon, delta: limits.delta };
 			const epsilon = largest(losses.map((loss) => adaptiveEpsilon(loss, fitted, filterWeights)));
 			return { epsilon, method: "rdp-filter" };
 		}
-		const queries = this.queries(account, limits.delta);
+		const queries = this.queries(account, limits.delta, scope.deliveries);
 		return losses
 			.map((loss, i) => this.planned(plannedEpsilon(loss, limits.delta), queries[i]))
 			.reduce((a, b) => (b.epsilon > a.epsilon ? b : a), { epsilon: 0, method: "rdp" });
@@ -129,12 +133,13 @@ export class Balances {
 	}
 
 	/** Returns the epsilon that an analyst has spent, or 0 if the analyst has no limit. */
-	analystEpsilon(account: Account, analyst: string): number {
+	analystEpsilon(account: Account, analyst: string, deliveries?: readonly number[]): number {
 		const limited = account.analysts.get(analyst);
 		if (limited === undefined) return 0;
 		const limits = { epsilon: limited.epsilonLimit, delta: account.limits.delta };
 		const { filterWeights } = account.period;
-		return largest(limited.window.branches().map((loss) => adaptiveEpsilon(loss, limits, filterWeights)));
+		const losses = lossesOf(account, limited.window, { deliveries });
+		return largest(losses.map((loss) => adaptiveEpsilon(loss, limits, filterWeights)));
 	}
 
 	/** Returns the filter's epsilon over all periods. */
@@ -149,7 +154,7 @@ export class Balances {
 		const window = new Window(datasetOf(account), this.#tree);
 		for (const { record, priced } of charges) {
 			for (const { partition, dealing } of this.#tree.sumsOf(record))
-				window.add(record.dataset, partition, priced, dealing);
+				window.add(record.dataset, partition, priced, dealing, record.deliveries);
 		}
 		return this.lifetimeEpsilon(account, window);
 	}
@@ -159,7 +164,7 @@ export class Balances {
 		const window = new Window(datasetOf(account), this.#tree);
 		for (const one of supposed) {
 			const priced = this.#prices.price(one.event, one.extraDelta);
-			for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing);
+			for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing, one.deliveries);
 		}
 		const { filterEpsilon: epsilon, filterWeights } = account.period;
 		const limits = { epsilon, delta: account.limits.delta };
@@ -177,21 +182,21 @@ export class Balances {
 	 * outcome.
 	 * @param charged restricts the check to what a charge to this dataset by this analyst affects
 	 */
-	exceeded(account: Account, { dataset, analyst }: Partial<Charged> = {}): Excess | undefined {
+	exceeded(account: Account, { analyst, ...scope }: Partial<Charged> = {}): Excess | undefined {
 		const limit = this.#tree.undelegated(account);
-		const { epsilon } = this.state(account, limit, dataset);
-		if (epsilon > limit.epsilon && !this.#isTightlyWithin(account, limit)) return { limit, epsilon };
+		const { epsilon } = this.state(account, limit, scope);
+		if (epsilon > limit.epsilon && !this.#isTightlyWithin(account, limit, scope)) return { limit, epsilon };
 		const limited = analyst === undefined ? undefined : account.analysts.get(analyst);
 		if (analyst === undefined || limited === undefined) return undefined;
-		const own = this.analystEpsilon(account, analyst);
+		const own = this.analystEpsilon(account, analyst, scope.deliveries);
 		if (own <= limited.epsilonLimit) return undefined;
 		return { limit: { epsilon: limited.epsilonLimit, delta: account.limits.delta }, epsilon: own, analyst };
 	}
 
 	/** Returns one tight accountant query for each partition of a dataset's or job's current period. */
-	queries(account: Account, delta: number): readonly TightQuery[] {
+	queries(account: Account, delta: number, deliveries?: readonly number[]): readonly TightQuery[] {
 		const spending = account.period.window.spendingOf(datasetOf(account));
-		return spending === undefined ? [] : queriesOf(spending, delta);
+		return spending === undefined ? [] : queriesOf(spending.branches(deliveries), delta);
 	}
 
 	/** Returns the unanswered queries of planned accounts whose RDP bound exceeds their limit. */
@@ -212,10 +217,10 @@ export class Balances {
 	/**
 	 * Whether the tight accountant admits the partitions of a planned account that the RDP bound would refuse.
 	 */
-	#isTightlyWithin(account: Account, { epsilon, delta }: Limits): boolean {
+	#isTightlyWithin(account: Account, { epsilon, delta }: Limits, scope: Scope): boolean {
 		if (account.composition !== "planned") return false;
-		const losses = account.period.window.branches();
-		return this.queries(account, delta).every((query, i) => {
+		const losses = lossesOf(account, account.period.window, scope);
+		return this.queries(account, delta, scope.deliveries).every((query, i) => {
 			const loss = losses[i];
 			if (loss === undefined || query.delta <= 0) return false;
 			return plannedEpsilon(loss, delta) <= epsilon || this.tight.answer(query).epsilon <= epsilon;
@@ -245,9 +250,14 @@ export class Balances {
 }
 
 /** Returns one tight accountant query for each partition. */
-export function queriesOf(spending: DatasetSpending, delta: number): readonly TightQuery[] {
+export function queriesOf(spending: Branches, delta: number): readonly TightQuery[] {
 	const { parts } = spending;
 	return spending.events.map((event, i) => ({ event, delta: delta - (parts[i]?.slackDelta ?? 0) }));
+}
+
+/** Returns the branches of one of an account's windows. A group composes all deliveries, whatever the scope. */
+function lossesOf(account: Account, window: Window, { dataset, deliveries }: Scope): Branches["parts"] {
+	return window.spendingOf(datasetOf(account))?.branches(deliveries).parts ?? window.branches(dataset);
 }
 
 /** Returns the dataset that a dataset's or job's account protects. */

@@ -5,7 +5,8 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
 import { type Account, decimal, held, type Limits, leftOf } from "./account.ts";
-import type { LedgerRecord } from "./records.ts";
+import { deliveriesOf } from "./deliveries.ts";
+import { type ChildrenRule, type LedgerRecord, MAX_DELIVERIES } from "./records.ts";
 import type { AccountTree } from "./tree.ts";
 
 export type ChangeRecord = Exclude<
@@ -40,6 +41,9 @@ export function requireAllowed(change: ChangeRecord, context: ChangeContext): vo
 			return;
 		case "register":
 			tree.requireRegistrable(change);
+			return;
+		case "deliver":
+			requireDelivery(tree.require(change.account), change.composes);
 			return;
 		case "limits":
 			requireLimits(tree.require(change.account), change, context);
@@ -108,6 +112,11 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 			setLimits(to, more(to.limits, change), context);
 			return;
 		}
+		case "deliver": {
+			const account = tree.require(change.account);
+			account.deliveries = [...(account.deliveries ?? []), change.composes];
+			return;
+		}
 		case "unit":
 			tree.require(change.account).unit = change.unit;
 			return;
@@ -134,6 +143,25 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 			return;
 		}
 	}
+}
+
+function requireDelivery(account: Account, composes: ChildrenRule): void {
+	if (account.kind !== "dataset" || deliveriesOf(account).length >= MAX_DELIVERIES)
+		throw new AlthingError(
+			"budget.bad_place",
+			`Budget "${account.id}" cannot have another delivery account. A dataset's budget has at most ${MAX_DELIVERIES}. Register further records as a new dataset.`,
+			{ account: account.id },
+		);
+	if (account.delegated !== undefined && composes === "sequential") throw reservedOnce(account);
+}
+
+/** A parent does not see the charges under a delegation, so it could not add up the deliveries. */
+function reservedOnce({ id, parent }: Account): AlthingError {
+	return new AlthingError(
+		"budget.delegated",
+		`Budget "${id}" cannot both be delegated and have deliveries that are not disjoint, because "${parent}" would reserve its limits only once. Delegate to a unit above a dataset that grows.`,
+		{ account: id },
+	);
 }
 
 function requireLimits(
@@ -195,6 +223,7 @@ function requireDelegation(
 			{ account: account.id },
 		);
 	}
+	if (account.deliveries?.includes("sequential")) throw reservedOnce(account);
 	if (account.delegated === undefined && context.isCharged(account, "lifetime")) {
 		throw new AlthingError(
 			"budget.in_use",

@@ -23,6 +23,11 @@ export interface ChargeRequest extends ChargeUnit {
 	readonly extraDelta: number;
 	/** The peer that submitted the job, or the name of the token that made the query. */
 	readonly analyst?: string;
+	/**
+	 * The delivery accounts of the records that are read. A request without them is charged to all. A recorded charge
+	 * without them predates the second.
+	 */
+	readonly deliveries?: readonly number[] | undefined;
 }
 
 /**

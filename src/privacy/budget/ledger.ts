@@ -6,7 +6,8 @@
  *
  * A charge applies to one dataset and must fit every account above it. The guarantee holds for each person
  * with at most one record per dataset or, if all charges are per person, for every person. Group accounts compose
- * their children sequentially, unless the children are declared disjoint.
+ * their children sequentially, unless the children are declared disjoint. The limits of a dataset that grows apply to
+ * each of its deliveries (deliveries.ts).
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
@@ -31,6 +32,7 @@ import {
 	parseEntry,
 	type Stamp,
 } from "./records.ts";
+import { deliveriesOf, isChargedTo } from "./deliveries.ts";
 import { DatasetSpending, PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import { AccountTree, type Registration, type TreeState } from "./tree.ts";
@@ -298,13 +300,14 @@ export class BudgetLedger {
 	// --- queries ------------------------------------------------------------------------------
 
 	/**
-	 * Returns what an account has spent in its current period.
+	 * Returns what an account has spent in its current period. For a dataset, that is the most of any delivery.
+	 * @param deliveries considers only these delivery accounts of a dataset
 	 * @throws AlthingError `budget.not_found`
 	 */
-	spent(id: string): Spent {
+	spent(id: string, deliveries?: readonly number[]): Spent {
 		const account = this.#tree.require(id);
 		const left = this.#tree.undelegated(account);
-		const { epsilon, method } = this.#balances.state(account, left);
+		const { epsilon, method } = this.#balances.state(account, left, { deliveries });
 		const delegated = {
 			epsilon: account.limits.epsilon - left.epsilon,
 			delta: account.limits.delta - left.delta,
@@ -331,12 +334,12 @@ export class BudgetLedger {
 	 * Returns the limit minus what is spent and delegated, at least 0. Epsilon does not add linearly, so use
 	 * `affords` to check a plan.
 	 */
-	remaining(id: string): { readonly epsilon: number; readonly delta: number } {
+	remaining(id: string, deliveries?: readonly number[]): { readonly epsilon: number; readonly delta: number } {
 		const account = this.#tree.require(id);
 		const left = this.#tree.undelegated(account);
 		const slack = largest(account.period.window.branches().map(({ slackDelta }) => slackDelta));
 		return {
-			epsilon: Math.max(0, left.epsilon - this.#balances.state(account, left).epsilon),
+			epsilon: Math.max(0, left.epsilon - this.#balances.state(account, left, { deliveries }).epsilon),
 			delta: Math.max(0, left.delta - slack),
 		};
 	}
@@ -344,26 +347,29 @@ export class BudgetLedger {
 	/**
 	 * Whether a plan fits the dataset's account and all accounts above it, given what is spent. Used for job
 	 * admission and what-if queries. Charges nothing.
+	 * @param costs all of the same deliveries
+	 * @param within `dataset` checks the dataset's own account alone
 	 * @throws AlthingError `budget.not_found`, `privacy.unsupported_event`
 	 */
-	affords(dataset: string, costs: readonly Cost[], who: { jobId?: string; analyst?: string } = {}): boolean {
+	affords(dataset: string, costs: readonly Cost[], who: { jobId?: string; analyst?: string } = {}, within: "all" | "dataset" = "all"): boolean {
 		const { jobId = "" } = who;
 		const analyst = who.analyst === undefined ? {} : { analyst: who.analyst };
 		const supposed = costs.map((cost) => this.#registered({ ...cost, ...analyst, dataset, jobId }));
-		const charged = { dataset: this.#tree.accountOf(dataset), ...analyst };
+		const charged = { dataset: this.#tree.accountOf(dataset), ...analyst, deliveries: costs[0]?.deliveries };
 		return this.#balances.supposing(supposed, () =>
 			this.#tree
 				.pathOf(dataset, jobId)
+.filter(({ kind }) => within === "all" || kind === within)
 				.every((account) => this.#balances.exceeded(account, charged) === undefined),
 		);
 	}
 
 	/**
-	 * Returns what a dataset's account would have spent after these costs. Charges nothing.
+	 * Returns what the deliveries of these costs would have spent after them. Charges nothing.
 	 * @throws as {@link affords}
 	 */
 	spentAfter(dataset: string, costs: readonly Cost[]): Spent {
-		return this.#balances.supposing(this.#supposed(dataset, costs), () => this.spent(dataset));
+		return this.#balances.supposing(this.#supposed(dataset, costs), () => this.spent(dataset, costs[0]?.deliveries));
 	}
 
 	/**
@@ -452,8 +458,8 @@ export class BudgetLedger {
 	 * Returns the epsilon that an analyst has spent, or 0 if the analyst has no limit.
 	 * @throws AlthingError `budget.not_found`
 	 */
-	analystEpsilon(id: string, analyst: string): number {
-		return this.#balances.analystEpsilon(this.#tree.require(id), analyst);
+	analystEpsilon(id: string, analyst: string, deliveries?: readonly number[]): number {
+		return this.#balances.analystEpsilon(this.#tree.require(id), analyst, deliveries);
 	}
 
 	/**
@@ -461,9 +467,9 @@ export class BudgetLedger {
 	 * its parameters had been fixed in advance. Group accounts have none.
 	 * @throws AlthingError `budget.not_found`
 	 */
-	periodQueries(id: string): readonly TightQuery[] {
+	periodQueries(id: string, deliveries?: readonly number[]): readonly TightQuery[] {
 		const account = this.#tree.require(id);
-		return this.#balances.queries(account, account.limits.delta);
+		return this.#balances.queries(account, account.limits.delta, deliveries);
 	}
 
 	/**
@@ -482,13 +488,14 @@ export class BudgetLedger {
 	/**
 	 * Returns the charges that count against a dataset's current period, once for each of their partitions. The
 	 * partition is omitted if the train/test split has changed, because all charges then add up.
+	 * @param delivery returns only the charges to this delivery account
 	 * @throws AlthingError `budget.not_found`
 	 */
-	periodCharges(id: string): readonly { readonly charge: ChargeView; readonly part?: Partition }[] {
+	periodCharges(id: string, delivery?: number): readonly { readonly charge: ChargeView; readonly part?: Partition }[] {
 		const account = this.#tree.require(id);
 		const counted = [...this.#charges.all()].filter(
 			(charge) =>
-				counts(charge) && charge.record.dataset === account.id && charge.place >= account.period.firstCharge,
+				counts(charge) && charge.record.dataset === account.id && charge.place >= account.period.firstCharge && (delivery === undefined || isChargedTo(charge.record, delivery)),
 		);
 		const sums = counted.flatMap(({ record }) => this.#tree.sumsOf(record));
 		const views = counted.map(viewOf);
@@ -582,7 +589,7 @@ export class BudgetLedger {
 			if (excess === undefined) continue;
 			const { limit, epsilon: after, analyst } = excess;
 			const spent = this.#balances.without(this.#charges.require(record.chargeId), () =>
-				analyst === undefined ? this.spent(account.id).epsilon : this.analystEpsilon(account.id, analyst),
+				analyst === undefined ? this.spent(account.id, record.deliveries).epsilon : this.analystEpsilon(account.id, analyst, record.deliveries),
 			);
 			const asked = after - spent;
 			// Epsilon is infinite if the slack has used up its share of delta.
@@ -610,10 +617,17 @@ export class BudgetLedger {
 		}
 	}
 
-	/** Resolves a request's dataset to its account, and adds the current train/test split. */
-	readonly #registered = <Request extends { readonly dataset: string }>(request: Request) => {
+	/**
+	 * Resolves a request's dataset to its account and its delivery accounts, and adds the current train/test split.
+	 * @throws AlthingError `budget.not_found`
+	 */
+	readonly #registered = <Request extends Pick<ChargeRequest, "dataset" | "deliveries">>({ deliveries: named, ...request }: Request) => {
 		const { account = request.dataset, dealing } = this.#tree.registrationOf(request.dataset) ?? {};
-		return { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }) };
+		const all = deliveriesOf(this.#tree.require(account));
+		const deliveries = named ?? all;
+		if (deliveries.some((delivery) => delivery > all.length))
+			throw new AlthingError("budget.not_found", `Budget "${account}" has no such delivery account.`, { account });
+		return { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }), ...(all.length > 1 && { deliveries }) };
 	};
 
 	#countIn(spending: DatasetSpending, { record, priced }: Charge, change: "add" | "remove"): void {

@@ -48,6 +48,16 @@ export const chargeUnitFields = {
 	paired: z.literal(true).optional(),
 };
 
+/** The time of a charge grows with the number of delivery accounts that it names. */
+export const MAX_DELIVERIES = 1000;
+
+/** The numbers of delivery accounts. See deliveries.ts. */
+export const deliveryAccountsSchema = z
+	.array(z.int().min(1).max(MAX_DELIVERIES))
+	.min(1)
+	.refine((numbers) => numbers.every((number, i) => number > (numbers[i - 1] ?? 0)), "must ascend")
+	.readonly();
+
 /** The legacy record that opened an account before accounts formed a tree. It is read but never written. */
 const accountSchema = z.strictObject({
 	type: z.literal("account"),
@@ -101,6 +111,14 @@ const unitSchema = z.strictObject({
 	type: z.literal("unit"),
 	account: identifier,
 	unit: z.literal("person"),
+});
+
+/** Opens the next delivery account of a dataset's account. */
+const deliverSchema = z.strictObject({
+	type: z.literal("deliver"),
+	account: identifier,
+	/** How parent accounts compose it with the earlier ones. */
+	composes: childrenSchema,
 });
 
 const limitsSchema = z.strictObject({
@@ -173,6 +191,8 @@ const chargeSchema = z.strictObject({
 	analyst: identifier.optional(),
 	/** The dataset's train/test split at the time of the charge. Absent in charges from older releases. */
 	dealing: identifier.optional(),
+	/** The delivery accounts of the records that were read. Absent means the first alone. */
+	deliveries: deliveryAccountsSchema.optional(),
 	...chargeUnitFields,
 });
 
@@ -190,6 +210,7 @@ const recordSchema = z.discriminatedUnion("type", [
 	openSchema,
 	registerSchema,
 	unitSchema,
+	deliverSchema,
 	limitsSchema,
 	placeSchema,
 	delegateSchema,

@@ -18,6 +18,7 @@ import {
 	type Partition,
 	type RegisterRecord,
 } from "./records.ts";
+import type { DeliveryRules } from "./deliveries.ts";
 import { partitionsOf } from "./units.ts";
 import { type TreeShape, Window } from "./window.ts";
 
@@ -144,6 +145,10 @@ export class AccountTree implements TreeShape {
 
 	ruleOf(id: string): ChildrenRule {
 		return this.#accounts.get(id)?.children ?? "sequential";
+	}
+
+	deliveryRulesOf(id: string): DeliveryRules {
+		return this.#accounts.get(id)?.deliveries ?? [];
 	}
 
 	/** Returns the account and its ancestors, ending with the root. */

@@ -4,7 +4,8 @@
  */
 import { type Loss, LossSum } from "./loss.ts";
 import type { ChildrenRule, Partition } from "./records.ts";
-import { DatasetSpending, type PricedEvent, type SpendingState } from "./spending.ts";
+import type { PricedEvent } from "./spending.ts";
+import { type DeliveriesState, type DeliveryRules, DeliverySpending } from "./deliveries.ts";
 
 /** The part of the account tree that composition depends on. */
 export interface TreeShape {
@@ -14,19 +15,20 @@ export interface TreeShape {
 	childrenOf(account: string): readonly string[];
 	parentOf(account: string): string | undefined;
 	ruleOf(account: string): ChildrenRule;
+	deliveryRulesOf(dataset: string): DeliveryRules;
 }
 
 export interface WindowState {
 	/** The account at the window's root. */
 	readonly top: string;
-	readonly datasets: ReadonlyMap<string, SpendingState>;
+	readonly datasets: ReadonlyMap<string, DeliveriesState>;
 	readonly sums: ReadonlyMap<string, Loss>;
 }
 
 export class Window {
 	readonly #top: string;
 	readonly #shape: TreeShape;
-	readonly #datasets: Map<string, DatasetSpending>;
+	readonly #datasets: Map<string, DeliverySpending>;
 	/** A bound on the loss of any record under each group. A missing entry must be recomputed. */
 	readonly #sums: Map<string, LossSum>;
 
@@ -38,7 +40,7 @@ export class Window {
 		this.#top = top;
 		this.#shape = shape;
 		const { datasets = [], sums = [] } = from ?? {};
-		this.#datasets = new Map([...datasets].map(([id, spending]) => [id, new DatasetSpending(spending)]));
+		this.#datasets = new Map([...datasets].map(([id, spending]) => [id, new DeliverySpending(spending)]));
 		this.#sums = new Map([...sums].map(([id, sum]) => [id, new LossSum(sum)]));
 	}
 
@@ -48,15 +50,18 @@ export class Window {
 		return { top: this.#top, datasets, sums: this.#sums };
 	}
 
-	add(dataset: string, partition: Partition, priced: PricedEvent, dealing?: string): void {
+	add(dataset: string, partition: Partition, priced: PricedEvent, dealing?: string, deliveries?: readonly number[]): void {
 		let spending = this.#datasets.get(dataset);
 		if (spending === undefined) {
-			spending = new DatasetSpending();
+			spending = new DeliverySpending();
 			this.#datasets.set(dataset, spending);
 		}
-		let growth = new LossSum();
-		spending.add(partition, priced, dealing, growth);
-		let below: Loss = spending.envelope;
+		let growth = spending.add(partition, priced, dealing, deliveries);
+		if (growth === undefined) {
+			this.#invalidateAbove(dataset);
+			return;
+		}
+		let below = this.#sumOf(dataset);
 		for (const group of this.#groupsAbove(dataset)) {
 			const sum = this.#sums.get(group);
 			// If this sum must be recomputed, so must all sums above it.
@@ -71,8 +76,12 @@ export class Window {
 		}
 	}
 
-	remove(dataset: string, partition: Partition, priced: PricedEvent, dealing?: string): void {
-		this.#datasets.get(dataset)?.remove(partition, priced, dealing);
+	remove(dataset: string, partition: Partition, priced: PricedEvent, dealing?: string, deliveries?: readonly number[]): void {
+		this.#datasets.get(dataset)?.remove(partition, priced, dealing, deliveries);
+		this.#invalidateAbove(dataset);
+	}
+
+	#invalidateAbove(dataset: string): void {
 		for (const group of this.#groupsAbove(dataset)) this.#sums.delete(group);
 	}
 
@@ -83,7 +92,7 @@ export class Window {
 	 */
 	remember(dataset: string): () => void {
 		const spending = this.#datasets.get(dataset);
-		const copy = spending && new DatasetSpending(spending.state);
+		const copy = spending && new DeliverySpending(spending.state);
 		const sums = this.#groupsAbove(dataset).map((group) => {
 			const sum = this.#sums.get(group);
 			return [group, sum && new LossSum(sum)] as const;
@@ -99,7 +108,7 @@ export class Window {
 		this.#sums.clear();
 	}
 
-	spendingOf(dataset: string): DatasetSpending | undefined {
+	spendingOf(dataset: string): DeliverySpending | undefined {
 		return this.#datasets.get(dataset);
 	}
 
@@ -114,7 +123,10 @@ export class Window {
 
 	#branchesOf(account: string, through: string | undefined): readonly Loss[] {
 		const spending = this.#datasets.get(account);
-		if (spending !== undefined) return spending.parts;
+		if (spending !== undefined) {
+			const addsUp = account !== this.#top && this.#shape.deliveryRulesOf(account).includes("sequential");
+			return addsUp ? [this.#sumOf(account)] : spending.branches().parts;
+		}
 		if (this.#shape.ruleOf(account) === "sequential") return [this.#sumOf(account)];
 		const children = this.#shape.childrenOf(account);
 		const changed =
@@ -125,7 +137,7 @@ export class Window {
 	/** Returns a bound on the loss of any person under an account. */
 	#sumOf(account: string): Loss {
 		const spending = this.#datasets.get(account);
-		if (spending !== undefined) return spending.envelope;
+		if (spending !== undefined) return spending.envelope(this.#shape.deliveryRulesOf(account));
 		const known = this.#sums.get(account);
 		if (known !== undefined) return known;
 		const sum = new LossSum();
