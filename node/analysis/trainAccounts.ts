@@ -25,6 +25,7 @@ import type { NodeConfig } from "../config/schema.ts";
 import { dataUsed } from "../data/auditEntries.ts";
 import type { Datasets } from "../data/datasets.ts";
 import { detailOf } from "../data/datasetViews.ts";
+import { chargedTo, withoutSpent } from "../data/deliveries/selection.ts";
 import { isIdentifierName } from "../data/describing/identifiers.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
 import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
@@ -115,8 +116,11 @@ export class TrainAccounts implements TrainService {
 		};
 		const draft = { ...withPublicSizes(opened), description: registeredSchemaOf(spec.data.description!) };
 		const isStreamed = stream || opened.streamed !== undefined;
+		const chosen = await withoutSpent(opened, { budgets, analyst: self.peer }, async () =>
+			costsOf(await plan(spec, participation), traitsOf(spec).promise),
+		);
 		const view =
-			datasets.forAdmission(dataset) ??
+			datasets.forAdmission(chosen.deliveries ? chosen : dataset) ??
 			(isStreamed ? { ...draft, stream: streamNeeds(draft, config.data.streaming) } : draft);
 		const at = new Date().toISOString();
 		const { ledger } = budgets;
@@ -149,8 +153,12 @@ export class TrainAccounts implements TrainService {
 		const job = costs.map((cost) => ({ ...cost, extraDelta }));
 		const asked = { dataset, jobId: DRAFT, at };
 		const refusal =
-			refusalByBudget(ledger, { ...asked, costs: before, analyst: caller as PeerId }) ??
-			refusalByBudget(ledger, { ...asked, costs: [...before, ...job], analyst: self.peer });
+			refusalByBudget(ledger, { ...asked, costs: chargedTo(chosen, before), analyst: caller as PeerId }) ??
+			refusalByBudget(ledger, {
+				...asked,
+				costs: chargedTo(chosen, [...before, ...job]),
+				analyst: self.peer,
+			});
 		if (refusal !== undefined) throw refused(refusal);
 	}
 
@@ -160,7 +168,7 @@ export class TrainAccounts implements TrainService {
 		const id = `schema-${toHex(randomBytes(8))}`;
 		const costs = costsOfMeasurement(measurement);
 		const protects = protectedIn(opened);
-		await budgets.chargeForGood(dataset, id, analyst, costs, protects);
+		await budgets.chargeForGood(dataset, id, analyst, chargedTo(opened, costs), protects);
 		// As for queries, a noise level is reported as epsilon at this delta.
 		const delta = 1e-6;
 		const epsilon = gaussianEpsilon(measurement.noiseMultiplier, delta);
@@ -192,7 +200,7 @@ export class TrainAccounts implements TrainService {
 		const { datasets } = this.#options;
 		if (datasets.get(name) !== undefined) this.#reserved.delete(name);
 		const dataset = this.#reserved.get(name) ?? datasets.require(name);
-		await datasets.requireUnchanged(name, dataset);
+		await datasets.requireUnchanged(dataset);
 		return dataset;
 	}
 

@@ -31,6 +31,8 @@ const KEPT_COLLECTIONS: ReadonlySet<string> = new Set([
 	"budgets",
 	"datasets",
 	"confirmed-files",
+	"deliveries",
+	"job-deliveries",
 	"jobs",
 	"mechanism-executions",
 	"model-jobs",

@@ -1,6 +1,7 @@
 /** Converts ledger accounts to the admin RPC's types. */
 import { type Account, periodEndsAt } from "../../src/privacy/budget/account.ts";
 import type { ChargeView } from "../../src/privacy/budget/charges.ts";
+import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { mechanismOf } from "../../src/privacy/budget/report.ts";
 import type { Budget, BudgetAccount } from "../api/data/budget.ts";
@@ -47,6 +48,20 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 			epsilonSpent: finite(ledger.analystEpsilon(id, analyst)),
 		})),
 		openedAt,
+		...(account.deliveries && {
+			deliveries: deliveriesOf(account).map((one) => ({
+				account: one,
+				...deliveryBalance(ledger, id, [one]),
+			})),
+		}),
+	};
+}
+
+/** Returns the balance of the most used among some of a dataset's delivery accounts. */
+export function deliveryBalance(ledger: BudgetLedger, id: string, deliveries: readonly number[]) {
+	return {
+		epsilonSpent: finite(ledger.spent(id, deliveries).epsilon),
+		epsilonRemaining: ledger.remaining(id, deliveries).epsilon,
 	};
 }
 
@@ -71,6 +86,7 @@ export function budgetView(ledger: BudgetLedger, id: string, charges: readonly C
 			unit: charge.unit ?? "record",
 			...(charge.sitesPerPerson === undefined ? {} : { sitesPerPerson: charge.sitesPerPerson }),
 			state: charge.state,
+			...(charge.deliveries && { deliveries: [...charge.deliveries] }),
 			...(charge.analyst === undefined ? {} : { analyst: charge.analyst }),
 			epsilonAfter: charge.epsilonAfter === undefined ? undefined : finite(charge.epsilonAfter),
 		})),

@@ -8,8 +8,14 @@ import { type UnitRule, unitRefusalByPolicy } from "../../src/jobs/keys/unitRule
 import { decimal } from "../../src/privacy/budget/account.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
+import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
-import { entryOf, type LedgerEntry, type Stamp } from "../../src/privacy/budget/records.ts";
+import {
+	type ChildrenRule,
+	entryOf,
+	type LedgerEntry,
+	type Stamp,
+} from "../../src/privacy/budget/records.ts";
 import { type Stated, type TightQuery, tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { type Protected, withUnit } from "../../src/privacy/budget/units.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
@@ -132,6 +138,16 @@ export class Budgets {
 		return account;
 	}
 
+	/**
+	 * Opens the next delivery account within a dataset's account, and returns its number.
+	 * @throws AlthingError `budget.delegated`, `budget.bad_place`
+	 */
+	async openDelivery(account: string, composes: ChildrenRule): Promise<number> {
+		const number = deliveriesOf(this.ledger.account(account) ?? {}).length + 1;
+		await this.#carryOut({ type: "deliver", account, composes }, NODE);
+		return number;
+	}
+
 	/** Opens a dataset's account under the organization's, which is opened with the first dataset. */
 	async #openNew(dataset: string): Promise<void> {
 		const { epsilon, delta } = this.#options.defaults;
@@ -233,7 +249,7 @@ export class Budgets {
 		requests: readonly ChargeRequest[],
 		decide: (stamp: Stamp, latest: string) => T,
 	): Promise<T> {
-		for (const dataset of new Set(requests.map((request) => request.dataset))) await this.#renewDue(dataset);
+		for (const dataset of new Set(requests.map((request) => request.dataset))) await this.renewDue(dataset);
 		for (;;) {
 			const [query] = this.ledger.tightQueries(requests);
 			if (query === undefined) break;
@@ -318,13 +334,13 @@ export class Budgets {
 		dataset: string,
 		id: string,
 		analyst: string,
-		costs: readonly Pick<ChargeRequest, "partition" | "event" | "extraDelta">[],
+		costs: readonly Pick<ChargeRequest, "partition" | "event" | "extraDelta" | "deliveries">[],
 		protects: Protected = {},
 	): Promise<void> {
 		const refusal = unitRefusalByPolicy(protects, this.#options.policy ?? {}, true);
 		if (refusal !== undefined)
 			throw new AlthingError(refusal.code, `Nothing was charged or released, because ${refusal.reason}.`);
-		const requests = costs.map(({ partition, event, extraDelta }) => ({
+		const requests = costs.map(({ partition, event, extraDelta, deliveries }) => ({
 			dataset,
 			partition,
 			jobId: id,
@@ -333,6 +349,7 @@ export class Budgets {
 			chargeId: `${id}/${partition}`,
 			event,
 			extraDelta,
+			deliveries,
 			analyst,
 		}));
 		await this.charge(withUnit(requests, protects));
@@ -404,7 +421,8 @@ export class Budgets {
 		});
 	}
 
-	async #renewDue(dataset: string): Promise<void> {
+	/** Starts the new period of each account at or above a dataset whose period has ended. */
+	async renewDue(dataset: string): Promise<void> {
 		for (;;) {
 			const at = isoTime(this.#clock.read().trustedMs);
 			// Check again each time, because a concurrent charge may have renewed an account.

@@ -8,6 +8,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { isPeerId, type SigningKey } from "../../crypto/primitives/identity.ts";
 import { commit } from "../../crypto/proofs/commitment.ts";
 import type { PrivacyEvent } from "../../src/privacy/accounting/events.ts";
+import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { type PriceRule, pricesBy, REFERENCES, unitsWithin } from "../../src/privacy/budget/proof/prices.ts";
 import type { ShownEntry } from "../../src/privacy/budget/proof/proof.ts";
@@ -49,7 +50,7 @@ interface Group {
 export async function statedBudget(
 	ledger: BudgetLedger,
 	key: SigningKey,
-	{ account: id, ceiling, show }: BudgetStatementRequest,
+	{ account: id, ceiling, show, delivery }: BudgetStatementRequest,
 	now: Date,
 ): Promise<ProvableBudget> {
 	const account = ledger.account(id);
@@ -62,14 +63,18 @@ export async function statedBudget(
 	const { limits, period } = account;
 	const rule = { ceiling: ceiling ?? limits.epsilon, delta: limits.delta };
 	if (rule.ceiling < limits.epsilon) return refuse("its limit exceeds the given ceiling");
-	const groups = grouped(ledger, account.id);
+	const { length } = deliveriesOf(account);
+	if (delivery === undefined ? length > 1 : delivery > length)
+		return refuse(`choose one of its delivery accounts, 1 to ${length}, with --delivery`);
+	const name = length > 1 ? `${account.id}/delivery-${delivery}` : account.id;
+	const groups = grouped(ledger, account.id, delivery);
 	const { unit, sitesPerPerson } = ledger.units(account.id);
 
 	const { reference, costs, constant } = await minimalCosts(groups, rule);
 
 	const opening = (about: string, units: number): Opening => ({
 		units,
-		blinding: toHex(blindingOf(key, account.id, about, units)),
+		blinding: toHex(blindingOf(key, name, about, units)),
 	});
 	const limit = opening("limit", unitsWithin(limits.epsilon));
 	const entries = groups.map(({ job, part }, i) =>
@@ -77,7 +82,7 @@ export async function statedBudget(
 	);
 	const statement: BudgetStatement = {
 		organization: key.peer,
-		account: account.id,
+		account: name,
 		since: period.startedAt,
 		madeAt: now.toISOString(),
 		...(unit === "record" ? {} : { unit }),
@@ -130,9 +135,9 @@ function committed({ units, blinding }: Opening): string {
 	return toHex(commit(BigInt(units), fromHex(blinding)));
 }
 
-function grouped(ledger: BudgetLedger, id: string): Group[] {
+function grouped(ledger: BudgetLedger, id: string, delivery: number | undefined): Group[] {
 	const groups = new Map<string, Group>();
-	for (const { charge, part } of ledger.periodCharges(id)) {
+	for (const { charge, part } of ledger.periodCharges(id, delivery)) {
 		const { jobId, analyst, event, extraDelta, at } = charge;
 		// A job's analyst is the submitting peer. A local query's analyst is a token name.
 		const job = analyst === undefined || isPeerId(analyst) ? jobId : undefined;

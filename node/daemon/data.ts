@@ -154,6 +154,7 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 			copiesFolder: await emptyFolder(join(node.directory, "copies")),
 		},
 		() => node.later.trainers as Trainers,
+		budgets,
 	);
 }
 

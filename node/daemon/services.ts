@@ -1,5 +1,6 @@
 /** Assembles the services of the admin RPC from the daemon's running parts. */
 
+import { newestDelivery } from "../../src/privacy/budget/deliveries.ts";
 import { Evaluations } from "../analysis/evaluation/evaluations.ts";
 import { Forecasts } from "../analysis/evaluation/forecasts.ts";
 import { Queries } from "../analysis/queries/queries.ts";
@@ -132,11 +133,11 @@ async function examined(
 		budgetTime: budgets.time,
 		schedules: await schedules.list(),
 		journalRecords: store.journal.lastSequence,
-		accounts: ledger.accounts().map(({ id, frozen, limits }) => ({
+		accounts: ledger.accounts().map(({ id, frozen, limits, deliveries }) => ({
 			id,
 			frozen,
 			epsilonLimit: limits.epsilon,
-			epsilonLeft: ledger.remaining(id).epsilon,
+			epsilonLeft: ledger.remaining(id, newestDelivery({ deliveries })).epsilon,
 		})),
 		datasets: (await datasets.list()).map(({ name, path }) => ({ name, path })),
 		witnessing: await auditProofs.doctorChecks(),

@@ -7,6 +7,8 @@ import type { FactsOf, NewEntry } from "../../src/audit/entry.ts";
 import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/derivationText.ts";
 import { idColumnsOf } from "../../src/data/features/keyColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { publicSizeOf } from "../../src/jobs/keys/recordCap.ts";
+import { type Delivery, rangeField } from "./delivery.ts";
 import { publicSizes } from "./publicSize.ts";
 import { mappingOf, type RegisteredDataset } from "./registered.ts";
 
@@ -27,6 +29,22 @@ export function dataAdded(
 	};
 }
 
+/** @param grown the dataset with the delivery */
+export function dataExtended(
+	grown: RegisteredDataset,
+	{ first, last, publicSizes: sizes, accounts, isDisjoint: disjoint }: Delivery,
+	{ actor, ...how }: Pick<NewEntry, "actor"> & Pick<FactsOf<"data.extended">, "change" | "reason">,
+): NewEntry {
+	const delivery = {
+		deliveries: { first, last },
+		capacity: publicSizeOf(sizes),
+		accounts: [...accounts],
+		disjoint,
+	};
+	const { recordsAtMost } = extentOf(grown);
+	return { type: "data.extended", actor, dataset: grown.name, facts: { ...how, ...delivery, recordsAtMost } };
+}
+
 /** @param description the schema used for reading, if it differs from the dataset's own */
 export function dataUsed(
 	dataset: RegisteredDataset,
@@ -38,7 +56,12 @@ export function dataUsed(
 		type: "data.used",
 		...by,
 		dataset: dataset.name,
-		facts: { use, ...extentOf(dataset, description), ...derivationEntry(description) },
+		facts: {
+			use,
+			...extentOf(dataset, description),
+			...derivationEntry(description),
+			...rangeField(dataset),
+		},
 	};
 }
 

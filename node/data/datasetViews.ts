@@ -6,15 +6,20 @@ import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { columnOrderWarning } from "../../src/data/schema.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
+import { publicSizeOf } from "../../src/jobs/keys/recordCap.ts";
+import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { Dataset, DatasetDetail } from "../api/data/datasets.ts";
-import { exactSizes } from "./publicSize.ts";
+import type { DeliveryView } from "../api/data/deliveries.ts";
+import { deliveryBalance } from "../budget/accountView.ts";
+import { exactSizes, publicSizes } from "./publicSize.ts";
 import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
 
 /** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
 	const { label, features, person } = dataset.description;
 	const units = exactSizes(dataset);
+	const capacity = dataset.deliveries ? publicSizeOf(publicSizes(dataset)) : dataset.capacity;
 	const location = locationOf(dataset);
 	const sheet = location?.kind === "csv" ? location.format?.sheet?.name : undefined;
 	return {
@@ -26,7 +31,7 @@ export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacit
 		heldOutRows: dataset.heldOutRows,
 		...(person && { persons: units.trainingRows + units.heldOutRows, heldOutPersons: units.heldOutRows }),
 		features: columnsOf(features).length,
-		...(dataset.capacity === undefined ? {} : { capacity: dataset.capacity }),
+		...(capacity === undefined ? {} : { capacity }),
 		...(dataset.streamed === undefined ? {} : { streamed: true }),
 		...(dataset.safeHarbor === undefined ? {} : { safeHarbor: true }),
 		...(label.kind === "class" ? { classes: label.classes.length } : {}),
@@ -40,6 +45,7 @@ export function detailOf(
 	about: {
 		readonly summary?: DataSummary | undefined;
 		readonly jobs: readonly string[];
+		readonly deliveries?: DeliveryView[] | undefined;
 		/**
 		 * Hides why an account is shared, because a single record can distinguish an exact copy from an overlap.
 		 */
@@ -61,7 +67,7 @@ export function detailOf(
 		...(isForDataScientist
 			? accountWarning(dataset)
 			: [...budgetWarning(dataset), ...uncomparedWarning(dataset)]),
-		...(summary === undefined ? [] : [...doubtful(summary).map(warned), ...(summary.warnings ?? [])]),
+		...(summary === undefined ? [] : summaryWarnings(summary)),
 	];
 	return {
 		...viewOf(dataset),
@@ -73,6 +79,7 @@ export function detailOf(
 		],
 		records: dataset.description as unknown as JsonObject,
 		jobs: [...jobs],
+		...(about.deliveries && { deliveries: about.deliveries }),
 		...(mapping && { mapped: true }),
 		...(mapping && about.isForOperator && { mapping: mapping as JsonObject }),
 		...(stated === undefined ? {} : { stated }),
@@ -81,6 +88,26 @@ export function detailOf(
 		...(summary === undefined ? {} : { summary: plain(summary) }),
 		...(reading ? { reading } : {}),
 	};
+}
+
+/** Undefined for a dataset that never grew. */
+export function deliveryViews(
+	{ name, deliveries }: RegisteredDataset,
+	ledger: BudgetLedger,
+): DeliveryView[] | undefined {
+	return deliveries?.map(({ first, last, addedAt, publicSizes: sizes, accounts, isDisjoint }) => ({
+		first,
+		last,
+		addedAt,
+		capacity: publicSizeOf(sizes),
+		accounts: [...accounts],
+		disjoint: isDisjoint,
+		...deliveryBalance(ledger, name, accounts),
+	}));
+}
+
+export function summaryWarnings(summary: DataSummary): string[] {
+	return [...doubtful(summary).map(warned), ...(summary.warnings ?? [])];
 }
 
 /**

@@ -7,9 +7,12 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import { isLegacySplit } from "../../src/data/split/split.ts";
 import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
+import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.ts";
+import type { Extended, Extension } from "../api/data/deliveries.ts";
+import type { Budgets } from "../budget/budgets.ts";
 import type { Collection, Store } from "../store/index.ts";
 import type { AttachedJobs } from "../trainers/attachedJobs.ts";
 import type { Trainers } from "../trainers/trainers.ts";
@@ -18,8 +21,12 @@ import { type BudgetOverride, type Match, requireValidOverride } from "./account
 import { RecordIndex } from "./accounts/recordIndex.ts";
 import { type AdmissionView, admissionView } from "./admissionView.ts";
 import { dataAdded } from "./auditEntries.ts";
-import { detailOf, viewOf } from "./datasetViews.ts";
+import { deliveryViews, detailOf, viewOf } from "./datasetViews.ts";
 import { type DeclaredDataset, declaredDataset, type NewDataset, requireLikely } from "./declarations.ts";
+import { DeliveryStore, editionOf } from "./deliveries/deliveryStore.ts";
+import { extend } from "./deliveries/extension.ts";
+import { joinedLocation } from "./deliveries/joined.ts";
+import type { Delivery } from "./delivery.ts";
 import {
 	type ReadDataset,
 	readHeld,
@@ -44,6 +51,9 @@ import type { RegisteredStream, StreamedSet } from "./streaming/streamTasks.ts";
 
 export type { RegisteredDataset } from "./registered.ts";
 
+/** A dataset's name, which stands for all its deliveries, or the dataset with the deliveries to read. */
+type Chosen = string | RegisteredDataset;
+
 type RemovalListener = (name: string, actor: string | undefined) => Promise<void>;
 
 interface Reading {
@@ -67,6 +77,10 @@ export class Datasets implements DataService {
 	readonly #trainers: () => Trainers;
 	readonly streams = new DataStreams((location) => this.#confirmed(location));
 	readonly #files: RegisteredFiles;
+	readonly deliveries: DeliveryStore;
+	readonly #budgets: Budgets | undefined;
+	/** The grown datasets whose locations were handed to passes. */
+	readonly #grownAt = new WeakMap<object, RegisteredDataset>();
 	/** Datasets whose first pass is running or has failed. */
 	readonly #reading = new Map<string, Reading>();
 	/** Results of the first pass. They are exact, so only the operator may see them. */
@@ -82,7 +96,10 @@ export class Datasets implements DataService {
 		jobsOf: (dataset: string) => string[],
 		streaming: StreamingConfig,
 		trainers: () => Trainers,
+		budgets: Budgets | undefined,
 	) {
+		this.deliveries = new DeliveryStore(store);
+		this.#budgets = budgets;
 		this.#collection = store.collection("datasets", registeredSchema);
 		this.#audit = store.audit;
 		this.#openAccount = openAccount;
@@ -94,19 +111,24 @@ export class Datasets implements DataService {
 		this.#index = new RecordIndex({ store, streams: this.streams, registered: this.#registered, sourceOf });
 	}
 
-	/** @param openAccount opens or finds a new dataset's budget account, and returns the account's name */
+	/**
+	 * @param openAccount opens or finds a new dataset's budget account, and returns the account's name
+	 * @param budgets without them, no dataset can grow
+	 */
 	static async open(
 		store: Store,
 		openAccount: OpenAccount,
 		jobsOf: (dataset: string) => string[],
 		streaming: StreamingConfig,
 		trainers: () => Trainers = noTrainers,
+		budgets?: Budgets,
 	): Promise<Datasets> {
-		const datasets = new Datasets(store, openAccount, jobsOf, streaming, trainers);
+		const datasets = new Datasets(store, openAccount, jobsOf, streaming, trainers, budgets);
 		for await (const [key, dataset] of datasets.#collection.entries()) {
 			(key === dataset.name ? datasets.#known : datasets.#removed).set(dataset.name, dataset);
 		}
 		await datasets.#files.load();
+		await datasets.deliveries.load(datasets.#known.values());
 		// After a failure, the next use of the dataset retries.
 		datasets.#adoptFiles().catch(() => {});
 		// Sketch older datasets before the operator can edit their files. After a failure, the next registration
@@ -124,13 +146,31 @@ export class Datasets implements DataService {
 		}
 	}
 
-	get(name: string): RegisteredDataset | undefined {
-		return this.#known.get(name);
+	/**
+	 * Returns a dataset with all its deliveries, or with those that a job has pinned.
+	 * @throws AlthingError `data.changed` if the job's deliveries have been replaced
+	 */
+	get(name: string, jobId?: string): RegisteredDataset | undefined {
+		const known = this.#known.get(name);
+		return (
+			known && (jobId === undefined ? this.deliveries.whole(known) : this.deliveries.pinned(jobId, known))
+		);
+	}
+
+	#all(): RegisteredDataset[] {
+		return [...this.#known.values()].map((known) => this.deliveries.whole(known));
+	}
+
+	/** @throws AlthingError `data.not_found`, also for a dataset that was removed after it was chosen */
+	#chosen(dataset: Chosen): RegisteredDataset {
+		if (typeof dataset === "string") return this.require(dataset);
+		this.require(dataset.name);
+		return dataset;
 	}
 
 	/** @throws AlthingError `data.not_found` */
 	require(name: string): RegisteredDataset {
-		const dataset = this.#known.get(name);
+		const dataset = this.get(name);
 		if (dataset === undefined) {
 			throw new AlthingError(
 				"data.not_found",
@@ -143,7 +183,7 @@ export class Datasets implements DataService {
 
 	/** Returns the public number of training records, or persons where a schema names them, over all datasets. */
 	totalRecords(): number {
-		return [...this.#known.values()].reduce((sum, dataset) => sum + publicSizes(dataset).trainingRows, 0);
+		return this.#all().reduce((sum, dataset) => sum + publicSizes(dataset).trainingRows, 0);
 	}
 
 	/**
@@ -178,6 +218,28 @@ export class Datasets implements DataService {
 			this.#reading.delete(name);
 			throw error;
 		}
+	}
+
+	/** Adds or replaces a delivery, after a pass over its files. */
+	async extend(params: Extension, context?: CallContext): Promise<Extended> {
+		const dataset = this.require(params.name);
+		if (this.#budgets === undefined)
+			throw new AlthingError("data.cannot_extend", "This node has no budgets.");
+		const registration = this.#known.get(dataset.name)!;
+		const extended = await extend(params, {
+			dataset,
+			streams: this.streams,
+			settings: this.#streaming,
+			index: this.#index,
+			budgets: this.#budgets,
+			audit: this.#audit,
+			actor: actorOf(context?.caller),
+			confirm: (delivery) => this.#files.confirmDelivery(dataset, delivery),
+			isCurrent: () => this.get(dataset.name) === dataset,
+			keep: (delivery) => this.deliveries.add(registration, delivery),
+		});
+		this.#summaries.delete(dataset.name);
+		return extended;
 	}
 
 	/**
@@ -276,6 +338,7 @@ export class Datasets implements DataService {
 				index: this.#index,
 				lookup: this.#latest,
 				openAccount: this.#openAccount,
+				deliveriesOf: (account) => deliveriesOf(this.#budgets?.ledger.account(account) ?? {}),
 				audit: this.#audit,
 				actor: actorOf(context?.caller),
 			});
@@ -291,7 +354,7 @@ export class Datasets implements DataService {
 
 	/** The latest registration under a name, removed or not. */
 	latest(name: string): RegisteredDataset | undefined {
-		return this.#latest(name);
+		return this.get(name) ?? this.#latest(name);
 	}
 
 	/** The job interface of the trainers that hold datasets. */
@@ -300,8 +363,8 @@ export class Datasets implements DataService {
 	}
 
 	/** Returns the stream of a streamed dataset, and undefined for any other. */
-	streamed(name: string, description?: DatasetSchema): RegisteredStream | undefined {
-		const dataset = this.#known.get(name);
+	streamed(chosen: Chosen, description?: DatasetSchema): RegisteredStream | undefined {
+		const dataset = typeof chosen === "string" ? this.get(chosen) : chosen;
 		return dataset?.streamed === undefined ? undefined : this.#set(dataset, description);
 	}
 
@@ -310,13 +373,14 @@ export class Datasets implements DataService {
 	 * @param description the job's schema
 	 * @throws AlthingError `data.not_found`
 	 */
-	source(name: string, description?: DatasetSchema): RegisteredStream {
-		return this.#set(this.require(name), description);
+	source(chosen: Chosen, description?: DatasetSchema): RegisteredStream {
+		return this.#set(this.#chosen(chosen), description);
 	}
 
 	#set(dataset: RegisteredDataset, description = dataset.description): RegisteredStream {
 		const { path, splitKey, trainingRows, heldOutRows, persons } = dataset;
 		const split = splitForPasses(dataset);
+		if (dataset.deliveries !== undefined) this.#grownAt.set(locationOf(dataset)!, dataset);
 		return {
 			// Legacy participation cycles hash the model inputs, which must not change for a resumed job.
 			float32Codes: isLegacySplit(split),
@@ -337,14 +401,14 @@ export class Datasets implements DataService {
 	 * @throws AlthingError `data.not_found`, `data.changed`
 	 */
 	async parts(
-		name: string,
+		chosen: Chosen,
 		description?: DatasetSchema,
 		{ float32Codes = false } = {},
 	): Promise<SplitDataset> {
-		const dataset = this.require(name);
-		await this.requireUnchanged(name);
+		const dataset = this.#chosen(chosen);
+		await this.requireUnchanged(dataset);
 		const set = { ...this.#set(dataset, description), ...(float32Codes ? { float32Codes } : {}) };
-		const key = `${name}/${dataset.addedAt}/${set.float32Codes}/${JSON.stringify(set.description)}`;
+		const key = `${dataset.name}/${editionOf(dataset)}/${set.float32Codes}/${JSON.stringify(set.description)}`;
 		return this.#shared.get(key, () => this.streams.collect(set));
 	}
 
@@ -352,23 +416,34 @@ export class Datasets implements DataService {
 	 * Returns all records of an in-memory dataset as unscaled codes, for `prepare` and queries.
 	 * @throws AlthingError as {@link parts}, and `data.duplicate_key` if `withKeys` is set
 	 */
-	async records(name: string, description?: DatasetSchema, { withKeys = false } = {}): Promise<CodedRecords> {
-		return this.streams.records(this.#set(this.require(name), description), withKeys);
+	async records(
+		chosen: Chosen,
+		description?: DatasetSchema,
+		{ withKeys = false } = {},
+	): Promise<CodedRecords> {
+		return this.streams.records(this.#set(this.#chosen(chosen), description), withKeys);
 	}
 
 	/**
-	 * @param dataset given for one that {@link reserve} returned
+	 * @param chosen may be a dataset that {@link reserve} returned
 	 * @throws AlthingError `data.not_found`, `data.changed`
 	 */
-	async requireUnchanged(name: string, dataset = this.require(name)): Promise<void> {
+	async requireUnchanged(chosen: Chosen): Promise<void> {
+		const dataset = typeof chosen === "string" ? this.require(chosen) : chosen;
 		const location = locationOf(dataset);
-		if (location?.kind === "folder") await this.#files.confirmFolder(dataset, location);
-		else if (location !== undefined && "path" in location) await this.#files.confirm(dataset, location);
+		if (location !== undefined) await this.#confirmed(location, dataset);
 	}
 
 	/** Checks the file of a registered location. Any other location is returned as it is. */
-	async #confirmed(location: StreamedSet["location"]): Promise<StreamedSet["location"]> {
-		const dataset = this.#registered().find((one) => locationOf(one) === location);
+	async #confirmed(
+		location: StreamedSet["location"],
+		dataset = this.#grownAt.get(location) ?? this.#registered().find((one) => locationOf(one) === location),
+	): Promise<StreamedSet["location"]> {
+		if (dataset?.deliveries !== undefined) {
+			const confirmed: Delivery[] = [];
+			for (const one of dataset.deliveries) confirmed.push(await this.#files.confirmDelivery(dataset, one));
+			return joinedLocation(dataset.path, confirmed);
+		}
 		if (dataset !== undefined && location.kind === "folder")
 			return this.#files.confirmFolder(dataset, location);
 		return dataset !== undefined && "sizeBytes" in location
@@ -392,13 +467,15 @@ export class Datasets implements DataService {
 	}
 
 	/** Returns the view used for job admission, which has only public sizes. */
-	forAdmission(name: string): AdmissionView | undefined {
-		const known = this.#known.get(name);
+	forAdmission(chosen: Chosen): AdmissionView | undefined {
+		const known = typeof chosen === "string" ? this.get(chosen) : chosen;
 		return known && admissionView(known, this.#streaming, () => this.attachedJobs);
 	}
 
 	async list(): Promise<Dataset[]> {
-		return [...this.#known.values()].sort((a, b) => (a.name < b.name ? -1 : 1)).map(viewOf);
+		return this.#all()
+			.sort((a, b) => (a.name < b.name ? -1 : 1))
+			.map(viewOf);
 	}
 
 	async show({ name }: { name: string }, context?: CallContext): Promise<DatasetDetail> {
@@ -413,7 +490,7 @@ export class Datasets implements DataService {
 	}
 
 	async remove(params: { name: string }, context?: CallContext): Promise<void> {
-		const dataset = this.require(params.name);
+		const dataset = this.#known.get(this.require(params.name).name)!;
 		await this.#collection.put(keyName(params.name), dataset);
 		this.#removed.set(params.name, dataset);
 		const actor = actorOf(context?.caller);
@@ -439,6 +516,7 @@ export class Datasets implements DataService {
 			isForOperator: context?.caller.role === "admin" || summary !== undefined,
 			isForDataScientist: context?.caller.role === "data_scientist",
 			jobs: this.#jobsOf(dataset.name),
+			deliveries: this.#budgets && deliveryViews(dataset, this.#budgets.ledger),
 			...(isRead ? { reading: true } : {}),
 		});
 	}

@@ -154,14 +154,20 @@ export async function readHeld(
  * threshold, so a file of persons is streamed only if the operator asks.
  * @throws AlthingError `data.needs_stream`, `data.cannot_stream`
  */
-function placed(
-	{ location, columns, summary, persons }: Surveyed,
+export function placed(
+	{
+		location,
+		columns,
+		summary,
+		persons,
+	}: Pick<Surveyed, "location" | "columns"> &
+		Pick<RegisteredDataset, "persons"> & { readonly summary: Pick<DataSummary, "rows"> },
 	stream: boolean,
 	{ thresholdMiB }: StreamingConfig,
 ): Pick<RegisteredDataset, "streamed" | "inMemory"> {
 	const texts = textFormatsOf(location);
 	const bytes =
-		texts.length > 0
+		texts.length === (location.kind === "folder" ? location.files.length : 1)
 			? texts.reduce((sum, text) => sum + text.bytes, 0)
 			: summary.rows * (columns.length + 1) * Float32Array.BYTES_PER_ELEMENT;
 	const isFile = "path" in location;

@@ -11,7 +11,7 @@ import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData
 import type { RegisteredDataset } from "./registered.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
-type Counted = Sizes & Pick<RegisteredDataset, "capacity" | "split" | "persons">;
+type Counted = Sizes & Pick<RegisteredDataset, "capacity" | "split" | "persons" | "deliveries">;
 
 /** Returns the exact number of privacy units in each part: persons, or else rows. */
 export function exactSizes({ trainingRows, heldOutRows, persons }: Counted): Sizes {
@@ -26,8 +26,22 @@ function trainingRowsOf(dataset: Counted): number {
 		: trainingRows;
 }
 
+/**
+ * Returns the deliveries whose public sizes add up to the dataset's. Returning persons would count several times, so
+ * their number is rounded instead, unless a capacity hides it.
+ */
+function summands({ deliveries, persons }: Counted): Counted["deliveries"] {
+	const mayReturn = persons !== undefined && deliveries?.some(({ isDisjoint }) => !isDisjoint);
+	return mayReturn && deliveries?.every(({ capacity }) => capacity === undefined) ? undefined : deliveries;
+}
+
 /** Returns the declared capacity, or else the true sizes rounded up. */
 export function publicSizes(dataset: Counted): Sizes {
+	const deliveries = summands(dataset);
+	if (deliveries !== undefined) {
+		const total = (part: keyof Sizes) => deliveries.reduce((sum, one) => sum + one.publicSizes[part], 0);
+		return { trainingRows: total("trainingRows"), heldOutRows: total("heldOutRows") };
+	}
 	const { capacity } = dataset;
 	const { heldOutRows } = exactSizes(dataset);
 	if (capacity === undefined)
@@ -56,12 +70,17 @@ export function withPublicSizes<Dataset extends Counted>(
  */
 export function minPublicSize(dataset: Counted): number {
 	const fewest = (rounded: number) => Math.max(0, rounded - roundingUnit(rounded - 1) + 1);
-	const { trainingRows, heldOutRows } = publicSizes(dataset);
-	return dataset.capacity ?? fewest(trainingRows) + fewest(heldOutRows);
+	const parts = summands(dataset) ?? [{ capacity: dataset.capacity, publicSizes: publicSizes(dataset) }];
+	return parts
+		.map(
+			({ capacity, publicSizes: sizes }) =>
+				capacity ?? fewest(sizes.trainingRows) + fewest(sizes.heldOutRows),
+		)
+		.reduce((sum, size) => sum + size);
 }
 
 /** @throws AlthingError `data.over_capacity`, with exact counts for the operator only */
-export function requireCapacity(dataset: RegisteredDataset): void {
+export function requireCapacity(dataset: Counted, what: "dataset" | "delivery" = "dataset"): void {
 	const { capacity, persons } = dataset;
 	if (capacity === undefined) return;
 	const { heldOutRows, ...units } = exactSizes(dataset);
@@ -71,7 +90,7 @@ export function requireCapacity(dataset: RegisteredDataset): void {
 	if (rows <= capacity && trainingRows <= declared.trainingRows) return;
 	throw new AlthingError(
 		"data.over_capacity",
-		`The dataset has ${rows} ${persons ? "persons" : "records"}, ${trainingRows} of them for training, which exceeds a capacity of ${capacity}. Set a capacity of ${roundedCount(Math.max(rows, trainingRows / (1 - HELD_OUT_FRACTION)))} or more.`,
+		`The ${what} has ${rows} ${persons ? "persons" : "records"}, ${trainingRows} of them for training, which exceeds a capacity of ${capacity}. Set a capacity of ${roundedCount(Math.max(rows, trainingRows / (1 - HELD_OUT_FRACTION)))} or more.`,
 		{ capacity },
 	);
 }

@@ -7,6 +7,8 @@ import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
 import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
+import { deliveryAccountsSchema } from "../../src/privacy/budget/records.ts";
+import { type Delivery, personCountsSchema } from "./delivery.ts";
 import { locationSchema, type StreamedLocation } from "./sources/location.ts";
 
 export const registeredSchema = z.strictObject({
@@ -41,6 +43,8 @@ export const registeredSchema = z.strictObject({
 	revision: z.string().optional(),
 	/** The dataset's budget account, if its name differs from the dataset's. */
 	account: z.string().optional(),
+	/** The delivery accounts within it that pay for reading the dataset. Absent means the first. */
+	deliveryAccounts: deliveryAccountsSchema.optional(),
 	/** The overlapping dataset whose account this dataset joined. Absent for an exact copy of the original. */
 	overlaps: z.string().optional(),
 	/** The datasets that this one could not be compared with conclusively when it got a new account. */
@@ -54,7 +58,7 @@ export const registeredSchema = z.strictObject({
 	trainingRows: z.int(),
 	heldOutRows: z.int(),
 	/** The exact number of persons in each part, if the schema names a person. */
-	persons: z.strictObject({ training: z.int(), heldOut: z.int() }).optional(),
+	persons: personCountsSchema.optional(),
 	columns: z.array(z.string()),
 	addedAt: z.string(),
 	/** The location of a streamed dataset. */
@@ -62,7 +66,10 @@ export const registeredSchema = z.strictObject({
 	/** The location of an in-memory dataset. Absent if release 0.1 registered it. */
 	inMemory: locationSchema.optional(),
 });
-export type RegisteredDataset = z.infer<typeof registeredSchema>;
+export type RegisteredDataset = z.infer<typeof registeredSchema> & {
+	/** Present if it has grown. Its location and counts are then those of these deliveries, which are stored apart. */
+	readonly deliveries?: readonly Delivery[];
+};
 
 /** Returns the name of the dataset's split, which release 0.1 did not store. */
 export function splitOf({ split, description }: Pick<RegisteredDataset, "split" | "description">): string {

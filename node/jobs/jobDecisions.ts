@@ -10,15 +10,18 @@ import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
-import type { Datasets } from "../data/datasets.ts";
+import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
+import { chargedTo } from "../data/deliveries/selection.ts";
+import { rangeField } from "../data/delivery.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import { judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
+import { affordableFor, pinnedIfPresent } from "./admission/deliveries.ts";
 import { foreseen } from "./admission/foresight.ts";
-import type { Acceptance, JobPolicy } from "./admission/judgement.ts";
+import type { Acceptance, JobPolicy, Planner } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
 import { refusalByExactResults } from "./admission/policyChecks.ts";
@@ -58,6 +61,9 @@ type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter" | "hasOldNoise"> & {
 	readonly proposal: { readonly submitter: PeerId };
 };
 
+/** A verdict, with the deliveries that it is about. */
+type Verdict = Acceptance & { readonly dataset?: RegisteredDataset | undefined };
+
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
 	readonly #parts: DecisionParts;
@@ -71,7 +77,9 @@ export class JobDecisions {
 	/** Applies the policy, which accepts the job, refuses it or requires manual approval. */
 	async decide(job: JobRuntime): Promise<void> {
 		this.#beingJudged.add(job);
-		const judged = await this.#withinKeyQuota(job, await this.judge(job));
+		const found = await this.judge(job);
+		await this.#pin(job, found);
+		const judged = await this.#withinKeyQuota(job, found);
 		const isHeld = judged.decision === "accept" && (await this.#parts.keyChecks.holds(job.spec));
 		const verdict = this.#recounted(job, await this.#prepared(job, isHeld ? { decision: "ask" } : judged));
 		this.#beingJudged.delete(job);
@@ -87,6 +95,12 @@ export class JobDecisions {
 		}
 	}
 
+	/** Makes the choice of deliveries durable before an acceptance. An approval chooses again. */
+	async #pin({ jobId, agreement }: JobRuntime, { decision, dataset }: Verdict): Promise<void> {
+		if (decision !== "refuse" && dataset !== undefined && agreement.ownResponse === undefined)
+			await this.#options.datasets.deliveries.pin(jobId, dataset);
+	}
+
 	/** Whether the job is still open and awaits a person's decision. */
 	isLeftToPerson(job: JobRuntime): boolean {
 		return job.agreement.ownResponse === undefined && job.agreement.isOpen && !this.#beingJudged.has(job);
@@ -96,21 +110,21 @@ export class JobDecisions {
 	 * Returns, for the approver, the job's local budget cost, its technique's warnings and any reason that it cannot be
 	 * approved. Undefined once it is decided.
 	 */
-	async outlook(job: JobRuntime): Promise<Pick<JobDetail, "here" | "notices"> | undefined> {
+	async outlook(job: JobRuntime): Promise<Pick<JobDetail, "here" | "notices" | "deliveries"> | undefined> {
 		const { jobId, spec, charter, proposal, agreement } = job;
 		if (agreement.ownResponse !== undefined || !agreement.isOpen) return undefined;
 		const verdict = await this.judge(job);
 		const refusal = verdict.decision === "refuse" ? { refusal: verdict.reason } : {};
 		try {
-			const who = this.expected(spec, charter);
+			const who = this.expected(spec, charter, verdict.dataset);
 			const plan = await this.#parts.work.plan(spec, who, proposal.submitter);
-			const budget = this.costOf(spec, plan);
+			const budget = this.costOf(spec, plan, verdict.dataset);
 			const notices = foreseen(spec, plan, {
-				own: this.#options.datasets.forAdmission(spec.data.set),
+				own: this.#options.datasets.forAdmission(verdict.dataset ?? spec.data.set),
 				participants: who.participants - agreement.responses.filter(({ accept }) => !accept).length,
 				declared: agreement.responses.flatMap(({ accept, publicSize }) => (accept ? (publicSize ?? []) : [])),
 			});
-			return { here: { ...refusal, ...(budget && { budget }) }, notices };
+			return { here: { ...refusal, ...(budget && { budget }) }, notices, ...rangeField(verdict.dataset) };
 		} catch (error) {
 			this.#options.log.debug({ job: jobId, err: error }, "could not estimate the job's budget cost");
 			return { here: refusal };
@@ -121,12 +135,12 @@ export class JobDecisions {
 	 * Returns the dataset's epsilon before and after a job. Undefined if the job charges this organization
 	 * nothing.
 	 */
-	costOf(spec: Judged["spec"], plan: JobPlan): ReturnType<typeof outlookOf> {
+	costOf(spec: Judged["spec"], plan: JobPlan, dataset: Verdict["dataset"]): ReturnType<typeof outlookOf> {
 		const { self, budgets } = this.#options;
 		if (plan.total.length === 0 || traitsOf(spec).bringsRecords?.(self.peer) === false) return undefined;
 		return outlookOf(budgets.ledger, {
 			dataset: spec.data.set,
-			costs: costsOf(plan, traitsOf(spec).promise),
+			costs: chargedTo(dataset ?? {}, costsOf(plan, traitsOf(spec).promise)),
 		});
 	}
 
@@ -146,6 +160,7 @@ export class JobDecisions {
 		const verdict = await this.judge(job);
 		requireAllowed(job, verdict);
 		await this.#parts.starting.of(job);
+		await this.#pin(job, verdict);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#recounted(job, verdict));
 		this.#parts.keyChecks.decided(job.spec);
@@ -172,7 +187,11 @@ export class JobDecisions {
 	 */
 	async respond(job: JobRuntime, accepts: boolean, reason: string, decision: Decision): Promise<void> {
 		const entered = this.#parts.entries.decided(job, accepts, decision);
-		job.respond(accepts, reason, this.#ownSize(job.spec));
+		const dataset = accepts ? pinnedIfPresent(this.#options.datasets, job) : undefined;
+		// The others would take the result for one over all records.
+		const isPartial = (rangeField(dataset).deliveries?.first ?? 1) > 1;
+		const told = isPartial ? `${reason}, without our oldest deliveries, whose budget is spent` : reason;
+		job.respond(accepts, told, this.#ownSize(job.spec, dataset));
 		await entered;
 	}
 
@@ -180,13 +199,13 @@ export class JobDecisions {
 	 * Returns the participation to plan for before the job starts.
 	 * @throws AlthingError as {@link requireCharter}
 	 */
-	expected(spec: Judged["spec"], charter: Judged["charter"]): Participation {
-		return sizedFor(requireCharter(spec, charter), this.#ownSize(spec));
+	expected(spec: Judged["spec"], charter: Judged["charter"], dataset?: RegisteredDataset): Participation {
+		return sizedFor(requireCharter(spec, charter), this.#ownSize(spec, dataset));
 	}
 
-	#ownSize(spec: Judged["spec"]): number | undefined {
+	#ownSize(spec: Judged["spec"], dataset: Verdict["dataset"]): number | undefined {
 		const { datasets, self } = this.#options;
-		return declaredSize(spec, datasets.forAdmission(spec.data.set), self.peer);
+		return declaredSize(spec, datasets.forAdmission(dataset ?? spec.data.set), self.peer);
 	}
 
 	/**
@@ -194,12 +213,18 @@ export class JobDecisions {
 	 * so the limits on messages and memory are checked again.
 	 * @throws AlthingError `job.message_too_large`, `policy.memory`, and as `planJob`
 	 */
-	async startedPlan(spec: Judged["spec"], who: Participation, submitter: PeerId): Promise<JobPlan> {
+	async startedPlan(
+		jobId: string,
+		spec: Judged["spec"],
+		who: Participation,
+		submitter: PeerId,
+	): Promise<JobPlan> {
 		const { policy, datasets, limits, self } = this.#options;
 		const plan = await this.#parts.work.plan(spec, who, submitter);
 		if (who.largestSize === undefined) return plan;
 		requireMessageRoom(plan, limits.messageBytes);
-		const dataset = (name: string) => datasets.forAdmission(name);
+		const dataset = (name: string) =>
+			datasets.forAdmission(pinnedIfPresent(datasets, { jobId, spec }) ?? name);
 		const refusal = refusalByMemory({ spec, policy, dataset, self: self.peer, submitter }, plan, who);
 		if (refusal !== undefined) throw new AlthingError(refusal.code, refusal.reason);
 		return plan;
@@ -256,7 +281,7 @@ export class JobDecisions {
 	 * Judges a job against the charter, policy, data and budget, without answering.
 	 * @param plan the job's plan, if already known
 	 */
-	async judge(job: Judged, plan?: JobPlan): Promise<Acceptance> {
+	async judge(job: Judged, plan?: JobPlan): Promise<Verdict> {
 		const { jobId, spec, charter, proposal } = job;
 		const { submitter } = proposal;
 		const { policy, budgets, datasets, self, limits } = this.#options;
@@ -268,22 +293,22 @@ export class JobDecisions {
 					"the job started under release 0.1, and its noise is too low for new participants. Submit it again",
 			};
 		}
+		const planner: Planner = async (planned, who) => plan ?? this.#parts.work.plan(planned, who, submitter);
+		const asked = { spec, charter, policy, plan: planner, submitter, self: self.peer };
+		const whole = datasets.get(spec.data.set);
+		const dataset = whole && (await affordableFor(asked, whole, budgets));
 		const verdict = await judgeJob({
-			spec,
-			charter,
+			...asked,
 			currentCharter: this.#options.charter(),
-			policy,
 			messageBytes: limits.messageBytes,
 			ledger: budgets.ledger,
-			plan: async (planned, who) => plan ?? this.#parts.work.plan(planned, who, submitter),
-			dataset: (name) => datasets.forAdmission(name),
+			dataset: (name) => datasets.forAdmission(dataset ?? name),
 			jobId,
 			exactResults: () => this.#parts.exactResults(job),
-			submitter,
-			self: self.peer,
 			at: new Date().toISOString(),
 		});
-		return verdict.decision === "refuse" ? verdict : ((await this.#refusalByModels(job)) ?? verdict);
+		const refusal = verdict.decision === "refuse" ? verdict : await this.#refusalByModels(job);
+		return { ...(refusal ?? verdict), dataset };
 	}
 
 	/** Refuses to evaluate a model that this node does not have. */

@@ -5,6 +5,7 @@ import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
+import { spentNotices } from "../data/deliveries/selection.ts";
 import { outdatedMembers } from "./admission/upgrades.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -51,11 +52,18 @@ export class JobReports {
 			answers: await this.#parts.answers.of(job),
 			peers: this.#options.network.peers(),
 		};
-		const { here, notices: foreseen = [] } = (await this.#parts.decisions.outlook(job)) ?? {};
+		const { self, datasets } = this.#options;
+		const pinned = known.answers.get(self.peer)?.accept ? datasets.deliveries.rangeOf(job.jobId) : undefined;
+		const {
+			here,
+			notices: foreseen = [],
+			deliveries = pinned,
+		} = (await this.#parts.decisions.outlook(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
 		const notices = [
 			...noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set)),
 			...foreseen,
+			...spentNotices(job.spec.data.set, deliveries),
 			...(this.#parts.states.hasEnded(job.jobId) ? [] : this.#upgradeNotices(job)),
 			...(traitsOf(job.spec).fixedSet ? leftOutNotices(job.charter, job.participants) : []),
 			...(excess === undefined ? [] : [excess]),
@@ -68,6 +76,7 @@ export class JobReports {
 			...summary,
 			...detailOf(job, known),
 			...people,
+			...(deliveries && { deliveries }),
 			...(here === undefined ? {} : { here }),
 			...(notices.length === 0 ? {} : { notices }),
 		};

@@ -549,7 +549,7 @@ export class Jobs implements Omit<JobService, "check"> {
 					// A completed job is planned only for display, so the current limits do not apply.
 					this.#states.of(jobId) === "completed"
 						? this.#work.plan(spec, who, proposal.submitter)
-						: this.#decisions.startedPlan(spec, who, proposal.submitter),
+						: this.#decisions.startedPlan(jobId, spec, who, proposal.submitter),
 				admitted: (runtime) =>
 					!this.#stopping &&
 					(this.#slots.holds(runtime.jobId) || (this.#isCompleted(runtime) && !this.#isOver(runtime))),

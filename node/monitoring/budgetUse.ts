@@ -1,6 +1,7 @@
 /** Measures privacy budget usage for metrics. Only the most used accounts are reported individually. */
 import { setImmediate } from "node:timers/promises";
 import { type Account, isExpired, periodEndsAt } from "../../src/privacy/budget/account.ts";
+import { newestDelivery } from "../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger, Spent } from "../../src/privacy/budget/ledger.ts";
 
 export const LISTED_ACCOUNTS = 100;
@@ -18,6 +19,7 @@ export interface AccountUse {
 	readonly account: Account;
 	readonly state: AccountState;
 	readonly epsilonSpent: number;
+	/** With `usedRatio` and `state`, of a grown dataset's newest delivery. */
 	readonly epsilonRemaining: number;
 	/** The fraction used, from 0 to 1, of the limit minus delegated epsilon. */
 	readonly usedRatio: number;
@@ -35,7 +37,7 @@ export interface BudgetUse {
 
 export class BudgetMeter {
 	readonly #ledger: BudgetLedger;
-	readonly #spent = new Map<string, Spent>();
+	readonly #spent = new Map<string, Spent & { readonly newestEpsilon: number }>();
 	#revision: number | undefined;
 
 	constructor(ledger: BudgetLedger) {
@@ -72,14 +74,21 @@ export class BudgetMeter {
 		};
 	}
 
+	#spentOf(account: Account) {
+		const spent = this.#ledger.spent(account.id);
+		const newest = account.deliveries ? this.#ledger.spent(account.id, newestDelivery(account)) : spent;
+		return { ...spent, newestEpsilon: newest.epsilon };
+	}
+
 	#useOf(account: Account, nowMs: number): AccountUse {
-		const spent = this.#spent.get(account.id) ?? this.#ledger.spent(account.id);
+		const spent = this.#spent.get(account.id) ?? this.#spentOf(account);
 		this.#spent.set(account.id, spent);
 		// The ledger renews an account only with the next charge; an alert must not last until then.
-		const epsilonSpent = (periodEndsAt(account) ?? Infinity) <= nowMs ? 0 : spent.epsilon;
+		const isDue = (periodEndsAt(account) ?? Infinity) <= nowMs;
+		const [epsilonSpent, used] = isDue ? [0, 0] : [spent.epsilon, spent.newestEpsilon];
 		const available = account.limits.epsilon - spent.delegated.epsilon;
-		const usedRatio = epsilonSpent === 0 ? 0 : Math.min(1, epsilonSpent / available);
-		const epsilonRemaining = Math.max(0, available - epsilonSpent);
+		const usedRatio = used === 0 ? 0 : Math.min(1, used / available);
+		const epsilonRemaining = Math.max(0, available - used);
 		const state = isExpired(account, new Date(nowMs).toISOString()) ? "expired" : stateOf(account, usedRatio);
 		return { account, state, epsilonSpent, epsilonRemaining, usedRatio };
 	}

@@ -37,6 +37,11 @@ export interface ColumnChunk {
 	readonly persons?: Uint32Array;
 	/** In a chunk of a cohort that was opened with a split: how the registered dataset assigns each record. */
 	readonly sides?: RowSides;
+	/**
+	 * In a dataset that has grown, the delivery within which the split numbers identical rows, or null if it does not
+	 * number them. A record's side must not depend on which other deliveries are read.
+	 */
+	readonly numbering?: number | null;
 	/** Only in a lazy pass: must be called for a row before any of its codes is read. */
 	readonly decode?: (row: number) => void;
 }

@@ -26,12 +26,24 @@ export function* groupStates(
 			.filter(({ at, state }) => state !== "refunded" && at >= period.startedAt)
 			.flatMap((charge) => {
 				const { dataset, event, extraDelta, deliveries } = charge;
-				return partitionsOf(charge).map((partition) => ({ dataset, partition, event, extraDelta, deliveries }));
+				return partitionsOf(charge).map((partition) => ({
+					dataset,
+					partition,
+					event,
+					extraDelta,
+					deliveries,
+				}));
 			});
 		if (recent.length === 0) continue;
 		const { delegated } = ledger.spent(group.id);
 		const state = {
-			accounts: [group, ...sharing].map(({ id, kind, parent, children, deliveries }) => ({ id, kind, parent, children, deliveries })),
+			accounts: [group, ...sharing].map(({ id, kind, parent, children, deliveries }) => ({
+				id,
+				kind,
+				parent,
+				children,
+				deliveries,
+			})),
 			limits: { epsilon: limits.epsilon - delegated.epsilon, delta: limits.delta - delegated.delta },
 			filterEpsilon: period.filterEpsilon,
 			filterWeights: period.filterWeights,

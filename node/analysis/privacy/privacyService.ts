@@ -9,6 +9,7 @@ import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
 import { selfComposed } from "../../../src/privacy/accounting/events.ts";
 import { periodEndsAt } from "../../../src/privacy/budget/account.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import { isChargedTo, newestDelivery } from "../../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { partitionsOf, withUnit } from "../../../src/privacy/budget/units.ts";
@@ -33,7 +34,7 @@ export interface PrivacyParts {
 	readonly datasets: {
 		get(name: string): RegisteredDataset | undefined;
 		/** Returns the records of an in-memory dataset. */
-		parts(name: string, description?: DatasetSchema): Promise<LocalData>;
+		parts(dataset: RegisteredDataset, description?: DatasetSchema): Promise<LocalData>;
 	};
 	readonly engine: { readonly backend: "onnx" | "tfjs"; readonly threads: number };
 	readonly nowMs: () => number;
@@ -85,7 +86,13 @@ export class Privacy implements PrivacyService {
 	async cost(params: Params<"cost">, context: CallContext): Result<"cost"> {
 		const { dataset, samplingProbability, noiseMultiplier, rounds, sitesPerPerson = 1 } = params;
 		const event = roundEvent(samplingProbability, noiseMultiplier, sitesPerPerson);
-		const whole = { partition: "train" as const, event: selfComposed(event, rounds), extraDelta: 0 };
+		const deliveries = newestDelivery(this.#parts.ledger.account(dataset) ?? {});
+		const whole = {
+			deliveries,
+			partition: "train" as const,
+			event: selfComposed(event, rounds),
+			extraDelta: 0,
+		};
 		// A person at several participants is charged to both partitions, and the fuller one decides.
 		const states = this.#states(dataset).slice(0, sitesPerPerson > 1 ? undefined : 1);
 		const answers = await Promise.all(
@@ -201,7 +208,7 @@ export class Privacy implements PrivacyService {
 			{
 				spec: withRoom(resolved, dataset.trainingRows + canaries),
 				who: { participants, corruption, minimumSurvivors: participants },
-				records: await this.#parts.datasets.parts(dataset.name, description),
+				records: await this.#parts.datasets.parts(dataset, description),
 				engine: this.#parts.engine,
 				attacker,
 				canaries,
@@ -212,7 +219,7 @@ export class Privacy implements PrivacyService {
 		);
 	}
 
-	/** Returns the ledger state of each partition of a dataset in the current budget period. */
+	/** Returns the ledger state of each partition of a dataset's newest delivery in the current budget period. */
 	#states(dataset: string, charges = this.#parts.ledger.history(dataset)): BudgetState[] {
 		const { ledger } = this.#parts;
 		const account = ledger.account(dataset);
@@ -221,9 +228,12 @@ export class Privacy implements PrivacyService {
 		const { delegated } = ledger.spent(dataset);
 		const delta =
 			composition === "adaptive" ? limits.delta - delegated.delta : ledger.remaining(dataset).delta;
-		const counting = charges.filter(({ state, at }) => state !== "refunded" && at >= period.startedAt);
+		const newest = newestDelivery(account);
+		const counting = charges
+			.filter((charge) => isChargedTo(charge, ...newest))
+			.filter(({ state, at }) => state !== "refunded" && at >= period.startedAt);
 		// If the split has changed, a record may have been in both partitions.
-		const isDealtAnew = ledger.periodQueries(dataset).length === 1;
+		const isDealtAnew = ledger.periodQueries(dataset, newest).length === 1;
 		const parts = isDealtAnew ? [PARTITIONS] : PARTITIONS.map((partition) => [partition]);
 		return parts.map((partitions) => ({
 			epsilonLimit: limits.epsilon - delegated.epsilon,

@@ -15,6 +15,7 @@ import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import { withUnit } from "../../../src/privacy/budget/units.ts";
 import { accountedDelta, slackEpsilon } from "../../../src/privacy/slack.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { releaseCaveats, withCaveats } from "../../../src/techniques/queries/caveats.ts";
@@ -28,7 +29,9 @@ import type { LocalAnswer, LocalRelease, QueriedSet, QueryService } from "../../
 import { localReleaseEntry } from "../../budget/auditEntries.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
-import type { Datasets } from "../../data/datasets.ts";
+import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
+import { chargedTo, spentNotices, withoutSpent } from "../../data/deliveries/selection.ts";
+import { rangeField } from "../../data/delivery.ts";
 import { minPublicSize, publicSizes } from "../../data/publicSize.ts";
 import type {
 	Asked,
@@ -72,9 +75,21 @@ export class Queries implements QueryService {
 		const parsed = parseQuerySpec(query);
 		const registered = this.#options.datasets.require(set.dataset);
 		const data = queriedData(registered, set);
-		const spec = withRoomFor(parsed, publicSizeOf(publicSizes(registered)), minPublicSize(registered));
-		const { id, answer, charged } = await this.#answer(set.dataset, data, { kind: "query", spec }, context);
-		return { id, answer: plain(withCaveats(answer as QueryAnswer, spec, schemaOf(data))), charged };
+		const questionOn = (some: RegisteredDataset) =>
+			({
+				kind: "query",
+				spec: withRoomFor(parsed, publicSizeOf(publicSizes(some)), minPublicSize(some)),
+			}) as const;
+		const chosen = await this.#affordable(registered, data, questionOn, context);
+		const question = questionOn(chosen);
+		const { id, answer, charged } = await this.#answer(chosen, data, question, context);
+		const shown = withCaveats(answer as QueryAnswer, question.spec, schemaOf(data));
+		return {
+			id,
+			answer: plain({ ...shown, ...warningsOn(chosen, shown.warnings) }),
+			charged,
+			...rangeField(chosen),
+		};
 	}
 
 	/**
@@ -86,40 +101,51 @@ export class Queries implements QueryService {
 		context: CallContext,
 	): Promise<LocalRelease> {
 		const spec = parseQueryRelease(release);
-		const data = queriedData(this.#options.datasets.require(set.dataset), set);
-		const { id, answer, charged } = await this.#answer(set.dataset, data, { kind: "release", spec }, context);
+		const registered = this.#options.datasets.require(set.dataset);
+		const data = queriedData(registered, set);
+		const question = { kind: "release", spec } as const;
+		const chosen = await this.#affordable(registered, data, () => question, context);
+		const { id, answer, charged } = await this.#answer(chosen, data, question, context);
 		const released = answer as readonly ReleasedAnswer[];
 		const answers = released.map(({ event: _, ...shown }) => shown);
 		const { person, warnings } = releaseCaveats(released, spec, schemaOf(data));
-		return { id, answers, charged, ...(person && { person }), ...(warnings && { warnings: [...warnings] }) };
+		return {
+			id,
+			answers,
+			charged,
+			...(person && { person }),
+			...warningsOn(chosen, warnings),
+			...rangeField(chosen),
+		};
 	}
 
 	async #answer(
-		dataset: string,
+		registered: RegisteredDataset,
 		data: QueriedData,
 		question: Question,
 		{ caller }: CallContext,
 	): Promise<{ id: string; answer: QuestionAnswer; charged: Charged }> {
-		const { pool, datasets, store } = this.#options;
-		const registered = datasets.require(dataset);
+		const { pool, datasets, budgets, store } = this.#options;
+		const dataset = registered.name;
 		const { description } = data;
 		const mismatch = unitMismatch({ person: boundsOf(question) }, dataset, description);
 		if (mismatch !== undefined)
 			throw new AlthingError("policy.unit", `The query is refused: ${mismatch}. Nothing was charged.`);
 		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
 		// Checked first, so that an unreadable dataset is not charged.
-		await datasets.requireUnchanged(dataset);
-		if (question.kind === "query") await datasets.streams.folders.requireReady(datasets.source(dataset));
+		await datasets.requireUnchanged(registered);
+		if (question.kind === "query") await datasets.streams.folders.requireReady(datasets.source(registered));
 		const startedMs = performance.now();
-		const { cost } = answerOf(await pool().run({ kind: "costOfQuestion", data, question }), "questionCost");
+		const { cost, charged, costs } = await this.#priced(data, question);
 		const id = `query-${toHex(randomBytes(8))}`;
-		const charged = await this.#charge(id, dataset, question, cost, tokenHolderOf(caller));
+		const protects = { person: boundsOf(question) };
+		await budgets.chargeForGood(dataset, id, tokenHolderOf(caller), chargedTo(registered, costs), protects);
 		const subject = { actor: actorOf(caller), job: id, dataset };
 		await store.audit.append(dataUsed(registered, "query", subject, description));
 		const asked: Asked =
 			question.kind === "query"
-				? { sums: await datasets.streams.sums(datasets.source(dataset, description), question.spec) }
-				: { dataset: await datasets.records(dataset, description) };
+				? { sums: await datasets.streams.sums(datasets.source(registered, description), question.spec) }
+				: { dataset: await datasets.records(registered, description) };
 		const { answer } = answerOf(
 			await pool().run({ kind: "answerQuestion", data, question, asked }),
 			"questionAnswer",
@@ -137,19 +163,32 @@ export class Queries implements QueryService {
 		return { id, answer, charged };
 	}
 
-	async #charge(
-		id: string,
-		dataset: string,
-		question: Question,
-		{ event, totalVariationDistance: distance }: QuestionCost,
-		analyst: string,
-	): Promise<Charged> {
-		const stated = statedCost(question, event);
-		requireWithinPolicy(stated, event, this.#options.policy?.maximumQueryEpsilon);
-		const extraDelta = distance === 0 ? 0 : (1 + Math.exp(slackEpsilon(stated.epsilon))) * distance;
-		const costs = PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
-		await this.#options.budgets.chargeForGood(dataset, id, analyst, costs, { person: boundsOf(question) });
-		return stated;
+	/** Returns the deliveries that can pay for a question. */
+	#affordable(
+		whole: RegisteredDataset,
+		data: QueriedData,
+		questionOn: (dataset: RegisteredDataset) => Question,
+		{ caller }: CallContext,
+	): Promise<RegisteredDataset> {
+		return withoutSpent(
+			whole,
+			{ budgets: this.#options.budgets, analyst: tokenHolderOf(caller) },
+			async (some) => {
+				const question = questionOn(some);
+				return withUnit((await this.#priced(data, question)).costs, { person: boundsOf(question) });
+			},
+		);
+	}
+
+	/** @throws AlthingError `policy.epsilon` */
+	async #priced(data: QueriedData, question: Question) {
+		const { pool, policy } = this.#options;
+		const { cost } = answerOf(await pool().run({ kind: "costOfQuestion", data, question }), "questionCost");
+		const { event, totalVariationDistance: distance } = cost;
+		const charged = statedCost(question, event);
+		requireWithinPolicy(charged, event, policy?.maximumQueryEpsilon);
+		const extraDelta = distance === 0 ? 0 : (1 + Math.exp(slackEpsilon(charged.epsilon))) * distance;
+		return { cost, charged, costs: PARTITIONS.map((partition) => ({ partition, event, extraDelta })) };
 	}
 
 	/** Records one mechanism execution per charge, which `budget audit` requires. */
@@ -179,6 +218,16 @@ export class Queries implements QueryService {
 			});
 		}
 	}
+}
+
+/** Returns the field `warnings` of an answer, with one for deliveries that were left out. */
+function warningsOn(
+	dataset: RegisteredDataset,
+	others: Readonly<LocalRelease["warnings"]> = [],
+): Pick<LocalRelease, "warnings"> {
+	const spent = spentNotices(dataset.name, rangeField(dataset).deliveries);
+	const warnings = [...spent.map((message) => ({ code: "spent_deliveries", message })), ...others];
+	return warnings.length === 0 ? {} : { warnings };
 }
 
 function boundsOf({ spec }: Question): ContributionBounds | undefined {

@@ -26,6 +26,8 @@ import { localReleaseEntry } from "../../budget/auditEntries.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
+import { chargedTo, withoutSpent } from "../../data/deliveries/selection.ts";
+import { rangeField } from "../../data/delivery.ts";
 import { publicSizes } from "../../data/publicSize.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Store } from "../../store/index.ts";
@@ -83,21 +85,32 @@ export class Tunings implements TuningService {
 	): Promise<TuningView> {
 		const tuning = checkSpecification(asked, tuningSchema);
 		const job = checkNetworkJob(spec, "tuning");
-		const data = this.#options.datasets.requireInMemory(job.data.set, "tuning");
-		const { description } = data;
+		const whole = this.#options.datasets.requireInMemory(job.data.set, "tuning");
+		const { description } = whole;
 		const resolved = resolveJobSpec({ ...job, data: { ...job.data, description } });
-		const { plan } = (await this.#pool.run({
-			kind: "plan",
-			spec: resolved,
-			tuning,
-			// A refusal is free, so it may depend only on the public size.
-			rows: publicSizes(data).trainingRows,
-		})) as Extract<TuningResult, { kind: "plan" }>;
+		const planOn = async (some: RegisteredDataset) =>
+			(
+				(await this.#pool.run({
+					kind: "plan",
+					spec: resolved,
+					tuning,
+					// A refusal is free, so it may depend only on the public size.
+					rows: publicSizes(some).trainingRows,
+				})) as Extract<TuningResult, { kind: "plan" }>
+			).plan;
+		const { budgets } = this.#options;
+		const analyst = tokenHolderOf(caller);
+		const data = await withoutSpent(
+			whole,
+			{ budgets, analyst },
+			async (some) => (await planOn(some)).charges,
+		);
+		const plan = await planOn(data);
 		const id = `tuning-${toHex(randomBytes(8))}`;
-		await this.#options.budgets.chargeForGood(data.name, id, tokenHolderOf(caller), plan.charges);
+		await budgets.chargeForGood(data.name, id, analyst, chargedTo(data, plan.charges));
 		const startedAt = new Date().toISOString();
 		const record: KeepOutcome = (outcome, hiddenUntil) =>
-			this.#record(id, data.name, plan, tuning, { outcome, hiddenUntil }, startedAt);
+			this.#record(id, data, plan, tuning, { outcome, hiddenUntil }, startedAt);
 		const { audit } = this.#options.store;
 		const subject = { actor: actorOf(caller), job: id, dataset: data.name };
 		await Promise.all([
@@ -121,8 +134,9 @@ export class Tunings implements TuningService {
 		const execution = await this.#options.store.mechanismExecutions.get(`${id}/${PARTITIONS[0]}`);
 		if (execution === undefined || execution.mechanism !== MECHANISM)
 			throw new AlthingError("tuning.not_found", `There is no tuning run ${id}.`, { tuning: id });
-		const { dataset, epsilon, delta, outcome, hiddenUntil } = execution.parameters as unknown as Recorded;
-		const common = { id, dataset, charged: { epsilon, delta } };
+		const { dataset, epsilon, delta, outcome, hiddenUntil, deliveries } =
+			execution.parameters as unknown as Recorded;
+		const common = { id, dataset, charged: { epsilon, delta }, ...(deliveries && { deliveries }) };
 		if (hiddenUntil !== undefined && Date.parse(hiddenUntil) > Date.now())
 			return { ...common, state: "running", toldAt: hiddenUntil };
 		if (outcome.state !== "running" || this.#running.has(id)) return { ...common, ...outcome };
@@ -166,7 +180,7 @@ export class Tunings implements TuningService {
 	): Promise<{ readonly outcome: Outcome; readonly ms: number }> {
 		const { backend, datasets } = this.#options;
 		const { description } = plan.jobs[0]!.data;
-		const records = await datasets.parts(data.name, description);
+		const records = await datasets.parts(data, description);
 		const work = { plan, records, backend };
 		const options = { timeoutMs: RUN_TIMEOUT_MS };
 		// The rehearsal's duration is revealed, so it must not depend on the size of a cohort.
@@ -193,18 +207,20 @@ export class Tunings implements TuningService {
 	 */
 	async #record(
 		id: string,
-		dataset: string,
+		data: RegisteredDataset,
 		plan: TuningPlan,
 		{ epsilon, delta, candidates }: Tuning,
 		{ outcome, hiddenUntil }: Pick<Recorded, "outcome" | "hiddenUntil">,
 		startedAt: string,
 	): Promise<void> {
+		const dataset = data.name;
 		for (const { partition, event } of plan.charges) {
 			const execution = `${id}/${partition}`;
 			const parameters = {
 				event,
 				partition,
 				dataset,
+				...rangeField(data),
 				candidates,
 				epsilon,
 				delta,
@@ -233,7 +249,7 @@ export class Tunings implements TuningService {
 type Outcome = Omit<TuningView, "id" | "dataset" | "charged">;
 
 /** The parameters that {@link Tunings} stores with the event. */
-interface Recorded {
+interface Recorded extends Pick<TuningView, "deliveries"> {
 	readonly dataset: string;
 	readonly epsilon: number;
 	readonly delta: number;

@@ -67,6 +67,10 @@ export const budgetAccount = z.object({
 		z.object({ analyst: z.string(), name: z.string().optional(), epsilon, epsilonSpent: stated }),
 	),
 	openedAt: time,
+	/** The delivery accounts of a dataset that has grown. Each has these limits; the figures above are the most used one's. */
+	deliveries: z
+		.array(z.object({ account: count, epsilonSpent: stated, epsilonRemaining: z.number().nonnegative() }))
+		.optional(),
 });
 
 export const budget = budgetAccount.extend({
@@ -91,6 +95,8 @@ export const budget = budgetAccount.extend({
 			sitesPerPerson: z.int().min(2).optional(),
 			state: z.enum(["released", "refunded", "held"]),
 			analyst: z.string().optional(),
+			/** The delivery accounts that were charged. Absent if there was only one. */
+			deliveries: z.array(count).optional(),
 			/** The total spent after this charge, at the budget's delta. */
 			epsilonAfter: stated,
 		}),
@@ -185,6 +191,8 @@ export const budgetStatementRequest = z.strictObject({
 	ceiling: epsilon.optional(),
 	/** The IDs or ID prefixes of jobs whose charges are revealed. */
 	show: z.array(z.string().min(1).max(256)).max(1000).default([]),
+	/** The delivery account to state. Required if the dataset has several. */
+	delivery: z.int().min(1).optional(),
 });
 
 /** A mechanism and its parameters (src/privacy/accounting/events.ts). */

@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";
+import { deliveryView, type Extended, type Extension } from "./deliveries.ts";
 
 export const dataset = z.object({
 	name: shortName,
@@ -44,6 +45,8 @@ export const datasetDetail = dataset.extend({
 	/** The public schema: bounds, classes and categories. */
 	records: jsonObject.optional(),
 	jobs: z.array(z.string()),
+	/** Oldest first. Absent if the dataset never grew. */
+	deliveries: z.array(deliveryView).optional(),
 	/** The formats that the operator declared, for all columns and, under `formats`, per column. */
 	stated: columnFormat.extend({ formats: z.record(z.string(), columnFormat).optional() }).optional(),
 	/** The format used to read each column. Shown only to the operator. */
@@ -95,6 +98,8 @@ export interface DataService {
 		params: { name: string; path: string; description: string | JsonObject },
 		context: CallContext,
 	): Promise<DatasetDetail>;
+	/** Adds a delivery to a dataset, or replaces the files of deliveries. */
+	extend(params: Extension, context: CallContext): Promise<Extended>;
 	list(context: CallContext): Promise<Dataset[]>;
 	/** Throws `data.not_found`, as `remove` does. */
 	show(params: { name: string }, context: CallContext): Promise<DatasetDetail>;

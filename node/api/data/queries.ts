@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { chargedForAnswer, jsonObject } from "../common.ts";
+import { deliveryRange } from "./deliveries.ts";
 
 /** The parameters that select a cohort and derive columns, as `data.where` and `data.derive` do in a job. */
 export const cohortParams = {
@@ -28,6 +29,8 @@ export const localAnswer = z.object({
 	answer: jsonObject,
 	/** The cost of this answer in isolation. */
 	charged: chargedForAnswer,
+	/** The deliveries that are read, if the dataset has grown. */
+	deliveries: deliveryRange.optional(),
 });
 
 export const localRelease = z.object({
@@ -46,6 +49,8 @@ export const localRelease = z.object({
 	/** Reasons why an answer's error may exceed `error95`. */
 	warnings: z.array(z.object({ code: z.string(), message: z.string() })).optional(),
 	charged: chargedForAnswer,
+	/** The deliveries that are read, if the dataset has grown. */
+	deliveries: deliveryRange.optional(),
 });
 
 export type LocalAnswer = z.infer<typeof localAnswer>;

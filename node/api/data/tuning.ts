@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { chargedForAnswer, jsonObject, time } from "../common.ts";
+import { deliveryRange } from "./deliveries.ts";
 
 /** One tuning run. */
 export const tuningView = z.object({
@@ -12,6 +13,8 @@ export const tuningView = z.object({
 	dataset: z.string(),
 	state: z.enum(["running", "done", "failed"]),
 	charged: chargedForAnswer,
+	/** The deliveries that are read, if the dataset has grown. */
+	deliveries: deliveryRange.optional(),
 	/** When the result is revealed. It is delayed so that the timing does not reveal the number of trials. */
 	toldAt: time.optional(),
 	/** Absent while the run is in progress, or if it made no trials. */

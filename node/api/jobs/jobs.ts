@@ -5,6 +5,7 @@ import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchem
 import { MAX_RECORD_CAP } from "../../../src/jobs/keys/recordCap.ts";
 import { accountUnitSchema, privacyUnitSchema } from "../../../src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
+import { deliveryRange } from "../data/deliveries.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { heldOutMetrics } from "./metrics.ts";
 import { presentation } from "./presentation.ts";
@@ -154,6 +155,8 @@ export const jobDetail = jobSummary.extend({
 	keysQueried: count.optional(),
 	/** The number of parameters in the trained model. */
 	parameters: count.optional(),
+	/** The deliveries that the job reads here, if the dataset has grown. */
+	deliveries: deliveryRange.optional(),
 	/** Notices for this organization. */
 	notices: z.array(z.string()).optional(),
 	/** The local effect of approving the job. Present until this organization decides. */

@@ -187,16 +187,26 @@ function withLimits(command: Command): Command {
 function budgetTable(budgets: readonly Budget[], out: Output): string {
 	return table(
 		["DATASET", "EPSILON", "SPENT", "PLANNED", "LEFT", "DELTA", "CHARGES", "EXACT RESULTS", "UNIT"],
-		budgets.map((one) => [
-			one.dataset,
-			one.epsilon,
-			figureOr(one.epsilonSpent),
-			figureOr(one.epsilonPlanned),
-			Number(figure(one.epsilonRemaining)),
-			one.delta,
-			one.chargeCount,
-			one.exactResults,
-			one.unit,
+		budgets.flatMap((one) => [
+			[
+				one.dataset,
+				one.epsilon,
+				figureOr(one.epsilonSpent),
+				figureOr(one.epsilonPlanned),
+				Number(figure(one.epsilonRemaining)),
+				one.delta,
+				one.chargeCount,
+				one.exactResults,
+				one.unit,
+			],
+			...(one.deliveries ?? []).map(({ account, epsilonSpent, epsilonRemaining }) => [
+				`  delivery account ${account}`,
+				one.epsilon,
+				figureOr(epsilonSpent),
+				undefined,
+				Number(figure(epsilonRemaining)),
+				one.delta,
+			]),
 		]),
 		"No budgets. Set one with althing budget set.",
 		out.colors.bold,
@@ -251,10 +261,10 @@ function accountTable(accounts: readonly BudgetAccount[], out: Output): string {
 			"STATE",
 			"UNIT",
 		],
-		accounts.map((one) => {
+		accounts.flatMap((one) => {
 			const depth = one.parent === undefined ? 0 : (depths.get(one.parent) ?? -1) + 1;
 			depths.set(one.account, depth);
-			return [
+			const own = [
 				`${"  ".repeat(depth)}${one.account}`,
 				one.kind,
 				one.epsilon,
@@ -267,6 +277,16 @@ function accountTable(accounts: readonly BudgetAccount[], out: Output): string {
 				stateOf(one),
 				one.unit,
 			];
+			const deliveries = (one.deliveries ?? []).map(({ account, epsilonSpent, epsilonRemaining }) => [
+				`${"  ".repeat(depth + 1)}${account}`,
+				"delivery",
+				one.epsilon,
+				figureOr(epsilonSpent),
+				undefined,
+				Number(figure(epsilonRemaining)),
+				one.delta,
+			]);
+			return [own, ...deliveries];
 		}),
 		"No budgets. Add a dataset, or create an account with althing budget open.",
 		out.colors.bold,

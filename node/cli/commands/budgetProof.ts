@@ -8,7 +8,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { BudgetProof } from "../../../src/privacy/budget/proof/proof.ts";
 import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
-import { parsePositive } from "../common/arguments.ts";
+import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readObjectFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
@@ -16,7 +16,7 @@ import type { Bind } from "../common/session.ts";
 import { fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
 
 export function registerBudgetProof(budget: Command, bind: Bind): void {
-	bind<{ ceiling?: number; show?: string[]; output?: string; force?: true }>(
+	bind<{ ceiling?: number; delivery?: number; show?: string[]; output?: string; force?: true }>(
 		budget
 			.command("prove <dataset>")
 			.description("prove in zero knowledge that a dataset is within its budget, hiding the amounts")
@@ -25,11 +25,21 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 				"public upper bound on the limit (default: the limit itself)",
 				parsePositive,
 			)
+			.option(
+				"--delivery <account>",
+				"the delivery account to prove, if the dataset has several",
+				parseInteger,
+			)
 			.option("--show <job...>", "reveal the charges of these jobs, by ID or ID prefix")
 			.option("--output <file>", "output file (default: DATASET.proof.json)")
 			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [account = ""], { ceiling, show = [], force, ...options }) => {
-			const params = { account, show, ...(ceiling === undefined ? {} : { ceiling }) };
+			const params = {
+				account,
+				show,
+				delivery: options.delivery,
+				...(ceiling === undefined ? {} : { ceiling }),
+			};
 			const { openings, ...stated } = await (await client()).call("budget.state", params);
 			const { budgetProofSchema, proveWithinLimit } = await import(
 				"../../../src/privacy/budget/proof/proof.ts"

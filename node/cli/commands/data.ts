@@ -7,6 +7,7 @@ import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";
+import { deliveryTable, registerExtending } from "../data/extending.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
@@ -102,6 +103,8 @@ export function registerData(program: Command, bind: Bind): void {
 			await completeGrounds(node, out, name, options);
 		},
 	);
+
+	registerExtending(data, bind);
 
 	bind<{
 		name?: string;
@@ -240,6 +243,7 @@ function datasetText(set: DatasetDetail, mapping: string | undefined): string {
 	]);
 	return [
 		about,
+		...(set.deliveries === undefined ? [] : [deliveryTable(set.deliveries)]),
 		set.summary === undefined ? columns : summaryText(set.summary),
 		...(mapping === undefined ? [] : [mapping]),
 		...(set.formats === undefined ? [] : [formatsText(set.formats)]),

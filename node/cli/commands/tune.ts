@@ -5,6 +5,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Command } from "commander";
 import { estimateText } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { TuningView } from "../../api/data/tuning.ts";
 import { type TargetOptions, withTargetOptions } from "../analyze/options.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -62,11 +63,21 @@ async function run(session: Session, [job = "", tuning = ""]: string[]): Promise
 	return view.state === "failed" ? exitCodes.failed : exitCodes.ok;
 }
 
-function text({ id, dataset, state, charged, chosen, score, scoreInterval, reason }: TuningView): string {
+function text({
+	id,
+	dataset,
+	state,
+	charged,
+	chosen,
+	score,
+	scoreInterval,
+	reason,
+	deliveries,
+}: TuningView): string {
 	const settings = Object.entries(chosen?.settings ?? {}).map(([key, value]) => `${key} ${value}`);
 	return fields([
 		["tuning", id],
-		["dataset", dataset],
+		["dataset", deliveries ? `${dataset}, ${deliveriesText(deliveries)}` : dataset],
 		["state", reason === undefined ? state : `${state}: ${reason}`],
 		["charged", `epsilon ${charged.epsilon}, delta ${charged.delta}`],
 		...(state === "done"

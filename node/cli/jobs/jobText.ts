@@ -4,6 +4,7 @@ import { distinctName } from "../../../src/audit/memberNames.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
+import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
@@ -92,6 +93,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 			? EXACT_TEXT
 			: `${revealsExactly(job) ? `partly ${EXACT_TEXT}; for the rest ` : ""}epsilon ${promise.epsilon}, delta ${promise.delta} ${unitText(promise)} over all rounds (${inWords(promise.mechanism)})`,
 	]);
+	if (job.deliveries !== undefined) entries.push(["reads here", deliveriesText(job.deliveries)]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);
 	if (here?.budget !== undefined) {

@@ -17,6 +17,8 @@ export interface AssignmentContext {
 	readonly index: RecordIndex;
 	readonly lookup: Lookup;
 	readonly openAccount: OpenAccount;
+	/** Returns the delivery accounts within an account. */
+	readonly deliveriesOf: (account: string) => readonly number[];
 	readonly audit: Pick<AuditLog, "append">;
 	/** Name of the caller's token. */
 	readonly actor: string | undefined;
@@ -29,7 +31,7 @@ export interface AssignmentContext {
 export async function assignBudget(
 	read: ReadDataset,
 	override: BudgetOverride,
-	{ index, lookup, openAccount, audit, actor }: AssignmentContext,
+	{ index, lookup, openAccount, deliveriesOf, audit, actor }: AssignmentContext,
 ): Promise<RegisteredDataset> {
 	const { name } = read.dataset;
 	const { budgetOf, reason } = override;
@@ -64,9 +66,12 @@ export async function assignBudget(
 		...((original ?? before)?.uncompared ?? []),
 		...doubts.map(({ dataset }) => dataset),
 	]);
+	// Its records may be those of any delivery so far.
+	const deliveryAccounts = deliveriesOf(account);
 	const dataset: RegisteredDataset = {
 		...read.dataset,
 		...(account === name ? {} : { account }),
+		...(deliveryAccounts.length > 1 && { deliveryAccounts }),
 		...(account === name || isChosen || overlaps === undefined ? {} : { overlaps }),
 		...(isChosen || unchecked.size === 0 ? {} : { uncompared: [...unchecked] }),
 		...(isChosen ? { budgetChosen: true } : {}),

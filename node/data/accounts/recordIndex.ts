@@ -1,6 +1,7 @@
 /** Finds the datasets, current or removed, whose records or persons a new one overlaps. */
 import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
+import type { Relation } from "../overlap/overlap.ts";
 import { sharesPersons } from "../overlap/personSketch.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { accountOf, locationOf, personColumnOf, type RegisteredDataset, trainerOf } from "../registered.ts";
@@ -26,6 +27,13 @@ export interface Found {
 	readonly matches: readonly Match[];
 	/** Datasets with which the new one could not be compared, or from which it may have grown. */
 	readonly uncompared: readonly Match[];
+}
+
+/** A version or delivery of any dataset, and what new records have in common with it. */
+export interface Related extends SketchedRecords {
+	readonly rows: Relation | "same";
+	/** `many` is enough for two datasets to share an account. */
+	readonly persons: "none" | "some" | "many";
 }
 
 export class RecordIndex {
@@ -118,6 +126,38 @@ export class RecordIndex {
 				note(other.name, accountOf(other));
 		const uncompared = doubts.filter(({ account }) => !matches.has(account));
 		return { matches: [...matches.values()], uncompared };
+	}
+
+	/**
+	 * Compares a delivery with every sketch, whereas {@link find} stops at one match for each account.
+	 * @throws AlthingError as {@link find}
+	 */
+	async related(added: RegisteredDataset, sketch: Sketch): Promise<Related[]> {
+		const { streams, sourceOf } = this.#options;
+		await this.complete();
+		const ids = new Set(sketch.persons?.digests);
+		const personsIn = ({ persons }: Sketch) => {
+			if (!persons?.digests.some((id) => ids.has(id))) return "none";
+			return sharesPersons(persons, sketch.persons!) ? "many" : "some";
+		};
+		const related: Related[] = [];
+		const batch: (SketchedRecords & { readonly sketch: Sketch })[] = [];
+		const compareBatch = async () => {
+			const earlier = batch.map((one) => one.sketch);
+			const found = await streams.overlapping({
+				key: await this.key(),
+				added: sketch,
+				earlier,
+				set: sourceOf(added),
+			});
+			for (const [i, { sketch: other, ...records }] of batch.splice(0).entries()) {
+				const rows = hasSameRecords(records, added) ? "same" : found[i]!;
+				related.push({ ...records, rows, persons: personsIn(other) });
+			}
+		};
+		for await (const earlier of this.#sketches.all()) if (batch.push(earlier) === BATCH) await compareBatch();
+		await compareBatch();
+		return related;
 	}
 
 	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
@@ -226,12 +266,13 @@ function registrationId({ name, addedAt }: RegisteredDataset): string {
 
 /** Release 0.1 stored no content digest, so the registration time distinguishes its versions. */
 function recordsOf(dataset: RegisteredDataset): SketchedRecords {
-	const { name, addedAt, content = addedAt, fingerprint } = dataset;
+	const { name, addedAt, content = addedAt, fingerprint, deliveryAccounts } = dataset;
 	const person = personColumnOf(dataset);
 	return {
 		dataset: name,
 		account: accountOf(dataset),
 		content,
+		...(deliveryAccounts && { deliveryAccounts }),
 		...(fingerprint && { fingerprint }),
 		...(person && { person }),
 	};

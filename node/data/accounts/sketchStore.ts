@@ -7,6 +7,7 @@ import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { deliveryAccountsSchema } from "../../../src/privacy/budget/records.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { PersonSketch, Sketch } from "../overlap/sketch.ts";
 
@@ -17,6 +18,7 @@ const keySchema = z.strictObject({ key: bytes });
 const sketchSchema = z.strictObject({
 	dataset: z.string(),
 	account: z.string(),
+	deliveryAccounts: deliveryAccountsSchema.optional(),
 	content: z.string(),
 	fingerprint: z.string().optional(),
 	/** The records were withdrawn: they are not read again to rebuild the detail. */
@@ -40,10 +42,12 @@ const detailSchema = z.strictObject({
 	),
 });
 
-/** One version of a dataset. A name has one version for each content that it has had. */
+/** One version or delivery of a dataset. A name has one version for each content that it has had. */
 export interface SketchedRecords {
 	readonly dataset: string;
 	readonly account: string;
+	/** Absent means the first. */
+	readonly deliveryAccounts?: readonly number[] | undefined;
 	readonly content: string;
 	/** The records' fingerprint. Absent if an earlier release registered them. */
 	readonly fingerprint?: string | undefined;
@@ -96,7 +100,17 @@ export class SketchStore {
 	/** Yields the sketches one at a time. Each takes up to 1.2 MiB, or more with hundreds of columns. */
 	async *all(): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
 		for await (const [id, stored] of this.#sketches.entries()) {
-			const { dataset, account, content, fingerprint, columns, threshold, erased } = stored;
+			const {
+				dataset,
+				account,
+				content,
+				fingerprint,
+				columns,
+				threshold,
+				erased,
+				deliveryAccounts,
+				persons,
+			} = stored;
 			const detail = erased ? undefined : await this.#details.get(id);
 			const sketch = {
 				columns,
@@ -104,8 +118,9 @@ export class SketchStore {
 				digests: new Float64Array(bufferOf(stored.digests)),
 				counts: new Float64Array(bufferOf(stored.counts)),
 				detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
+				...(persons && { persons: { ...persons, digests: new Float64Array(bufferOf(persons.digests)) } }),
 			};
-			yield { dataset, account, content, fingerprint, sketch };
+			yield { dataset, account, deliveryAccounts, content, fingerprint, sketch };
 		}
 	}
 

@@ -20,7 +20,7 @@ const formats = decidedFormatsSchema.optional();
 /** Part of the location, so that no pass can read the source without it. `formats` names the source's own columns. */
 const mapping = mappingShape.optional();
 
-const fileLocationSchema = z.strictObject({
+export const fileLocationSchema = z.strictObject({
 	kind: z.enum(["csv", "json", "parquet", "idx"]),
 	path: z.string(),
 	/** The file's size and modification time at registration. Without a digest, they identify it. */
@@ -50,10 +50,15 @@ const folderFileSchema = fileLocationSchema
 		fingerprint: z.int().optional(),
 		/** Present for an object on S3, whose path is s3://BUCKET/KEY and whose version is its ETag. */
 		credentialsFile: z.string().optional(),
+		/** In a dataset that has grown, the values of the file's own delivery. They replace the folder's. */
+		delivery: fileLocationSchema
+			.pick({ path: true, texts: true, formats: true })
+			.extend({ numbering: z.int().nullable() })
+			.optional(),
 	});
 export type FolderFile = z.infer<typeof folderFileSchema>;
 
-const folderLocationSchema = z.strictObject({
+export const folderLocationSchema = z.strictObject({
 	kind: z.literal("folder"),
 	path: z.string(),
 	/** The manifest: the files that had records at registration, in reading order. They have the same columns. */

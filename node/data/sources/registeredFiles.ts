@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { changed } from "../../../src/data/split/split.ts";
+import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import { type DataFile, FileDigests, versionOf } from "./fileDigest.ts";
 import {
@@ -23,6 +24,13 @@ type Confirmed = z.infer<typeof confirmedSchema>;
 interface Registration {
 	readonly name: string;
 	readonly addedAt: string;
+}
+
+interface DeliveredFiles {
+	readonly id?: string | undefined;
+	readonly first: number;
+	readonly last: number;
+	readonly location: FileLocation | FolderLocation;
 }
 
 export class RegisteredFiles {
@@ -70,6 +78,30 @@ export class RegisteredFiles {
 			files.push({ ...file, version });
 		}
 		return { ...folder, files };
+	}
+
+	/**
+	 * Returns a delivery with the present versions of its files.
+	 * @throws AlthingError `data.changed`
+	 */
+	async confirmDelivery<Delivery extends DeliveredFiles>(
+		{ name, addedAt }: Registration,
+		delivery: Delivery,
+	): Promise<Delivery> {
+		const { id, location } = delivery;
+		const owner = { name: id === undefined ? name : `${name}/${id}`, addedAt };
+		try {
+			const confirmed =
+				location.kind === "folder" ? this.confirmFolder(owner, location) : this.confirm(owner, location);
+			return { ...delivery, location: await confirmed };
+		} catch (error) {
+			if (!hasCode(error, "data.changed")) throw error;
+			throw new AlthingError(
+				"data.changed",
+				`Files of ${deliveriesText(delivery)} of dataset ${name} have changed or are gone. Restore them, or register their successors with \`althing data extend ${name} --replace\`.`,
+				{ name },
+			);
+		}
 	}
 
 	/** Takes the digest of a file that was registered without one, if it still has its registered size and time. */

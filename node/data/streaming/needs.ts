@@ -5,7 +5,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { counterBytes } from "../../../src/data/occurrenceCounter.ts";
+import { counterBytes, MAX_DISTINCT } from "../../../src/data/occurrenceCounter.ts";
 import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Passes } from "../../../src/jobs/passes.ts";
 import { isNoPasses } from "../../../src/jobs/passes.ts";
@@ -32,7 +32,10 @@ export function streamNeeds(
 ): StreamNeeds {
 	const { name, trainingRows, heldOutRows } = dataset;
 	// The kind of split is public. Whether any rows repeat is not.
-	const counting = splitKind(dataset) === "occurrences" ? counterBytes(trainingRows + heldOutRows) : 0;
+	const counting =
+		splitKind(dataset) === "occurrences"
+			? counterBytes(Math.min(MAX_DISTINCT, trainingRows + heldOutRows))
+			: 0;
 	// An epoch reads rows, but the public size may count persons. With noise, the refusal must not depend on the rows.
 	const rowsOfEpoch = ({ privacy }: JobSpec) =>
 		dataset.publicRows === undefined || privacy.mechanism === "none"

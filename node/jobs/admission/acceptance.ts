@@ -8,6 +8,7 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
+import { chargedTo } from "../../data/deliveries/selection.ts";
 import { requireAmendedRules } from "./amendedRules.ts";
 import { costsOf, refusalByBudget } from "./budgetOutlook.ts";
 import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
@@ -50,7 +51,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 			bringsRecords &&
 			refusalByBudget(ledger, {
 				dataset: spec.data.set,
-				costs: costsOf(plan, traitsOf(spec).promise),
+				costs: chargedTo(input.dataset(spec.data.set) ?? {}, costsOf(plan, traitsOf(spec).promise)),
 				jobId: input.jobId,
 				analyst: input.submitter,
 				at: input.at,

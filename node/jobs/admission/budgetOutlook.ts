@@ -60,16 +60,20 @@ export function refusalByBudget(
 			code: "budget.exceeded",
 			reason: `its steps would use up the part of delta that ${nameOf(path[0]!)} reserves for rare events. Train for fewer steps`,
 		};
+	const { deliveries } = costs[0]!;
 	const limited = path.find((account) => account.analysts.has(analyst));
 	if (limited !== undefined && ledger.affords(dataset, costs, { jobId })) {
 		const limit = limited.analysts.get(analyst)?.epsilonLimit;
-		const spent = ledger.analystEpsilon(limited.id, analyst);
+		const spent = ledger.analystEpsilon(limited.id, analyst, deliveries);
 		return {
 			code: "budget.exceeded",
 			reason: `its submitter may spend epsilon ${limit} of ${nameOf(limited)}, and ${figure(spent)} is already spent. The rest is not enough for this job`,
 		};
 	}
-	const left = path.map((account) => ({ account, epsilon: ledger.remaining(account.id).epsilon }));
+	const left = path.map((account) => ({
+		account,
+		epsilon: ledger.remaining(account.id, deliveries).epsilon,
+	}));
 	const scarcest = left.reduce((least, one) => (one.epsilon < least.epsilon ? one : least));
 	const { limits } = scarcest.account;
 	return {
@@ -103,7 +107,7 @@ export function outlookOf(
 	if (!Number.isFinite(epsilonAfter)) return undefined;
 	return {
 		unit: ledger.datasetUnit(account.id),
-		epsilonBefore: ledger.spent(account.id).epsilon,
+		epsilonBefore: ledger.spent(account.id, costs[0]?.deliveries).epsilon,
 		epsilonAfter,
 		epsilonLimit: limits.epsilon,
 		delta: limits.delta,

@@ -58,6 +58,7 @@ export interface Judgement {
 				/** See `OwnRecords`. */
 				readonly publicRows?: number | undefined;
 				readonly description: DatasetSchema;
+				readonly deliveryAccounts?: readonly number[] | undefined;
 				readonly columns?: readonly string[];
 				/** Present if the dataset is streamed from its source. */
 				readonly stream?: {

@@ -16,25 +16,27 @@ import type { Datasets } from "../../data/datasets.ts";
  */
 export async function requireCohortSize(
 	{
+		jobId,
 		spec,
 		charter,
 		self,
 		proposal,
 	}: {
+		readonly jobId: string;
 		readonly spec: ResolvedSpecification;
 		readonly charter: Charter;
 		readonly self: PeerId;
 		readonly proposal: { readonly submitter: PeerId };
 	},
-	datasets: Pick<Datasets, "source" | "streams">,
+	datasets: Pick<Datasets, "get" | "source" | "streams">,
 ): Promise<void> {
-	const { set } = spec.data;
 	const own = { peer: self, submitted: proposal.submitter === self };
 	const hasCohort = (spec.data.description?.derivation ?? ownChoice(spec, own)) !== undefined;
 	const { minimumRecords } = charter.rules.dataRequirements;
 	if (!hasCohort || minimumRecords === 0) return;
 	const { promise, bringsRecords } = traitsOf(spec);
 	if (promise !== undefined || bringsRecords?.(self) === false) return;
+	const set = datasets.get(spec.data.set, jobId) ?? spec.data.set;
 	const description = ownSchema(spec, { ...own, description: datasets.source(set).description });
 	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords)) return;
 	throw new AlthingError(

@@ -15,6 +15,7 @@ import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import { pinnedIfPresent } from "../admission/deliveries.ts";
 import type { FinishedRound, Recovered, RunEvent } from "../runs/run.ts";
 import type { JobsOf } from "../runs/runs.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
@@ -89,7 +90,7 @@ export class JobEntries {
 
 	async takenUp({ jobId, spec, proposal }: JobRuntime): Promise<void> {
 		const { datasets, self } = this.#options;
-		const dataset = datasets.get(spec.data.set);
+		const dataset = pinnedIfPresent(datasets, { jobId, spec });
 		if (dataset === undefined || traitsOf(spec).bringsRecords?.(self.peer) === false) return;
 		const own = { ...dataset, peer: self.peer, submitted: proposal.submitter === self.peer };
 		await this.#log.append(

@@ -11,6 +11,8 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
+import { spentNotices } from "../../data/deliveries/selection.ts";
+import { rangeField } from "../../data/delivery.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
@@ -70,14 +72,17 @@ export async function checkJobFile(
 
 /** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
-	{ spec, charter, submitter, who, plan, notices }: Draft,
-	decisions: Pick<JobDecisions, "judge" | "costOf" | "ledgerEpsilonOf">,
+	{ spec, charter, submitter, who: drafted, plan, notices: ofDraft }: Draft,
+	decisions: Pick<JobDecisions, "judge" | "expected" | "costOf" | "ledgerEpsilonOf">,
 ): Promise<JobCheck> {
 	const job = { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
 	const verdict = await decisions.judge(job, plan);
 	const { promise, rounds, finishesEarly, model } = traitsOf(spec);
 	const derivation = derivationOf(spec, (peer) => organizationOf(charter, peer));
-	const budget = decisions.costOf(spec, plan);
+	const budget = decisions.costOf(spec, plan, verdict.dataset);
+	const { deliveries } = rangeField(verdict.dataset);
+	const who = deliveries ? decisions.expected(spec, charter, verdict.dataset) : drafted;
+	const notices = [...ofDraft, ...spentNotices(spec.data.set, deliveries)];
 	return {
 		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
 		...(notices.length === 0 ? {} : { notices }),

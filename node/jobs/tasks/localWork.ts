@@ -28,6 +28,7 @@ import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
+import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import { withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -164,14 +165,14 @@ export class LocalWork {
 		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
 		if (isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || dataset.streamed !== undefined)
 			return undefined;
-		const { set, description } = spec.data;
-		await datasets.requireUnchanged(set);
+		const { description } = spec.data;
+		await datasets.requireUnchanged(dataset);
 		const known = this.#records.get(jobId);
 		if (known !== undefined) return known;
 		const records =
 			isRoundPasses(plan.passes) || isHistogramPasses(plan.passes)
 				? datasets
-						.parts(set, description, { float32Codes: isHistogramPasses(plan.passes) })
+						.parts(dataset, description, { float32Codes: isHistogramPasses(plan.passes) })
 						.then((parts) => ({ kind: "parts", ...parts }) as const)
 				: this.#whole(job);
 		this.#records.set(jobId, records);
@@ -184,7 +185,7 @@ export class LocalWork {
 	async #whole(job: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
 		const { jobId, spec } = job;
 		const { datasets, siteStates } = this.#options;
-		const dataset = await datasets.records(spec.data.set, this.#schemaOf(job));
+		const dataset = await datasets.records(this.#dataset(job), this.#schemaOf(job));
 		if (traitsOf(spec).alignment === undefined) return { kind: "whole", dataset };
 		const order = await siteStates.order(jobId);
 		if (order === undefined)
@@ -209,9 +210,10 @@ export class LocalWork {
 	async keys(job: ChargedJob): Promise<KeyedRecords> {
 		const { datasets } = this.#options;
 		const { set } = job.spec.data;
-		requireCurrentFit(job, this.#dataset(job), this.self);
-		await datasets.requireUnchanged(set);
-		const { keys, personStarts } = await datasets.records(set, this.#schemaOf(job), { withKeys: true });
+		const dataset = this.#dataset(job);
+		requireCurrentFit(job, dataset, this.self);
+		await datasets.requireUnchanged(dataset);
+		const { keys, personStarts } = await datasets.records(dataset, this.#schemaOf(job), { withKeys: true });
 		if (keys !== undefined) return keyedRecords(keys, personStarts);
 		throw new AlthingError("job.no_key", `dataset ${set} is no longer registered with a key column`);
 	}
@@ -230,18 +232,19 @@ export class LocalWork {
 		onAway?: () => void,
 	): Promise<StreamedPart | undefined> {
 		const { jobId, spec, plan } = job;
-		requireCurrentFit(job, this.#dataset(job), this.self);
+		const dataset = this.#dataset(job);
+		requireCurrentFit(job, dataset, this.self);
 		const { datasets, backend } = this.#options;
 		const { streams } = datasets;
 		const { passes } = plan;
-		const { set: name, description } = spec.data;
+		const { description } = spec.data;
 		if (isQueryPasses(passes))
 			return {
 				kind: "sums",
-				sums: await streams.sums(datasets.source(name, description), passes.query, jobId),
+				sums: await streams.sums(datasets.source(dataset, description), passes.query, jobId),
 			};
 		if (isTallyPasses(passes)) {
-			const source = datasets.source(name, description);
+			const source = datasets.source(dataset, description);
 			const models = await this.#options.evaluatedModels.released(passes.models, source.description);
 			const { shape, by, rowsPerPerson, grain } = passes;
 			const question = { models, shape, by, rowsPerPerson, grain, site: passes.sites.indexOf(this.self) };
@@ -255,7 +258,7 @@ export class LocalWork {
 				return undefined;
 			}
 		}
-		const set = datasets.streamed(name, description);
+		const set = datasets.streamed(dataset, description);
 		if (set === undefined) return undefined;
 		if (isNoPasses(passes)) throw new AlthingError("data.cannot_stream", passes.because);
 		if (isStudyPasses(passes)) {
@@ -280,7 +283,7 @@ export class LocalWork {
 	overKeys<Kind extends KeyPass["kind"]>(job: ChargedJob, pass: KeyPass<Kind>): Promise<KeyPassResult<Kind>> {
 		requireCurrentFit(job, this.#dataset(job), this.self);
 		const { datasets } = this.#options;
-		return datasets.streams.overKeys(datasets.source(job.spec.data.set, this.#schemaOf(job)), pass);
+		return datasets.streams.overKeys(datasets.source(this.#dataset(job), this.#schemaOf(job)), pass);
 	}
 
 	/**
@@ -308,15 +311,15 @@ export class LocalWork {
 	}
 
 	/**
-	 * Returns when the job's dataset was registered. A new registration means different data.
+	 * Identifies the job's records by their registration and deliveries.
 	 * @throws AlthingError `job.no_data`
 	 */
-	registeredAt(job: Pick<ChargedJob, "spec">): string {
-		return this.#dataset(job).addedAt;
+	registeredAt(job: Pick<ChargedJob, "jobId" | "spec">): string {
+		return editionOf(this.#dataset(job));
 	}
 
 	/** The public number of records to which the job's keys are padded. @throws AlthingError `job.no_data` */
-	publicRecords(job: Pick<ChargedJob, "spec">): number {
+	publicRecords(job: Pick<ChargedJob, "jobId" | "spec">): number {
 		return listedRecords(withPublicSizes(this.#dataset(job)));
 	}
 
@@ -352,13 +355,21 @@ export class LocalWork {
 	 * @throws AlthingError `job.no_data`
 	 */
 	#held(job: Pick<ChargedJob, "spec">) {
-		const dataset = this.#dataset(job);
+		const dataset = this.#registered(job);
 		const trainer = trainerOf(dataset);
 		return trainer === undefined ? undefined : { dataset, trainer };
 	}
 
+	/**
+	 * Returns the deliveries that the job has pinned. Records must be read only through it.
+	 * @throws AlthingError `job.no_data`, `data.changed`
+	 */
+	#dataset(job: Pick<ChargedJob, "jobId" | "spec">): RegisteredDataset {
+		return this.#options.datasets.get(job.spec.data.set, job.jobId) ?? this.#registered(job);
+	}
+
 	/** @throws AlthingError `job.no_data` */
-	#dataset({ spec }: Pick<ChargedJob, "spec">): RegisteredDataset {
+	#registered({ spec }: Pick<ChargedJob, "spec">): RegisteredDataset {
 		const dataset = this.#options.datasets.get(spec.data.set);
 		if (dataset !== undefined) return dataset;
 		throw new AlthingError(
@@ -369,7 +380,7 @@ export class LocalWork {
 
 	/** @throws AlthingError `job.no_data`, and as `ownSchema` */
 	#schemaOf(job: ChargedJob): DatasetSchema {
-		const { description } = this.#dataset(job);
+		const { description } = this.#registered(job);
 		return ownSchema(job.spec, { description, peer: this.self, submitted: job.submitter === this.self });
 	}
 
@@ -377,7 +388,7 @@ export class LocalWork {
 		const { jobId, spec, plan, submitter } = job;
 		// A party that only computes needs no dataset.
 		const brings = traitsOf(spec).bringsRecords?.(this.self) ?? true;
-		const dataset = brings ? this.#dataset({ spec }) : undefined;
+		const dataset = brings ? this.#registered({ spec }) : undefined;
 		return {
 			jobId,
 			spec,

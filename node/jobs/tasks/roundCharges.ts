@@ -15,6 +15,8 @@ import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/char
 import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
 import { withUnit } from "../../../src/privacy/budget/units.ts";
 import type { Budgets } from "../../budget/budgets.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import { chargedTo } from "../../data/deliveries/selection.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
 
 /** A contribution that was computed and may be released. */
@@ -45,6 +47,7 @@ export interface ChargedJob {
 interface RoundChargesOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly budgets: Budgets;
+	readonly datasets?: Pick<Datasets, "get">;
 	readonly siteStates: LocalStates;
 }
 
@@ -96,7 +99,7 @@ export class RoundCharges {
 		const paid = this.#paidFor(job);
 		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
 		const release = { round, level, samplerDistance, newCycles: pays.length };
-		const requests = chargeRequests(job, release, chargeId, attempt);
+		const requests = this.#ofDeliveries(job, chargeRequests(job, release, chargeId, attempt));
 		try {
 			await this.#options.budgets.charge(requests);
 		} catch (error) {
@@ -107,6 +110,15 @@ export class RoundCharges {
 		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
 		contribution.pays = pays;
 		for (const name of pays) paid.add(name);
+	}
+
+	/**
+	 * Names the job's delivery accounts. If its dataset has just been removed, all are charged.
+	 * @throws AlthingError `data.changed`
+	 */
+	#ofDeliveries({ jobId, spec }: ChargedJob, requests: ChargeRequest[]): ChargeRequest[] {
+		const dataset = requests.length > 0 && this.#options.datasets?.get(spec.data.set, jobId);
+		return dataset ? chargedTo(dataset, requests) : requests;
 	}
 
 	/**
@@ -129,7 +141,9 @@ export class RoundCharges {
 	async checkBudget(job: ChargedJob, round: number, samplerDistance: number): Promise<void> {
 		const release = { round, level: 0, samplerDistance, newCycles: 0 };
 		try {
-			await this.#options.budgets.check(chargeRequests(job, release, `${job.jobId}/${round}/check`, 0));
+			await this.#options.budgets.check(
+				this.#ofDeliveries(job, chargeRequests(job, release, `${job.jobId}/${round}/check`, 0)),
+			);
 		} catch (error) {
 			throw withOneBasedRound(error, round);
 		}

@@ -5,9 +5,13 @@ import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
+import { extended, extension } from "../../api/data/deliveries.ts";
 import { passView } from "../../api/data/passes.ts";
 import { withRoundedCounts } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
+
+/** A first pass can take hours. */
+const DAY_MS = 86_400_000;
 
 const named = z.strictObject({ name: shortName });
 
@@ -94,8 +98,34 @@ export const dataMethods = [
 			"data.several_budgets",
 			"data.bad_budget_choice",
 		],
-		timeoutMs: 120_000,
+		timeoutMs: DAY_MS,
 		handler: (context, params) => context.services.data.add(params, context),
+	}),
+	defineMethod({
+		name: "data.extend",
+		summary: "Add a delivery to a dataset, or replace the files of deliveries",
+		// Admin only, as `data.add` is.
+		roles: [],
+		params: extension,
+		result: extended,
+		errors: [
+			"data.not_found",
+			"data.cannot_extend",
+			"data.nothing_new",
+			"data.known_records",
+			"data.not_disjoint",
+			"data.no_delivery",
+			"data.changed",
+			"data.unreadable",
+			"data.wrong_columns",
+			"data.unlikely_values",
+			"data.over_capacity",
+			"data.needs_stream",
+			"data.several_budgets",
+			"budget.delegated",
+		],
+		timeoutMs: DAY_MS,
+		handler: (context, params) => context.services.data.extend(params, context),
 	}),
 	defineMethod({
 		name: "data.list",

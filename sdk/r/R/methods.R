@@ -36,6 +36,7 @@ methods_of <- function(call) {
     ),
     data = list(
       add = function(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, mapping = NULL, statement = NULL) call("data.add", list(name = name, path = path, description = description, stream = stream, table = table, credentials = credentials, decimal = decimal, capacity = capacity, safeHarbor = safeHarbor, accept = accept, budgetOf = budgetOf, reason = reason, sheet = sheet, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats), mapping = as_object(mapping), statement = as_object(statement))),
+      extend = function(name, path = NULL, capacity = NULL, disjoint = NULL, replace = NULL, reason = NULL, stream = NULL, accept = NULL, credentials = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL) call("data.extend", list(name = name, path = path, capacity = capacity, disjoint = disjoint, replace = as_object(replace), reason = reason, stream = stream, accept = accept, credentials = credentials, sheet = sheet, decimal = decimal, dateFormat = dateFormat, missingValues = missingValues, formats = as_object(formats))),
       list = function() call("data.list", list()),
       show = function(name) call("data.show", list(name = name)),
       remove = function(name) call("data.remove", list(name = name)),
@@ -123,7 +124,7 @@ methods_of <- function(call) {
       renew = function(account) call("budget.renew", list(account = account)),
       limit = function(account, analyst, epsilon = NULL) call("budget.limit", list(account = account, analyst = analyst, epsilon = epsilon)),
       report = function(account = NULL, job = NULL, mechanism = NULL, since = NULL, until = NULL, latestJobs = NULL) call("budget.report", list(account = account, job = job, mechanism = mechanism, since = since, until = until, latestJobs = latestJobs)),
-      state = function(account, ceiling = NULL, show = NULL) call("budget.state", list(account = account, ceiling = ceiling, show = as_array(show))),
+      state = function(account, ceiling = NULL, show = NULL, delivery = NULL) call("budget.state", list(account = account, ceiling = ceiling, show = as_array(show), delivery = delivery)),
       clock = function() call("budget.clock", list()),
       confirmClock = function() call("budget.confirmClock", list()),
       audit = function() call("budget.audit", list())

@@ -10,6 +10,8 @@ const unit = z.literal("person").optional();
 const columns = z.array(label);
 /** The number of further columns, which are positional or too numerous to name. */
 const furtherColumns = count.optional();
+/** Consecutive deliveries of a dataset that has grown, counted from 1. */
+const deliveries = z.object({ first: count, last: count });
 
 export const dataEntries = {
 	"data.added": z
@@ -37,6 +39,21 @@ export const dataEntries = {
 			reason: label.optional(),
 		})
 		.describe("A dataset's records overlap those of others, or the operator chose its budget."),
+	"data.extended": z
+		.object({
+			change: z.enum(["added", "compacted", "corrected"]),
+			deliveries,
+			/** The delivery's public size. `recordsAtMost` is that of the whole dataset afterward. */
+			capacity: count,
+			recordsAtMost,
+			/** The delivery accounts that pay for reading it. */
+			accounts: z.array(count),
+			/** Whether it is declared to share no person with earlier deliveries. */
+			disjoint: z.boolean(),
+			/** Present if the operator declared estimated overlaps false. */
+			reason: label.optional(),
+		})
+		.describe("A delivery was added to a dataset, or its files were replaced."),
 	"data.used": z
 		.object({
 			use: z.enum(["job", "query", "tuning", "privacy_audit", "evaluation"]),
@@ -45,6 +62,7 @@ export const dataEntries = {
 			recordsAtMost,
 			unit,
 			derivation,
+			deliveries: deliveries.optional(),
 		})
 		.describe("Records are about to be read. For a job, this is logged each time it starts or resumes."),
 	"data.published": z.object({}).describe("A dataset's name and schema were published to the federation."),

@@ -9,6 +9,8 @@ export interface DatasetHistory {
 	readonly name: string;
 	/** The latest registration. Absent if the dataset was removed before the log began. */
 	added?: Entry<"data.added">;
+	/** The latest delivery to that registration. */
+	extended?: Entry<"data.extended"> | undefined;
 	removed?: Entry<"data.removed"> | undefined;
 	readonly statements: Entry<"processing.stated">[];
 }
@@ -52,6 +54,7 @@ export const REQUEST_TYPES = ["request.received", "request.extended", "request.c
 /** The entry types needed to trace which models contain which datasets. */
 export const DESCENT_TYPES = [
 	"data.added",
+	"data.extended",
 	"data.used",
 	"data.removed",
 	"job.proposed",
@@ -163,7 +166,9 @@ export class History {
 	}
 
 	#addOfDataset(name: string, entry: Entry): void {
-		if (entry.type === "data.added") Object.assign(this.#dataset(name), { added: entry, removed: undefined });
+		if (entry.type === "data.added")
+			Object.assign(this.#dataset(name), { added: entry, extended: undefined, removed: undefined });
+		else if (entry.type === "data.extended") this.#dataset(name).extended = entry;
 		else if (entry.type === "data.removed") this.#dataset(name).removed = entry;
 		else if (entry.type === "processing.stated") this.#dataset(name).statements.push(entry);
 		else if (entry.type === "erasure.ordered") this.erasures.push(entry);

@@ -93,7 +93,7 @@ export function processingRecords(
 	asOf: string,
 ): ProcessingRecord[] {
 	const readers = readersOf(jobs);
-	return history.datasetsInScope().map(({ name, added, removed, statements }) => {
+	return history.datasetsInScope().map(({ name, added, extended, removed, statements }) => {
 		const stated = statements.at(-1);
 		const statement = stated?.facts ?? {};
 		const own = readers.get(name) ?? [];
@@ -110,7 +110,7 @@ export function processingRecords(
 			removedAt: removed?.time ?? null,
 			columns: added?.facts.columns ?? [],
 			columnCount: (added?.facts.columns.length ?? 0) + (added?.facts.furtherColumns ?? 0),
-			recordsAtMost: added?.facts.recordsAtMost ?? null,
+			recordsAtMost: (extended ?? added)?.facts.recordsAtMost ?? null,
 			...(added?.facts.unit && { sizeUnit: added.facts.unit }),
 			statement,
 			stated: stated === undefined ? null : { by: stated.actor ?? null, at: stated.time },
@@ -128,7 +128,7 @@ export function processingRecords(
 				epsilonAfter === undefined || epsilonLimit === undefined
 					? null
 					: { epsilonSpent: epsilonAfter, epsilonLimit, ...(unit && { unit }) },
-			entries: cited([added, removed, stated, charge]),
+			entries: cited([added, extended, removed, stated, charge]),
 		};
 	});
 }

@@ -134,7 +134,11 @@ function cellSplitter({ kind, key, heldOutFraction }: Split, source: string): Sp
 		needsEveryRow: counter !== undefined,
 		isHeldOut(chunk, row) {
 			content = hashes.content(chunk, row);
-			occurrence = counter?.add(content, hashes.reading(chunk, row, content)) ?? 0;
+			const { numbering = 0 } = chunk;
+			occurrence =
+				numbering === null
+					? 0
+					: (counter?.add(content, hashes.reading(chunk, row, content) + numbering) ?? 0);
 			// Registration never chooses this split for this many rows.
 			if (counter !== undefined && counter.distinct > MAX_DISTINCT) throw changed(source);
 			return hashes.split(content, occurrence) < threshold;

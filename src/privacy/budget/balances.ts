@@ -3,8 +3,8 @@
  */
 import type { Account, Limits } from "./account.ts";
 import { type Charge, type ChargeRequest, counts } from "./charges.ts";
-import type { ChargeRecord } from "./records.ts";
 import type { Branches } from "./deliveries.ts";
+import type { ChargeRecord } from "./records.ts";
 import type { PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, TightBounds, type TightQuery } from "./statement.ts";
 import type { AccountTree } from "./tree.ts";
@@ -50,7 +50,8 @@ export class Balances {
 		const { record, priced, place } = charge;
 		const sums = this.#tree.sumsOf(record);
 		for (const { window } of this.#windowsOf(record, place))
-			for (const { partition, dealing } of sums) window[change](record.dataset, partition, priced, dealing, record.deliveries);
+			for (const { partition, dealing } of sums)
+				window[change](record.dataset, partition, priced, dealing, record.deliveries);
 	}
 
 	/**
@@ -71,7 +72,8 @@ export class Balances {
 			const sums = this.#tree.sumsOf(record);
 			for (const { owner, window } of this.#windowsOf(record, place)) {
 				if (owner !== account) continue;
-				for (const { partition, dealing } of sums) window.add(record.dataset, partition, priced, dealing, record.deliveries);
+				for (const { partition, dealing } of sums)
+					window.add(record.dataset, partition, priced, dealing, record.deliveries);
 			}
 		}
 	}
@@ -87,7 +89,8 @@ export class Balances {
 				const priced = this.#prices.price(one.event, one.extraDelta);
 				for (const { window } of [...this.#windowsOf(one, Number.POSITIVE_INFINITY)]) {
 					takeBack.push(window.remember(one.dataset));
-					for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing, one.deliveries);
+					for (const partition of partitionsOf(one))
+						window.add(one.dataset, partition, priced, one.dealing, one.deliveries);
 				}
 			}
 			return ask();
@@ -164,7 +167,8 @@ export class Balances {
 		const window = new Window(datasetOf(account), this.#tree);
 		for (const one of supposed) {
 			const priced = this.#prices.price(one.event, one.extraDelta);
-			for (const partition of partitionsOf(one)) window.add(one.dataset, partition, priced, one.dealing, one.deliveries);
+			for (const partition of partitionsOf(one))
+				window.add(one.dataset, partition, priced, one.dealing, one.deliveries);
 		}
 		const { filterEpsilon: epsilon, filterWeights } = account.period;
 		const limits = { epsilon, delta: account.limits.delta };

@@ -14,8 +14,17 @@ export const FIRST_DELIVERY: readonly number[] = [1];
 export type DeliveryRules = readonly ChildrenRule[];
 
 /** Returns the numbers of all delivery accounts of a dataset's account. */
-export function deliveriesOf({ deliveries = [] }: { readonly deliveries?: DeliveryRules | undefined }): number[] {
+export function deliveriesOf({
+	deliveries = [],
+}: {
+	readonly deliveries?: DeliveryRules | undefined;
+}): number[] {
 	return Array.from({ length: 1 + deliveries.length }, (_, i) => i + 1);
+}
+
+/** Returns the newest delivery account, by which the outlook of a dataset is judged. Older ones are meant to run out. */
+export function newestDelivery(account: Parameters<typeof deliveriesOf>[0]): [number] {
+	return [deliveriesOf(account).length];
 }
 
 /** Whether a charge counts toward a delivery account. */
@@ -53,7 +62,12 @@ export class DeliverySpending {
 	}
 
 	/** @returns the increase of the envelope, or undefined if it must be recomputed */
-	add(partition: Partition, priced: PricedEvent, dealing?: string, deliveries = FIRST_DELIVERY): LossSum | undefined {
+	add(
+		partition: Partition,
+		priced: PricedEvent,
+		dealing?: string,
+		deliveries = FIRST_DELIVERY,
+	): LossSum | undefined {
 		const growth = new LossSum();
 		for (const delivery of deliveries) {
 			while (this.#accounts.length < delivery) this.#accounts.push(new DatasetSpending());

@@ -23,6 +23,7 @@ import {
 	counts,
 	viewOf,
 } from "./charges.ts";
+import { deliveriesOf, isChargedTo } from "./deliveries.ts";
 import {
 	type AccountUnit,
 	type ChargeRecord,
@@ -32,7 +33,6 @@ import {
 	parseEntry,
 	type Stamp,
 } from "./records.ts";
-import { deliveriesOf, isChargedTo } from "./deliveries.ts";
 import { DatasetSpending, PriceList } from "./spending.ts";
 import { adaptiveEpsilon, plannedEpsilon, type Stated, type TightQuery } from "./statement.ts";
 import { AccountTree, type Registration, type TreeState } from "./tree.ts";
@@ -334,7 +334,10 @@ export class BudgetLedger {
 	 * Returns the limit minus what is spent and delegated, at least 0. Epsilon does not add linearly, so use
 	 * `affords` to check a plan.
 	 */
-	remaining(id: string, deliveries?: readonly number[]): { readonly epsilon: number; readonly delta: number } {
+	remaining(
+		id: string,
+		deliveries?: readonly number[],
+	): { readonly epsilon: number; readonly delta: number } {
 		const account = this.#tree.require(id);
 		const left = this.#tree.undelegated(account);
 		const slack = largest(account.period.window.branches().map(({ slackDelta }) => slackDelta));
@@ -351,7 +354,12 @@ export class BudgetLedger {
 	 * @param within `dataset` checks the dataset's own account alone
 	 * @throws AlthingError `budget.not_found`, `privacy.unsupported_event`
 	 */
-	affords(dataset: string, costs: readonly Cost[], who: { jobId?: string; analyst?: string } = {}, within: "all" | "dataset" = "all"): boolean {
+	affords(
+		dataset: string,
+		costs: readonly Cost[],
+		who: { jobId?: string; analyst?: string } = {},
+		within: "all" | "dataset" = "all",
+	): boolean {
 		const { jobId = "" } = who;
 		const analyst = who.analyst === undefined ? {} : { analyst: who.analyst };
 		const supposed = costs.map((cost) => this.#registered({ ...cost, ...analyst, dataset, jobId }));
@@ -359,7 +367,7 @@ export class BudgetLedger {
 		return this.#balances.supposing(supposed, () =>
 			this.#tree
 				.pathOf(dataset, jobId)
-.filter(({ kind }) => within === "all" || kind === within)
+				.filter(({ kind }) => within === "all" || kind === within)
 				.every((account) => this.#balances.exceeded(account, charged) === undefined),
 		);
 	}
@@ -369,7 +377,9 @@ export class BudgetLedger {
 	 * @throws as {@link affords}
 	 */
 	spentAfter(dataset: string, costs: readonly Cost[]): Spent {
-		return this.#balances.supposing(this.#supposed(dataset, costs), () => this.spent(dataset, costs[0]?.deliveries));
+		return this.#balances.supposing(this.#supposed(dataset, costs), () =>
+			this.spent(dataset, costs[0]?.deliveries),
+		);
 	}
 
 	/**
@@ -491,11 +501,17 @@ export class BudgetLedger {
 	 * @param delivery returns only the charges to this delivery account
 	 * @throws AlthingError `budget.not_found`
 	 */
-	periodCharges(id: string, delivery?: number): readonly { readonly charge: ChargeView; readonly part?: Partition }[] {
+	periodCharges(
+		id: string,
+		delivery?: number,
+	): readonly { readonly charge: ChargeView; readonly part?: Partition }[] {
 		const account = this.#tree.require(id);
 		const counted = [...this.#charges.all()].filter(
 			(charge) =>
-				counts(charge) && charge.record.dataset === account.id && charge.place >= account.period.firstCharge && (delivery === undefined || isChargedTo(charge.record, delivery)),
+				counts(charge) &&
+				charge.record.dataset === account.id &&
+				charge.place >= account.period.firstCharge &&
+				(delivery === undefined || isChargedTo(charge.record, delivery)),
 		);
 		const sums = counted.flatMap(({ record }) => this.#tree.sumsOf(record));
 		const views = counted.map(viewOf);
@@ -589,7 +605,9 @@ export class BudgetLedger {
 			if (excess === undefined) continue;
 			const { limit, epsilon: after, analyst } = excess;
 			const spent = this.#balances.without(this.#charges.require(record.chargeId), () =>
-				analyst === undefined ? this.spent(account.id, record.deliveries).epsilon : this.analystEpsilon(account.id, analyst, record.deliveries),
+				analyst === undefined
+					? this.spent(account.id, record.deliveries).epsilon
+					: this.analystEpsilon(account.id, analyst, record.deliveries),
 			);
 			const asked = after - spent;
 			// Epsilon is infinite if the slack has used up its share of delta.
@@ -621,13 +639,23 @@ export class BudgetLedger {
 	 * Resolves a request's dataset to its account and its delivery accounts, and adds the current train/test split.
 	 * @throws AlthingError `budget.not_found`
 	 */
-	readonly #registered = <Request extends Pick<ChargeRequest, "dataset" | "deliveries">>({ deliveries: named, ...request }: Request) => {
+	readonly #registered = <Request extends Pick<ChargeRequest, "dataset" | "deliveries">>({
+		deliveries: named,
+		...request
+	}: Request) => {
 		const { account = request.dataset, dealing } = this.#tree.registrationOf(request.dataset) ?? {};
 		const all = deliveriesOf(this.#tree.require(account));
 		const deliveries = named ?? all;
 		if (deliveries.some((delivery) => delivery > all.length))
-			throw new AlthingError("budget.not_found", `Budget "${account}" has no such delivery account.`, { account });
-		return { ...request, dataset: account, ...(dealing === undefined ? {} : { dealing }), ...(all.length > 1 && { deliveries }) };
+			throw new AlthingError("budget.not_found", `Budget "${account}" has no such delivery account.`, {
+				account,
+			});
+		return {
+			...request,
+			dataset: account,
+			...(dealing === undefined ? {} : { dealing }),
+			...(all.length > 1 && { deliveries }),
+		};
 	};
 
 	#countIn(spending: DatasetSpending, { record, priced }: Charge, change: "add" | "remove"): void {

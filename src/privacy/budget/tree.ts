@@ -9,6 +9,7 @@ import {
 	leftOf,
 	stateOfAccount,
 } from "./account.ts";
+import type { DeliveryRules } from "./deliveries.ts";
 import {
 	type AccountKind,
 	type ChargeRecord,
@@ -18,7 +19,6 @@ import {
 	type Partition,
 	type RegisterRecord,
 } from "./records.ts";
-import type { DeliveryRules } from "./deliveries.ts";
 import { partitionsOf } from "./units.ts";
 import { type TreeShape, Window } from "./window.ts";
 

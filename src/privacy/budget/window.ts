@@ -2,10 +2,11 @@
  * The charges under one account over a span of time, per dataset and summed up the tree. The sums are cached,
  * so the cost of a charge does not grow with the history.
  */
+
+import { type DeliveriesState, type DeliveryRules, DeliverySpending } from "./deliveries.ts";
 import { type Loss, LossSum } from "./loss.ts";
 import type { ChildrenRule, Partition } from "./records.ts";
 import type { PricedEvent } from "./spending.ts";
-import { type DeliveriesState, type DeliveryRules, DeliverySpending } from "./deliveries.ts";
 
 /** The part of the account tree that composition depends on. */
 export interface TreeShape {
@@ -50,7 +51,13 @@ export class Window {
 		return { top: this.#top, datasets, sums: this.#sums };
 	}
 
-	add(dataset: string, partition: Partition, priced: PricedEvent, dealing?: string, deliveries?: readonly number[]): void {
+	add(
+		dataset: string,
+		partition: Partition,
+		priced: PricedEvent,
+		dealing?: string,
+		deliveries?: readonly number[],
+	): void {
 		let spending = this.#datasets.get(dataset);
 		if (spending === undefined) {
 			spending = new DeliverySpending();
@@ -76,7 +83,13 @@ export class Window {
 		}
 	}
 
-	remove(dataset: string, partition: Partition, priced: PricedEvent, dealing?: string, deliveries?: readonly number[]): void {
+	remove(
+		dataset: string,
+		partition: Partition,
+		priced: PricedEvent,
+		dealing?: string,
+		deliveries?: readonly number[],
+	): void {
 		this.#datasets.get(dataset)?.remove(partition, priced, dealing, deliveries);
 		this.#invalidateAbove(dataset);
 	}

@@ -13,7 +13,7 @@ import { largestFitting } from "./forecast.ts";
 
 export interface GroupState {
 	/** The group and the accounts under it that count against its limits, excluding job accounts. */
-	readonly accounts: readonly Pick<Account, "id" | "kind" | "parent" | "children">[];
+	readonly accounts: readonly Pick<Account, "id" | "kind" | "parent" | "children" | "deliveries">[];
 	/** The group's limits minus its delegations. */
 	readonly limits: Limits;
 	readonly filterEpsilon: number;
@@ -21,7 +21,10 @@ export interface GroupState {
 	/** The spending in the current period. */
 	readonly spent: WindowState;
 	/** The recent charges, which are assumed to repeat. */
-	readonly recent: readonly Pick<ChargeRequest, "dataset" | "partition" | "event" | "extraDelta">[];
+	readonly recent: readonly Pick<
+		ChargeRequest,
+		"dataset" | "partition" | "event" | "extraDelta" | "deliveries"
+	>[];
 }
 
 const HOUR_MS = 3_600_000;
@@ -40,8 +43,8 @@ export function timeLeftInGroup(group: GroupState, windowMs: number): Map<string
 	const spent = new Window(group.spent.top, shape, group.spent);
 	const recent = new Window(group.spent.top, shape);
 	const prices = new PriceList();
-	for (const { dataset, partition, event, extraDelta } of group.recent)
-		recent.add(dataset, partition, prices.price(event, extraDelta));
+	for (const { dataset, partition, event, extraDelta, deliveries } of group.recent)
+		recent.add(dataset, partition, prices.price(event, extraDelta), undefined, deliveries);
 
 	// Datasets about the same people share one loss.
 	const known = new Map<Loss, number>();
@@ -73,5 +76,6 @@ function shapeOf(accounts: GroupState["accounts"]): TreeShape {
 		childrenOf: (id) => below.get(id) ?? [],
 		parentOf: (id) => byId.get(id)?.parent,
 		ruleOf: (id) => byId.get(id)?.children ?? "sequential",
+		deliveryRulesOf: (id) => byId.get(id)?.deliveries ?? [],
 	};
 }

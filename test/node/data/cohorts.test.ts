@@ -144,6 +144,7 @@ it("applies the charter's minimum to a cohort's persons, unless the job has nois
 		const spec = resolveSpecification(checkAnyJob(job), datasets.require("persons").description);
 		return requireCohortSize(
 			{
+				jobId: "job",
 				spec,
 				charter: charterOf([], { dataRequirements: { minimumRecords } }),
 				self: "",

@@ -319,6 +319,22 @@ export function fakeServices(): Fakes {
 				note("data.add", params, context);
 				return dataset;
 			},
+			extend: async () => ({
+				change: "added",
+				delivery: {
+					first: 2,
+					last: 2,
+					addedAt: dataset.addedAt,
+					capacity: 10,
+					accounts: [2],
+					disjoint: false,
+					epsilonRemaining: 1,
+				},
+				newAccount: true,
+				files: 1,
+				rows: 7,
+				warnings: [],
+			}),
 			list: async () => [dataset],
 			show: async ({ name }) => {
 				if (name !== dataset.name) throw notFound("data", name);

@@ -19,7 +19,7 @@ import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
-import { type Balance, changeText, courseOf, endText, shareUsed } from "./balances.ts";
+import { type Balance, changeText, courseOf, endText, epsilonLeft, shareUsed } from "./balances.ts";
 import { AccountLink, Accounts, kindText, Spending, Spent, WHEN_CHARGED, WINDOW_DAYS } from "./tables.tsx";
 
 interface OfBudget {
@@ -60,8 +60,8 @@ export function AccountDetail({
 				/>
 				<Stat
 					label="Remaining"
-					value={formatNumber(balance.epsilonRemaining)}
-					detail={`${formatPercent(1 - shareUsed(balance))} of the limit`}
+					value={formatNumber(epsilonLeft(balance))}
+					detail={`${formatPercent(1 - shareUsed(balance))} of the limit${balance.deliveries ? ", for the newest delivery" : ""}`}
 				/>
 				{kind === "dataset" && (
 					<Stat
@@ -72,6 +72,7 @@ export function AccountDetail({
 				)}
 			</div>
 			{below.length > 0 && <Accounts title="Subaccounts" balances={below} withoutEnd={withoutEnd} />}
+			{balance.deliveries && <Deliveries balance={balance} />}
 			<Spending account={account} />
 			<Loaded query={shown}>
 				{({ budgets: [budget] }) =>
@@ -87,6 +88,18 @@ export function AccountDetail({
 				}
 			</Loaded>
 		</>
+	);
+}
+
+function Deliveries({ balance: { deliveries = [], epsilon } }: { readonly balance: Balance }) {
+	const meters = deliveries.map(({ account, ...spent }) => {
+		const name = `Delivery account ${account}`;
+		return [name, <Spent key={account} name={name} of={{ epsilon, ...spent }} />];
+	});
+	return (
+		<Section title="Deliveries">
+			<Facts facts={Object.fromEntries(meters)} />
+		</Section>
 	);
 }
 

@@ -24,9 +24,14 @@ export interface Balance extends Account {
 	readonly exhaustedIn?: string | undefined;
 }
 
+/** Returns the remaining epsilon. A dataset that grows is judged by its newest delivery. */
+export function epsilonLeft(account: Account): number {
+	return (account.deliveries?.at(-1) ?? account).epsilonRemaining;
+}
+
 /** Returns the fraction of the limit that is spent or reserved. */
-export function shareUsed({ epsilon, epsilonRemaining }: Account): number {
-	return 1 - epsilonRemaining / epsilon;
+export function shareUsed(account: Account): number {
+	return 1 - epsilonLeft(account) / account.epsilon;
 }
 
 function standingOf(account: Account, nowMs: number): Standing {

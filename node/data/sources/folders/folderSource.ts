@@ -1,6 +1,6 @@
 /** Reads the files of a manifest as one source, in their order. A pass has one file open at a time. */
 import { passEnded } from "../../../../src/data/cancellation.ts";
-import type { RecordSource, SourcePart } from "../../../../src/data/columns.ts";
+import type { ColumnChunk, RecordSource, SourcePart } from "../../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
@@ -8,7 +8,14 @@ import { isOnS3 } from "../s3/endpoint.ts";
 import { partitionOf, renamedIn, withoutValues } from "../tables/partitions.ts";
 import { type LocalFile, localFile } from "./localFile.ts";
 
-type Read<T> = (source: RecordSource) => AsyncIterable<T>;
+type Read<T> = (source: RecordSource, file: FolderFile) => AsyncIterable<T>;
+
+function chunksOf(...asked: Parameters<RecordSource["chunks"]>): Read<ColumnChunk> {
+	return async function* (source, { delivery }) {
+		for await (const chunk of source.chunks(...asked))
+			yield delivery ? { ...chunk, numbering: delivery.numbering } : chunk;
+	};
+}
 
 /** @throws AlthingError as {@link openFile}; a pass also throws `data.changed` */
 export async function openFolder(
@@ -16,8 +23,8 @@ export async function openFolder(
 	description: DatasetSchema,
 	options: FileOptions,
 ): Promise<RecordSource> {
-	const { path, files, texts } = folder;
-	const name = `Data folder ${path}`;
+	const { files } = folder;
+	const name = `Data folder ${folder.path}`;
 	const opened = new Map<RecordSource, LocalFile>();
 	let interruption = new AbortController();
 	/** The last file read, so that an object is not downloaded twice in a row. */
@@ -49,15 +56,21 @@ export async function openFolder(
 		// A pass can take hours, so the check at its start is not enough.
 		const alone = { ...folder, files: [file] };
 		await requireUnchanged(alone);
+		const { path, texts } = file.delivery ?? folder;
+		const { formats } = file.delivery ?? options;
 		let local: LocalFile | undefined;
 		let source: RecordSource | undefined;
 		try {
 			local = await take(file, signal);
 			const partition = partitionOf(path, file.path);
-			source = await openFile({ ...file, path: local.path, texts }, description, { ...options, partition });
+			source = await openFile({ ...file, path: local.path, texts }, description, {
+				...options,
+				formats,
+				partition,
+			});
 			opened.set(source, local);
 			if (signal.aborted) throw passEnded(name);
-			yield* read(source);
+			yield* read(source, file);
 		} catch (error) {
 			throw withoutValues(renamedIn(error, local?.path ?? file.path, file.path), path, file.path);
 		} finally {
@@ -107,7 +120,7 @@ export async function openFolder(
 			const signal = passSignal();
 			if (parts === undefined) {
 				for (const [index, file] of files.entries())
-					for await (const chunk of ofFile(file, signal, (source) => source.chunks(undefined, how)))
+					for await (const chunk of ofFile(file, signal, chunksOf(undefined, how)))
 						yield { ...chunk, file: index };
 				return;
 			}
@@ -115,7 +128,7 @@ export async function openFolder(
 				const index = starts.findLastIndex((start) => start <= part.first);
 				const own = { ...part, first: part.first - starts[index]! };
 				let { first } = part;
-				for await (const chunk of ofFile(files[index]!, signal, (source) => source.chunks([own], how))) {
+				for await (const chunk of ofFile(files[index]!, signal, chunksOf([own], how))) {
 					yield { ...chunk, first };
 					first += chunk.rows;
 				}

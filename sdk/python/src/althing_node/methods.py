@@ -338,6 +338,17 @@ class DatasetDetailColumns(TypedDict):
     kind: str
 
 
+class DatasetDetailDeliveries(TypedDict):
+    first: int
+    last: int
+    addedAt: str
+    capacity: int
+    accounts: List[int]
+    disjoint: bool
+    epsilonSpent: NotRequired[float]
+    epsilonRemaining: float
+
+
 class DatasetDetailStatedFormatsValue(TypedDict):
     decimal: NotRequired[Literal["point", "comma"]]
     dateFormat: NotRequired[Literal["dmy", "mdy", "ymd"]]
@@ -406,12 +417,27 @@ class DatasetDetail(TypedDict):
     columns: List[DatasetDetailColumns]
     records: NotRequired[dict[str, Any]]
     jobs: List[str]
+    deliveries: NotRequired[List[DatasetDetailDeliveries]]
     stated: NotRequired[DatasetDetailStated]
     formats: NotRequired[List[DatasetDetailFormats]]
     mapped: NotRequired[bool]
     mapping: NotRequired[dict[str, Any]]
     warnings: NotRequired[List[str]]
     summary: NotRequired[DatasetDetailSummary]
+
+
+class DataExtendReplace(TypedDict):
+    first: int
+    last: int
+
+
+class DataExtendResult(TypedDict):
+    change: Literal["added", "compacted", "corrected"]
+    delivery: DatasetDetailDeliveries
+    newAccount: bool
+    files: int
+    rows: int
+    warnings: List[str]
 
 
 class Dataset(TypedDict):
@@ -878,6 +904,7 @@ class JobDetail(TypedDict):
     disclosure: NotRequired[JobSubmitResultDisclosure]
     keysQueried: NotRequired[int]
     parameters: NotRequired[int]
+    deliveries: NotRequired[DataExtendReplace]
     notices: NotRequired[List[str]]
     here: NotRequired[JobDetailHere]
     history: List[RoundView]
@@ -1331,6 +1358,7 @@ class LocalAnswer(TypedDict):
     id: str
     answer: dict[str, Any]
     charged: LocalAnswerCharged
+    deliveries: NotRequired[DataExtendReplace]
 
 
 class LocalReleaseAnswers(TypedDict):
@@ -1350,6 +1378,7 @@ class LocalRelease(TypedDict):
     person: NotRequired[LocalReleasePerson]
     warnings: NotRequired[List[JobKeysResultKeysWarnings]]
     charged: LocalAnswerCharged
+    deliveries: NotRequired[DataExtendReplace]
 
 
 class TrainOpenFile(TypedDict):
@@ -1397,6 +1426,12 @@ class BudgetAnalysts(TypedDict):
     epsilonSpent: NotRequired[float]
 
 
+class BudgetDeliveries(TypedDict):
+    account: int
+    epsilonSpent: NotRequired[float]
+    epsilonRemaining: float
+
+
 class BudgetCharges(TypedDict):
     at: str
     job: str
@@ -1407,6 +1442,7 @@ class BudgetCharges(TypedDict):
     sitesPerPerson: NotRequired[int]
     state: Literal["released", "refunded", "held"]
     analyst: NotRequired[str]
+    deliveries: NotRequired[List[int]]
     epsilonAfter: NotRequired[float]
 
 
@@ -1440,6 +1476,7 @@ class Budget(TypedDict):
     expiresAt: NotRequired[str]
     analysts: List[BudgetAnalysts]
     openedAt: str
+    deliveries: NotRequired[List[BudgetDeliveries]]
     dataset: str
     epsilonPlanned: NotRequired[float]
     chargeCount: int
@@ -1475,6 +1512,7 @@ class BudgetAccount(TypedDict):
     expiresAt: NotRequired[str]
     analysts: List[BudgetAnalysts]
     openedAt: str
+    deliveries: NotRequired[List[BudgetDeliveries]]
 
 
 class BudgetTreeResult(TypedDict):
@@ -2060,6 +2098,7 @@ class TuningView(TypedDict):
     dataset: str
     state: Literal["running", "done", "failed"]
     charged: LocalAnswerCharged
+    deliveries: NotRequired[DataExtendReplace]
     toldAt: NotRequired[str]
     chosen: NotRequired[TuningViewChosen]
     score: NotRequired[float]
@@ -2306,6 +2345,14 @@ class DataMethods(Group):
         Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.bad_folder, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice.
         """
         return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "mapping": mapping, "statement": statement})
+
+    def extend(self, *, name: str, path: str | None = None, capacity: int | None = None, disjoint: bool | None = None, replace: DataExtendReplace | None = None, reason: str | None = None, stream: bool | None = None, accept: bool | None = None, credentials: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None) -> DataExtendResult:
+        """Add a delivery to a dataset, or replace the files of deliveries.
+
+        Roles: admin.
+        Errors: data.not_found, data.cannot_extend, data.nothing_new, data.known_records, data.not_disjoint, data.no_delivery, data.changed, data.unreadable, data.wrong_columns, data.unlikely_values, data.over_capacity, data.needs_stream, data.several_budgets, budget.delegated.
+        """
+        return self._call("data.extend", {"name": name, "path": path, "capacity": capacity, "disjoint": disjoint, "replace": replace, "reason": reason, "stream": stream, "accept": accept, "credentials": credentials, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats})
 
     def list(self) -> DataListResult:
         """List this organization's datasets.
@@ -2852,13 +2899,13 @@ class BudgetMethods(Group):
         """
         return self._call("budget.report", {"account": account, "job": job, "mechanism": mechanism, "since": since, "until": until, "latestJobs": latestJobs})
 
-    def state(self, *, account: str, ceiling: float | None = None, show: List[str] | None = None) -> StatedBudget:
+    def state(self, *, account: str, ceiling: float | None = None, show: List[str] | None = None, delivery: int | None = None) -> StatedBudget:
         """Get signed commitments to a dataset's budget, with the inputs for a proof that it is within its limit.
 
         Roles: admin, privacy_officer.
         Errors: budget.not_found, budget.unprovable.
         """
-        return self._call("budget.state", {"account": account, "ceiling": ceiling, "show": show})
+        return self._call("budget.state", {"account": account, "ceiling": ceiling, "show": show, "delivery": delivery})
 
     def clock(self) -> BudgetTime:
         """Show the time that budget renewals use, and whether the clock has jumped.

@@ -84,6 +84,7 @@ async function service(): Promise<Queries> {
 		source: () => people,
 		records: () => recordsIn(unread(path), people.description!),
 		streams: {
+			folders: { requireReady: async () => {} },
 			sums: async (_: unknown, spec: QuerySpec) => {
 				const { label } = people.description!;
 				const dataset = await recordsIn(unread(path), people.description!);

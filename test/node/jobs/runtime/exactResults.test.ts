@@ -95,7 +95,10 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 			charter: () => charterOf(keys, rules),
 			limits: { messageBytes: 2 ** 26 },
 			budgets: { ledger: { account: () => ({}), affords: () => true } },
-			datasets: { forAdmission: () => ({ trainingRows: 100, heldOutRows: 0, description }) },
+			datasets: {
+				get: () => undefined,
+				forAdmission: () => ({ trainingRows: 100, heldOutRows: 0, description }),
+			},
 		} as never,
 		{
 			work: { plan: async (planned: never, who: never) => planJob(planned, who) },

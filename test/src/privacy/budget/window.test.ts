@@ -26,6 +26,7 @@ function shape(disjoint: readonly string[]): TreeShape {
 		childrenOf: (account) => Object.keys(PARENTS).filter((child) => PARENTS[child] === account),
 		parentOf: (account) => PARENTS[account],
 		ruleOf: (account) => (disjoint.includes(account) ? "disjoint" : "sequential"),
+		deliveryRulesOf: () => [],
 	};
 }
 

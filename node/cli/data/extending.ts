@@ -1,0 +1,91 @@
+/** `althing data extend`, and the table of a dataset's deliveries. */
+import { resolve } from "node:path";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import type { DeliveryView, Extended, Extension } from "../../api/data/deliveries.ts";
+import { deliveriesText } from "../../api/data/deliveriesText.ts";
+import { parseInteger, sheetOption } from "../common/arguments.ts";
+import type { Bind } from "../common/session.ts";
+import { figure, table } from "../common/text.ts";
+import { type FormatFlags, formatOption, statedByFlags } from "./formatOptions.ts";
+import { LONGEST_PASS_MS, withPassProgress } from "./passProgress.ts";
+
+type Flags = FormatFlags & Omit<Extension, keyof FormatFlags | "name" | "path">;
+
+export function registerExtending(data: Command, bind: Bind): void {
+	bind<Flags>(
+		data
+			.command("extend <name> [location]")
+			.description("add a delivery: the new files of the dataset's folder, or the given file or folder")
+			.option(
+				"--capacity <records>",
+				"public upper bound on the delivery's records or persons (default: the last one declared, or the size rounded up)",
+				parseInteger,
+			)
+			.option("--disjoint", "declare that none of its persons is in an earlier delivery")
+			.addOption(
+				new Option(
+					"--replace <deliveries>",
+					"the files compact or correct this delivery, such as 3 or 1-12, and keep its budget",
+				)
+					.argParser(parseRange)
+					.conflicts("disjoint"),
+			)
+			.option(
+				"--reason <text>",
+				"why a reported overlap with known records is false, recorded in the audit log",
+			)
+			.option("--stream", "stream the dataset from now on")
+			.option("--credentials <file>", "YAML file with S3 credentials (mode 0600), for another folder on S3")
+			.addOption(formatOption("decimal"))
+			.addOption(formatOption("dateFormat"))
+			.addOption(formatOption("missingValues"))
+			.addOption(sheetOption())
+			.option("--accept", "add the data even if its values do not seem to match the schema"),
+		async ({ client, out }, [name = "", location], options) => {
+			const { capacity, disjoint, replace, reason, stream, sheet, accept } = options;
+			const path = location && !/^[a-z][a-z0-9]*:\/\//.test(location) ? resolve(location) : location;
+			const credentials = options.credentials && resolve(options.credentials);
+			const source = { path, credentials, sheet, stream, ...(await statedByFlags(options)) };
+			const params = { name, ...source, capacity, disjoint, replace, reason, accept };
+			const node = await client();
+			const call = node.call("data.extend", params, { timeoutMs: LONGEST_PASS_MS });
+			const extended = await withPassProgress(node, out, {}, call);
+			for (const warning of extended.warnings) out.note(`warning: ${warning}`);
+			out.result(extended, () => extendedText(name, extended));
+		},
+	);
+}
+
+function parseRange(text: string): Extension["replace"] {
+	const [, first, last = first] = /^([1-9]\d*)(?:-([1-9]\d*))?$/.exec(text) ?? [];
+	if (first === undefined)
+		throw new InvalidArgumentError("Expected a number such as 3, or a range such as 1-12.");
+	return { first: Number(first), last: Number(last) };
+}
+
+const VERBS = { added: "Added", compacted: "Compacted", corrected: "Corrected" };
+
+function extendedText(name: string, { change, delivery, newAccount, files, rows }: Extended): string {
+	const left = `epsilon ${figure(delivery.epsilonRemaining)}`;
+	const kept = change === "added" ? "shares the budget of earlier records or persons" : "keeps its budget";
+	return [
+		`${VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
+		newAccount ? `It has a new privacy budget of ${left}.` : `It ${kept}, with ${left} left.`,
+	].join("\n");
+}
+
+export function deliveryTable(deliveries: readonly DeliveryView[]): string {
+	return table(
+		["DELIVERY", "ADDED", "CAPACITY", "DISJOINT", "ACCOUNTS", "SPENT", "LEFT"],
+		deliveries.map(({ first, last, ...one }) => [
+			first === last ? `${first}` : `${first}-${last}`,
+			one.addedAt.slice(0, "YYYY-MM-DD".length),
+			one.capacity,
+			first === 1 ? undefined : one.disjoint ? "yes" : "no",
+			one.accounts.join(","),
+			figure(one.epsilonSpent) ?? "unbounded",
+			figure(one.epsilonRemaining),
+		]),
+		"No deliveries.",
+	);
+}

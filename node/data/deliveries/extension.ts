@@ -1,0 +1,221 @@
+/** Adds a delivery to a dataset, or replaces deliveries by their compacted or corrected files. */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { deliveriesOf } from "../../../src/privacy/budget/deliveries.ts";
+import { MAX_DELIVERIES } from "../../../src/privacy/budget/records.ts";
+import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import type { Extended, Extension } from "../../api/data/deliveries.ts";
+import { deliveriesText } from "../../api/data/deliveriesText.ts";
+import type { Budgets } from "../../budget/budgets.ts";
+import type { RecordIndex } from "../accounts/recordIndex.ts";
+import { dataExtended } from "../auditEntries.ts";
+import { deliveryViews, summaryWarnings } from "../datasetViews.ts";
+import { accountsOfAll, type Delivery, type DeliveryRange, isWithin } from "../delivery.ts";
+import { placed, type StreamingConfig } from "../firstReading.ts";
+import { accountOf, type RegisteredDataset, splitIdOf, splitKind } from "../registered.ts";
+import { hasSameRecords } from "../splitChoice.ts";
+import type { DataStreams } from "../streaming/streams.ts";
+import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
+import { withDelivery } from "./deliveryStore.ts";
+import { deliveriesIn, digestsOf, filesOf, joined, joinedLocation, latestOf } from "./joined.ts";
+import { knownRecords } from "./knownRecords.ts";
+import { changedDeliveries, newFiles, nothingNew } from "./newFiles.ts";
+
+export interface ExtensionContext {
+	/** With all its deliveries. */
+	readonly dataset: RegisteredDataset;
+	readonly streams: DataStreams;
+	readonly settings: StreamingConfig;
+	readonly index: RecordIndex;
+	readonly budgets: Budgets;
+	readonly audit: Pick<AuditLog, "append">;
+	readonly actor: string | undefined;
+	/** Returns a delivery with the present versions of its files. Throws `data.changed`. */
+	confirm(delivery: Delivery): Promise<Delivery>;
+	/** Whether the dataset has been neither removed nor extended meanwhile. */
+	isCurrent(): boolean;
+	keep(delivery: Delivery): Promise<void>;
+}
+
+/** A delivery that has been read, and has only the accounts of those that it replaces. */
+interface Draft extends Omit<ReadDelivery, "records"> {
+	readonly change: Extended["change"];
+	readonly delivery: Delivery;
+	readonly kept: readonly Delivery[];
+	readonly replaced: readonly Delivery[];
+}
+
+/** @throws AlthingError `data.*`, `budget.delegated`, all before anything is written */
+export async function extend(extension: Extension, context: ExtensionContext): Promise<Extended> {
+	const draft = await drafted(extension, context);
+	const counted = await withPersons(draft, context);
+	const { dataset, settings } = context;
+	const all = withDelivery(draft.kept, counted);
+	const rows = all.reduce((sum, one) => sum + one.trainingRows + one.heldOutRows, 0);
+	const grown = { ...dataset, location: joinedLocation(dataset.path, all), summary: { rows } };
+	const { streamed } = placed(grown, extension.stream === true || counted.whole.isStreamed, settings);
+	const delivery = { ...counted, whole: { ...counted.whole, isStreamed: streamed !== undefined } };
+	return context.index.inTurn(() => committed({ ...draft, delivery }, extension, context));
+}
+
+async function drafted(extension: Extension, context: ExtensionContext): Promise<Draft> {
+	const { dataset, settings, confirm, index } = context;
+	const deliveries = deliveriesIn(dataset);
+	const { replace } = extension;
+	const replaced = replace
+		? deliveriesNamed(replace, deliveries)
+		: await changedDeliveries(deliveries, confirm, settings);
+	// Unless the operator asks for more, only one delivery's files are exchanged, and only for the same records.
+	const mustBeSame = replace === undefined && replaced.length > 0;
+	if (mustBeSame && replaced.length > 1) throw filesChanged(dataset, replaced);
+	const next = deliveries.at(-1)!.last + 1;
+	if (replaced.length === 0 && next > MAX_DELIVERIES)
+		throw new AlthingError(
+			"data.cannot_extend",
+			`A dataset has at most ${MAX_DELIVERIES} deliveries. Register further records as a new dataset.`,
+		);
+	const kept = deliveries.filter((one) => !replaced.includes(one));
+	const { capacity = capacityOf(replaced.length > 0 ? replaced : deliveries.slice(-1)) } = extension;
+	const reading = { ...context, kept, sketchKey: await index.key() };
+	const { records, ...read } = await newFiles(extension, dataset, replaced, settings)
+		.then((files) => readDelivery(files, { ...extension, capacity }, reading))
+		.catch((error: unknown) => {
+			if (mustBeSame && error instanceof AlthingError) throw filesChanged(dataset, replaced);
+			throw hasCode(error, "data.empty") ? nothingNew(dataset.name) : error;
+		});
+	const isSame = replaced.length > 0 && hasSameRecords(digestsOf(replaced), records);
+	if (mustBeSame && !isSame) throw filesChanged(dataset, replaced);
+	const { serial, whole } = latestOf(deliveries);
+	const delivery = {
+		...records,
+		first: replaced[0]?.first ?? next,
+		last: replaced.at(-1)?.last ?? next,
+		serial: serial + 1,
+		id: toHex(randomBytes(8)),
+		addedAt: replaced[0]?.addedAt ?? new Date().toISOString(),
+		accounts: accountsOfAll(replaced),
+		isDisjoint: replaced.length > 0 ? replaced.every((one) => one.isDisjoint) : extension.disjoint === true,
+		whole,
+	};
+	const change = replaced.length === 0 ? "added" : isSame ? "compacted" : "corrected";
+	return { ...read, change, delivery, kept, replaced };
+}
+
+/**
+ * Counts the persons of the grown dataset, which takes a pass over all of it and shows exactly whether any has returned.
+ * @throws AlthingError `data.not_disjoint`, `data.changed`
+ */
+async function withPersons(
+	{ change, delivery, kept }: Draft,
+	{ dataset, streams, settings, confirm }: ExtensionContext,
+): Promise<Delivery> {
+	if (delivery.persons === undefined) return delivery;
+	const { description, splitKey, path } = dataset;
+	const changed = await changedDeliveries(kept, confirm, settings);
+	if (changed.length > 0) throw filesChanged(dataset, changed);
+	const all = withDelivery(await Promise.all(kept.map(confirm)), delivery);
+	const personsIn = async (some: readonly Delivery[]) => {
+		if (some.length <= 1) return some[0]?.persons;
+		const location = joinedLocation(path, some);
+		return (await streams.survey({ location, description, splitKey, split: "person", settings, known: {} }))
+			.persons;
+	};
+	const countOf = (persons: Delivery["persons"]) => (persons ? persons.training + persons.heldOut : 0);
+	const persons = await personsIn(all);
+	const others =
+		change === "added" ? dataset.persons : await personsIn(all.filter((one) => one !== delivery));
+	const isApart = countOf(persons) === countOf(others) + countOf(delivery.persons);
+	if (change === "added" && delivery.isDisjoint && !isApart)
+		throw new AlthingError(
+			"data.not_disjoint",
+			`The delivery has persons who are already in dataset ${dataset.name}. Nothing was added. Repeat the command without --disjoint, so that they keep their budget.`,
+			{ name: dataset.name },
+		);
+	return { ...delivery, isDisjoint: delivery.isDisjoint && isApart, whole: { ...delivery.whole, persons } };
+}
+
+/** Assigns the accounts and stores the delivery. It comes last, so a crash leaves at most an unused account. */
+async function committed(draft: Draft, { reason }: Extension, context: ExtensionContext): Promise<Extended> {
+	const { dataset, index, budgets, audit, actor } = context;
+	const { change, delivery: read, kept, sketch, summary } = draft;
+	const related = await index.related(joined(dataset, [read]), sketch);
+	if (!context.isCurrent())
+		throw new AlthingError(
+			"data.changed",
+			`Dataset ${dataset.name} was removed or extended while the files were read. Nothing was added. Try again.`,
+		);
+	const known =
+		change === "compacted"
+			? undefined
+			: knownRecords(read, { dataset, kept, related, isVouched: reason !== undefined });
+	const account = accountOf(dataset);
+	// Whether anyone has in fact returned must not decide the account, because other members can see its balance.
+	const mayReturn = read.persons !== undefined && !read.isDisjoint;
+	const inherited = mayReturn
+		? deliveriesOf(budgets.ledger.account(account)!)
+		: accountsOfAll([read, known ?? read]);
+	const hasNewAccount = inherited.length === 0;
+	const composes = read.isDisjoint ? "disjoint" : "sequential";
+	const accounts = hasNewAccount ? [await budgets.openDelivery(account, composes)] : inherited;
+	if (known?.mayChangeSides || !keepsSides(draft, dataset)) {
+		const dealing = splitIdOf({ ...dataset, revision: toHex(randomBytes(8)) });
+		await budgets.openAccount(dataset.name, { dealing });
+	}
+	const delivery = { ...read, accounts };
+	const alone = joined(dataset, [delivery]);
+	await index.add(alone, sketch);
+	const grown = joined(dataset, withDelivery(kept, delivery));
+	await Promise.all([
+		audit.append(dataExtended(grown, delivery, { actor, change, reason })),
+		context.keep(delivery),
+	]);
+	return {
+		change,
+		delivery: deliveryViews(alone, budgets.ledger)![0]!,
+		newAccount: hasNewAccount,
+		files: filesOf(delivery).length,
+		rows: summary.rows,
+		warnings: [...summaryWarnings(summary), ...(known?.warnings ?? [])],
+	};
+}
+
+/** Whether every record of the replaced deliveries is certain to stay in its part of the train/test split. */
+function keepsSides({ change, delivery, replaced }: Draft, dataset: RegisteredDataset): boolean {
+	if (change !== "compacted") return change === "added";
+	// Other splits hash a spelling that the digests ignore, such as the leading zeros of an id.
+	if (!["occurrences", "cells"].includes(splitKind(dataset))) return false;
+	if (digestsOf(replaced).fingerprint !== delivery.fingerprint) return false;
+	if ([delivery, ...replaced].every(({ repeatedRows }) => repeatedRows === 0)) return true;
+	return replaced.every(
+		(one) => one.assignment === delivery.assignment && one.repeatedRows === delivery.repeatedRows,
+	);
+}
+
+/** @throws AlthingError `data.no_delivery` */
+function deliveriesNamed(range: DeliveryRange, deliveries: readonly Delivery[]): Delivery[] {
+	const named = deliveries.filter((one) => isWithin(one, range));
+	if (named[0]?.first === range.first && named.at(-1)?.last === range.last) return named;
+	throw new AlthingError(
+		"data.no_delivery",
+		`Cannot replace ${deliveriesText(range)}. Name whole deliveries, as \`althing data show\` lists them.`,
+		{ ...range },
+	);
+}
+
+/** A declared capacity carries over, so that a forgotten flag does not publish a rounded size. */
+function capacityOf(deliveries: readonly Delivery[]): number | undefined {
+	if (deliveries.every(({ capacity }) => capacity === undefined)) return undefined;
+	return deliveries.reduce(
+		(sum, { publicSizes }) => sum + publicSizes.trainingRows + publicSizes.heldOutRows,
+		0,
+	);
+}
+
+function filesChanged({ name }: RegisteredDataset, changed: readonly Delivery[]): AlthingError {
+	return new AlthingError(
+		"data.changed",
+		`Files of dataset ${name} have changed or are gone, in ${changed.map(deliveriesText).join(", ")}. Nothing was added. Restore them, or name their successors with \`althing data extend ${name} [LOCATION] --replace NUMBER\` or \`--replace FIRST-LAST\`. They keep their budget.`,
+		{ name },
+	);
+}

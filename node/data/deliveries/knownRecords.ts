@@ -1,0 +1,86 @@
+/** Decides what follows if the node already knows records or persons of a delivery. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
+import { deliveriesText } from "../../api/data/deliveriesText.ts";
+import type { Related } from "../accounts/recordIndex.ts";
+import { accountsOfAll, type Delivery } from "../delivery.ts";
+import { accountOf, type RegisteredDataset } from "../registered.ts";
+import { hasSameRecords } from "../splitChoice.ts";
+import { digestsOf, filesOf } from "./joined.ts";
+
+export interface KnownRecords {
+	/** The delivery accounts that have paid for some of the records or persons. */
+	readonly accounts: readonly number[];
+	/** Whether records may have been read before under another train/test split. */
+	readonly mayChangeSides: boolean;
+	readonly warnings: readonly string[];
+}
+
+interface Compared {
+	readonly dataset: RegisteredDataset;
+	/** The deliveries that stay. */
+	readonly kept: readonly Delivery[];
+	readonly related: readonly Related[];
+	/** Whether the operator has declared estimated matches false. Exact ones stand. */
+	readonly isVouched: boolean;
+}
+
+const VOUCH = "If the match is false, repeat the command with `--reason TEXT`.";
+
+/** @throws AlthingError `data.known_records`, `data.several_budgets` */
+export function knownRecords(added: Delivery, compared: Compared): KnownRecords {
+	const { dataset, related, isVouched } = compared;
+	requireNewToDataset(added, compared);
+	const hasRows = ({ rows }: Related) => rows === "same" || (rows === "overlaps" && !isVouched);
+	const isOwn = ({ account }: Related) => account === accountOf(dataset);
+	const foreign = related.filter(
+		(one) => !isOwn(one) && (hasRows(one) || (one.persons === "many" && !isVouched)),
+	);
+	if (foreign.length > 0) {
+		const isExact = foreign.some(({ rows }) => rows === "same");
+		throw new AlthingError(
+			"data.several_budgets",
+			`The delivery has records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. Use them under that name.${isExact ? "" : ` ${VOUCH}`}`,
+			{ datasets: foreign.map((one) => one.dataset) },
+		);
+	}
+	const own = related.filter((one) => isOwn(one) && (hasRows(one) || one.persons !== "none"));
+	const doubts = related.filter((one) => one.rows === "contains" && !own.includes(one));
+	const doubt = `It has all rows of earlier data of ${namesOf(doubts)}, which may be chance, because they are few or common. If they are the same records, they now count twice and against two budgets.`;
+	return {
+		accounts: accountsOfAll(own.map(({ deliveryAccounts: accounts = FIRST_DELIVERY }) => ({ accounts }))),
+		mayChangeSides: own.some(hasRows),
+		warnings: doubts.length === 0 ? [] : [doubt],
+	};
+}
+
+/** A record that is in a dataset twice has twice the sensitivity that the noise is calibrated to. */
+function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouched }: Compared): void {
+	const refusal = (range: Parameters<typeof deliveriesText>[0], advice = "") =>
+		new AlthingError(
+			"data.known_records",
+			`The new files have records of ${deliveriesText(range)} of dataset ${dataset.name}. Nothing was added. Deliver only new records, or use --replace for compacted or corrected files. ${advice}`.trim(),
+			{ first: range.first, last: range.last },
+		);
+	const copied = kept.find((one) => hasSameRecords(one, added));
+	if (copied !== undefined) throw refusal(copied);
+	if (kept.length > 1 && hasSameRecords(digestsOf(kept), added))
+		throw refusal({ first: kept[0]!.first, last: kept.at(-1)!.last });
+	if (isVouched) return;
+	const files = new Set(fileDigestsOf(added));
+	const overlapped = new Set(related.filter(({ rows }) => rows === "overlaps").map(({ content }) => content));
+	const repeated = kept.find(
+		(one) => overlapped.has(one.content) || fileDigestsOf(one).some((file) => files.has(file)),
+	);
+	if (repeated !== undefined) throw refusal(repeated, VOUCH);
+}
+
+/** Identifies each file by its bytes, and by its records in any format. */
+function fileDigestsOf(delivery: Delivery): string[] {
+	const ofFiles = filesOf(delivery).flatMap(({ digest, fingerprint }) => [digest, fingerprint]);
+	return [...ofFiles, delivery.fingerprint?.split("/")[2]].flatMap((digest) => digest ?? []).map(String);
+}
+
+function namesOf(versions: readonly Related[]): string {
+	return [...new Set(versions.map(({ dataset }) => dataset))].join(", ");
+}

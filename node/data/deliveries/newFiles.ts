@@ -1,0 +1,100 @@
+/** Finds the files of a new delivery, and the earlier deliveries whose files have changed. */
+import { resolve } from "node:path";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import type { Extension } from "../../api/data/deliveries.ts";
+import type { Delivery } from "../delivery.ts";
+import type { RegisteredDataset } from "../registered.ts";
+import { isAddress } from "../sources/address.ts";
+import { isFolder, type ListedFile, listFolder } from "../sources/folders/listing.ts";
+import { locate } from "../sources/locate.ts";
+import { isOnDisk, type StreamSettings, type UnreadFile } from "../sources/location.ts";
+import { deliveriesIn, filesOf } from "./joined.ts";
+
+export interface NewFiles {
+	readonly location: UnreadFile;
+	/** The files of a folder that are not part of the delivery. */
+	readonly except: string[];
+}
+
+/**
+ * @param replaced the deliveries whose files may be read again
+ * @throws AlthingError `data.nothing_new`, `data.cannot_extend`, and as {@link listFolder}
+ */
+export async function newFiles(
+	extension: Extension,
+	dataset: RegisteredDataset,
+	replaced: readonly Delivery[],
+	settings: StreamSettings,
+): Promise<NewFiles> {
+	const { name } = extension;
+	const deliveries = deliveriesIn(dataset);
+	const folders = [
+		...((await isFolder(dataset.path)) ? [dataset.path] : []),
+		...deliveries.flatMap(({ location }) => (location.kind === "folder" ? location.path : [])),
+	];
+	const given = extension.path ?? replaced[0]?.location.path ?? folders[0];
+	if (given === undefined)
+		throw new AlthingError(
+			"data.nothing_new",
+			`Dataset ${name} has no folder. Name the file or folder to add.`,
+		);
+	const path = isAddress(given) ? given : resolve(given);
+	// Partition columns come from the path below the registered folder.
+	const parent = folders.find((folder) => isUnder(path, folder));
+	const sibling = deliveries.findLast(({ location }) => location.path === parent);
+	const { credentials = sibling && filesOf(sibling)[0]!.credentialsFile } = extension;
+	const located = locate({ ...extension, path: parent ?? path, credentials });
+	if (located.kind !== "file")
+		throw new AlthingError(
+			"data.cannot_extend",
+			"A delivery must be a local file, a local folder or a folder on S3. Export the records to one of these.",
+		);
+	const kept = deliveries.filter((one) => !replaced.some(({ first }) => first === one.first));
+	const known = new Set(kept.flatMap(filesOf).map((file) => file.path));
+	const listed = (await isFolder(located.path)) ? await listFolder(located, settings) : [located];
+	const except = listed.map((file) => file.path).filter((file) => known.has(file) || !isUnder(file, path));
+	if (except.length === listed.length) throw nothingNew(name);
+	const { mapping } = deliveries[0]!.location;
+	return { location: { ...located, ...(mapping && { mapping }) }, except };
+}
+
+export function nothingNew(name: string): AlthingError {
+	return new AlthingError(
+		"data.nothing_new",
+		`No new file with records was found for dataset ${name}. Check the path.`,
+		{ name },
+	);
+}
+
+/**
+ * Returns the deliveries that have a changed or missing file.
+ * @param confirm checks local files, and throws `data.changed`
+ */
+export async function changedDeliveries(
+	deliveries: readonly Delivery[],
+	confirm: (delivery: Delivery) => Promise<unknown>,
+	settings: StreamSettings,
+): Promise<Delivery[]> {
+	const listings = new Map<string, ReadonlyMap<string, ListedFile>>();
+	const isIntact = async (delivery: Delivery) => {
+		if (isOnDisk(delivery.location))
+			return confirm(delivery).then(
+				() => true,
+				(error: unknown) => (hasCode(error, "data.changed") ? false : Promise.reject(error)),
+			);
+		const { path } = delivery.location;
+		const files = filesOf(delivery);
+		if (!listings.has(path)) {
+			const listed = await listFolder({ path, credentialsFile: files[0]!.credentialsFile }, settings);
+			listings.set(path, new Map(listed.map((file) => [file.path, file])));
+		}
+		return files.every((file) => listings.get(path)!.get(file.path)?.version === file.version);
+	};
+	const changed: Delivery[] = [];
+	for (const delivery of deliveries) if (!(await isIntact(delivery))) changed.push(delivery);
+	return changed;
+}
+
+function isUnder(path: string, folder: string): boolean {
+	return `${path}/`.startsWith(folder.endsWith("/") ? folder : `${folder}/`);
+}
