@@ -245,7 +245,7 @@ export class Attachments implements TrainerRequests {
 		// The trainer may have been removed meanwhile.
 		this.#approvals.require(name);
 		const attached = { session, layout, base, formerBase, records, jobs, clipsLayers, unclipped };
-		// A view keeps the whole message in memory, which is wasteful if most of it is digests.
+		// A job takes over the parameters, and must not share their buffer with digests that were not copied.
 		this.#parameters.set(
 			attached,
 			parameters.length < records.digests.length ? parameters.slice() : parameters,

@@ -91,6 +91,7 @@ export class HeldRecords {
 	}
 
 	/**
+	 * @param digests 8 words for each record. Like `shapes`, it must not change afterwards
 	 * @param shapes for each record, a hash of what its digest leaves out, or {@link INCOMPLETE}
 	 * @throws AlthingError `trainer.bad_message` for missing, malformed or too many digests, or a repeated person
 	 */
@@ -106,15 +107,15 @@ export class HeldRecords {
 		if (shapes !== undefined && !(shapes instanceof Uint32Array && shapes.length === count))
 			throw badAttachment("it must send one shape for each record");
 		if (unit === "person" && shapes !== undefined) throw badAttachment("a person's digest has no shape");
-		// Copy, so that the rest of the message can be freed.
-		const ownDigests = new Uint32Array(digests.length);
-		const ownShapes = shapes && new Uint32Array(count);
+		// Copy, so that the rest of the message can be freed, unless the digests are most of it.
+		const copies = 2 * digests.byteLength <= digests.buffer.byteLength;
+		const ownDigests = copies ? new Uint32Array(digests.length) : digests;
+		const ownShapes = copies ? shapes?.slice() : shapes;
 		const hash = createHash("sha256");
 		await inTurns(count, (from, to) => {
 			const part = digests.subarray(from * DIGEST_WORDS, to * DIGEST_WORDS);
 			hash.update(part);
-			ownDigests.set(part, from * DIGEST_WORDS);
-			ownShapes?.set(shapes!.subarray(from, to), from);
+			if (copies) ownDigests.set(part, from * DIGEST_WORDS);
 		});
 		const records = new HeldRecords(ownDigests, ownShapes, unit, hash.digest("hex"));
 		if (unit === "record") return records;
@@ -196,7 +197,7 @@ export class HeldRecords {
 	async #countOccurrences(): Promise<Uint32Array> {
 		// Growing a large table would take seconds in one turn.
 		const counter = new OccurrenceCounter(this.count);
-		const bytes = Buffer.from(this.digests.buffer);
+		const bytes = Buffer.from(this.digests.buffer, this.digests.byteOffset, this.digests.byteLength);
 		const earlierThan = (record: number) => {
 			const at = 4 * DIGEST_WORDS * record;
 			const shape = this.#shapes?.[record];

@@ -1,16 +1,17 @@
 /** The PyTorch example, unchanged, as two ranks in one organization and as one process in the others. */
 
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { text } from "node:stream/consumers";
+import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { canRunIsolated, ISOLATED } from "../../testnet/ray/isolation.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 300_000;
+const TEST_MS = 600_000;
 const NAME = "digits-pytorch";
 const ROUNDS = 20;
 const CODE = join(import.meta.dirname, "../../examples", NAME);
@@ -54,7 +55,10 @@ async function childrenOf(pid: number): Promise<number[]> {
 	return (await readFile(`/proc/${pid}/task/${pid}/children`, "utf8")).match(/\d+/g)?.map(Number) ?? [];
 }
 
-/** @param disturb is called in mid-job with the process that holds the launcher's namespace */
+/**
+ * @param disturb is called in mid-job with the process that holds the launcher's namespace
+ * @returns the figures for the test report
+ */
 async function expectTrained(set: string, launcher: string[], disturb?: (pid: number) => Promise<void>) {
 	const trainers = fleet.nodes.map((node, place) => start(node, place === 0 ? launcher : [SCRIPT]));
 	const label = { kind: "class", column: "digit", classes: [..."0123456789"] };
@@ -90,7 +94,31 @@ async function expectTrained(set: string, launcher: string[], disturb?: (pid: nu
 	expect(accuracies.map(({ length }) => length)).toEqual([2, 1, 1]);
 	expect(new Set(accuracies[0]).size).toBe(1);
 	expect(Math.min(...accuracies.flat())).toBeGreaterThan(40);
+	return JSON.stringify({ accuracies, epsilon: history.at(-1)?.epsilonSpent, influence: largest / norm });
 }
+
+describe.skipIf(!canRunIsolated(ENV, "torch"))(
+	"ranks without a node",
+	{ tags: "release", timeout: TEST_MS },
+	() => {
+		const TESTS = join(SDK, "../tests");
+		const run = (...args: string[]) =>
+			promisify(execFile)("env", [...ISOLATED, "python3", ...args], {
+				cwd: TESTS,
+				env: { ...ENV, ALTHING_DATA_DIR: TESTS },
+			});
+
+		it("pass the cases that are too slow for CI", async () => {
+			expect((await run("rank_cases.py", "Thorough", "Frozen")).stderr).not.toContain("FAILED");
+		});
+
+		it("meet again after a restart, and let one rank train alone", async () => {
+			expect((await run(...TORCHRUN.split(" "), "rank_launches.py")).stderr).toContain(
+				"Rank 0 of 2 trains alone",
+			);
+		});
+	},
+);
 
 describe.skipIf(!canRunIsolated(ENV, "torch", "pandas"))(
 	"a trainer of two ranks",
@@ -111,17 +139,18 @@ describe.skipIf(!canRunIsolated(ENV, "torch", "pandas"))(
 			await rm(scratch, { recursive: true, force: true });
 		});
 
-		it("trains under torchrun, and misses no round when a rank is killed", async () => {
-			await expectTrained("torchrun", [...TORCHRUN.split(" "), SCRIPT], async (pid) => {
+		it("trains under torchrun, and misses no round when a rank is killed", async ({ annotate }) => {
+			const figures = await expectTrained("torchrun", [...TORCHRUN.split(" "), SCRIPT], async (pid) => {
 				const [launcher] = await childrenOf(pid);
 				const ranks = await childrenOf(launcher!);
 				expect(ranks).toHaveLength(2);
 				process.kill(ranks[1]!, "SIGKILL");
 			});
+			await annotate(figures);
 		});
 
-		it.skipIf(!canRunIsolated(ENV, "ray", "pyarrow"))("trains under Ray Train", async () => {
-			await expectTrained("ray", ["-c", ON_LOCAL_RAY, join(CODE, "on_ray.py")]);
+		it.skipIf(!canRunIsolated(ENV, "ray", "pyarrow"))("trains under Ray Train", async ({ annotate }) => {
+			await annotate(await expectTrained("ray", ["-c", ON_LOCAL_RAY, join(CODE, "on_ray.py")]));
 		});
 	},
 );

@@ -57,6 +57,16 @@ it("lets the event loop run in every pass, with the results that stored datasets
 	await expect(HeldRecords.of(digests, undefined, "person")).rejects.toThrow("a digest is repeated");
 });
 
+it.each([8, 8000])("reads digests that follow %i other words of a message", async (before) => {
+	const digests = Uint32Array.from({ length: 800 }, (_, word) => word % 24);
+	const message = new Uint32Array(before + digests.length);
+	message.set(digests, before);
+	const split = { splitKey: new Uint8Array(32), countsOccurrences: true };
+	const [alone, within] = [await HeldRecords.of(digests), await HeldRecords.of(message.subarray(before))];
+	expect(within.equals(alone)).toBe(true);
+	expect(await within.slots(split, 1000)).toEqual(await alone.slots(split, 1000));
+});
+
 it("refuses one record more than the limit", async () => {
 	// These pages are never touched, so they take no memory.
 	await expect(HeldRecords.of(new Uint32Array(8 * (LIMIT + 1)))).rejects.toThrow(
