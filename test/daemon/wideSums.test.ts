@@ -53,8 +53,8 @@ it("queries, trees and evaluations take 64 bits without being told to", {
 
 	const network = await train(large, {
 		model: { kind: "softmax_regression" },
-		training: { rounds: 2, expectedBatch: 20_000, optimizer: "sgd" },
-		privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-10, samplingRate: 1e-6 },
+		training: { rounds: 1, expectedBatch: 200_000, optimizer: "sgd" },
+		privacy: { mechanism: "distributed_gaussian", epsilon: 0.3, delta: 1e-10, samplingRate: 2e-5 },
 	});
 	expect(network.spec).toMatchObject({ training: { testRecordsPerSite: "maximum" } });
 	for (const node of fleet.nodes)
