@@ -269,12 +269,14 @@ it("every job can be presented before it has an answer", () => {
 	}
 });
 
-it("names the coarse totals of exact studies and exact final evaluations, and of no other job", () => {
+it("names the coarse totals of exact 32-bit studies and exact final evaluations, and of no other job", () => {
 	const names = (spec: Specification) =>
 		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
 	const named = new Set<unknown>();
 	for (const stored of ALL) {
-		const spec = techniqueOf(stored).proposed?.(stored as never) ?? stored;
+		const proposed = techniqueOf(stored).proposed?.(stored as never) ?? stored;
+		if (stored.technique === "study") expect(names(proposed)).toBe(false);
+		const spec = stored.technique === "study" ? stored : proposed;
 		const hasTotals = spec.technique === "study" || JSON.stringify(spec).includes("finalEvaluationShare");
 		expect(names(spec), spec.name).toBe(hasTotals && traitsOf(spec).promise === undefined);
 		if (names(spec)) named.add(techniqueOf(spec));
