@@ -195,7 +195,7 @@ export class TrainingJob
 	/** Tracks a connection for failure detection, and compares positions with a participant that reconnects. */
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): JobEffects {
 		const isBack = this.#membership.setConnected(peer, connected);
-		if (!this.#membership.others.includes(peer)) return {};
+		if (!this.#membership.isOther(peer)) return {};
 		return collect((out) => {
 			this.#lifecycle.connectivity(out, peer, connected, nowMs);
 			if (isBack) this.#catchUp.sendStatus(out, peer, true);
@@ -205,7 +205,7 @@ export class TrainingJob
 	/** Compares positions with a peer that claims to be ahead. */
 	heardOf(peer: PeerId): JobEffects {
 		return collect((out) => {
-			if (this.#membership.others.includes(peer)) this.#catchUp.sendStatus(out, peer, true);
+			if (this.#membership.isOther(peer)) this.#catchUp.sendStatus(out, peer, true);
 		});
 	}
 
@@ -238,7 +238,7 @@ export class TrainingJob
 
 	receive(from: PeerId, message: TrainingMessage, nowMs: number, blob?: Uint8Array): JobEffects {
 		return collect((out) => {
-			if (!this.#membership.others.includes(from)) this.#receiveFromStranger(out, from);
+			if (!this.#membership.isOther(from)) this.#receiveFromStranger(out, from);
 			else if (message.kind === "sum") this.#lifecycle.deliver(out, from, message, nowMs, blob);
 			else this.#recovery.receive(out, from, message, nowMs, blob);
 		});

@@ -2,6 +2,9 @@
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { JobParticipants, TrainingJobOptions } from "./contract.ts";
 
+/** The most participants that poll the same one at a time. */
+const POLLERS = 32;
+
 /** Generation 0 started the job. Each later generation adds the members that joined it. */
 export class Membership {
 	/** The job's options as each generation runs it. */
@@ -9,6 +12,7 @@ export class Membership {
 	readonly #options: TrainingJobOptions;
 	readonly #connected = new Set<PeerId>();
 	#others: readonly PeerId[];
+	#otherSet: ReadonlySet<PeerId>;
 	/** A peer that referred to a generation unknown to this node, or that may belong to one. */
 	#informed: PeerId | undefined;
 
@@ -17,6 +21,7 @@ export class Membership {
 		this.#options = options;
 		this.#generations = [options, ...later.map((participants) => ({ ...options, ...participants }))];
 		this.#others = othersIn(this.latest);
+		this.#otherSet = new Set(this.#others);
 		this.#connected.add(self.peer);
 	}
 
@@ -32,6 +37,16 @@ export class Membership {
 	/** The participants of the latest generation, except this node. */
 	get others(): readonly PeerId[] {
 		return this.#others;
+	}
+
+	isOther(peer: PeerId): boolean {
+		return this.#otherSet.has(peer);
+	}
+
+	/** Returns the participant to compare positions with in a poll. Every other participant has its turn. */
+	partnerAt(poll: number): PeerId | undefined {
+		const place = this.latest.electorate.members.indexOf(this.#options.self.peer);
+		return this.#others[(poll + place - (place % POLLERS)) % this.#others.length];
 	}
 
 	/** A live view of the connected peers, including this node and members that may still join. */
@@ -51,6 +66,7 @@ export class Membership {
 	admit(participants: JobParticipants): void {
 		this.#generations.push({ ...this.#options, ...participants });
 		this.#others = othersIn(this.latest);
+		this.#otherSet = new Set(this.#others);
 	}
 
 	/** @returns whether the peer has just reconnected */

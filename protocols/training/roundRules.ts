@@ -33,6 +33,7 @@ export class RoundRules {
 	/** Whether the organization consented to continue after a sum without noise was lost. */
 	readonly #isAgreed: () => boolean;
 	readonly #leaders: readonly PeerId[];
+	readonly #cohortLeaders = new WeakMap<Electorate, readonly PeerId[]>();
 	/** Caches the invited participants by iteration. */
 	readonly #invited: (readonly PeerId[])[] = [];
 
@@ -135,9 +136,18 @@ export class RoundRules {
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs, random } = this.#options;
 		const { round, excluded } = this.#checkpoint;
 		const rules = { federationId, round, configHash, length, modulusBits, phaseTimeoutMs, random };
-		const cohortLeaderOf = ({ members }: Electorate, iteration: number) =>
-			this.#leaders.filter((peer) => members.includes(peer))[iteration % members.length] as PeerId;
+		const cohortLeaderOf = (cohort: Electorate, iteration: number) =>
+			this.#leadersIn(cohort)[iteration % cohort.members.length] as PeerId;
 		return { federationId, jobId, round, cohorts, excluded, cohortLeaderOf, rules };
+	}
+
+	#leadersIn(cohort: Electorate): readonly PeerId[] {
+		const known = this.#cohortLeaders.get(cohort);
+		if (known !== undefined) return known;
+		const members = new Set(cohort.members);
+		const leaders = this.#leaders.filter((peer) => members.has(peer));
+		this.#cohortLeaders.set(cohort, leaders);
+		return leaders;
 	}
 
 	/**

@@ -20,6 +20,8 @@ import { Vouching, type Wanted } from "./vouching.ts";
 
 /** The interval between repeated requests. */
 export const ASK_MS = 1000;
+/** The requests that reported positions may cause between two polls. Each can draw a whole state. */
+const MAX_PROMPTED_REQUESTS = 32;
 
 export interface JobMembers extends JobName {
 	readonly self: PeerId;
@@ -63,6 +65,7 @@ export class CatchUp {
 	/** The latest result that is proven certified, with the round that starts from it. */
 	#proven: Proven | undefined;
 	#asked = 0;
+	#askedAtPoll = 0;
 
 	constructor(job: JobMembers, standing: () => Standing) {
 		this.#job = job;
@@ -88,7 +91,7 @@ export class CatchUp {
 		if (last !== undefined && proof !== undefined && round <= certified.round && asks)
 			out.send(peer, { kind: "certified", result: { content: last, proof } });
 		if (asks) this.sendStatus(out, peer, round > head.round);
-		this.#ask(out);
+		if (this.#asked - this.#askedAtPoll < MAX_PROMPTED_REQUESTS) this.#ask(out);
 	}
 
 	get #electorate(): Electorate {
@@ -99,10 +102,9 @@ export class CatchUp {
 	#chooseWanted(): Wanted | undefined {
 		const { head, certified } = this.#standing();
 		const { members, corruption } = this.#electorate;
-		const everybody = members.filter((peer) => peer !== this.#job.self);
 		const proven = this.#proven;
 		if (proven !== undefined && proven.round > certified.round && !equalBytes(proven.hash, head.previous))
-			return { hash: proven.hash, holders: everybody };
+			return { hash: proven.hash, holders: members.filter((peer) => peer !== this.#job.self) };
 		return this.#vouching.choose(head, certified.round >= head.round, corruption);
 	}
 
@@ -110,6 +112,7 @@ export class CatchUp {
 	poll(out: Collector, nowMs: number): void {
 		this.#vouching.poll();
 		this.#ask(out);
+		this.#askedAtPoll = this.#asked;
 		this.fetch.poll(out, nowMs);
 	}
 

@@ -97,7 +97,7 @@ export class Recovery {
 		if (nowMs - this.#lastPollMs < ASK_MS) return;
 		this.#lastPollMs = nowMs;
 		const { membership, chain, catchUp } = this.#parts;
-		const partner = membership.others[this.#polls++ % membership.others.length];
+		const partner = membership.partnerAt(this.#polls++);
 		catchUp.poll(out, nowMs);
 		const lacksGeneration = chain.head.generation >= membership.count;
 		const holder = membership.takeInformed() ?? (lacksGeneration ? partner : undefined);

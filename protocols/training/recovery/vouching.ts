@@ -23,6 +23,8 @@ export interface Wanted {
 
 export class Vouching {
 	readonly #positions = new Map<PeerId, Position>();
+	/** The number of positions in each round. */
+	readonly #counts = new Map<number, number>();
 	/** This node's own position. The choice and the counts start anew when it changes. */
 	#own = "";
 	#chosen: Wanted | undefined;
@@ -31,7 +33,23 @@ export class Vouching {
 	#keptUntilPoll = 0;
 
 	report(peer: PeerId, position: Position): void {
+		const before = this.#positions.get(peer);
+		if (before !== undefined) this.#count(before.round, -1);
+		this.#count(position.round, 1);
 		this.#positions.set(peer, position);
+	}
+
+	#count(round: number, change: number): void {
+		const count = (this.#counts.get(round) ?? 0) + change;
+		if (count === 0) this.#counts.delete(round);
+		else this.#counts.set(round, count);
+	}
+
+	/** Returns the number of participants in this round or a later one. */
+	#countFrom(first: number): number {
+		let total = 0;
+		for (const [round, count] of this.#counts) if (round >= first) total += count;
+		return total;
 	}
 
 	poll(): void {
@@ -49,6 +67,9 @@ export class Vouching {
 			this.#polls = 0;
 			this.#keptUntilPoll = 0;
 		}
+		// Every report leads here, so the usual case must not read all positions.
+		const candidates = this.#countFrom(isDoubtful ? head.round : head.round + 1);
+		if (this.#chosen === undefined && candidates <= corruption) return undefined;
 		const named = this.#namedBeyond(head, isDoubtful);
 		const vouched = named.find(({ holders }) => holders.length > corruption);
 		const chosen = this.#chosen ?? vouched;
@@ -63,12 +84,14 @@ export class Vouching {
 
 	/** Returns the results that would extend or replace the head, each with the peers that name it now. */
 	#namedBeyond(head: Checkpoint, isDoubtful: boolean): Wanted[] {
-		const named = new Map<string, Wanted>();
+		const named = new Map<string, { hash: Uint8Array; holders: PeerId[] }>();
 		for (const [peer, { round, from }] of this.#positions) {
 			const isRival = isDoubtful && round === head.round && !equalBytes(from, head.previous);
 			if (round <= head.round && !isRival) continue;
 			const key = toHex(from);
-			named.set(key, { hash: from, holders: [...(named.get(key)?.holders ?? []), peer] });
+			const result = named.get(key) ?? { hash: from, holders: [] };
+			result.holders.push(peer);
+			named.set(key, result);
 		}
 		return [...named.values()];
 	}
