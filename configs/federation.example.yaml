@@ -34,6 +34,8 @@ privacyFloor:
 dataRequirements:
   # Minimum number of records per participant.
   minimumRecords: 100
+# Up to 1024. Above 256, there is no threshold key (docs/explanation/large-federations.md).
+maximumMembers: 256
 # The federation's threshold key (docs/explanation/threshold-cryptography.md).
 thresholdKey:
   # Days between refreshes of the key shares.

@@ -18,7 +18,7 @@ network:
     payloadMemoryMiB: 192
     messagesPerSecond: 1000
     megabytesPerSecond: 256
-    maximumConnections: 300
+    maximumConnections: 1200
   relay:
     serve: false
     use: [] # e.g. [/dns4/relay.example.org/tcp/443/wss/p2p/PEER_ID]; when empty, those of the ticket

@@ -24,6 +24,8 @@ const NODE_CAPABILITIES = [
 	"state-offers",
 	// The node takes part in fast sessions of secure aggregation, and can fetch their results.
 	"fast-rounds",
+	// The node reads charters with `maximumMembers`, proposals in outline, and long messages that travel as payloads.
+	"large-charters",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

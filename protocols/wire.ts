@@ -5,6 +5,9 @@ import type { ByteStrings } from "../crypto/encoding/cborReader.ts";
 import { AlthingError } from "../crypto/error.ts";
 import { isPeerId, type PeerId } from "../crypto/primitives/identity.ts";
 
+/** The limit on a membership or agreement message. It holds the longest entries of the largest federation. */
+export const MAX_LONG_MESSAGE_BYTES = 12 * 2 ** 20;
+
 /** A byte string of exactly `length` bytes. */
 export function bytes(length: number): z.ZodType<Uint8Array> {
 	return z.custom<Uint8Array>(

@@ -42,7 +42,7 @@ const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 
-/** The size of the key cache. A federation has at most a few hundred members. */
+/** The size of the key cache. It holds the largest federation twice. */
 const CACHED_KEYS = 2048;
 const verifyingKeys = new Map<PeerId, KeyObject>();
 

@@ -73,8 +73,10 @@ const limits = z
 		maximumConnections: z
 			.int()
 			.min(8)
-			.default(300)
-			.describe("The maximum number of open connections of all kinds."),
+			.default(1200)
+			.describe(
+				"The maximum number of open connections of all kinds. A node needs one for each other member.",
+			),
 	})
 	.describe("Limits on the resources that peers can use.");
 

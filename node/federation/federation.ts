@@ -51,6 +51,7 @@ import {
 	type NetworkOptions,
 	requireListenable,
 } from "../network/libp2p/index.ts";
+import { messageIn, packetOf } from "../network/longMessages.ts";
 import type { Store } from "../store/index.ts";
 import { amendmentProposed, charterChanged, reviewFacts } from "./auditEntries.ts";
 import { Candidacy } from "./candidacy.ts";
@@ -58,8 +59,9 @@ import { contactAddresses, relaysOf, requireContact } from "./contactAddresses.t
 import { MembershipView } from "./membershipView.ts";
 import { MessageReader } from "./messageReader.ts";
 import { findRequest, pendingView } from "./pendingView.ts";
-import { peerNamed } from "./roster.ts";
+import { namesIn, peerNamed } from "./roster.ts";
 import { draftedRules, requireChange, requireCurrent, requireWorkable } from "./rules/draft.ts";
+import { requireUpgradedMembers } from "./rules/enlargement.ts";
 import { reviewAmendment } from "./rules/review.ts";
 import { foundingRules, rulesFileOf } from "./rules/rulesFile.ts";
 
@@ -186,12 +188,7 @@ export class Federation implements FederationService {
 	/** Returns each current or former member's latest name by peer id. Always includes this node. */
 	organizations(): ReadonlyMap<PeerId, string> {
 		const { self, organization: own } = this.#options;
-		const links = this.#chain?.links ?? [];
-		const members = links.flatMap(({ charter }) => charter.members);
-		return new Map([
-			[self.peer, own],
-			...members.map(({ peer, organization }) => [peer, organization] as const),
-		]);
+		return new Map([[self.peer, own], ...(this.#chain === undefined ? [] : namesIn(this.#chain))]);
 	}
 
 	async stop(): Promise<void> {
@@ -398,6 +395,7 @@ export class Federation implements FederationService {
 		// The machine adopts a version before this node has stored it.
 		requireCurrent(machine.chain as CharterChain, preview.charterVersion);
 		requireWorkable(preview);
+		this.#requireUpgraded(machine, rules);
 		let entered: Promise<unknown> | undefined;
 		const { requestId } = this.#change(
 			(nowMs) => machine.changeRules(rules, nowMs),
@@ -418,6 +416,8 @@ export class Federation implements FederationService {
 	): Promise<PendingView> {
 		const machine = this.#requireMember();
 		const found = findRequest(this.#pendingViews(), this.#requireChain(), machine.storedRequests, requestId);
+		const change = machine.pending().find((one) => one.requestId === found.requestId)?.request.change;
+		if (approve && change?.kind === "rules") this.#requireUpgraded(machine, change.rules);
 		if (approve) requireWorkable(found.review);
 		else if (found.approvals.includes(this.#options.self.peer))
 			throw new AlthingError(
@@ -468,6 +468,11 @@ export class Federation implements FederationService {
 		});
 		if (refused !== undefined) throw refused;
 		return { requestId };
+	}
+
+	#requireUpgraded({ chain }: Membership, rules: Charter["rules"]): void {
+		const { head } = chain as CharterChain;
+		requireUpgradedMembers(head, rules, this.#options.self.peer, this.#network?.versions);
 	}
 
 	#previewOf(rules: Charter["rules"]): AmendmentPreview {
@@ -564,7 +569,7 @@ export class Federation implements FederationService {
 			options.publish({ type: connected ? "peer.connected" : "peer.disconnected", data: { peer } });
 			driver.step((nowMs) => machine.linked(peer, connected, nowMs));
 		});
-		network.onMessage(CHANNEL, (from, _channel, packet) => this.#receive(from, packet.body));
+		network.onMessage(CHANNEL, (from, _channel, packet) => this.#receive(from, messageIn(packet)));
 		network.onRequest(
 			JOIN,
 			async (from, packet) => {
@@ -605,7 +610,7 @@ export class Federation implements FederationService {
 		const body = encodeFederationMessage(message);
 		if (this.#chain === undefined) return await this.#askAsCandidate(network, to, body);
 		if (this.#view.classify(to) === "member") {
-			await network.send(to, CHANNEL, { body });
+			await network.send(to, CHANNEL, packetOf(body, network.versions?.of(to)));
 			return;
 		}
 		const waiting = this.#mailboxes.get(to) ?? [];
@@ -760,7 +765,9 @@ export class Federation implements FederationService {
 
 /** Rebuilds the chain from the journal. If a version was written twice, the later record wins. */
 function storedChain(records: readonly Uint8Array[]): CharterChain {
-	const links = records.map((record) => decodeCanonical(record) as unknown as Partial<ChainLink>);
+	const links = records.map(
+		(record) => decodeCanonical(record, record.length) as unknown as Partial<ChainLink>,
+	);
 	const versions = new Map(links.map((link) => [link.charter?.version, link]));
 	return CharterChain.verify([...versions.values()]);
 }

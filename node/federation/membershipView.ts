@@ -29,7 +29,7 @@ export class MembershipView implements Membership {
 
 	classify(peer: PeerId): PeerClass {
 		if (this.#chain !== undefined) {
-			if (memberOf(this.#chain.head, peer) !== undefined) return "member";
+			if (this.#chain.hasMember(peer)) return "member";
 			return this.#hasOpenInvitation(this.#chain) ? "candidate" : "stranger";
 		}
 		return this.#ticket !== undefined && peersOf(this.#ticket).includes(peer) ? "member" : "stranger";
@@ -37,7 +37,7 @@ export class MembershipView implements Membership {
 
 	isFormerMember(peer: PeerId): boolean {
 		const chain = this.#chain;
-		if (chain === undefined || memberOf(chain.head, peer) !== undefined) return false;
+		if (chain === undefined || chain.hasMember(peer)) return false;
 		return chain.links.some(({ charter }) => memberOf(charter, peer) !== undefined);
 	}
 

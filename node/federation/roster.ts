@@ -1,7 +1,7 @@
 /** A federation's members as people name them. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { Charter } from "../../protocols/federation/index.ts";
+import type { Charter, CharterChain } from "../../protocols/federation/index.ts";
 import { ambiguity, membersNamed, type NamedMember } from "../../src/audit/memberNames.ts";
 
 /** Returns a charter's members, each with what distinguishes it from a namesake. */
@@ -21,4 +21,13 @@ export function peerNamed(roster: readonly NamedMember[], text: string): PeerId 
 	const found = membersNamed(roster, text);
 	if (found.length <= 1) return found[0]?.peer;
 	throw new AlthingError("federation.ambiguous_member", ambiguity(text, found));
+}
+
+/** Returns the latest name of every current or former member. Reads each version's changes, not its whole roster. */
+export function namesIn({ links }: CharterChain): Map<PeerId, string> {
+	const names = new Map(links[0]?.charter.members.map(({ peer, organization }) => [peer, organization]));
+	for (const { charter } of links)
+		for (const { author, change } of charter.changes)
+			if (change.kind === "join") names.set(author, change.declaration.organization);
+	return names;
 }

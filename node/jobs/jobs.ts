@@ -24,6 +24,7 @@ import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobSummary } from "../api/jobs/jobs.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { isExcused } from "../network/excuses.ts";
+import { messageIn } from "../network/longMessages.ts";
 import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
@@ -185,7 +186,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				const job = this.#jobs.get(channel.slice("agreement/".length));
 				if (job !== undefined) job.receiveAgreement(from, packet);
 				// The submitter resends a dropped proposal.
-				else if (!this.#stopping) this.#receiveUnknown(from, packet.body);
+				else if (!this.#stopping) this.#receiveUnknown(from, messageIn(packet));
 			}),
 			...this.#runs.channels.map((prefix) =>
 				network.onMessage(prefix, (from, channel, packet) => {

@@ -124,6 +124,17 @@ export class Keyring {
 		return keyring;
 	}
 
+	/** Erases the secrets that a crash left behind after the federation gave up its key. */
+	static async eraseLeftovers(
+		options: Pick<KeyringOptions, "directory" | "storeKey" | "audit">,
+	): Promise<void> {
+		const { file, content, isDamaged } = await ShareFile.open(options.directory, options.storeKey);
+		if (content === undefined && !isDamaged) return;
+		content?.fill(0);
+		await options.audit.append({ type: "key.changed", facts: { change: "destroyed" } });
+		await file.erase();
+	}
+
 	/**
 	 * Returns the federation's key, with this node's share if it has one. The result changes with each
 	 * `keys.epoch` event.

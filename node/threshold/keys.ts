@@ -7,7 +7,7 @@ import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { forEachPurpose, publicKey } from "../../crypto/threshold/keyset.ts";
-import type { Charter } from "../../protocols/federation/index.ts";
+import { type Charter, isLarge } from "../../protocols/federation/index.ts";
 import { type CurrentKey, type KeyView, refreshMs } from "../../protocols/threshold/index.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { KeyService, KeyStatus } from "../api/federation/thresholdKey.ts";
@@ -26,6 +26,7 @@ export class Keys implements KeyService {
 	/** The federation that this node has joined. It is set before the rest of the node can see it. */
 	#joined: Pick<Federation, "chain"> | undefined;
 	#keyring: Keyring | undefined;
+	#erasing: Promise<void> | undefined;
 
 	/** @param federation returns this node's federation, once it is open */
 	constructor(options: KeysOptions, federation: () => Federation | undefined) {
@@ -46,6 +47,7 @@ export class Keys implements KeyService {
 		const { chain } = federation;
 		if (chain === undefined) return;
 		this.#joined = federation;
+		if (this.#isKeyless) return await Keyring.eraseLeftovers(this.#options);
 		this.#keyring = await Keyring.open({ ...this.#options, network, chain });
 		// The charter may have changed while the share was read.
 		if (federation.chain !== chain) this.charterChanged();
@@ -53,28 +55,41 @@ export class Keys implements KeyService {
 
 	charterChanged(): void {
 		const chain = this.#joined?.chain;
-		if (chain !== undefined) this.#keyring?.charterChanged(chain);
+		if (chain === undefined || this.#keyring === undefined) return;
+		// Shares that are never renewed would let an attacker collect them over the years.
+		if (this.#isKeyless) this.#erasing = this.leave().catch(this.#options.onFatal);
+		else this.#keyring.charterChanged(chain);
 	}
 
 	async stop(): Promise<void> {
+		await this.#erasing;
 		await this.#keyring?.stop();
 		this.#keyring = undefined;
 	}
 
-	/** Erases this node's share when it leaves the federation. */
+	/** Erases this node's share when it leaves the federation, or the federation gives up its key. */
 	async leave(): Promise<void> {
 		const keyring = this.#keyring;
 		this.#keyring = undefined;
 		await keyring?.erase();
 	}
 
-	/** Undefined if this node is not a member of a federation. */
+	/** Undefined if this node is not a member of a federation that can have a key. */
 	get status(): KeyStatus | undefined {
 		return this.#keyring && this.#status(this.#keyring);
 	}
 
 	async show(): Promise<KeyStatus> {
-		return this.#status(this.#opened());
+		if (!this.#isKeyless) return this.#status(this.#opened());
+		return {
+			key: null,
+			making: null,
+			renewal: null,
+			repairs: [],
+			conflict: null,
+			convicted: [],
+			keyless: true,
+		};
 	}
 
 	async refresh(): Promise<KeyStatus> {
@@ -107,6 +122,7 @@ export class Keys implements KeyService {
 		const federation = this.#federation();
 		const head = federation?.chain?.head;
 		if (federation === undefined || head === undefined) throw noFederation();
+		if (this.#isKeyless) throw keyless();
 		const { threshold, refreshDays, newKey } = wanted;
 		if (threshold === undefined && refreshDays === undefined && !newKey) {
 			throw new AlthingError(
@@ -131,7 +147,13 @@ export class Keys implements KeyService {
 		return { requestId };
 	}
 
+	get #isKeyless(): boolean {
+		const rules = this.#joined?.chain?.head.rules;
+		return rules !== undefined && isLarge(rules);
+	}
+
 	#opened(): Keyring {
+		if (this.#isKeyless) throw keyless();
 		if (this.#keyring === undefined) throw noFederation();
 		return this.#keyring;
 	}
@@ -187,6 +209,10 @@ export class Keys implements KeyService {
 			refreshAt: new Date(sinceMs + refreshMs(head)).toISOString(),
 		};
 	}
+}
+
+function keyless(): AlthingError {
+	return new AlthingError("keys.none", "a federation with maximumMembers above 256 has no threshold key");
 }
 
 function noFederation(): AlthingError {

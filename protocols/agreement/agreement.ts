@@ -2,11 +2,14 @@
  * The job agreement state machine: one member's view of a job, from the proposal to a decided start and late
  * joiners.
  */
+
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
 import type { Effects, RandomBytes } from "../contract.ts";
 import { quorum } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";
+import { decodeMembers } from "../memberSet.ts";
+import { ReplyQuota } from "../replyQuota.ts";
 import {
 	type AgreementMessage,
 	type CertifiedStart,
@@ -17,6 +20,7 @@ import {
 	type JobStart,
 	jobIdOf,
 	type NonceReveal,
+	type StartOutline,
 	shortenedReason,
 	signAbort,
 	signResponse,
@@ -25,7 +29,9 @@ import {
 	verifyProposal,
 	verifyResponse,
 } from "./messages.ts";
+import { Resending } from "./resending.ts";
 import { StartDecision, type StartDecisionOptions } from "./startDecision.ts";
+import { StartFetch } from "./startFetch.ts";
 import {
 	acceptancesNeeded,
 	isCertifiedStart,
@@ -69,29 +75,25 @@ export interface JobAgreementOptions extends StartRules {
 	readonly joinable?: boolean;
 	/** Identifies the key that provides the job's beacon, or returns undefined if there is none. */
 	readonly beaconKey?: StartDecisionOptions["beaconKey"];
+	/** Whether the federation is large, so that a whole start travels only on request. Defaults to false. */
+	readonly isLarge?: boolean | undefined;
 	readonly random: RandomBytes;
 	/** This job's journal records, in order. */
 	readonly promises: readonly Uint8Array[];
 }
 
 const TICK_MS = 250;
-const RESEND_MS = 1000;
-/** The maximum resend interval. Nothing changes for hours while a person's approval is pending. */
-const MAX_RESEND_MS = 30_000;
-/**
- * Every this many retransmissions, a node also forwards other members' messages, in case their authors cannot
- * reach all members.
- */
-const FORWARD_EVERY = 4;
 
 export class JobAgreement {
 	readonly jobId: string;
 	readonly #options: JobAgreementOptions;
-	readonly #others: readonly PeerId[];
+	readonly #others: ReadonlySet<PeerId>;
 	readonly #alive = new Set<PeerId>();
 	/** The members that have been connected at any time since this node learned of the job, or restarted. */
 	readonly #seen = new Set<PeerId>();
 	readonly #responses = new Map<PeerId, JobResponse>();
+	/** The number of responses that accept. */
+	#acceptances = 0;
 	/**
 	 * Each member's latest reveal. A late member reveals its nonce again for each start that it wants to join.
 	 */
@@ -110,22 +112,24 @@ export class JobAgreement {
 	readonly #saidOver = new Set<PeerId>();
 	/** The time since which the next start could have been proposed. */
 	#enoughSinceMs: number | undefined;
-	#lastResendMs = Number.NEGATIVE_INFINITY;
-	#resendMs = RESEND_MS;
-	#resends = 0;
+	readonly #resending: Resending;
+	#fetch = new StartFetch();
+	readonly #shownStarts = new ReplyQuota(1);
 	#ticking = false;
 
 	/** @throws AlthingError `agreement.bad_record` when a journal record cannot be read */
 	constructor(options: JobAgreementOptions) {
 		this.#options = options;
 		this.jobId = jobIdOf(options.proposal);
-		this.#others = options.electorate.members.filter((peer) => peer !== options.self.peer);
+		this.#others = new Set(options.electorate.members.filter((peer) => peer !== options.self.peer));
+		this.#resending = new Resending(options.electorate.members, options.self.peer);
 		this.#alive.add(options.self.peer);
 		const promises = options.promises.map(decodeWriteAhead);
 		for (const promise of promises) {
 			if (promise.kind === "response") {
 				this.#nonce = promise.nonce;
 				this.#responses.set(options.self.peer, promise.response);
+				this.#acceptances = promise.response.accept ? 1 : 0;
 			} else if (promise.kind === "start") {
 				const { generation, start, certificate } = promise;
 				this.#starts[generation] = { generation, start, certificate };
@@ -188,7 +192,7 @@ export class JobAgreement {
 		}
 		if (this.#options.promises.length === 0)
 			out.persist(encodeWriteAhead({ kind: "proposal", proposal: this.proposal }));
-		this.#lastResendMs = nowMs;
+		this.#resending.start(nowMs);
 		for (const started of this.#starts) out.output({ kind: "started", ...started });
 		if (this.#abort !== undefined)
 			out.output({ kind: "aborted", by: this.#abort.by, reason: this.#abort.reason });
@@ -249,7 +253,9 @@ export class JobAgreement {
 	/** Marks the job as finished here, and notifies members that have not answered. */
 	end(): Step {
 		const out = this.#collector();
-		const undecided = this.#unheard.filter((peer) => !this.#participants.has(peer));
+		const undecided = [...this.#others].filter(
+			(peer) => this.#isUnheard(peer) && !this.#participants.has(peer),
+		);
 		if (this.isOpen) out.sendAll(undecided, { kind: "over" });
 		this.#over = true;
 		return out.effects();
@@ -258,19 +264,19 @@ export class JobAgreement {
 	/** Asks a member for starts that it appears to know and this member does not. */
 	ask(holder: PeerId): Step {
 		const out = this.#collector();
-		if (this.#others.includes(holder)) this.#askForStarts(out, holder);
+		if (this.#others.has(holder)) this.#stateGeneration(out, holder);
 		return out.effects();
 	}
 
 	/** Updates a member's link state. A member that reconnects gets the messages it may have missed. */
 	connectivity(peer: PeerId, connected: boolean): Step {
 		const out = this.#collector();
-		if (!this.#others.includes(peer)) return {};
+		if (!this.#others.has(peer)) return {};
 		if (connected) {
 			this.#alive.add(peer);
 			this.#seen.add(peer);
 			this.#introduce(out, peer);
-			if (!this.#responses.has(peer)) this.#resendMs = RESEND_MS;
+			if (!this.#responses.has(peer)) this.#resending.hurry();
 			this.#keepTime(out);
 		} else this.#alive.delete(peer);
 		return out.effects();
@@ -278,7 +284,7 @@ export class JobAgreement {
 
 	receive(from: PeerId, message: AgreementMessage, nowMs: number): Step {
 		const out = this.#collector();
-		if (!this.#others.includes(from)) {
+		if (!this.#others.has(from)) {
 			out.fault({
 				peer: from,
 				code: "agreement.stranger",
@@ -292,13 +298,18 @@ export class JobAgreement {
 		if (message.kind === "abort") this.#receiveAbort(out, from, message);
 		else if (this.#abort !== undefined) out.send(from, this.#abortMessage(this.#abort));
 		else {
-			this.#take(out, from, message);
+			this.#take(out, from, message, nowMs);
 			this.#advance(out, nowMs);
 		}
 		return out.effects();
 	}
 
-	#take(out: Collector, from: PeerId, message: Exclude<AgreementMessage, { kind: "abort" }>): void {
+	#take(
+		out: Collector,
+		from: PeerId,
+		message: Exclude<AgreementMessage, { kind: "abort" }>,
+		nowMs: number,
+	): void {
 		switch (message.kind) {
 			case "proposal":
 				this.#bringUp(out, from, message.generation);
@@ -314,10 +325,14 @@ export class JobAgreement {
 				break;
 			case "decision":
 				if (message.generation === this.#generation && !this.#isClosed)
-					this.#decision.receive(from, message.message, message.start, out);
+					this.#receiveDecision(out, from, message);
 				// This is a retransmission, so either its sender or this member missed the outcome.
 				else if (message.generation > this.#generation || message.message.asks)
 					this.#bringUp(out, from, message.generation);
+				break;
+			case "start_request":
+				if (message.generation <= this.#generation && this.#shownStarts.take(from, message.generation, nowMs))
+					this.#show(out, from, message.generation);
 				break;
 			case "start":
 				this.#receiveStart(out, from, message);
@@ -335,13 +350,14 @@ export class JobAgreement {
 	expired(_timerId: string, nowMs: number): Step {
 		const out = this.#collector();
 		this.#ticking = false;
-		if (this.#isWaiting && nowMs - this.#lastResendMs >= this.#resendMs) {
-			this.#lastResendMs = nowMs;
-			this.#resendMs = Math.min(2 * this.#resendMs, MAX_RESEND_MS);
-			this.#resends++;
-			const peers = this.#isSettled ? this.#unheard : this.#others;
-			for (const peer of peers) this.#tell(out, peer, this.#resends % FORWARD_EVERY === 0);
+		if (this.#isWaiting) {
+			const isSettled = this.#isSettled;
+			const receivers = this.#resending.due(nowMs, (peer) => !isSettled || this.#isUnheard(peer));
+			for (const [peer, everybodys] of receivers) this.#tell(out, peer, everybodys);
 		}
+		const holder = this.#fetch.next(nowMs, this.#options.random);
+		if (holder !== undefined) out.send(holder, { kind: "start_request", generation: this.#generation });
+		if (this.#fetch.isPending) this.#keepTime(out);
 		if (this.isOpen && (this.#enoughSinceMs !== undefined || this.#decision.isUnderWay))
 			this.#decision.tick(out, nowMs);
 		this.#advance(out, nowMs);
@@ -365,7 +381,10 @@ export class JobAgreement {
 
 	/** Whether a timer is needed, because a start is pending or a member has not heard of the job. */
 	get #isWaiting(): boolean {
-		return this.isOpen && (!this.#isSettled || this.#unheard.length > 0);
+		if (!this.isOpen) return false;
+		if (!this.#isSettled) return true;
+		const haveAllAnswered = this.#responses.size > this.#others.size;
+		return !haveAllAnswered && [...this.#others].some((peer) => this.#isUnheard(peer));
 	}
 
 	/** Whether the job is running with no known late joiner. */
@@ -374,9 +393,9 @@ export class JobAgreement {
 		return this.#generation > 0 && !this.#isCandidate && !isDeciding;
 	}
 
-	/** Reachable members that have not answered, and may have missed the proposal. */
-	get #unheard(): readonly PeerId[] {
-		return this.#others.filter((peer) => this.#alive.has(peer) && !this.#responses.has(peer));
+	/** Whether a reachable member has not answered, and may have missed the proposal. */
+	#isUnheard(peer: PeerId): boolean {
+		return this.#alive.has(peer) && !this.#responses.has(peer);
 	}
 
 	/**
@@ -384,14 +403,20 @@ export class JobAgreement {
 	 * connected and not answered, and those that accepted and have not revealed their nonce.
 	 */
 	get awaited(): readonly PeerId[] {
+		return [...this.#awaited()];
+	}
+
+	*#awaited(): Generator<PeerId, undefined> {
 		const { awaitsConnected, electorate, self, isOutdated, hasLeft } = this.#options;
-		if (awaitsConnected !== true) return [];
-		return electorate.members.filter((peer) => {
-			if (hasLeft?.(peer)) return false;
+		if (awaitsConnected !== true) return;
+		for (const peer of electorate.members) {
 			const response = this.#responses.get(peer);
-			if (response === undefined) return peer === self.peer || (this.#seen.has(peer) && !isOutdated?.(peer));
-			return response.accept && !this.#reveals.has(peer);
-		});
+			const isDue =
+				response === undefined
+					? peer === self.peer || (this.#seen.has(peer) && !isOutdated?.(peer))
+					: response.accept && !this.#reveals.has(peer);
+			if (isDue && !hasLeft?.(peer)) yield peer;
+		}
 	}
 
 	/** Whether this member has accepted but is not yet a participant. */
@@ -410,6 +435,7 @@ export class JobAgreement {
 			generation,
 			before: this.started?.start,
 			beaconKey: this.#options.beaconKey,
+			isLarge: this.#options.isLarge,
 			patienceMs: gatherMs + leaderTimeoutMs,
 			reachesQuorum: () => this.#alive.size >= quorum(electorate),
 			promises: promises.flatMap((promise) =>
@@ -422,7 +448,7 @@ export class JobAgreement {
 	#introduce(out: Collector, peer: PeerId): void {
 		if (this.#abort !== undefined) out.send(peer, this.#abortMessage(this.#abort));
 		else if (!this.#over) {
-			this.#tell(out, peer, true);
+			this.#tell(out, peer, this.#resending.briefs(peer));
 			if (this.#decision.isUnderWay) this.#decision.introduce(peer, out);
 		}
 	}
@@ -432,8 +458,9 @@ export class JobAgreement {
 		const { proposal } = this;
 		const { self } = this.#options;
 		out.send(peer, { kind: "proposal", proposal, generation: this.#generation });
-		for (const [author, response] of this.#responses) {
-			if (this.#participants.has(author) || (author !== self.peer && !everybodys)) continue;
+		for (const author of everybodys ? this.#responses.keys() : [self.peer]) {
+			const response = this.#responses.get(author);
+			if (response === undefined || this.#participants.has(author)) continue;
 			out.send(peer, { kind: "response", response });
 			const reveal = this.#reveals.get(author);
 			if (reveal !== undefined) out.send(peer, { kind: "reveal", reveal });
@@ -442,19 +469,60 @@ export class JobAgreement {
 
 	/** Sends a member the starts that it lacks, or requests those that we lack. */
 	#bringUp(out: Collector, peer: PeerId, generation: number): void {
+		if (this.#options.isLarge && generation !== this.#generation) {
+			if (generation > this.#generation) this.#fetchFrom(out, peer);
+			else this.#stateGeneration(out, peer);
+			if (this.#over) out.send(peer, { kind: "over" });
+			return;
+		}
 		for (const started of this.#starts.slice(generation)) out.send(peer, { kind: "start", ...started });
-		if (generation > this.#generation) this.#askForStarts(out, peer);
+		if (generation > this.#generation) this.#stateGeneration(out, peer);
 		else if (this.#isClosed) out.send(peer, { kind: "over" });
 	}
 
-	#askForStarts(out: Collector, holder: PeerId): void {
-		out.send(holder, { kind: "proposal", proposal: this.proposal, generation: this.#generation });
+	/** Tells a member how many starts this one has, so that whichever of the two is behind catches up. */
+	#stateGeneration(out: Collector, peer: PeerId): void {
+		out.send(peer, { kind: "proposal", proposal: this.proposal, generation: this.#generation });
+	}
+
+	#fetchFrom(out: Collector, holder: PeerId): void {
+		this.#fetch.offered(holder);
+		this.#keepTime(out);
+	}
+
+	/** Answers a request for a whole start. */
+	#show(out: Collector, peer: PeerId, generation: number): void {
+		const started = this.#starts[generation];
+		if (started === undefined) this.#decision.show(peer, out);
+		else {
+			out.send(peer, { kind: "start", ...started });
+			this.#bringUp(out, peer, generation + 1);
+		}
+	}
+
+	#receiveDecision(
+		out: Collector,
+		from: PeerId,
+		{ message, start, outline }: Extract<AgreementMessage, { kind: "decision" }>,
+	): void {
+		this.#decision.receive(from, message, start, out);
+		if (outline === undefined || !this.#decision.lacksContent) return;
+		this.#decision.learn(from, this.#rebuilt(outline), out);
+		if (this.#decision.lacksContent) this.#fetchFrom(out, from);
+	}
+
+	/** Rebuilds a start from this member's own knowledge. If that differs from the leader's, so does the hash. */
+	#rebuilt({ participants, beaconKey }: StartOutline): JobStart {
+		const named = new Set(decodeMembers(this.#options.electorate.members, participants));
+		const joiners = [...this.#ready()].filter(({ response }) => named.has(response.peer));
+		return this.#startWith(joiners, beaconKey);
 	}
 
 	#addResponse(out: Collector, response: JobResponse): void {
-		if (!this.#options.electorate.members.includes(response.peer)) return;
+		if (!this.#others.has(response.peer) && response.peer !== this.#options.self.peer) return;
+		if (response.accept) this.#acceptances++;
 		this.#responses.set(response.peer, response);
-		this.#resendMs = RESEND_MS;
+		this.#resending.hurry();
 		out.output({ kind: "response", response });
 	}
 
@@ -475,16 +543,14 @@ export class JobAgreement {
 	#advance(out: Collector, nowMs: number): void {
 		this.#beginDecided(out);
 		if (!this.isOpen) return;
-		const accepted = this.responses.filter((response) => response.accept);
-		if (this.#generation === 0 && this.#isHopeless(out, accepted.length)) return;
+		if (this.#generation === 0 && this.#isHopeless(out)) return;
 		// A quorum has committed, so no nonce can depend on the revealed ones. Late nonces do not count.
-		const isCommitted = this.#generation > 0 || accepted.length >= acceptancesNeeded(this.#options);
+		const isCommitted = this.#generation > 0 || this.#acceptances >= acceptancesNeeded(this.#options);
 		if (isCommitted) this.#reveal(out);
-		const ready = this.#ready(accepted);
-		if (this.awaited.length > 0) this.#enoughSinceMs = undefined;
-		else if (this.#generation === 0 ? isCommitted : ready.length > 0) this.#enoughSinceMs ??= nowMs;
+		if (!this.#awaited().next().done) this.#enoughSinceMs = undefined;
+		else if (this.#generation === 0 ? isCommitted : !this.#ready().next().done) this.#enoughSinceMs ??= nowMs;
 		if (this.#enoughSinceMs !== undefined && this.#decision.wantsProposal) {
-			const start = this.#nextStart(accepted, ready, nowMs - this.#enoughSinceMs);
+			const start = this.#nextStart(nowMs - this.#enoughSinceMs);
 			if (start !== undefined) this.#decision.propose(start, out);
 			this.#beginDecided(out);
 		}
@@ -492,7 +558,7 @@ export class JobAgreement {
 	}
 
 	#keepTime(out: Collector): void {
-		if (!this.#isWaiting || this.#ticking) return;
+		if (this.#ticking || !(this.#isWaiting || this.#fetch.isPending)) return;
 		this.#ticking = true;
 		out.timer("tick", TICK_MS);
 	}
@@ -503,9 +569,9 @@ export class JobAgreement {
 	}
 
 	/** Whether too many members have refused. A start that is decided anyway takes precedence. */
-	#isHopeless(out: Collector, accepted: number): boolean {
+	#isHopeless(out: Collector): boolean {
 		const needed = acceptancesNeeded(this.#options);
-		const refusals = this.#responses.size - accepted;
+		const refusals = this.#responses.size - this.#acceptances;
 		if (this.#options.electorate.members.length - refusals >= needed) return false;
 		this.#refused = true;
 		const reasons = this.responses.filter((r) => !r.accept).map((r) => r.reason);
@@ -535,29 +601,29 @@ export class JobAgreement {
 	/**
 	 * Returns the members that have accepted and revealed for the next generation but do not participate yet.
 	 */
-	#ready(accepted: readonly JobResponse[]): JobStart["participants"] {
-		return accepted.flatMap((response) => {
-			if (this.#options.hasLeft?.(response.peer)) return [];
-			const reveal = this.#reveals.get(response.peer);
-			const isReady = reveal !== undefined && (reveal.generation ?? 0) === this.#generation;
-			return isReady && !this.#participants.has(response.peer) ? [{ response, reveal }] : [];
-		});
+	*#ready(): Generator<JobStart["participants"][number], undefined> {
+		for (const [peer, reveal] of this.#reveals) {
+			if ((reveal.generation ?? 0) !== this.#generation || this.#participants.has(peer)) continue;
+			const response = this.#responses.get(peer);
+			if (response?.accept && !this.#options.hasLeft?.(peer)) yield { response, reveal };
+		}
 	}
 
 	/** Returns the next start with all ready members, once all have answered or `gatherMs` has passed. */
-	#nextStart(
-		accepted: readonly JobResponse[],
-		ready: JobStart["participants"],
-		waitedMs: number,
-	): JobStart | undefined {
-		const { electorate, gatherMs } = this.#options;
+	#nextStart(waitedMs: number): JobStart | undefined {
+		const { electorate, gatherMs, beaconKey } = this.#options;
+		const isGathering = waitedMs < gatherMs;
+		if (isGathering && this.#responses.size < electorate.members.length) return undefined;
+		const needed = Math.max(acceptancesNeeded(this.#options), isGathering ? this.#acceptances : 0);
+		if (this.#participants.size + this.#reveals.size < needed) return undefined;
+		const ready = [...this.#ready()];
+		if (ready.length === 0 || this.#participants.size + ready.length < needed) return undefined;
+		return this.#startWith(ready, this.#generation === 0 ? beaconKey?.() : undefined);
+	}
+
+	#startWith(joiners: JobStart["participants"], beaconKey: Uint8Array | undefined): JobStart {
 		const before = this.started?.start.participants ?? [];
-		const participants = [...before, ...ready].sort((a, b) => (a.response.peer < b.response.peer ? -1 : 1));
-		const isEverybody =
-			participants.length === accepted.length && this.#responses.size === electorate.members.length;
-		const isEnough = ready.length > 0 && participants.length >= acceptancesNeeded(this.#options);
-		if (!isEnough || (!isEverybody && waitedMs < gatherMs)) return undefined;
-		const beaconKey = this.#generation === 0 ? this.#options.beaconKey?.() : undefined;
+		const participants = [...before, ...joiners].sort((a, b) => (a.response.peer < b.response.peer ? -1 : 1));
 		return {
 			jobId: this.jobId,
 			charterHash: this.proposal.charterHash,
@@ -581,7 +647,8 @@ export class JobAgreement {
 		this.#starts.push(started);
 		this.#refused = false;
 		this.#enoughSinceMs = undefined;
-		this.#resendMs = RESEND_MS;
+		this.#resending.hurry();
+		this.#fetch = new StartFetch();
 		this.#decision = this.#nextDecision();
 		out.persist(encodeWriteAhead({ kind: "start", ...started }));
 		out.output({ kind: "started", ...started });

@@ -4,11 +4,21 @@ import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type PeerId, type SigningKey, verifySignature } from "../../crypto/primitives/identity.ts";
 import { characteristicsSchema } from "../../src/jobs/keys/selectionChoice.ts";
-import { certificateSchema, decisionMessageSchema, quorumCertificateSchema } from "../decision/index.ts";
-import { bytes, bytesUpTo, decodeMessageOf, hashBytes, peerId, signatureBytes } from "../wire.ts";
-
-/** Largest encoded message; the network refuses larger ones too. */
-const MAX_MESSAGE_BYTES = 1024 * 1024;
+import {
+	certificateSchema,
+	decisionMessageSchema,
+	MAX_ELECTORATE,
+	quorumCertificateSchema,
+} from "../decision/index.ts";
+import {
+	bytes,
+	bytesUpTo,
+	decodeMessageOf,
+	hashBytes,
+	MAX_LONG_MESSAGE_BYTES,
+	peerId,
+	signatureBytes,
+} from "../wire.ts";
 
 /** A resolved job specification is text and small numbers; larger ones are refused. */
 export const MAX_SPEC_BYTES = 64 * 1024;
@@ -54,7 +64,7 @@ export const responseSchema = z.strictObject({
 export type JobResponse = z.infer<typeof responseSchema>;
 
 /** Bounded because each start has at least one more participant than the previous one. */
-const MAX_GENERATION = 1024;
+const MAX_GENERATION = MAX_ELECTORATE;
 const generation = z.int().min(0).max(MAX_GENERATION);
 
 const revealSchema = z.strictObject({
@@ -74,7 +84,9 @@ export const startSchema = z.strictObject({
 	jobId,
 	charterHash: hashBytes,
 	/** The acceptance and reveal of each participant, sorted by peer. */
-	participants: z.array(z.strictObject({ response: responseSchema, reveal: revealSchema })).max(1024),
+	participants: z
+		.array(z.strictObject({ response: responseSchema, reveal: revealSchema }))
+		.max(MAX_ELECTORATE),
 	/**
 	 * The federation key that produces the job's beacon (decision 006). Without a key, the beacon comes from
 	 * the participants' nonces.
@@ -83,6 +95,14 @@ export const startSchema = z.strictObject({
 });
 /** The value that members decide: the participants and their beacon contributions. */
 export type JobStart = z.infer<typeof startSchema>;
+
+const outlineSchema = z.strictObject({
+	/** One bit for each member of the electorate, in its order. */
+	participants: bytesUpTo(MAX_ELECTORATE / 8),
+	beaconKey: hashBytes.optional(),
+});
+/** What a member needs to rebuild a start from the responses and reveals that it already holds. */
+export type StartOutline = z.infer<typeof outlineSchema>;
 
 /** Jobs started by releases up to commit 03bc768 have a format 1 certificate. */
 export const startCertificateSchema = z.union([certificateSchema, quorumCertificateSchema]);
@@ -131,7 +151,11 @@ export const agreementMessageSchema = z.discriminatedUnion("kind", [
 		message: decisionMessageSchema,
 		/** The content of the leader's value. */
 		start: startSchema.optional(),
+		/** Replaces `start` in a large federation. */
+		outline: outlineSchema.optional(),
 	}),
+	/** In a large federation, asks for a whole start: the decided one, or else the one that the receiver proposes. */
+	z.strictObject({ kind: z.literal("start_request"), generation }),
 	z.strictObject({ kind: z.literal("start"), ...certifiedStartSchema.shape }),
 	/** The sender's job is over and accepts no more participants. */
 	z.strictObject({ kind: z.literal("over") }),
@@ -151,7 +175,7 @@ export function encodeAgreementMessage(message: AgreementMessage): Uint8Array {
 
 /** @throws AlthingError `agreement.malformed` if the bytes are not a message of this protocol */
 export function decodeAgreementMessage(encoded: Uint8Array): AgreementMessage {
-	return decodeMessageOf("agreement", agreementMessageSchema, encoded, MAX_MESSAGE_BYTES);
+	return decodeMessageOf("agreement", agreementMessageSchema, encoded, MAX_LONG_MESSAGE_BYTES);
 }
 
 /** Whether the text has the form of a full job id. */

@@ -1,9 +1,17 @@
 /** Runs BFT consensus on one generation of a job's start, and maps the decided hash to the start itself. */
+
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { Decision, type DecisionMessage, type DecisionSink, Pace, restoredState } from "../decision/index.ts";
 import type { EffectCollector } from "../effects.ts";
-import { type AgreementMessage, type CertifiedStart, type JobStart, startHash } from "./messages.ts";
+import { encodeMembers } from "../memberSet.ts";
+import {
+	type AgreementMessage,
+	type CertifiedStart,
+	type JobStart,
+	type StartOutline,
+	startHash,
+} from "./messages.ts";
 import { isValidStart, leadersOf, type StartRules, startSlot } from "./validity.ts";
 import { type AgreementWriteAhead, encodeWriteAhead } from "./writeAhead.ts";
 
@@ -21,6 +29,8 @@ export interface StartDecisionOptions {
 	readonly before: JobStart | undefined;
 	/** Identifies the key that provides the job's beacon, or returns undefined if none is known. */
 	readonly beaconKey?: (() => Uint8Array | undefined) | undefined;
+	/** Whether proposals travel as outlines. */
+	readonly isLarge?: boolean | undefined;
 	/** How long the first leader may take. */
 	readonly patienceMs: number;
 	/** Timeouts are suspended without a reachable quorum, because no leader could make progress. */
@@ -101,6 +111,12 @@ export class StartDecision {
 		return { generation: this.#options.generation, start, certificate };
 	}
 
+	/** Whether a value is proposed or decided whose start this member does not have. */
+	get lacksContent(): boolean {
+		const { proposed, value } = this.#decision;
+		return [...proposed, value].some((one) => one !== undefined && !this.#contents.has(toHex(one)));
+	}
+
 	/** Sets the start that this member proposes when it leads. */
 	propose(start: JobStart, out: Collector): void {
 		this.#offer = start;
@@ -110,7 +126,7 @@ export class StartDecision {
 	/** @param start the content of the proposed value, according to the sender */
 	receive(from: PeerId, message: DecisionMessage, start: JobStart | undefined, out: Collector): void {
 		this.#decision.receive(from, message, this.#sink(out));
-		if (start !== undefined) this.#learn(from, start, out);
+		if (start !== undefined) this.learn(from, start, out);
 	}
 
 	/** Call about four times a second while there is something to decide. */
@@ -124,6 +140,16 @@ export class StartDecision {
 	/** Sends the state of the instance to a member that has connected. */
 	introduce(peer: PeerId, out: Collector): void {
 		this.#decision.repeat(this.#sink(out), [peer]);
+	}
+
+	/** Like {@link introduce}, but never with an outline. */
+	show(peer: PeerId, out: Collector): void {
+		this.#decision.repeat(this.#sink(out, false), [peer]);
+	}
+
+	#outlineOf({ participants, beaconKey }: JobStart): StartOutline {
+		const peers = participants.map(({ response }) => response.peer);
+		return { participants: encodeMembers(this.#options.rules.electorate.members, peers), beaconKey };
 	}
 
 	#hold(start: JobStart): string {
@@ -159,7 +185,7 @@ export class StartDecision {
 	/**
 	 * Only keeps starts that a leader proposed or a quorum voted for, so other members cannot exhaust memory.
 	 */
-	#learn(from: PeerId, start: JobStart, out: Collector): void {
+	learn(from: PeerId, start: JobStart, out: Collector): void {
 		const { rules, generation, before } = this.#options;
 		const value = startHash(start);
 		if (this.#contents.has(toHex(value))) return;
@@ -178,7 +204,7 @@ export class StartDecision {
 		this.#decision.reconsider(this.#sink(out));
 	}
 
-	#sink(out: Collector): DecisionSink {
+	#sink(out: Collector, outlines = this.#options.isLarge): DecisionSink {
 		const { generation } = this.#options;
 		return {
 			persist: (kept) => {
@@ -192,7 +218,8 @@ export class StartDecision {
 			},
 			send: (to, message, proposed) => {
 				const start = proposed && this.#contents.get(toHex(proposed));
-				out.sendAll(to, { kind: "decision", generation, message, start });
+				const content = start && outlines ? { outline: this.#outlineOf(start) } : { start };
+				out.sendAll(to, { kind: "decision", generation, message, ...content });
 			},
 			fault: (fault) => out.fault(fault),
 		};

@@ -55,7 +55,7 @@ export function encodeWriteAhead(promise: AgreementWriteAhead): Uint8Array {
 
 /** @throws AlthingError `agreement.bad_record`, because continuing without a record could contradict it */
 export function decodeWriteAhead(record: Uint8Array): AgreementWriteAhead {
-	const parsed = promiseSchema.safeParse(decodeCanonical(record));
+	const parsed = promiseSchema.safeParse(decodeCanonical(record, record.length));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("agreement.bad_record", "a journal record of a proposed job cannot be read", {
 		issue: parsed.error.issues[0]?.message,

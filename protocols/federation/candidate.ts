@@ -1,9 +1,11 @@
 /** A node that asks to join. It resends its request and verifies the chain that it receives in reply. */
+
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { CharterChain } from "./charter/chain.ts";
 import { type ChangeRequest, requestIdOf } from "./charter/changeRequest.ts";
 import { memberOf } from "./charter/charter.ts";
 import { peersOf } from "./charter/ticket.ts";
+import { RETRIES_PER_PIECE } from "./constants.ts";
 import type { FederationMessage } from "./messages.ts";
 
 export type CandidateAnswer =
@@ -21,12 +23,22 @@ export class Candidate {
 	#chain: CharterChain | undefined;
 	/** Code of the last refusal. */
 	#refusal: string | undefined;
+	/** The retries since the chain last grew. */
+	#retries = 0;
 
 	/** @param request this node's signed request to join */
 	constructor(request: ChangeRequest, self: PeerId) {
 		this.request = request;
 		this.peers = request.change.kind === "join" ? peersOf(request.change.ticket) : [];
 		this.#self = self;
+	}
+
+	/** Returns what to send to {@link peers} at a retry. */
+	retry(): FederationMessage[] {
+		const request = { kind: "request", request: this.request } as const;
+		if (this.#chain === undefined) return [request];
+		if (++this.#retries % RETRIES_PER_PIECE !== 0) return [];
+		return [request, { kind: "chain_request", fromVersion: this.#chain.head.version + 1 }];
 	}
 
 	/**
@@ -44,12 +56,15 @@ export class Candidate {
 		// Only members receive a status, so fetch the chain without waiting for the next retry.
 		if (message.kind === "status") return { kind: "more", fromVersion: (this.#chain?.head.version ?? 0) + 1 };
 		if (message.kind !== "chain") return undefined;
+		const before = this.#chain;
 		for (const link of message.links) {
 			if (this.#chain === undefined) this.#chain = CharterChain.verify([link], this.request.federationId);
 			else if (link.charter.version === this.#chain.head.version + 1) this.#chain = this.#chain.extend(link);
 		}
 		const chain = this.#chain;
-		if (chain === undefined) return undefined;
+		// Answering a repeated piece would start a second download beside the first.
+		if (chain === undefined || chain === before) return undefined;
+		this.#retries = 0;
 		const granted = chain.usedRequests.has(requestId) && memberOf(chain.head, this.#self) !== undefined;
 		return granted ? { kind: "granted", chain } : { kind: "more", fromVersion: chain.head.version + 1 };
 	}

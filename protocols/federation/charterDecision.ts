@@ -2,6 +2,7 @@
  * Runs BFT consensus on the next charter version, in the slot `charter/<version>`. The membership machine
  * delivers its messages.
  */
+
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import {
@@ -15,6 +16,7 @@ import {
 } from "../decision/index.ts";
 import { type ChainLink, type CharterChain, charterSlot, isVoted } from "./charter/chain.ts";
 import { type Charter, charterHash } from "./charter/charter.ts";
+import { isLarge } from "./charter/rules.ts";
 import { CLOCK_TOLERANCE_MS, EARLIER_VOTES_ITERATIONS, EXCHANGE_MS, PAUSE_MS } from "./constants.ts";
 import type { Out } from "./outputs.ts";
 import { type EarlierVote, EarlierVotes } from "./version/earlierVotes.ts";
@@ -22,6 +24,7 @@ import { Patience } from "./version/patience.ts";
 import {
 	checkProposal,
 	leadersOf,
+	outlineOf,
 	type Proposal,
 	restoredProposal,
 	type Verified,
@@ -285,7 +288,9 @@ export class CharterDecision {
 			},
 			send: (to, message, proposed) => {
 				const proposal = proposed && this.proposalOf(proposed);
-				out.sendAll(to, { kind: "decision", version, message, ...(proposal && { proposal }) });
+				const { rules } = this.#options.chain.head;
+				const content = proposal && (isLarge(rules) ? { outline: outlineOf(proposal) } : { proposal });
+				out.sendAll(to, { kind: "decision", version, message, ...content });
 			},
 			fault: (fault) => out.fault(fault),
 		};

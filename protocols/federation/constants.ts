@@ -2,8 +2,6 @@
 
 import { MAX_MEMBERS } from "./charter/rules.ts";
 
-/** The maximum message size. A chain is sent in smaller pieces. */
-export const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** Bytes of chain links put into one message, unless a single link is larger. */
 export const CHAIN_PIECE_BYTES = 512 * 1024;
 /** Links in one message. */
@@ -27,10 +25,14 @@ export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 1) * MAX_MEMBER
 export const HOURLY_REQUESTS = 256;
 /** The number of members polled in one gossip period. */
 export const GOSSIP_FANOUT = 3;
+/** In a large federation, a member with k links compares its state over a new one with probability this / k. */
+export const GREETED_LINKS = 4;
 /** Period of gossip between members. */
 export const GOSSIP_MS = 5_000;
 /** The interval at which a candidate resends its request. It learns of its admission only by asking. */
 export const CANDIDATE_RETRY_MS = 1_000;
+/** The retries that a candidate omits while the next piece of the chain may be on its way. */
+export const RETRIES_PER_PIECE = 10;
 /** Approved requests are batched into one version until none has arrived for this long. */
 export const GATHER_QUIET_MS = 300;
 /** The same wait when more requests are expected. */

@@ -35,7 +35,7 @@ export {
 	declarationSchema,
 } from "./charter/declaration.ts";
 export { protectionOf } from "./charter/protection.ts";
-export { rulesSchema } from "./charter/rules.ts";
+export { enlarges, isLarge, rulesSchema } from "./charter/rules.ts";
 export {
 	formatTicket,
 	issueTicket,

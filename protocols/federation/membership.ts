@@ -9,7 +9,6 @@ import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
-import { quorum } from "../decision/index.ts";
 import { EffectCollector } from "../effects.ts";
 import { GossipPace } from "../gossipPace.ts";
 import type { MembershipPolicy } from "./approval/approvals.ts";
@@ -19,11 +18,12 @@ import { type ChainLink, type CharterChain, isVoted } from "./charter/chain.ts";
 import { type Change, type ChangeRequest, requestIdOf, signChangeRequest } from "./charter/changeRequest.ts";
 import { charterHash, memberOf } from "./charter/charter.ts";
 import type { Declaration } from "./charter/declaration.ts";
-import type { Rules } from "./charter/rules.ts";
+import { isLarge, type Rules } from "./charter/rules.ts";
 import { formatTicket, issueTicket, requireUsable, type Ticket } from "./charter/ticket.ts";
 import { CharterDecision } from "./charterDecision.ts";
-import { CANDIDATE_RETRY_MS, DECISION_TICK_MS, GOSSIP_FANOUT, GOSSIP_MS } from "./constants.ts";
+import { CANDIDATE_RETRY_MS, DECISION_TICK_MS, GOSSIP_MS } from "./constants.ts";
 import { blame, forkFaults, messageOf } from "./faults.ts";
+import { Links } from "./links.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
 import type { FederationOutput, Out, PendingRequest } from "./outputs.ts";
 import { chainPiece, lastMembershipOf, statusGap, statusOf } from "./sync.ts";
@@ -55,7 +55,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	/** The write-ahead records of undecided versions. */
 	#journal: FederationWriteAhead[];
 	readonly #pace = new GossipPace();
-	readonly #linked = new Set<PeerId>();
+	readonly #links: Links;
 	/** Undefined until this node is a member. */
 	#chain: CharterChain | undefined;
 	#candidate: Candidate | undefined;
@@ -67,6 +67,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		this.#self = init.self;
 		this.#random = init.random;
 		this.#unixMs = init.unixMs;
+		this.#links = new Links(init.self.peer, init.random);
 		this.#chain = init.chain;
 		this.#journal = init.promises.map(decodeWriteAhead);
 		this.#approvals = new Approvals({ ...init, isQuorumLinked: () => this.#isQuorumLinked() });
@@ -110,10 +111,9 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	/** Reports that the link to a peer is up or down. */
 	linked(peer: PeerId, isUp: boolean, nowMs: number): Step {
 		return this.#step(nowMs, (out) => {
-			if (isUp) this.#linked.add(peer);
-			else this.#linked.delete(peer);
+			this.#links.set(peer, isUp);
 			const [chain, decision] = [this.#chain, this.#decision];
-			if (!isUp || decision === undefined || !chain?.electorate.members.includes(peer)) return;
+			if (!isUp || decision === undefined || !chain?.hasMember(peer) || !this.#links.greets(chain)) return;
 			this.#sendStatus(out, peer, true);
 			decision.greet(out, peer);
 		});
@@ -123,7 +123,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		return this.#step(nowMs, (out) => {
 			const [chain, decision] = [this.#chain, this.#decision];
 			if (chain === undefined) this.#receiveAsCandidate(out, from, message);
-			else if (memberOf(chain.head, from) === undefined || decision === undefined)
+			else if (!chain.hasMember(from) || decision === undefined)
 				this.#receiveFromOutside(out, chain, from, message, nowMs);
 			else this.#receiveFromMember(out, chain, decision, from, message, nowMs);
 		});
@@ -266,6 +266,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			organization: invitation.organization,
 			expiresAt: new Date(this.#unixMs() + invitation.expiresInMs).toISOString(),
 			addresses: [...invitation.addresses],
+			...(isLarge(chain.head.rules) && { large: true as const }),
 		};
 		const ticket = issueTicket(this.#self, content, this.#random);
 		this.#approvals.expect(ticket, nowMs);
@@ -365,18 +366,15 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			verified: this.#approvals.pending,
 			wouldRevert: (changes) => this.#approvals.pending.amendments.wouldRevert(chain, changes),
 			unixMs: this.#unixMs,
-			isLinked: (peer) => this.#linked.has(peer),
+			isLinked: (peer) => this.#links.has(peer),
 			isQuorumLinked: () => this.#isQuorumLinked(),
-			draw: () => this.#draw(chain),
+			draw: () => this.#links.draw(chain),
 		});
 		this.#decision.resume(out);
 	}
 
 	#isQuorumLinked(): boolean {
-		if (this.#chain === undefined) return false;
-		const { electorate } = this.#chain;
-		const linked = electorate.members.filter((peer) => peer === this.#self.peer || this.#linked.has(peer));
-		return linked.length >= quorum(electorate);
+		return this.#chain !== undefined && this.#links.reachQuorum(this.#chain);
 	}
 
 	#onRequest(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, nowMs: number): void {
@@ -403,7 +401,12 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		try {
 			if (message.kind === "earlier_vote") decision.learnEarlierVote(message.vote);
 			else if (message.kind === "proposal") decision.learn(out, message.proposal);
-			else decision.receive(out, from, message.message, message.proposal);
+			else {
+				decision.receive(out, from, message.message, message.proposal);
+				const outline = decision.missing.length > 0 ? message.outline : undefined;
+				const rebuilt = outline && this.#approvals.rebuilt(chain, outline);
+				if (rebuilt !== undefined) decision.learn(out, rebuilt);
+			}
 		} catch (error) {
 			const what = `sent an invalid proposal: ${messageOf(error)}`;
 			out.fault(blame(from, "federation.invalid_proposal", what));
@@ -455,7 +458,9 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		}
 		if (longer === chain) return;
 		this.#adopt(out, longer);
-		if (links.length > 1) out.send(from, { kind: "chain_request", fromVersion: longer.head.version + 1 });
+		// One version of a large federation can fill a piece.
+		if (links.length > 1 || isLarge(longer.head.rules))
+			out.send(from, { kind: "chain_request", fromVersion: longer.head.version + 1 });
 	}
 
 	/** A peer outside the charter may only ask to join or, if it is a former member, learn how it left. */
@@ -509,13 +514,13 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		const chain = this.#chain;
 		if (chain === undefined) {
 			if (this.#candidate === undefined) return;
-			const { peers, request } = this.#candidate;
-			out.sendAll(peers, { kind: "request", request });
+			for (const message of this.#candidate.retry()) out.sendAll(this.#candidate.peers, message);
 		} else {
 			if (this.#decision === undefined) return;
-			if (this.#approvals.prune(chain)) out.output({ kind: "pending", requests: this.pending() });
-			const version = this.pending().length === 0 ? chain.head.version : undefined;
-			for (const peer of this.#pace.turn(() => this.#draw(chain), version)) this.#sendStatus(out, peer, true);
+			this.#approvals.review(out, chain);
+			const version = this.#approvals.pending.size === 0 ? chain.head.version : undefined;
+			for (const peer of this.#pace.turn(() => this.#links.draw(chain), version))
+				this.#sendStatus(out, peer, true);
 		}
 		out.timer(GOSSIP, this.#chain === undefined ? CANDIDATE_RETRY_MS : GOSSIP_MS);
 	}
@@ -530,16 +535,6 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 	#sendChain(out: Out, chain: CharterChain, to: PeerId, fromVersion: number, toVersion: number): void {
 		const links = chainPiece(chain, fromVersion, toVersion);
 		if (links.length > 0) out.send(to, { kind: "chain", links });
-	}
-
-	/** Picks a few of the other connected members, different ones each time. */
-	#draw(chain: CharterChain): PeerId[] {
-		return chain.electorate.members
-			.filter((peer) => peer !== this.#self.peer && this.#linked.has(peer))
-			.map((peer) => ({ peer, order: Buffer.from(this.#random(8)).toString("hex") }))
-			.sort((a, b) => (a.order < b.order ? -1 : 1))
-			.slice(0, GOSSIP_FANOUT)
-			.map(({ peer }) => peer);
 	}
 
 	#membership() {

@@ -2,14 +2,14 @@
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { decisionMessageSchema } from "../decision/index.ts";
-import { bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
+import { bytesUpTo, decodeMessageOf, hashBytes, MAX_LONG_MESSAGE_BYTES } from "../wire.ts";
 import { chainLinkSchema } from "./charter/chain.ts";
 import { changeRequestSchema, verdictSchema } from "./charter/changeRequest.ts";
 import { federationIdText } from "./charter/declaration.ts";
 import { MAX_MEMBERS } from "./charter/rules.ts";
-import { MAX_CHAIN_LINKS, MAX_MESSAGE_BYTES, MAX_OPEN_REQUESTS } from "./constants.ts";
+import { MAX_CHAIN_LINKS, MAX_OPEN_REQUESTS } from "./constants.ts";
 import { earlierVoteSchema } from "./version/earlierVotes.ts";
-import { proposalSchema } from "./version/proposal.ts";
+import { outlineSchema, proposalSchema } from "./version/proposal.ts";
 
 const version = z.int().min(1);
 
@@ -31,6 +31,8 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 		version,
 		message: decisionMessageSchema,
 		proposal: proposalSchema.optional(),
+		/** Replaces the proposal in a large federation. */
+		outline: outlineSchema.optional(),
 	}),
 	/** Requests the proposal with a given version hash. */
 	z.strictObject({ kind: z.literal("proposal_request"), version, hash: hashBytes }),
@@ -65,5 +67,5 @@ export function encodeFederationMessage(message: FederationMessage): Uint8Array 
 
 /** @throws AlthingError `federation.malformed` if the bytes are not a message of this protocol */
 export function decodeFederationMessage(encoded: Uint8Array): FederationMessage {
-	return decodeMessageOf("federation", federationMessageSchema, encoded, MAX_MESSAGE_BYTES);
+	return decodeMessageOf("federation", federationMessageSchema, encoded, MAX_LONG_MESSAGE_BYTES);
 }

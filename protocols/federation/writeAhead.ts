@@ -56,7 +56,7 @@ export function encodeWriteAhead(promise: FederationWriteAhead): Uint8Array {
  */
 export function decodeWriteAhead(bytes: Uint8Array): FederationWriteAhead {
 	try {
-		return writeAheadSchema.parse(decodeCanonical(bytes, 4 * 1024 * 1024));
+		return writeAheadSchema.parse(decodeCanonical(bytes, bytes.length));
 	} catch (cause) {
 		throw new AlthingError(
 			"federation.corrupt_promise",

@@ -1,4 +1,5 @@
 /** A certified key epoch: the key's commitments and the dealings that they were combined from. */
+
 import { z } from "zod";
 import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
@@ -13,11 +14,12 @@ import {
 } from "../../crypto/threshold/keyset.ts";
 import { weightsAt } from "../../crypto/threshold/polynomial.ts";
 import { certificateSchema, isCertified, type QuorumRule, type Slot } from "../decision/index.ts";
+import { DEFAULT_MAX_MEMBERS } from "../federation/charter/rules.ts";
 import { type Charter, type CharterChain, electorateOf } from "../federation/index.ts";
 import { bytesUpTo, hashBytes, peerId } from "../wire.ts";
 import { confirmationsFor, type KeyPlan, planSchema, thresholdOf } from "./plan.ts";
 
-export const MAX_HOLDERS = 256;
+export const MAX_HOLDERS = DEFAULT_MAX_MEMBERS;
 
 /** The concatenated commitments of one purpose. */
 const elements = bytesUpTo(ELEMENT_BYTES * MAX_HOLDERS);

@@ -47,6 +47,8 @@ export const keyView = z.object({
 		.nullable(),
 	/** Shareholders whose recovery requests await this organization's approval. */
 	repairs: z.array(z.object({ peer: peerId, organization: z.string(), since: z.iso.datetime() })),
+	/** Set if the federation will never have a key, because its `maximumMembers` is above 256. */
+	keyless: z.literal(true).optional(),
 	/** An epoch that a quorum signed but this node rejects, or null. */
 	conflict: z.object({ epoch: count, reason: z.string() }).nullable(),
 	/** Members that are proven to have violated the key protocol. */

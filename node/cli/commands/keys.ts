@@ -83,7 +83,11 @@ function renewalText({ reason, since, overdue }: NonNullable<KeyStatus["renewal"
 	return `${overdue ? "OVERDUE" : "pending"}: ${RENEWAL_REASONS[reason]} (${timeText(since)})`;
 }
 
-function keysText({ key, making, renewal, repairs, conflict, convicted }: KeyStatus, out: Output): string {
+function keysText(
+	{ key, making, renewal, repairs, conflict, convicted, keyless }: KeyStatus,
+	out: Output,
+): string {
+	if (keyless) return "The federation has no key, because its rule maximumMembers is above 256.";
 	const next = making === null ? undefined : `epoch ${making.epoch}${making.newKey ? ", a new key" : ""}`;
 	const parts: string[] = [];
 	if (key === null) {

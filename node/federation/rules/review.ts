@@ -1,7 +1,14 @@
 /** Describes an amendment for its proposer and approvers. Each node derives the review from its own charter. */
+import { isDeepStrictEqual } from "node:util";
 import { quorum } from "../../../protocols/decision/index.ts";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
-import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
+import {
+	type Charter,
+	corruptionOf,
+	electorateOf,
+	enlarges,
+	isLarge,
+} from "../../../protocols/federation/index.ts";
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import type { AmendmentReview, RuleChange } from "../../api/federation/membership.ts";
 import { RULES, type RuleValue, valueInForce } from "./ruleTable.ts";
@@ -16,7 +23,9 @@ export function reviewAmendment(before: Charter, rules: Rules, autoApproveJobs: 
 	// A young federation has flaws that only more members cure. They must not block every amendment.
 	const newFlaw = [...flawsAfter].find(([key]) => !flawsBefore.has(key))?.[1];
 	const refusal = newFlaw ?? keyRefusal(before, after);
-	const loosensJobs = differences.some(({ key, risk }) => risk && !key.startsWith("thresholdKey."));
+	const loosensJobs = differences.some(
+		({ key, risk }) => risk && !key.startsWith("thresholdKey.") && key !== "maximumMembers",
+	);
 	const warnings = [
 		...[...flawsAfter.values()].filter((flaw) => flaw !== refusal),
 		...consequencesOf(before, after),
@@ -80,6 +89,10 @@ function flawsOf({ members, rules }: Charter): Map<string, string> {
 }
 
 function keyRefusal(before: Charter, after: Charter): string | undefined {
+	if (isLarge(before.rules) && !isLarge(after.rules))
+		return "maximumMembers cannot return to 256, because a large federation cannot get a threshold key.";
+	if (isLarge(after.rules) && !isDeepStrictEqual(before.rules.thresholdKey, after.rules.thresholdKey))
+		return "thresholdKey has no effect with maximumMembers above 256. Leave it unchanged.";
 	if (generationOf(after) < generationOf(before))
 		return `thresholdKey.generation cannot go below ${generationOf(before)}, because a replaced key cannot return.`;
 	const threshold = after.rules.thresholdKey?.threshold;
@@ -102,6 +115,8 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 		corruption > 0 &&
 			oldCorruption === 0 &&
 			"Protocols that resist only semi-honest members will be refused.",
+		enlarges(before.rules, after.rules) &&
+			"Every member erases its key share, so files encrypted to the key can never be decrypted. Unfinished jobs and unused tickets end, and client selection and gossip are refused. This cannot be undone.",
 		generationOf(after) > generationOf(before) &&
 			"The federation gets a new key. Files encrypted to the old key can never be decrypted.",
 		requireDifferentialPrivacy === techniques.includes("none") &&

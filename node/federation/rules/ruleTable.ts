@@ -1,5 +1,9 @@
 /** Every rule of a charter, with the direction in which a change weakens privacy or security. */
-import { EXACT_DISCLOSURE_RULES, type Rules } from "../../../protocols/federation/charter/rules.ts";
+import {
+	DEFAULT_MAX_MEMBERS,
+	EXACT_DISCLOSURE_RULES,
+	type Rules,
+} from "../../../protocols/federation/charter/rules.ts";
 import { DEFAULT_REFRESH_DAYS } from "../../../protocols/threshold/plan.ts";
 
 export type RuleValue = number | boolean | string | readonly string[];
@@ -49,6 +53,13 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 			risk: ifLower("Persons with records at several organizations can get less protection."),
 		},
 		"dataRequirements.minimumRecords": { risk: ifLower("Jobs can use smaller datasets and cohorts.") },
+		maximumMembers: {
+			unstated: DEFAULT_MAX_MEMBERS,
+			risk: (before: number) =>
+				before === DEFAULT_MAX_MEMBERS
+					? "The federation gives up its threshold key: nothing is signed, and leaders can influence the beacon."
+					: undefined,
+		},
 		"thresholdKey.threshold": { risk: ifLower("Fewer members can sign and decrypt for the federation.") },
 		"thresholdKey.refreshDays": {
 			unstated: DEFAULT_REFRESH_DAYS,

@@ -5,7 +5,12 @@
 import { stringify } from "yaml";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { type Rules, rulesSchema } from "../../../protocols/federation/charter/rules.ts";
+import {
+	DEFAULT_MAX_MEMBERS,
+	MAX_MEMBERS,
+	type Rules,
+	rulesSchema,
+} from "../../../protocols/federation/charter/rules.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { RULES, statedValue, valueInForce } from "./ruleTable.ts";
 
@@ -33,6 +38,14 @@ export const rulesFileSchema = rulesSchema.extend({
 		})
 		.prefault({})
 		.describe("The privacy requirements that every job must meet."),
+	maximumMembers: z
+		.int()
+		.min(DEFAULT_MAX_MEMBERS)
+		.max(MAX_MEMBERS)
+		.default(DEFAULT_MAX_MEMBERS)
+		.describe(
+			"The number of members beyond which nobody can join. Above 256, the federation is large: it has no threshold key, and runs neither client selection nor gossip. This cannot be undone.",
+		),
 	basedOnVersion: z
 		.int()
 		.min(1)
@@ -105,6 +118,7 @@ function merged(before: Rules, given: Values): Values {
 		const value = given.get(key) ?? statedValue(before, key);
 		values.set(key, value === DEFAULT ? statedValue(defaults, key) : value);
 	}
+	if (values.get("maximumMembers") === DEFAULT_MAX_MEMBERS) values.delete("maximumMembers");
 	if (given.has(SWITCH)) applySwitch(values, given);
 	return values;
 }

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
+import { type Charter, enlarges } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { floorViolation } from "./charterFloor.ts";
@@ -18,11 +18,17 @@ interface ProposedJob {
 	readonly charter: Charter;
 }
 
-/** Returns why the privacy floor in force refuses a job, if the floor has changed since its proposal. */
-export function refusalByAmendedFloor(
+/** Returns why an amendment since a job's proposal stops it: a stricter privacy floor, or the end of the threshold key. */
+export function refusalByAmendment(
 	{ spec, charter }: ProposedJob,
 	current: Charter,
 ): AlthingError | undefined {
+	if (enlarges(charter.rules, current.rules))
+		return new AlthingError(
+			"job.rules_changed",
+			"the job was proposed before an amendment raised the charter's maximumMembers, which ended the threshold key's beacon. Submit it again",
+			{ rule: "maximumMembers" },
+		);
 	const { privacyFloor } = current.rules;
 	if (isDeepStrictEqual(privacyFloor, charter.rules.privacyFloor)) return undefined;
 	return floorViolation(spec, privacyFloor);
@@ -34,7 +40,7 @@ export function refusalByAmendedFloor(
  * @throws AlthingError `job.below_privacy_floor`, `job.rules_changed`
  */
 export function requireAmendedRules(job: ProposedJob, current: Charter): void {
-	const refusal = refusalByAmendedFloor(job, current);
+	const refusal = refusalByAmendment(job, current);
 	if (refusal !== undefined) throw refusal;
 	const raised = raisedRule(job, current);
 	if (raised === undefined) return;

@@ -1,4 +1,5 @@
 /** Checks a job against the federation's charter, which is the same at every member. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
 import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
@@ -10,6 +11,7 @@ import { unitMismatch, unmetUnitRule } from "../../../src/jobs/keys/unitRules.ts
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
+import { requireFederationSize } from "./federationSize.ts";
 import { charterMinimumOf, organizationsOf, participationOf, requireSafeChoice } from "./selection.ts";
 
 const NOT_ALLOWED = "the federation's charter does not allow this job";
@@ -24,6 +26,7 @@ const NOT_ALLOWED = "the federation's charter does not allow this job";
 export function requireCharter(spec: ResolvedSpecification, charter: Charter): Participation {
 	const violation = floorViolation(spec, charter.rules.privacyFloor);
 	if (violation !== undefined) throw violation;
+	requireFederationSize(traitsOf(spec), charter);
 	const { set, description } = spec.data;
 	const mismatch = description && unitMismatch(traitsOf(spec).promise, set, description);
 	if (mismatch !== undefined) throw new AlthingError("job.invalid", mismatch, { key: "privacy.unit" });

@@ -7,7 +7,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import { refusalByAmendedFloor } from "../admission/amendedRules.ts";
+import { refusalByAmendment } from "../admission/amendedRules.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
 import { hasExactResult } from "./jobDisclosure.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
@@ -24,7 +24,7 @@ export async function refusalByCurrentRules(
 	job: JobRuntime,
 	options: CurrentRulesOptions,
 ): Promise<AlthingError | undefined> {
-	return (await refusalByExactRule(job, options)) ?? refusalByAmendedFloor(job, options.charter());
+	return (await refusalByExactRule(job, options)) ?? refusalByAmendment(job, options.charter());
 }
 
 async function refusalByExactRule(

@@ -14,7 +14,7 @@ import {
 	type JobStart,
 } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";
-import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
+import { type Charter, corruptionOf, electorateOf, isLarge } from "../../../protocols/federation/index.ts";
 import { type Capability, lackedBy } from "../../../protocols/version.ts";
 import {
 	checkSignedJob,
@@ -26,6 +26,7 @@ import type { Characteristics } from "../../../src/jobs/keys/selectionChoice.ts"
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";
+import { messageIn, packetOf } from "../../network/longMessages.ts";
 import type { Packet } from "../../network/port.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
@@ -130,6 +131,7 @@ export class JobRuntime {
 			isOutdated: (peer) => this.#isOutdated(peer),
 			hasLeft: (peer) => this.departed.includes(peer),
 			leaderTimeoutMs: 3000,
+			isLarge: isLarge(around.charter.rules),
 			joinable: traitsOf(this.spec).joinable,
 			beaconKey: () => around.beacons?.keyAmong(new Set(electorateOf(around.charter).members)),
 			random: randomBytes,
@@ -227,11 +229,12 @@ export class JobRuntime {
 	}
 
 	receiveAgreement(from: PeerId, packet: Packet): void {
+		const encoded = messageIn(packet);
 		this.#decoded(
 			from,
-			() => decodeAgreementMessage(packet.body),
+			() => decodeAgreementMessage(encoded),
 			(message) => {
-				const taken = this.#agreementDriver.deliver(packet.body.length, (nowMs) =>
+				const taken = this.#agreementDriver.deliver(encoded.length, (nowMs) =>
 					this.agreement.receive(from, message, nowMs),
 				);
 				if (!taken) throw busy(this.jobId);
@@ -335,7 +338,11 @@ export class JobRuntime {
 				lackedBy<Capability>(network.versions?.of(to) ?? {}, ["upgrade-notices"]).length === 0;
 			if (message.kind !== "proposal" || !takesNotices) return;
 		}
-		await network.send(to, agreementKind(this.jobId), { body: encodeAgreementMessage(message) });
+		await network.send(
+			to,
+			agreementKind(this.jobId),
+			packetOf(encodeAgreementMessage(message), network.versions?.of(to)),
+		);
 	}
 
 	async #agreementOutput(output: AgreementOutput): Promise<void> {

@@ -80,7 +80,7 @@ export const DEFAULT_LIMITS: NetworkLimits = {
 	maxConcurrentRequests: 64,
 	memberBytesPerSecond: 256 * MiB,
 	strangerBytesPerSecond: 1 * MiB,
-	maxConnections: 300,
+	maxConnections: 1200,
 	maxStrangers: 64,
 	inboundConnectionsPerSecond: 100,
 	heartbeatMs: 5_000,

@@ -123,6 +123,8 @@ export class KeyUses implements OpeningService {
 	}
 
 	charterChanged(version: number): void {
+		// The version may have ended the key.
+		this.keyChanged();
 		this.#opened?.signatures.charterChanged(version);
 	}
 

@@ -218,6 +218,6 @@ export class RequestDriver {
 export function noKey(): AlthingError {
 	return new AlthingError(
 		"keys.none",
-		"The federation has no key yet. The key is generated once the charter has enough members and most of them are online.",
+		"The federation has no key yet. The key is generated once the charter has enough members and most of them are online, unless maximumMembers is above 256.",
 	);
 }

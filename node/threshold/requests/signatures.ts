@@ -2,12 +2,14 @@
  * Collects the federation's signatures on every charter version and every released model. Members take turns
  * requesting a missing signature, and all of them store the result.
  */
+
 import { z } from "zod";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { publicKey } from "../../../crypto/threshold/keyset.ts";
 import type { Charter, CharterChain } from "../../../protocols/federation/index.ts";
+import { isLarge } from "../../../protocols/federation/index.ts";
 import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Collection, Store } from "../../store/index.ts";
@@ -165,6 +167,7 @@ export class FederationSignatures {
 	}
 
 	#want(subject: StatementSubject): void {
+		if (isLarge(this.#options.chain().head.rules)) return;
 		const key = subjectKey(subject);
 		if (this.#missing.has(key)) return;
 		const dueMs = this.#options.nowMs() + FIRST_MS + TURN_MS * this.#turnOf(key);

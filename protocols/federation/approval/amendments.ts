@@ -2,11 +2,14 @@
  * Detects outdated amendments. A request carries the complete rules, so one that was made under earlier rules would
  * revert whatever changed since.
  */
+
 import type { CharterChain } from "../charter/chain.ts";
-import { type ChangeRequest, requestIdOf } from "../charter/changeRequest.ts";
+import { type Change, type ChangeRequest, requestIdOf } from "../charter/changeRequest.ts";
+import type { Charter } from "../charter/charter.ts";
+import { enlarges } from "../charter/rules.ts";
 
 export class Amendments {
-	/** By request id, the version whose rules were in force when this member first stored the request. */
+	/** By request id, its {@link basisOf} when this member first stored the request. */
 	readonly #rulesVersions = new Map<string, number>();
 
 	/**
@@ -29,14 +32,27 @@ export class Amendments {
 	wouldRevert(chain: CharterChain, changes: readonly ChangeRequest[]): boolean {
 		const [amendment, another] = changes.filter(({ change }) => change.kind === "rules");
 		if (amendment === undefined) return false;
-		if (another !== undefined || Date.parse(amendment.requestedAt) < earliestAmendmentMs(chain)) return true;
+		const { change, requestedAt } = amendment;
+		if (another !== undefined || Date.parse(requestedAt) < earliestAmendmentMs(chain, change)) return true;
 		// The date alone would let through the request of an author whose clock is ahead.
-		const { version } = chain.lastAmended;
+		const { version } = basisOf(chain, change);
 		return (this.rulesVersionOf(amendment) ?? version) !== version;
 	}
 }
 
 /** Returns the Unix time in ms from which an amendment's date shows that its author could know the rules in force. */
-export function earliestAmendmentMs({ lastAmended }: CharterChain): number {
-	return lastAmended.version === 1 ? 0 : Date.parse(lastAmended.createdAt) + 1;
+export function earliestAmendmentMs(chain: CharterChain, change: Change): number {
+	const { version, createdAt } = basisOf(chain, change);
+	return version === 1 ? 0 : Date.parse(createdAt) + 1;
+}
+
+/**
+ * Returns the newest version that outdates earlier requests for this amendment. One that makes the federation large
+ * also lapses when a member joins, because its approvers have not checked that member's build.
+ */
+export function basisOf(chain: CharterChain, change: Change): Charter {
+	const { head, lastAmended } = chain;
+	if (change.kind !== "rules" || !enlarges(head.rules, change.rules)) return lastAmended;
+	const joins = head.members.map(({ joinedVersion }) => joinedVersion);
+	return chain.at(Math.max(lastAmended.version, ...joins)) as Charter;
 }

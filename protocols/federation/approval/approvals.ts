@@ -1,4 +1,5 @@
 /** Handles change requests at one member: stores them, forwards them and signs the organization's verdict. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
 import { quorum } from "../../decision/index.ts";
@@ -12,11 +13,12 @@ import {
 	type Verdict,
 	verifyChangeRequest,
 } from "../charter/changeRequest.ts";
-import { memberOf } from "../charter/charter.ts";
+import { MAX_CHANGES, memberOf } from "../charter/charter.ts";
+import { isLarge } from "../charter/rules.ts";
 import { type Ticket, verifyTicket } from "../charter/ticket.ts";
 import { blame } from "../faults.ts";
 import type { Out } from "../outputs.ts";
-import type { Proposal } from "../version/proposal.ts";
+import { approvalsNeededFor, type Outline, type Proposal } from "../version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
 import { earliestAmendmentMs } from "./amendments.ts";
 import { Gathering } from "./gathering.ts";
@@ -42,6 +44,7 @@ export class Approvals {
 	readonly stored = new Set<string>();
 	readonly #options: ApprovalsOptions;
 	readonly #gathering = new Gathering();
+	#hasUnreportedVerdicts = false;
 
 	constructor(options: ApprovalsOptions) {
 		this.#options = options;
@@ -68,6 +71,13 @@ export class Approvals {
 		return this.pending.prune(chain, this.#createdAt(chain));
 	}
 
+	/** Drops expired requests, and reports the pending ones if they have changed since the last report. */
+	review(out: Out, chain: CharterChain): void {
+		if (this.prune(chain) || this.#hasUnreportedVerdicts)
+			out.output({ kind: "pending", requests: this.pending.list(chain) });
+		this.#hasUnreportedVerdicts = false;
+	}
+
 	/** Notes that a ticket was issued, so a join request may follow. */
 	expect(ticket: Ticket, nowMs: number): void {
 		this.#gathering.invited(ticket, nowMs);
@@ -86,7 +96,7 @@ export class Approvals {
 	ask(chain: CharterChain, change: Change): (out: Out, nowMs: number) => void {
 		const { self, unixMs } = this.#options;
 		// The newer of two requests on a subject wins, so the time must increase even if the clock went back.
-		const earliestMs = change.kind === "rules" ? earliestAmendmentMs(chain) : 0;
+		const earliestMs = change.kind === "rules" ? earliestAmendmentMs(chain, change) : 0;
 		const requestedMs = Math.max(unixMs(), this.pending.newestOf(self.peer) + 1, earliestMs);
 		const requestedAt = new Date(requestedMs).toISOString();
 		const request = signChangeRequest(self, chain.federationId, requestedAt, change);
@@ -132,12 +142,14 @@ export class Approvals {
 		// Persist it: this node may restart before it next meets that member.
 		if (!this.#options.isQuorumLinked()) out.persist(encodeWriteAhead({ kind: "verdict", verdict }));
 		this.#gathering.news(nowMs);
-		out.output({ kind: "pending", requests: this.pending.list(chain) });
+		// A report lists all approvers, so one for each verdict would cost O(n²).
+		if (isLarge(chain.head.rules)) this.#hasUnreportedVerdicts = true;
+		else out.output({ kind: "pending", requests: this.pending.list(chain) });
 	}
 
 	/** Whether there is something to decide, as far as this member knows. */
 	isRipe(chain: CharterChain): boolean {
-		return this.pending.ripe(chain, this.#createdAt(chain)).length > 0;
+		return this.pending.countApproved(chain) > 0;
 	}
 
 	/**
@@ -145,20 +157,35 @@ export class Approvals {
 	 * @returns the time in ms to wait instead, if more requests or approvals may be on their way
 	 */
 	proposal(chain: CharterChain, nowMs: number): Proposal | { readonly waitMs: number } | undefined {
+		const approved = Math.min(MAX_CHANGES, this.pending.countApproved(chain));
+		if (approved === 0) return undefined;
+		const waitMs = this.#gathering.remainingMs(this.pending.size > approved, nowMs);
+		if (waitMs > 0) return { waitMs };
 		const createdAt = this.#createdAt(chain);
 		const ripe = this.pending.ripe(chain, createdAt);
-		if (ripe.length === 0) return undefined;
-		const isIncomplete = this.pending.list(chain).length > ripe.length;
-		const waitMs = this.#gathering.remainingMs(isIncomplete, nowMs);
-		if (waitMs > 0) return { waitMs };
-		const members = new Set(chain.electorate.members);
-		const approvals = ripe.flatMap((request) =>
-			this.pending
-				.verdictsOn(requestIdOf(request))
-				.filter(({ approve, member }) => approve && members.has(member))
-				.slice(0, quorum(chain.electorate)),
+		return ripe.length === 0 ? undefined : this.#proposalOf(chain, ripe, createdAt);
+	}
+
+	/**
+	 * Rebuilds a leader's proposal, or returns undefined if this member lacks a request or approvals.
+	 * @throws AlthingError if the requests do not form a version
+	 */
+	rebuilt(chain: CharterChain, { requests, createdAt }: Outline): Proposal | undefined {
+		const changes: ChangeRequest[] = [];
+		for (const id of requests) {
+			const request = this.pending.get(id);
+			if (request === undefined) return undefined;
+			if (this.pending.approvalsOn(chain, id).length < approvalsNeededFor(chain, request)) return undefined;
+			changes.push(request);
+		}
+		return this.#proposalOf(chain, changes, createdAt);
+	}
+
+	#proposalOf(chain: CharterChain, changes: readonly ChangeRequest[], createdAt: string): Proposal {
+		const approvals = changes.flatMap((request) =>
+			this.pending.approvalsOn(chain, requestIdOf(request)).slice(0, quorum(chain.electorate)),
 		);
-		return { charter: chain.successor(ripe, createdAt), approvals };
+		return { charter: chain.successor(changes, createdAt), approvals };
 	}
 
 	/** Persists and forwards a new request, and applies the approval policy. */

@@ -2,16 +2,22 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { quorum } from "../../decision/index.ts";
 import { type CharterChain, requireSignedTicket } from "../charter/chain.ts";
 import { type ChangeRequest, requestIdOf, type Verdict, verifyVerdict } from "../charter/changeRequest.ts";
 import { MAX_CHANGES } from "../charter/charter.ts";
 import { type Ticket, ticketKey } from "../charter/ticket.ts";
 import { JOIN_SLOTS, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_SLOTS } from "../constants.ts";
 import type { PendingRequest } from "../outputs.ts";
-import type { Verified } from "../version/proposal.ts";
-import { Amendments } from "./amendments.ts";
+import { approvalsNeededFor, type Verified } from "../version/proposal.ts";
+import { Amendments, basisOf } from "./amendments.ts";
 import { RequestPace } from "./requestPace.ts";
+
+interface Entry {
+	readonly request: ChangeRequest;
+	readonly verdicts: Map<PeerId, Verdict>;
+	/** The number of approvals by current members. */
+	approvals: number;
+}
 
 /**
  * The pending requests. Each member has its own quota for its requests and invitations, so it cannot crowd
@@ -19,7 +25,7 @@ import { RequestPace } from "./requestPace.ts";
  */
 export class PendingRequests implements Verified {
 	readonly amendments = new Amendments();
-	readonly #requests = new Map<string, { request: ChangeRequest; verdicts: Map<PeerId, Verdict> }>();
+	readonly #requests = new Map<string, Entry>();
 	readonly #pace = new RequestPace();
 
 	/**
@@ -39,8 +45,8 @@ export class PendingRequests implements Verified {
 		if (older !== undefined && !isNewer(request, older)) return false;
 		if (!this.#pace.take(request, Date.parse(createdAt))) throw tooMany("arrived in the last hour");
 		if (older !== undefined) this.#requests.delete(requestIdOf(older));
-		this.amendments.note(request, chain.lastAmended.version);
-		this.#requests.set(id, { request, verdicts: new Map() });
+		this.amendments.note(request, basisOf(chain, request.change).version);
+		this.#requests.set(id, { request, verdicts: new Map(), approvals: 0 });
 		return true;
 	}
 
@@ -50,26 +56,40 @@ export class PendingRequests implements Verified {
 	 */
 	judge(chain: CharterChain, verdict: Verdict): boolean | undefined {
 		const entry = this.#requests.get(verdict.requestId);
-		if (entry === undefined || !chain.electorate.members.includes(verdict.member)) return false;
+		if (entry === undefined || !chain.hasMember(verdict.member)) return false;
 		const earlier = entry.verdicts.get(verdict.member);
 		if (earlier !== undefined && (earlier.approve || !verdict.approve)) return false;
 		if (verdict.federationId !== chain.federationId || !verifyVerdict(verdict)) return undefined;
 		entry.verdicts.set(verdict.member, verdict);
+		if (verdict.approve) entry.approvals++;
 		return true;
 	}
 
 	/**
-	 * Drops the requests that are decided, expired or superseded at the chain's head. Returns whether any were
-	 * dropped.
+	 * Drops the requests that are decided, expired or superseded at the chain's head. Call it for each new head.
+	 * @returns whether any were dropped
 	 */
 	prune(chain: CharterChain, createdAt: string): boolean {
 		let dropped = false;
-		for (const [id, { request }] of this.#requests) {
-			if (this.#applies(chain, [request], createdAt)) continue;
+		for (const [id, entry] of this.#requests) {
+			entry.approvals = this.approvalsOn(chain, id).length;
+			if (this.#applies(chain, [entry.request], createdAt)) continue;
 			this.#requests.delete(id);
 			dropped = true;
 		}
 		return dropped;
+	}
+
+	get size(): number {
+		return this.#requests.size;
+	}
+
+	/** Counts the requests that have all the approvals they need, without reading their verdicts. */
+	countApproved(chain: CharterChain): number {
+		let count = 0;
+		for (const { request, approvals } of this.#requests.values())
+			if (approvals >= approvalsNeededFor(chain, request)) count++;
+		return count;
 	}
 
 	/** Returns the approved requests that together form the next version, ordered by id. */
@@ -85,17 +105,16 @@ export class PendingRequests implements Verified {
 
 	/** Returns all pending requests, ordered by id. */
 	list(chain: CharterChain): PendingRequest[] {
-		const members = new Set(chain.electorate.members);
 		return [...this.#requests]
 			.sort(([a], [b]) => (a < b ? -1 : 1))
 			.map(([requestId, { request, verdicts }]) => {
-				const current = [...verdicts.values()].filter(({ member }) => members.has(member));
+				const current = [...verdicts.values()].filter(({ member }) => chain.hasMember(member));
 				return {
 					requestId,
 					request,
 					approvals: current.filter(({ approve }) => approve).map(({ member }) => member),
 					rejections: current.filter(({ approve }) => !approve).map(({ member }) => member),
-					approvalsNeeded: request.change.kind === "leave" ? 0 : quorum(chain.electorate),
+					approvalsNeeded: approvalsNeededFor(chain, request),
 				};
 			});
 	}
@@ -122,6 +141,11 @@ export class PendingRequests implements Verified {
 
 	verdictsOn(requestId: string): Verdict[] {
 		return [...(this.#requests.get(requestId)?.verdicts.values() ?? [])];
+	}
+
+	/** Returns the approvals of a request by current members. */
+	approvalsOn(chain: CharterChain, requestId: string): Verdict[] {
+		return this.verdictsOn(requestId).filter(({ approve, member }) => approve && chain.hasMember(member));
 	}
 
 	#applies(chain: CharterChain, changes: readonly ChangeRequest[], createdAt: string): boolean {

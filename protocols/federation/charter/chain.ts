@@ -88,6 +88,9 @@ export class CharterChain implements ChainHistory {
 	readonly links: readonly ChainLink[];
 	readonly usedTickets: ReadonlySet<string>;
 	readonly usedRequests: ReadonlySet<string>;
+	/** The members that decide the next version. */
+	readonly electorate: Electorate;
+	readonly #members: ReadonlySet<PeerId>;
 
 	private constructor(
 		federationId: string,
@@ -99,6 +102,8 @@ export class CharterChain implements ChainHistory {
 		this.links = links;
 		this.usedTickets = usedTickets;
 		this.usedRequests = usedRequests;
+		this.electorate = electorateOf(this.head);
+		this.#members = new Set(this.electorate.members);
 	}
 
 	/** Creates a chain that holds only the founding charter, with the founder as its only member. */
@@ -168,9 +173,9 @@ export class CharterChain implements ChainHistory {
 		return (this.links.findLast(amends) ?? (this.links[0] as ChainLink)).charter;
 	}
 
-	/** The members that decide the next version. */
-	get electorate(): Electorate {
-		return electorateOf(this.head);
+	/** Whether the newest version lists the peer. It takes constant time, so it can be asked for every message. */
+	hasMember(peer: PeerId): boolean {
+		return this.#members.has(peer);
 	}
 
 	/**
@@ -218,10 +223,11 @@ export class CharterChain implements ChainHistory {
 	 * @throws AlthingError `federation.invalid_change`, `federation.ticket_used`, `federation.ticket_expired`
 	 */
 	outcomeOf(changes: readonly ChangeRequest[], createdAt: string): Pick<Charter, "members" | "rules"> {
-		const seen = new Set(this.usedRequests);
+		const seen = new Set<string>();
 		for (const request of changes) {
 			const id = requestIdOf(request);
-			if (seen.has(id)) throw invalidChange(`request ${id.slice(0, 12)} was already applied`);
+			if (seen.has(id) || this.usedRequests.has(id))
+				throw invalidChange(`request ${id.slice(0, 12)} was already applied`);
 			seen.add(id);
 		}
 		if (changes.length === 0) throw invalidChange("there is no change");
@@ -258,7 +264,8 @@ export class CharterChain implements ChainHistory {
 		}
 		return new CharterChain(
 			this.federationId,
-			[...this.links, link],
+			// The derived version shares its members' entries with earlier ones, where the decoded one has copies.
+			[...this.links, { ...link, charter: expected }],
 			new Set([...this.usedTickets, ...ticketsIn(changes)]),
 			new Set([...this.usedRequests, ...changes.map(requestIdOf)]),
 		);

@@ -12,7 +12,7 @@ import type { Electorate } from "../../decision/index.ts";
 import { hashBytes, peerId } from "../../wire.ts";
 import { type ChangeRequest, changeRequestSchema } from "./changeRequest.ts";
 import { declarationSchema, federationName } from "./declaration.ts";
-import { MAX_MEMBERS, rulesSchema } from "./rules.ts";
+import { isLarge, MAX_MEMBERS, memberLimitOf, rulesSchema } from "./rules.ts";
 import { ticketKey } from "./ticket.ts";
 
 /** The maximum number of changes per version. They must fit in one message with their approvals. */
@@ -134,8 +134,7 @@ export function applyChanges(
 					);
 				}
 				if (members.some(({ peer }) => peer === author)) throw invalidChange(`${author} is already a member`);
-				if (members.length >= MAX_MEMBERS)
-					throw invalidChange(`a federation has at most ${MAX_MEMBERS} members`);
+				requireRoom(members.length, rules);
 				tickets.add(key);
 				members = [...members, { peer: author, joinedVersion: version, ...declaration }];
 				break;
@@ -149,11 +148,23 @@ export function applyChanges(
 				break;
 			case "rules":
 				if (!authorIsMember) throw invalidChange("only a member can request a change of the rules");
+				if (isLarge(rules) && !isLarge(change.rules)) throw invalidChange("a large federation stays large");
 				rules = change.rules;
 				break;
 		}
 	}
+	if (
+		changes.some(({ change }) => change.kind === "join" && (change.ticket.large ?? false) !== isLarge(rules))
+	)
+		throw invalidChange("its ticket was issued under another maximumMembers; ask for a new one");
 	return { members: [...members].sort((a, b) => (a.peer < b.peer ? -1 : 1)), rules };
+}
+
+function requireRoom(members: number, rules: Charter["rules"]): void {
+	const limit = memberLimitOf(rules);
+	if (members < limit) return;
+	const remedy = limit < MAX_MEMBERS ? "; amend the rule maximumMembers to admit more" : "";
+	throw invalidChange(`this federation has at most ${limit} members${remedy}`);
 }
 
 function without(members: readonly Member[], peer: PeerId, joinedVersion: number): Member[] {

@@ -1,7 +1,7 @@
 /** Summarizes a charter's threat model for operators. */
 import { quorum } from "../../decision/index.ts";
 import { type Charter, corruptionAt, electorateOf } from "./charter.ts";
-import { MAX_MEMBERS } from "./rules.ts";
+import { MAX_MEMBERS, memberLimitOf } from "./rules.ts";
 
 /**
  * Returns a sentence that states what the federation is protected against and how to tolerate one more
@@ -28,19 +28,23 @@ function guaranteeOf(charter: Charter): string {
 function remedyOf(charter: Charter): string {
 	const wanted = electorateOf(charter).corruption + 1;
 	const members = charter.members.length;
+	const limit = memberLimitOf(charter.rules);
 	const ways: string[] = [];
 	let grown = members + 1;
-	while (grown <= MAX_MEMBERS && corruptionAt(charter.rules, grown) < wanted) grown++;
-	if (grown <= MAX_MEMBERS) ways.push(`grow to ${grown} members`);
+	while (grown <= limit && corruptionAt(charter.rules, grown) < wanted) grown++;
+	if (grown <= limit) ways.push(`grow to ${grown} members`);
 	// Require more than three times as many members as corrupt ones, so that the corrupt members cannot block
 	// decisions.
 	const needed = Math.max(members, 3 * wanted + 1);
-	if (needed < grown && needed <= MAX_MEMBERS) {
+	if (needed < grown && needed <= limit) {
 		const fraction = Math.ceil((1000 * wanted) / needed) / 1000;
 		const size = needed > members ? `grow to ${needed} and ` : "";
 		ways.push(`${size}amend assumedCorruptFraction to ${fraction}`);
 	}
-	if (ways.length === 0) return "no federation withstands more";
+	if (ways.length === 0)
+		return 3 * wanted < MAX_MEMBERS
+			? "to withstand more, raise maximumMembers"
+			: "no federation withstands more";
 	return `to withstand ${corruptMembers(wanted)}, ${ways.join(" or ")}`;
 }
 

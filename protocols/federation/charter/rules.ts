@@ -1,9 +1,13 @@
 /** The rules of a federation, which bind every job and member. */
+
 import { z } from "zod";
 import { MAX_SITES_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
+import { MAX_ELECTORATE } from "../../decision/index.ts";
 
 /** The maximum number of members in a charter. Every version lists all of them. */
-export const MAX_MEMBERS = 256;
+export const MAX_MEMBERS = MAX_ELECTORATE;
+/** The limit without the rule `maximumMembers`: the most members that can share a threshold key. */
+export const DEFAULT_MAX_MEMBERS = 256;
 
 /** The rules for jobs with an exact disclosure, from most lenient to strictest. */
 export const EXACT_DISCLOSURE_RULES = ["allow", "require_approval", "refuse"] as const;
@@ -39,7 +43,7 @@ export const rulesSchema = z.strictObject({
 	minimumCohort: z
 		.int()
 		.min(2)
-		.max(MAX_MEMBERS)
+		.max(DEFAULT_MAX_MEMBERS)
 		.default(3)
 		.describe("The minimum number of participants that a job needs to start."),
 	minimumSurvivorFraction: z
@@ -88,12 +92,13 @@ export const rulesSchema = z.strictObject({
 		.prefault({})
 		.describe("Requirements on each participant's dataset."),
 	// No schema defaults here: they would change the hash of existing charters.
+	maximumMembers: z.int().gt(DEFAULT_MAX_MEMBERS).max(MAX_MEMBERS).optional(),
 	thresholdKey: z
 		.strictObject({
 			threshold: z
 				.int()
 				.min(2)
-				.max(MAX_MEMBERS)
+				.max(DEFAULT_MAX_MEMBERS)
 				.optional()
 				.describe("The number of members needed to use the key. Defaults to the quorum minus f."),
 			refreshDays: z
@@ -116,3 +121,20 @@ export const rulesSchema = z.strictObject({
 });
 
 export type Rules = z.infer<typeof rulesSchema>;
+
+export function memberLimitOf({ maximumMembers = DEFAULT_MAX_MEMBERS }: Rules): number {
+	return maximumMembers;
+}
+
+/**
+ * Whether the rules are those of a large federation, however many members it has today. It has no threshold key, and
+ * all its members have the capability `large-charters`.
+ */
+export function isLarge({ maximumMembers }: Rules): boolean {
+	return maximumMembers !== undefined;
+}
+
+/** Whether an amendment makes a federation large, which cannot be undone. */
+export function enlarges(before: Rules, after: Rules): boolean {
+	return isLarge(after) && !isLarge(before);
+}

@@ -5,7 +5,6 @@
 import { multiaddr } from "@multiformats/multiaddr";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import {
 	isPeerId,
@@ -32,6 +31,8 @@ export const ticketSchema = z.strictObject({
 	expiresAt: z.iso.datetime(),
 	/** The addresses at which members can be reached. There is at least one. */
 	addresses: addresses.min(1),
+	/** Set by a large federation. A build that could not read its charter cannot read the ticket either. */
+	large: z.literal(true).optional(),
 	signature: signatureBytes,
 });
 
@@ -125,7 +126,7 @@ export function peersOf(ticket: Ticket): PeerId[] {
 	return [...new Set([ticket.inviter, ...named.filter(isPeerId)])];
 }
 
-function signedBytes(unsigned: { readonly [key: string]: Encodable }): Uint8Array {
+function signedBytes(unsigned: Omit<Ticket, "signature">): Uint8Array {
 	return encodeCanonical([DOMAIN, unsigned]);
 }
 

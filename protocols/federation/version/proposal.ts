@@ -1,4 +1,5 @@
 /** A proposed charter version with the approvals that its changes require, and its validation. */
+
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -13,6 +14,7 @@ import {
 	verifyVerdict,
 } from "../charter/changeRequest.ts";
 import { charterHashText, charterSchema, MAX_CHANGES } from "../charter/charter.ts";
+import { federationIdText } from "../charter/declaration.ts";
 import { MAX_MEMBERS } from "../charter/rules.ts";
 
 export const proposalSchema = z.strictObject({
@@ -21,6 +23,18 @@ export const proposalSchema = z.strictObject({
 });
 
 export type Proposal = z.infer<typeof proposalSchema>;
+
+/** What a member needs to rebuild a proposal from the requests and verdicts that it already holds. */
+export const outlineSchema = z.strictObject({
+	createdAt: z.iso.datetime(),
+	requests: z.array(federationIdText).max(MAX_CHANGES),
+});
+
+export type Outline = z.infer<typeof outlineSchema>;
+
+export function outlineOf({ charter }: Proposal): Outline {
+	return { createdAt: charter.createdAt, requests: charter.changes.map(requestIdOf) };
+}
 
 /** Requests and verdicts whose signatures are already verified. */
 export interface Verified {
@@ -69,13 +83,17 @@ export function restoredProposal(chain: CharterChain, { charter, approvals }: Pr
 	};
 }
 
+export function approvalsNeededFor({ electorate }: CharterChain, { change }: ChangeRequest): number {
+	return change.kind === "leave" ? 0 : quorum(electorate);
+}
+
 function requiredApprovals(
 	chain: CharterChain,
 	request: ChangeRequest,
 	approvals: readonly Verdict[],
 ): Verdict[] {
 	const counted = countedApprovals(chain, request, approvals);
-	const needed = request.change.kind === "leave" ? 0 : quorum(chain.electorate);
+	const needed = approvalsNeededFor(chain, request);
 	if (counted.length < needed) {
 		throw invalid(
 			`request ${requestIdOf(request).slice(0, 12)} has ${counted.length} approvals of ${needed}`,

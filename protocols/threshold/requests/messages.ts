@@ -4,12 +4,12 @@
  */
 import { z } from "zod";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { MAX_MEMBERS } from "../../federation/charter/rules.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
+import { MAX_HOLDERS } from "../epoch.ts";
 import { keyUseSchema, MAX_SUBJECT_BYTES } from "./uses.ts";
 
 const id = hashBytes;
-const index = z.int().min(1).max(MAX_MEMBERS);
+const index = z.int().min(1).max(MAX_HOLDERS);
 /** Each signing attempt uses fresh nonces. */
 const attempt = z.int().min(0);
 
@@ -33,7 +33,7 @@ export const keyRequestMessageSchema = z.discriminatedUnion("kind", [
 		kind: z.literal("sign"),
 		id,
 		attempt,
-		commitments: z.array(commitmentSchema).min(1).max(MAX_MEMBERS),
+		commitments: z.array(commitmentSchema).min(1).max(MAX_HOLDERS),
 	}),
 	z.strictObject({
 		kind: z.literal("answer"),

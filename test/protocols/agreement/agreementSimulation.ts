@@ -45,6 +45,7 @@ export class AgreementSimulation {
 			readonly answers?: readonly Answer[];
 			readonly joinable?: boolean;
 			readonly awaitsConnected?: boolean;
+			readonly isLarge?: boolean;
 			readonly needsAll?: boolean;
 			/** The member whose build cannot read the job. */
 			readonly outdated?: number;
@@ -73,6 +74,7 @@ export class AgreementSimulation {
 			leaderTimeoutMs: 3000,
 			joinable: settings.joinable ?? true,
 			awaitsConnected: settings.awaitsConnected,
+			isLarge: settings.isLarge,
 			needsAll: settings.needsAll,
 			isOutdated: (peer) => this.peers.indexOf(peer) === settings.outdated,
 			random: this.#random,

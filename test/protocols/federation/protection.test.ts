@@ -1,7 +1,7 @@
 /** The sentence that `federation create`, `federation show` and `doctor` print, checked against what it claims. */
 import { expect, test } from "vitest";
 import { quorum } from "../../../protocols/decision/index.ts";
-import { MAX_MEMBERS } from "../../../protocols/federation/charter/rules.ts";
+import { DEFAULT_MAX_MEMBERS } from "../../../protocols/federation/charter/rules.ts";
 import {
 	type Charter,
 	corruptionOf,
@@ -39,12 +39,13 @@ test.each([
 	[4, 1 / 3, /up to 1 corrupt member of 4, .*stall a job/],
 	[50, 0, /no corrupt member.*1 corrupt member, amend .* to 0.02\.$/],
 	[256, 0.2, /up to 51 .*52 corrupt members, amend .* to 0.204/],
-	[256, 1 / 3, /up to 85 .*no federation withstands more\.$/],
+	[256, 1 / 3, /up to 85 .*raise maximumMembers\.$/],
+	[1024, 1 / 3, /up to 341 .*no federation withstands more\.$/],
 ])("%i members at a fraction of %f", (members, assumedCorruptFraction, text) => {
 	expect(protectionOf(charterOf(members, { assumedCorruptFraction }))).toMatch(text);
 });
 
-const SIZES = Array.from({ length: MAX_MEMBERS }, (_, index) => index + 1);
+const SIZES = Array.from({ length: DEFAULT_MAX_MEMBERS }, (_, index) => index + 1);
 const FRACTIONS = [0, 0.003, 0.1, 0.2, 0.25, 0.29, 1 / 3];
 
 test.each(FRACTIONS)(
@@ -87,7 +88,7 @@ test.each(FRACTIONS)("each remedy withstands one more corrupt member, from a fra
 			...(grown === undefined ? [] : [charterOf(Number(grown), rules)]),
 			...(other === undefined ? [] : [charterOf(Number(size), { assumedCorruptFraction: Number(other) })]),
 		];
-		expect(remedies.length > 0).toBe(3 * wanted <= MAX_MEMBERS);
+		expect(remedies.length > 0).toBe(3 * wanted <= DEFAULT_MAX_MEMBERS);
 		for (const remedy of remedies) expect(corruptionOf(remedy)).toBe(wanted);
 	}
 });

@@ -310,6 +310,7 @@ class KeyView(TypedDict):
     making: KeyViewMaking | None
     renewal: KeyViewRenewal | None
     repairs: List[KeyViewRepairs]
+    keyless: NotRequired[Literal[True]]
     conflict: KeyViewConflict | None
     convicted: List[KeyViewConvicted]
 

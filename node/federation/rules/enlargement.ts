@@ -1,0 +1,33 @@
+/** Keeps a federation from becoming large while a member could not read the new charter. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { type Charter, enlarges } from "../../../protocols/federation/index.ts";
+import { type Capability, lackedBy } from "../../../protocols/version.ts";
+import type { Versions } from "../../network/port.ts";
+
+const MAX_NAMES = 5;
+
+/**
+ * Checks an amendment before this member approves it. A member that has sent no hello counts as outdated.
+ * @throws AlthingError `federation.unworkable_rules`
+ */
+export function requireUpgradedMembers(
+	head: Charter,
+	rules: Charter["rules"],
+	self: PeerId,
+	versions: Pick<Versions, "of"> | undefined,
+): void {
+	if (!enlarges(head.rules, rules)) return;
+	const outdated = head.members.filter(
+		({ peer }) =>
+			peer !== self && lackedBy<Capability>(versions?.of(peer) ?? {}, ["large-charters"]).length > 0,
+	);
+	if (outdated.length === 0) return;
+	const names = outdated.slice(0, MAX_NAMES).map(({ organization }) => organization);
+	const rest = outdated.length > MAX_NAMES ? ` and ${outdated.length - MAX_NAMES} more` : "";
+	throw new AlthingError(
+		"federation.unworkable_rules",
+		`maximumMembers would cut off members whose release cannot read it. First, ${names.join(", ")}${rest} must connect to this node with a current release. See \`althing peers\`.`,
+		{ outdated: outdated.map(({ peer }) => peer) },
+	);
+}

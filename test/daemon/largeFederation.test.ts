@@ -1,0 +1,55 @@
+/**
+ * Three daemons make their federation large, admit a fourth and train without a key.
+ * @module-tag release
+ */
+import { readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { builtProgram } from "../../scripts/builtPackage.ts";
+import { runCli } from "../node/cli/cli.ts";
+import { digitsJob, Fleet } from "./fleet.ts";
+
+const OTHER_RELEASE = new URL("./otherRelease.mjs", import.meta.url);
+
+it("a federation becomes large once every member has upgraded", { timeout: 600_000 }, async () => {
+	const fleet = await Fleet.empty();
+	onTestFinished(() => fleet.end());
+	const release = join(fleet.base, "release.json");
+	await writeFile(release, JSON.stringify({ capabilities: [] }));
+	const [north, south] = [await fleet.add(), await fleet.add()];
+	const preload = `${OTHER_RELEASE}?file=${encodeURIComponent(release)}`;
+	const west = await fleet.add({ organization: "West", preload, program: builtProgram("althing.mjs") });
+	await Promise.all(fleet.nodes.map((node) => node.start()));
+	await fleet.found();
+	await north.untilFederation("a signature", ({ signature }) => signature !== undefined);
+	const amend = () => north.call("federation.amend", { rules: { maximumMembers: 1024 } });
+	await expect(amend()).rejects.toThrow("First, West must connect");
+
+	await west.stop();
+	await rm(release);
+	await west.start();
+	await fleet.connected();
+	const { requestId } = await amend();
+	await south.untilFederation("the request", ({ pending }) => pending.length > 0);
+	await south.call("federation.approve", { requestId });
+	for (const node of fleet.nodes)
+		await node.untilFederation("the rule", ({ rules }) => rules.maximumMembers === 1024);
+	expect((await runCli(["--data-dir", north.directory, "keys", "show"])).stdout).toContain(
+		"has no key, because",
+	);
+	await expect(north.call("keys.refresh", {})).rejects.toMatchObject({ code: "keys.none" });
+	await south.stop();
+	expect((await readdir(join(south.directory, "keys"))).filter((name) => name.includes("share"))).toEqual([]);
+
+	const east = await fleet.add();
+	await Promise.all([south.start(), east.start()]);
+	await fleet.join(north, east);
+	await fleet.connected();
+	await fleet.addDigits();
+	const spec = digitsJob({ rounds: 2 });
+	const selecting = { ...spec, selection: { strategy: "uniform", size: 3 } };
+	await expect(north.call("job.submit", { spec: selecting })).rejects.toThrow("has no key");
+	const { id } = await north.call("job.submit", { spec });
+	for (const node of fleet.nodes) await node.untilJob(id, ({ state }) => state === "completed");
+	expect(await east.modelHash(id)).toBe(await north.modelHash(id));
+});
