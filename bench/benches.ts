@@ -7,6 +7,7 @@ export type AnyBench = Bench<Record<string, OptionValue>>;
 export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	secagg: async () => (await import("./aggregation/secagg.ts")).secagg as unknown as AnyBench,
 	hierarchy: async () => (await import("./aggregation/hierarchy.ts")).hierarchy as unknown as AnyBench,
+	members: async () => (await import("./members/members.ts")).members as unknown as AnyBench,
 	"reduce-scatter": async () =>
 		(await import("./aggregation/reduceScatter.ts")).reduceScatter as unknown as AnyBench,
 	keys: async () => (await import("./keys/keys.ts")).keys as unknown as AnyBench,

@@ -31,6 +31,7 @@ export interface Recording {
 /** The recordings in each section of the page. */
 const SECTIONS = {
 	defaults: ["defaults"],
+	members: ["members"],
 	peers: ["peers"],
 	steady: ["steady"],
 	sustained: ["distant", "validated", "loopback", "transfer"],

@@ -1,0 +1,101 @@
+/** A job of one round: the members add a vector each, and certify the result. Nothing is trained. */
+import { equalBytes } from "../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import type { SigningKey } from "../../crypto/primitives/identity.ts";
+import { cohortShapes } from "../../protocols/aggregation/hierarchy/index.ts";
+import { runAggregationTask } from "../../protocols/aggregation/index.ts";
+import { corruptionAt } from "../../protocols/federation/charter/charter.ts";
+import {
+	decodeTrainingMessage,
+	encodeTrainingMessage,
+	TrainingJob,
+	type TrainingMessage,
+	type TrainingTask,
+	type TrainingTaskResult,
+} from "../../protocols/training/index.ts";
+import { generatedKeys, seededBytesForTests } from "../../testnet/simulate/generatedFederation.ts";
+import { electorateOfKeys, RULES, type Scenario } from "./scenario.ts";
+
+export const COORDINATES = 1000;
+
+function treeOf(size: number, cohorts: number) {
+	return { cohortSize: Math.ceil(size / cohorts), toleratedDropout: 1 - RULES.minimumSurvivorFraction };
+}
+
+/** Returns the most cohorts that the default rules allow. */
+export function mostCohorts(size: number): number {
+	for (let cohorts = 1; ; cohorts++) {
+		try {
+			cohortShapes({ members: size, corruption: corruptionAt(RULES, size), ...treeOf(size, cohorts + 1) });
+		} catch (error) {
+			if (error instanceof AlthingError) return cohorts;
+			throw error;
+		}
+	}
+}
+
+/** Member i contributes i + c in coordinate c. The job's state is the sum. */
+function runTask(task: TrainingTask, index: number): TrainingTaskResult {
+	switch (task.kind) {
+		case "contribute":
+			return { kind: "contribution", vector: Uint32Array.from({ length: COORDINATES }, (_, c) => index + c) };
+		case "charge":
+			return { kind: "charged" };
+		case "aggregate":
+			return { kind: "aggregated", result: runAggregationTask(task.task) };
+		case "apply":
+			return { kind: "applied", state: new Uint8Array(task.sum.slice().buffer), metrics: {} };
+		default:
+			throw new Error(`a synchronous round without a key has no task ${task.kind}`);
+	}
+}
+
+/** @param cohorts 1 for a single sum */
+export function summing(
+	size: number,
+	cohorts: number,
+): Scenario<TrainingMessage, TrainingTask, TrainingTaskResult> {
+	const keys = generatedKeys(size);
+	const electorate = electorateOfKeys(keys);
+	const seed = new Uint8Array(32);
+	const total = Uint32Array.from({ length: COORDINATES }, (_, c) => (size * (size - 1)) / 2 + size * c);
+	return {
+		keys,
+		encode: encodeTrainingMessage,
+		decode: decodeTrainingMessage,
+		runTask,
+		member(index) {
+			const self = keys[index] as SigningKey;
+			const job = new TrainingJob({
+				self,
+				federationId: "be".repeat(32),
+				charterHash: seed,
+				jobId: "be".repeat(16),
+				configHash: seed,
+				electorate,
+				tree: cohorts > 1 ? treeOf(size, cohorts) : undefined,
+				rounds: 1,
+				roundsPerEpoch: 10,
+				minimumSurvivors: Math.ceil(RULES.minimumSurvivorFraction * size),
+				length: COORDINATES,
+				modulusBits: 32,
+				phaseTimeoutMs: 30_000,
+				seed,
+				initialState: new Uint8Array(4 * COORDINATES),
+				promises: [],
+				blobs: new Map(),
+				random: seededBytesForTests(self.peer),
+			});
+			for (const { peer } of keys) job.connectivity(peer, true, 0);
+			return {
+				machine: job,
+				begin: (nowMs) => [job.start(nowMs)],
+				isDone() {
+					if (job.done && !equalBytes(job.state as Uint8Array, new Uint8Array(total.buffer)))
+						throw new Error(`member ${index} has a wrong sum`);
+					return job.done;
+				},
+			};
+		},
+	};
+}
