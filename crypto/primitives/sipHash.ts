@@ -20,7 +20,10 @@ export class SipHash {
 	 * @returns the lower 48 bits of the hash
 	 */
 	uint48(words: Uint32Array): number {
-		const [k0 = 0, k1 = 0, k2 = 0, k3 = 0] = this.#key;
+		const k0 = this.#key[0]!;
+		const k1 = this.#key[1]!;
+		const k2 = this.#key[2]!;
+		const k3 = this.#key[3]!;
 		let v0 = k0 ^ 0x70736575;
 		let w0 = k1 ^ 0x736f6d65;
 		let v1 = k2 ^ 0x6e646f6d;
@@ -36,19 +39,19 @@ export class SipHash {
 			let low = 0;
 			let high = 0;
 			if (pair < last) {
-				low = words[2 * pair]!;
-				high = words[2 * pair + 1]!;
+				low = words[2 * pair]! | 0;
+				high = words[2 * pair + 1]! | 0;
 			} else if (pair === last) {
-				low = length & 1 ? words[length - 1]! : 0;
+				low = length & 1 ? words[length - 1]! | 0 : 0;
 				high = (length & 0x3f) << 26;
 			} else v2 ^= 0xff;
 			v3 ^= low;
 			w3 ^= high;
 			for (let rounds = pair > last ? 4 : 2; rounds > 0; rounds--) {
 				// v0 += v1; v1 <<<= 13; v1 ^= v0; v0 <<<= 32
-				let sum = (v0 >>> 0) + (v1 >>> 0);
-				w0 = (w0 + w1 + (sum > 0xffffffff ? 1 : 0)) | 0;
-				v0 = sum | 0;
+				let sum = (v0 + v1) | 0;
+				w0 = (w0 + w1 + carry(v0, v1, sum)) | 0;
+				v0 = sum;
 				let turned = (v1 << 13) | (w1 >>> 19);
 				w1 = ((w1 << 13) | (v1 >>> 19)) ^ w0;
 				v1 = turned ^ v0;
@@ -56,23 +59,23 @@ export class SipHash {
 				v0 = w0;
 				w0 = turned;
 				// v2 += v3; v3 <<<= 16; v3 ^= v2
-				sum = (v2 >>> 0) + (v3 >>> 0);
-				w2 = (w2 + w3 + (sum > 0xffffffff ? 1 : 0)) | 0;
-				v2 = sum | 0;
+				sum = (v2 + v3) | 0;
+				w2 = (w2 + w3 + carry(v2, v3, sum)) | 0;
+				v2 = sum;
 				turned = (v3 << 16) | (w3 >>> 16);
 				w3 = ((w3 << 16) | (v3 >>> 16)) ^ w2;
 				v3 = turned ^ v2;
 				// v0 += v3; v3 <<<= 21; v3 ^= v0
-				sum = (v0 >>> 0) + (v3 >>> 0);
-				w0 = (w0 + w3 + (sum > 0xffffffff ? 1 : 0)) | 0;
-				v0 = sum | 0;
+				sum = (v0 + v3) | 0;
+				w0 = (w0 + w3 + carry(v0, v3, sum)) | 0;
+				v0 = sum;
 				turned = (v3 << 21) | (w3 >>> 11);
 				w3 = ((w3 << 21) | (v3 >>> 11)) ^ w0;
 				v3 = turned ^ v0;
 				// v2 += v1; v1 <<<= 17; v1 ^= v2; v2 <<<= 32
-				sum = (v2 >>> 0) + (v1 >>> 0);
-				w2 = (w2 + w1 + (sum > 0xffffffff ? 1 : 0)) | 0;
-				v2 = sum | 0;
+				sum = (v2 + v1) | 0;
+				w2 = (w2 + w1 + carry(v2, v1, sum)) | 0;
+				v2 = sum;
 				turned = (v1 << 17) | (w1 >>> 15);
 				w1 = ((w1 << 17) | (v1 >>> 15)) ^ w2;
 				v1 = turned ^ v2;
@@ -85,4 +88,9 @@ export class SipHash {
 		}
 		return ((v0 ^ v1 ^ v2 ^ v3) >>> 0) + ((w0 ^ w1 ^ w2 ^ w3) & 0xffff) * 2 ** 32;
 	}
+}
+
+/** The carry of a 32-bit addition. A comparison would be a branch that is mispredicted half of the time. */
+function carry(a: number, b: number, sum: number): number {
+	return ((a & b) | ((a | b) & ~sum)) >>> 31;
 }

@@ -89,6 +89,14 @@ export interface SourceTexts {
 	readonly linesOf?: LineFinder | undefined;
 }
 
+/** Work that a source may save in a pass. */
+export interface PassHints {
+	/** Few rows will be read, so the source may defer work to {@link ColumnChunk.decode}. */
+	readonly lazy?: boolean;
+	/** The indices of the only feature columns that will be read. The others may hold anything. */
+	readonly features?: readonly number[];
+}
+
 /** A source of records that is read in sequential passes. */
 export interface RecordSource {
 	/** The name used in errors: a path or address, never a credential. */
@@ -112,10 +120,9 @@ export interface RecordSource {
 	/**
 	 * Reads one pass. Each chunk is valid until the next one is requested.
 	 * @param parts from {@link parts}, in the order to read them
-	 * @param options.lazy few rows will be read, so the source may defer work to {@link ColumnChunk.decode}
 	 * @throws AlthingError `data.unreadable`, `data.malformed`, `data.not_numeric`
 	 */
-	chunks(parts?: readonly SourcePart[], options?: { readonly lazy?: boolean }): AsyncIterable<ColumnChunk>;
+	chunks(parts?: readonly SourcePart[], options?: PassHints): AsyncIterable<ColumnChunk>;
 	/** Makes a running pass fail, even while it is waiting for I/O. */
 	interrupt(): void;
 	/** Releases the source's resources. No pass may be running. */

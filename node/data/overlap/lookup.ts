@@ -32,10 +32,10 @@ export async function lookUp(
 	let tokenizer: Tokenizer | undefined;
 	for await (const { raw = [], rows } of chunks) {
 		tokenizer ??= new Tokenizer(key, layout, raw.length);
+		const tokens = tokenizer.tokens(raw, rows);
 		for (let row = 0; row < rows; row++) {
-			const tokens = tokenizer.tokens(raw, row);
 			for (const { keyAt, places } of readers) {
-				const place = places.get(keyAt(tokens, 0));
+				const place = places.get(keyAt(tokens, row * tokenizer.columns.length));
 				if (place !== undefined) counts[place]!++;
 			}
 		}

@@ -71,8 +71,7 @@ export class Tokenizer {
 	readonly columns: Sketch["columns"];
 	/** Index among the raw columns of each sketched column. */
 	readonly indices: readonly number[];
-	readonly #tokens: Uint32Array;
-	readonly #cells: Float32Array;
+	#tokens = new Uint32Array(0);
 	readonly #masks: readonly [number, number];
 	readonly #booleans = booleanCodes();
 
@@ -89,23 +88,29 @@ export class Tokenizer {
 			.sort((a, b) => a.index - b.index);
 		this.indices = chosen.map(({ index }) => index);
 		this.columns = chosen.map(({ index, name }) => ({ name, place: allPlaces?.[index] ?? index }));
-		this.#tokens = new Uint32Array(chosen.length);
-		this.#cells = new Float32Array(this.#tokens.buffer);
 		this.#masks = [keyed("althing/sketch-cells/1", "0") | 0, keyed("althing/sketch-cells/1", "1") | 0];
 	}
 
-	/** @returns valid until the next call */
-	tokens(raw: readonly Float32Array[], row: number): Uint32Array {
+	/** @returns [rows x columns], row by row, valid until the next call */
+	tokens(raw: readonly Float32Array[], rows: number): Uint32Array {
+		const width = this.indices.length;
+		if (this.#tokens.length < rows * width) this.#tokens = new Uint32Array(rows * width);
+		for (const [column, index] of this.indices.entries()) this.#writeColumn(raw[index]!, rows, column, width);
+		return this.#tokens;
+	}
+
+	#writeColumn(values: Float32Array, rows: number, column: number, width: number): void {
 		const tokens = this.#tokens;
+		const cells = new Float32Array(tokens.buffer);
 		const [inner, outer] = this.#masks;
-		for (let column = 0; column < tokens.length; column++) {
-			const value = raw[this.indices[column]!]![row]!;
+		const { min, read } = this.#booleans;
+		for (let row = 0, at = column; row < rows; row++, at += width) {
+			const value = values[row]!;
 			// A missing value and zero have several bit patterns.
-			if (Number.isNaN(value)) this.#cells[column] = Number.NEGATIVE_INFINITY;
-			else this.#cells[column] = value < this.#booleans.min ? value + 0 : this.#booleans.read(value);
-			tokens[column] = scramble(scramble(tokens[column]! ^ inner) ^ outer);
+			if (value < min) cells[at] = value + 0;
+			else cells[at] = Number.isNaN(value) ? Number.NEGATIVE_INFINITY : read(value);
+			tokens[at] = scramble(scramble(tokens[at]! ^ inner) ^ outer);
 		}
-		return tokens;
 	}
 }
 
@@ -168,10 +173,15 @@ export class SketchBuilder {
 	add(raw: readonly Float32Array[], rows: number): void {
 		const columns = this.#columns;
 		const nothing = () => undefined;
+		const width = columns.length;
+		const all = this.#tokenizer.tokens(raw, rows);
+		// Thresholds only fall, so these spare nearly every cell a call.
+		const thresholds = Int32Array.from(columns, ({ values }) => values.threshold);
 		for (let row = 0; row < rows; row++) {
-			const tokens = this.#tokenizer.tokens(raw, row);
+			const tokens = all.subarray(row * width, (row + 1) * width);
 			this.#sample.add(this.#hash.uint48(tokens), () => tokens.slice());
-			for (let i = 0; i < columns.length; i++) columns[i]!.values.add(tokens[i]! >>> 2, nothing);
+			for (let i = 0; i < width; i++)
+				if (tokens[i]! >>> 2 < thresholds[i]!) columns[i]!.values.add(tokens[i]! >>> 2, nothing);
 		}
 		for (const [i, column] of columns.entries()) {
 			const cells = raw[this.#tokenizer.indices[i]!]!;

@@ -4,7 +4,12 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
-import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine/lockedEngine.ts";
+import {
+	type EngineLimits,
+	type LockedEngine,
+	openLockedEngine,
+	type SharedEngine,
+} from "./engine/lockedEngine.ts";
 import { plainIndexes, type Table } from "./engine/table.ts";
 import { openIdx } from "./idxSource.ts";
 import type { FileLocation } from "./location.ts";
@@ -17,6 +22,7 @@ import { textColumns, textTable } from "./tables/textTable.ts";
 
 export interface FileOptions extends TableSourceOptions, FileAccess {
 	readonly limits: EngineLimits;
+	readonly shared?: SharedEngine;
 	readonly partition?: Partition;
 }
 
@@ -51,11 +57,11 @@ export async function openFile(
  */
 export async function openTable(
 	{ kind, path, format: known, records }: OpenedFile,
-	{ limits, copiesFolder }: Omit<FileOptions, "raw">,
+	options: Omit<FileOptions, "raw">,
 	plain: PlainIndexes = () => new Set(),
 ): Promise<{ readonly table: Table; readonly engine: LockedEngine }> {
-	if (kind === "csv") return openText(path, known, { limits, copiesFolder }, plain);
-	const engine = await openLockedEngine([path], limits);
+	if (kind === "csv") return openText(path, known, options, plain);
+	const engine = await engineFor(path, options);
 	try {
 		const table =
 			kind === "parquet"
@@ -71,16 +77,16 @@ export async function openTable(
 async function openText(
 	path: string,
 	known: TextFormat | undefined,
-	{ limits, copiesFolder }: Omit<FileOptions, "raw">,
+	options: Omit<FileOptions, "raw">,
 	plain: PlainIndexes,
 ): Promise<{ readonly table: Table; readonly engine: LockedEngine }> {
 	const format = known ?? (await formerFormat({ path, gzip: (await fileKind(path)).gzip }));
 	const text = { ...format, path };
 	const copy = needsCopy(text, format.encoding)
-		? await utf8Copy(text, format.encoding, copiesFolder)
+		? await utf8Copy(text, format.encoding, options.copiesFolder)
 		: undefined;
 	try {
-		const engine = await openLockedEngine([copy?.path ?? path], limits);
+		const engine = await engineFor(copy?.path ?? path, options);
 		const close = () => {
 			engine.close();
 			copy?.remove();
@@ -91,4 +97,8 @@ async function openText(
 		copy?.remove();
 		throw error;
 	}
+}
+
+function engineFor(path: string, { shared, limits }: Omit<FileOptions, "raw">): Promise<LockedEngine> {
+	return shared?.open(path) ?? openLockedEngine([path], limits);
 }

@@ -4,7 +4,13 @@
  */
 
 import bindings, { type DataChunk } from "@duckdb/node-bindings";
-import type { ColumnChunk, RecordSource, SourcePart, SourceTexts } from "../../../src/data/columns.ts";
+import type {
+	ColumnChunk,
+	PassHints,
+	RecordSource,
+	SourcePart,
+	SourceTexts,
+} from "../../../src/data/columns.ts";
 import type { Floats } from "../../../src/data/dataset.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
@@ -100,21 +106,21 @@ export class TableSource implements RecordSource {
 		});
 	}
 
-	async *chunks(parts?: readonly SourcePart[], { lazy = false } = {}): AsyncIterable<ColumnChunk> {
+	async *chunks(parts?: readonly SourcePart[], hints: PassHints = {}): AsyncIterable<ColumnChunk> {
 		const { seekable } = this.#table;
 		const raw = new Set(this.#raw);
 		const room = Array.from({ length: this.#rooms }, (_, place) =>
 			raw.has(place) ? new Float32Array(ENGINE_CHUNK_ROWS) : new Float64Array(ENGINE_CHUNK_ROWS),
 		);
 		if (parts === undefined || seekable === undefined) {
-			yield* this.#chunksOf(this.#table, room, lazy);
+			yield* this.#chunksOf(this.#table, room, hints);
 			return;
 		}
 		for (const { first, rows } of parts) {
 			const within = `${seekable.place} BETWEEN ${first} AND ${first + rows - 1}`;
 			const part = { ...this.#table, from: `${seekable.from} WHERE ${within}`, records: rows };
 			let read = 0;
-			for await (const chunk of this.#chunksOf(part, room, lazy, first)) {
+			for await (const chunk of this.#chunksOf(part, room, hints, first)) {
 				yield { ...chunk, first: first + read };
 				read += chunk.rows;
 			}
@@ -125,19 +131,20 @@ export class TableSource implements RecordSource {
 	async *#chunksOf(
 		table: Table,
 		room: readonly Floats[],
-		lazy: boolean,
+		{ lazy, features }: PassHints,
 		first = 0,
 	): AsyncIterable<ColumnChunk> {
 		const person = this.#person;
 		const ids = [this.#key, person?.sql].filter((sql) => sql !== undefined);
-		const wanted = [...this.#asked.map(({ sql }) => sql), ...ids];
-		const columns = this.#asked.map(({ reader, into }) => ({
+		const asked = features === undefined ? this.#asked : this.#askedFor(features);
+		const wanted = [...asked.map(({ sql }) => sql), ...ids];
+		const columns = asked.map(({ reader, into }) => ({
 			reader,
 			codes: into.map((place) => room[place]!),
 		}));
 		const chunks = engineChunks(this.#engine, table, wanted, (chunk, rows) => {
 			copyColumns(chunk, rows, columns);
-			const keys = this.#key && bindings.data_chunk_get_vector(chunk, this.#asked.length);
+			const keys = this.#key && bindings.data_chunk_get_vector(chunk, asked.length);
 			return {
 				rows,
 				personIds: person ? textsOf(bindings.data_chunk_get_vector(chunk, wanted.length - 1), rows) : [],
@@ -157,6 +164,13 @@ export class TableSource implements RecordSource {
 			if (!lazy) decodeNumbers(0, chunk.rows, columns);
 			yield lazy ? { ...chunk, decode: (row) => decodeNumbers(row, row + 1, columns) } : chunk;
 		}
+	}
+
+	/** Leaves out the expressions that only serve other features. One always remains, to count the rows. */
+	#askedFor(features: readonly number[]): readonly Asked[] {
+		const unread = new Set(this.#features.filter((_, i) => !features.includes(i)));
+		const asked = this.#asked.filter(({ into }) => into.some((room) => !unread.has(room)));
+		return asked.length > 0 ? asked : this.#asked.slice(0, 1);
 	}
 
 	interrupt(): void {

@@ -11,9 +11,14 @@ export const MAX_SHARD_BYTES = 2 ** 30;
 export const OPENING_BYTES = 2 ** 20;
 
 /** These tasks ignore the split, or leave the numbering of identical rows to the node. */
-const NEEDS_NO_NUMBERS: readonly string[] = ["sums", "study", "formats", "validate", "identifiers", "lookUp"];
-
-type NumberedFile = FolderFile & { readonly delivery?: { readonly numbering: number | null } | undefined };
+const NEEDS_NO_NUMBERS: readonly MapTask["kind"][] = [
+	"sums",
+	"study",
+	"formats",
+	"validate",
+	"identifiers",
+	"lookUp",
+];
 
 interface SizedFile {
 	readonly path: string;
@@ -49,8 +54,7 @@ export function shardTasks<Task extends MapTask>(
 	const { location } = set;
 	if (location.kind !== "folder") return [task];
 	const isNumbered = set.split === "occurrences" && !NEEDS_NO_NUMBERS.includes(task.kind);
-	const numberingOf = ({ delivery }: NumberedFile) =>
-		!isNumbered ? null : delivery ? delivery.numbering : 0;
+	const numberingOf = ({ delivery }: FolderFile) => (!isNumbered ? null : delivery ? delivery.numbering : 0);
 	let end = 0;
 	return grouped(inseparable(location.files, numberingOf), executor).map((runs) => {
 		const files = runs.flatMap((run) => run.files);

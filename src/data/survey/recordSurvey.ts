@@ -64,8 +64,12 @@ class Tally {
 
 	add(codes: Float64Array, rows: number, before: number): void {
 		const [least, largest] = this.#bounds ?? [0, Number.POSITIVE_INFINITY];
+		// A code within the bounds and within the range so far changes nothing.
+		const low = Math.max(least, this.#least);
+		const high = Math.min(largest, this.#largest);
 		for (let row = 0; row < rows; row++) {
 			const code = codes[row]!;
+			if (code >= low && code <= high) continue;
 			const record = before + row + 1;
 			if (Number.isNaN(code)) this.missing.add(record);
 			else if (!Number.isFinite(code)) this.unreadable.add(record);

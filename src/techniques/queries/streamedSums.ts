@@ -7,6 +7,7 @@ import { chunksUntil } from "../../data/cancellation.ts";
 import type { RecordSource } from "../../data/columns.ts";
 import type { CodedRecords } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
+import { caseless } from "../../data/features/text.ts";
 import { type GroupingOptions, personGroups } from "../../data/persons/personGroups.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { labelNamesOf } from "../../data/schema.ts";
@@ -27,10 +28,13 @@ export async function streamedSums(
 ): Promise<Float64Array> {
 	const { label } = description;
 	const labelNames = labelNamesOf(label);
-	const features = columnsOf(description.features);
+	const isByPerson = spec.privacy.unit === "person";
+	const read = isByPerson ? [...source.columns.keys()] : placesIn(source.columns, spec);
+	const all = columnsOf(description.features);
+	const features = read.map((place) => all[place]!);
 	const { length } = layoutOf(spec);
 	const sums = new Float64Array(length);
-	const blocks = spec.privacy.unit === "person" ? personGroups(source, pass) : rowBlocks(source, pass.signal);
+	const blocks = isByPerson ? personGroups(source, pass) : rowBlocks(source, read, pass.signal);
 	for await (const block of blocks) {
 		const part = exactSums({ dataset: { ...block, labelNames }, label, features }, spec, length);
 		for (let i = 0; i < length; i++) sums[i]! += part[i]!;
@@ -38,14 +42,33 @@ export async function streamedSums(
 	return sums;
 }
 
+/** Returns the indices of the columns that a query names, in any case. */
+function placesIn(columns: readonly string[], spec: QuerySpec): number[] {
+	const users = [
+		...spec.where,
+		...("column" in spec ? [spec] : []),
+		...("by" in spec ? [spec.by].flat() : []),
+	];
+	const named = new Set(users.map(({ column }) => caseless(column)));
+	return columns.flatMap((name, place) => (named.has(caseless(name)) ? [place] : []));
+}
+
+/** Yields the label and the features at these places. */
 async function* rowBlocks(
 	source: RecordSource,
+	places: readonly number[],
 	signal?: AbortSignal,
 ): AsyncIterable<Omit<CodedRecords, "labelNames">> {
-	for await (const { rows, columns, labels } of chunksUntil(source, signal)) {
-		const features = new Float64Array(rows * columns.length);
-		for (const [i, column] of columns.entries())
-			for (let row = 0; row < rows; row++) features[row * columns.length + i] = column[row]!;
-		yield { features, labels: labels.subarray(0, rows), rows, columns: source.columns };
+	const names = places.map((place) => source.columns[place]!);
+	const narrow = {
+		name: source.name,
+		interrupt: () => source.interrupt(),
+		chunks: () => source.chunks(undefined, { features: places }),
+	};
+	for await (const { rows, columns, labels } of chunksUntil(narrow, signal)) {
+		const features = new Float64Array(rows * places.length);
+		for (const [i, place] of places.entries())
+			for (let row = 0; row < rows; row++) features[row * places.length + i] = columns[place]![row]!;
+		yield { features, labels: labels.subarray(0, rows), rows, columns: names };
 	}
 }

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { canonicalNumber, canonicalText } from "../../../node/data/files/canonicalCell.ts";
-import { shortestDecimal } from "../../../node/data/sources/columns/float32Cells.ts";
+import { shortestDecimal, widenCells } from "../../../node/data/sources/columns/float32Cells.ts";
 
 /** Spellings of one value each. */
 const VALUES = [
@@ -60,4 +60,18 @@ it("widens a float32 to the decimal that a CSV export has", () => {
 		fc.property(fc.float(), (cell) => Object.is(Math.fround(shortestDecimal(cell)), cell)),
 		{ seed: 28, numRuns: 2000 },
 	);
+});
+
+it("widens float32 cells in bulk as it does singly", () => {
+	const powers = Float32Array.from({ length: 25 }, (_, i) => 10 ** (i - 12));
+	const edges = [...new Uint32Array(powers.buffer), 1, 0x7f800000, 0x80000000].flatMap((bits) => [
+		bits - 1,
+		bits,
+		bits + 1,
+	]);
+	const spread = Array.from({ length: 100_000 }, (_, i) => i * 42_949);
+	const cells = new Float32Array(new Uint32Array([...edges, ...spread]).buffer);
+	const widened = new Float64Array(cells);
+	widenCells(widened, 0, cells.length);
+	expect(cells.find((cell, i) => !Object.is(shortestDecimal(cell), widened[i]))).toBeUndefined();
 });

@@ -3,6 +3,7 @@
  * only extensions that the operator installed, writes nothing, and has its configuration locked. It runs only
  * the statements built in node/data, never text from a job or a peer, so the sandbox is defense in depth.
  */
+import { isAbsolute } from "node:path";
 import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
 
 export interface EngineLimits {
@@ -24,7 +25,7 @@ export async function openLockedEngine(
 	paths: readonly string[],
 	limits: EngineLimits,
 	options: { readonly extensionDirectory?: string; readonly beforeLock?: readonly string[] } = {},
-): Promise<LockedEngine> {
+): Promise<LockedEngine & { connect(): Promise<DuckDBConnection> }> {
 	const instance = await DuckDBInstance.create(":memory:", {
 		threads: String(limits.threads),
 		memory_limit: `${limits.memoryMiB}MiB`,
@@ -45,6 +46,7 @@ export async function openLockedEngine(
 		await connection.run("SET lock_configuration = true");
 		return {
 			connection,
+			connect: () => instance.connect(),
 			close: () => {
 				connection.closeSync();
 				instance.closeSync();
@@ -53,6 +55,32 @@ export async function openLockedEngine(
 	} catch (error) {
 		instance.closeSync();
 		throw error;
+	}
+}
+
+/** One engine for the files of a folder. Starting an engine takes longer than reading a small file. */
+export class SharedEngine {
+	readonly #paths: ReadonlySet<string>;
+	readonly #limits: EngineLimits;
+	#engine: ReturnType<typeof openLockedEngine> | undefined;
+
+	constructor(files: readonly { readonly path: string }[], limits: EngineLimits) {
+		this.#paths = new Set(files.map(({ path }) => path).filter(isAbsolute));
+		this.#limits = limits;
+	}
+
+	/** Opens a connection for a listed local file. Any other, such as a temporary copy, gets its own engine. */
+	async open(path: string): Promise<LockedEngine> {
+		if (!this.#paths.has(path)) return openLockedEngine([path], this.#limits);
+		this.#engine ??= openLockedEngine([...this.#paths], this.#limits);
+		const connection = await (await this.#engine).connect();
+		return { connection, close: () => connection.closeSync() };
+	}
+
+	async close(): Promise<void> {
+		const engine = this.#engine;
+		this.#engine = undefined;
+		(await engine?.catch(() => undefined))?.close();
 	}
 }
 

@@ -1,7 +1,9 @@
 /** Reads the files of a manifest as one source, in their order. A pass has one file open at a time. */
+
 import { passEnded } from "../../../../src/data/cancellation.ts";
 import type { ColumnChunk, RecordSource, SourcePart } from "../../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { SharedEngine } from "../engine/lockedEngine.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
 import { isOnS3 } from "../s3/endpoint.ts";
@@ -26,6 +28,7 @@ export async function openFolder(
 	const { files } = folder;
 	const name = `Data folder ${folder.path}`;
 	const opened = new Map<RecordSource, LocalFile>();
+	const shared = new SharedEngine(files, options.limits);
 	let interruption = new AbortController();
 	/** The last file read, so that an object is not downloaded twice in a row. */
 	let kept: { readonly file: FolderFile; readonly local: LocalFile } | undefined;
@@ -66,6 +69,7 @@ export async function openFolder(
 			source = await openFile({ ...file, path: local.path, texts }, description, {
 				...options,
 				formats,
+				shared,
 				partition,
 			});
 			opened.set(source, local);
@@ -93,7 +97,10 @@ export async function openFolder(
 		return (await Array.fromAsync(answers))[0] as Awaited<T>;
 	}
 
-	const sample = await ask(files[0]!, passSignal(), (source) => source);
+	const sample = await ask(files[0]!, passSignal(), (source) => source).catch(async (error: unknown) => {
+		await shared.close();
+		throw error;
+	});
 	return {
 		name,
 		columns: sample.columns,
@@ -143,6 +150,7 @@ export async function openFolder(
 			interruption.abort();
 			for (const [source, local] of opened) await source.close().finally(local.release);
 			await keep(undefined);
+			await shared.close();
 		},
 	};
 }

@@ -1,10 +1,12 @@
 /** Builds the manifest of a new folder, and checks that its files form one table. */
+
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { passEnded } from "../../../../src/data/cancellation.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { changed } from "../../../../src/data/split/split.ts";
+import { SharedEngine } from "../engine/lockedEngine.ts";
 import { tableTexts } from "../engine/tableTexts.ts";
 import { digestOf } from "../fileDigest.ts";
 import { type FileOptions, openTable } from "../fileSource.ts";
@@ -106,20 +108,25 @@ export async function examinedFiles(
 	options: Options,
 ): Promise<(Examined | undefined)[]> {
 	const found: (Examined | undefined)[] = [];
-	for (const [i, listed] of files.entries()) {
-		if (options.signal?.aborted) throw passEnded(unread.path);
-		try {
-			found.push(
-				await withLocalFile(listed, options, (local) =>
-					examinedFile(unread, listed, local, description, options),
-				),
-			);
-		} catch (error) {
-			// A Parquet file without bytes was cut short.
-			if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
-				throw withoutValues(error, unread.path, listed.path, first + i);
-			found.push(undefined);
+	const shared = new SharedEngine(files, options.limits);
+	try {
+		for (const [i, listed] of files.entries()) {
+			if (options.signal?.aborted) throw passEnded(unread.path);
+			try {
+				found.push(
+					await withLocalFile(listed, options, (local) =>
+						examinedFile(unread, listed, local, description, { ...options, shared }),
+					),
+				);
+			} catch (error) {
+				// A Parquet file without bytes was cut short.
+				if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
+					throw withoutValues(error, unread.path, listed.path, first + i);
+				found.push(undefined);
+			}
 		}
+	} finally {
+		await shared.close();
 	}
 	return found;
 }
