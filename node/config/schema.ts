@@ -291,7 +291,7 @@ const streaming = z
 			.max(256)
 			.optional()
 			.describe(
-				"The number of files of a streamed folder that queries, evaluations and trees read at once, each with its own DuckDB instance. The default is the number of cores.",
+				"The number of files of a folder that are read at once, each with its own DuckDB instance. The default is the number of cores.",
 			),
 		remote: remoteSources,
 	})

@@ -145,10 +145,21 @@ describe("a folder", { tags: "slow" }, () => {
 		const set = datasets.source(format);
 		expect(isSeparable(set)).toBe(true);
 
+		const older = effectiveSchema(set.description, derivationKeys.parse({ where: "age > 0" }), "model");
+		for (const extra of [0, 1])
+			expect(await datasets.streams.reaches(datasets.source(format, older), set.trainingRows + extra)).toBe(
+				extra === 0,
+			);
+		expect(await count(format, { ...COUNT, where: [{ column: "YEAR", equals: 2022 }] })).toBe(200);
+		await expect(count(format, { ...COUNT, where: [{ column: "id", equals: 1 }] })).rejects.toMatchObject({
+			code: "query.unknown_column",
+		});
+
 		const source = await openLocation(set.location, set.description, SETTINGS);
 		const firsts: unknown[] = [];
 		for await (const { first, columns } of source.chunks((await source.parts!())!.toReversed()))
 			firsts.push([first, columns[0]![0], columns[1]![0]]);
+		await source.close();
 		expect(firsts).toEqual([
 			[400, 70, 2023],
 			[200, 45, 2022],

@@ -1,5 +1,6 @@
 /** A job's passes over shards, against one reader and against the laws of Poisson sampling. */
-import { beforeAll, describe, expect, it } from "vitest";
+
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { schemaFrom } from "../../../../node/data/declarations.ts";
 import {
 	heldOutOf,
@@ -13,6 +14,7 @@ import { JobStream } from "../../../../node/data/streaming/jobStream.ts";
 import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
 import { ShardedSet } from "../../../../node/data/streaming/shardedSet.ts";
 import { filesOf, shardTasks } from "../../../../node/data/streaming/shards.ts";
+import { DataStreams } from "../../../../node/data/streaming/streams.ts";
 import type { RegisteredStream } from "../../../../node/data/streaming/streamTasks.ts";
 import { surveySet } from "../../../../node/data/streaming/surveySet.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
@@ -21,9 +23,10 @@ import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts"
 import { exactMetrics, metricsOfParts } from "../../../../src/techniques/evaluation/heldOutPass.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
+import { encodeGlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
 import { tableOf } from "../../../../src/techniques/trees/job/table.ts";
-import { encodeTreeState, initialTreeState } from "../../../../src/techniques/trees/state/treeState.ts";
+import { initialTreeState } from "../../../../src/techniques/trees/rounds/schedule.ts";
+import { encodeTreeState } from "../../../../src/techniques/trees/state/treeState.ts";
 import { WHO } from "../../../src/techniques/training/federation.ts";
 import { BEACON, treeJob } from "../../../src/techniques/trees/training/treeJobs.ts";
 import { SETTINGS } from "../reading.ts";
@@ -122,17 +125,19 @@ describe("a job over shards", { tags: "slow" }, () => {
 		expect(await sums(unruly(1), 0)).not.toEqual(planned);
 	});
 
-	const spec = resolveSpecification(
-		checkAnyJob({
-			name: "fit",
-			data: { set: "numbers" },
-			technique: "federated_learning",
-			model: { kind: "logistic_regression" },
-			training: { algorithm: "fedsgd", rounds: 2, evaluateEveryRounds: 1 },
-			privacy: { mechanism: "none" },
-		}),
-		description,
-	) as ResolvedJobSpec;
+	const specOf = (training: object, privacy: object) =>
+		resolveSpecification(
+			checkAnyJob({
+				name: "fit",
+				data: { set: "numbers" },
+				technique: "federated_learning",
+				model: { kind: "logistic_regression" },
+				training: { algorithm: "fedsgd", ...training },
+				privacy,
+			}),
+			description,
+		) as ResolvedJobSpec;
+	const spec = specOf({ rounds: 2, evaluateEveryRounds: 1 }, { mechanism: "none" });
 	const parameters = Float32Array.of(3, -1);
 
 	it("sums gradients and losses as one reader, and to the bit on any executor", async () => {
@@ -161,6 +166,26 @@ describe("a job over shards", { tags: "slow" }, () => {
 		expect(spread).toEqual(alone);
 		expect(await round(0, sharded(unruly(1)))).toEqual(spread);
 		expect(await round(8, sharded(unruly(9)))).toEqual(alone);
+	});
+
+	it("runs a private round and a local evaluation through the node's executor", async () => {
+		const streams = new DataStreams();
+		onTestFinished(() => streams.stop());
+		const executor = unruly(9);
+		streams.folders.useExecutor(executor);
+		const noisy = specOf(
+			{ rounds: 1, expectedBatch: 100 },
+			{ mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.5 },
+		);
+		const plan = planTraining(noisy, WHO);
+		const state = encodeGlobalState(initialState(noisy, plan, "job", BEACON));
+		const batch = async () =>
+			(await streams.round("job", { set, spec: noisy, plan, backend: "onnx", round: 0, state })).batches[0]!;
+		const [first, again] = [await batch(), await batch()];
+		expect(first.rows / set.trainingRows).toBeCloseTo(0.5, 1);
+		expect(String(first.features) === String(again.features)).toBe(false);
+		await streams.figures(set, { models: [{ spec, parameters }], by: undefined });
+		expect(executor.seen.map(({ kind }) => kind)).toEqual(expect.arrayContaining(["batches", "metrics"]));
 	});
 
 	it("evaluates a model with one reader's exact AUC", async () => {

@@ -1,8 +1,10 @@
 /** A folder that is registered in shards gives what one reader finds. */
+
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { schemaFrom } from "../../../../node/data/declarations.ts";
 import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
+import { SharedEngine } from "../../../../node/data/sources/engine/lockedEngine.ts";
 import type { FolderLocation, UnreadFile } from "../../../../node/data/sources/location.ts";
 import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
 import { rereading } from "../../../../node/data/streaming/registration/passes.ts";
@@ -139,4 +141,15 @@ it("does not wrap the count of a key with ten billion rows", () => {
 	const counter = new OccurrenceCounter();
 	counter.add(2 ** 48 - 1, 2 ** 47, 1e10);
 	expect([...counter.entries()]).toEqual([2 ** 48 - 1, 2 ** 47, 2 ** 32 - 1]);
+});
+
+it("confines a folder's shared engine to its files", async () => {
+	const { path } = aged("1", "2");
+	const shared = new SharedEngine([{ path: `${path}/0.csv` }], { threads: 1, memoryMiB: 64 });
+	const { connection, close } = await shared.open(`${path}/0.csv`);
+	await connection.run(`FROM read_text('${path}/0.csv')`);
+	await expect(connection.run(`FROM read_text('${path}/1.csv')`)).rejects.toThrow("Permission");
+	await expect(connection.run("SET enable_external_access = true")).rejects.toThrow("locked");
+	close();
+	await shared.close();
 });
