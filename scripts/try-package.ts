@@ -16,7 +16,7 @@ import { buildImage, makeBaseImage } from "./containers/image.ts";
 import { Podman } from "./containers/podman.ts";
 import { isInstalled } from "./containers/programs.ts";
 import { tryContainer, tryPod } from "./containers/trials.ts";
-import { checkSdks, install, pack, train } from "./package/installation.ts";
+import { checkCluster, checkSdks, install, pack, train } from "./package/installation.ts";
 import { reviewInstallation } from "./package/review.ts";
 
 const PROGRAMS = ["podman", "runc", "debootstrap", "helm"];
@@ -44,6 +44,7 @@ async function tryInFolder(folder: string, packed: Promise<string>): Promise<voi
 	const { sizeBytes, components } = reviewInstallation(join(folder, "node_modules"));
 	console.log(`review: passed with ${Math.round(sizeBytes / 1e6)} MB and ${components} components`);
 	await checkSdks(folder);
+	await checkCluster(folder);
 	await step("three nodes", () => train(folder));
 }
 

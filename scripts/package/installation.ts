@@ -1,6 +1,7 @@
 /** Packs the package, and installs and runs it as a user would. Each step throws on failure. */
 import assert from "node:assert/strict";
-import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { execFileSync } from "node:child_process";
+import { access, mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { run } from "../containers/programs.ts";
 
@@ -31,6 +32,13 @@ export async function install(tarball: string, folder: string): Promise<void> {
 export async function train(folder: string): Promise<void> {
 	const command = join(folder, "node_modules/.bin/althing");
 	await run(USERS_NODE, [command, "testnet", "--nodes", "3", "--rounds", "3"], folder);
+}
+
+/** Checks that the Ray driver is shipped, and that the workers' command starts and greets. */
+export async function checkCluster(folder: string): Promise<void> {
+	await access(join(folder, "node_modules/althing/dist/rayDriver.py"));
+	const command = join(folder, "node_modules/.bin/althing");
+	assert.match(execFileSync(USERS_NODE, [command, "map-worker"], { input: "", encoding: "utf8" }), /\{\}$/);
 }
 
 /** Checks that the Python and R packages have the files from which they are installed. */

@@ -44,6 +44,20 @@ describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the
 		});
 	});
 
+	it("takes the values of the KubeRay example", async () => {
+		const {
+			config,
+			image: _,
+			...extras
+		} = parse(readFileSync(join(CHART, "../../kuberay/values.yaml"), "utf8"));
+		const chart = await render({ ...extras, "config.data": config.data });
+		expect(configOf(chart).data).toMatchObject(config.data);
+		// The cluster's network policy admits the node by this label.
+		expect(chart["StatefulSet/althing"].spec.template.metadata.labels["app.kubernetes.io/name"]).toBe(
+			"althing",
+		);
+	});
+
 	it("lets its one pod be evicted, with time to drain and within the members' reach", async () => {
 		const chart = await render({ "config.jobs.drainSeconds": 900 });
 		const { replicas, template } = chart["StatefulSet/althing"].spec;

@@ -1,4 +1,5 @@
 /** The node's and the worker's halves of the cluster, joined by pipes instead of Ray. */
+
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,6 +15,7 @@ import { DataStreams } from "../../../../node/data/streaming/streams.ts";
 import type { RegisteredStream } from "../../../../node/data/streaming/streamTasks.ts";
 import { VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import { SETTINGS } from "../reading.ts";
+import { mockBucket } from "../s3/mockBucket.ts";
 
 const root = await mkdtemp(join(tmpdir(), "althing-cluster-"));
 const folder = join(root, "visits");
@@ -89,17 +91,30 @@ afterAll(async () => {
 
 describe("a pass on a cluster", { tags: "slow", timeout: 60_000 }, () => {
 	it("counts each record once when tasks are repeated, and shows its progress", async () => {
-		const cluster = clusterOf(async (box) => {
+		clusterOf(async (box) => {
+			expect(streams.folders.progress()).toMatchObject([{ path: folder, runsOn: "ray", files: 3 }]);
 			await worker(box);
 			return worker(box);
 		});
-		const counted = count();
-		await expect
-			.poll(() => streams.folders.progress(), { interval: 1 })
-			.toMatchObject([{ path: folder, runsOn: "ray", files: 3 }]);
-		expect(await counted).toBe(6);
+		expect(await count()).toBe(6);
 		expect(streams.folders.progress()).toEqual([]);
-		expect(await checks(cluster)).toMatchObject([{ state: "ok" }, { state: "ok" }]);
+		expect(await checks(clusterOf(worker))).toMatchObject([{ state: "ok" }, { state: "ok" }]);
+	});
+
+	it("registers and checks a folder on S3, without the node's data directory", async () => {
+		const cluster = clusterOf(worker);
+		const bucket = await mockBucket({
+			"visits/0.csv": "age,ill\n1,yes\n2,no\n",
+			"visits/1.csv": "age,ill\n3,yes\n",
+		});
+		const settings = { ...SETTINGS, remote: {} };
+		const { location } = await streams.survey({ ...set, settings, location: bucket.folder });
+		const onS3 = { ...set, location, settings: { ...settings, copiesFolder: join(root, "absent") } };
+		expect((await streams.sums(onS3, COUNT as never))[0]).toBe(2 * VALUE_STEPS);
+		const probe = () => cluster.probe([set, onS3], new AbortController().signal);
+		expect(await probe()).toEqual([true, true]);
+		await rm(bucket.folder.credentialsFile);
+		expect(await probe()).toEqual([true, false]);
 	});
 
 	it("refuses other file contents, in an error that Ray cannot read", async () => {

@@ -1,0 +1,36 @@
+import { afterEach, expect, it, vi } from "vitest";
+import { withPassProgress } from "../../../node/cli/data/passProgress.ts";
+import type { RpcClient } from "../../../node/rpc/client.ts";
+
+const pass = { path: "/visits", job: "a", runsOn: "ray", files: 4, filesDone: 1, bytes: 400, bytesDone: 100 };
+
+afterEach(() => void vi.useRealTimers());
+
+async function notesOf(call: () => Promise<unknown>): Promise<string[]> {
+	vi.useFakeTimers();
+	const notes: string[] = [];
+	const out = { note: (text: string) => notes.push(text) };
+	await withPassProgress(
+		{ call } as unknown as RpcClient,
+		out,
+		{ job: "a" },
+		vi.advanceTimersByTimeAsync(20_000),
+	);
+	expect(vi.getTimerCount()).toBe(0);
+	return notes;
+}
+
+it("prints each state of the job's long passes once", async () => {
+	const passes = [
+		{ ...pass, seconds: 5 },
+		{ ...pass, seconds: 4.9 },
+		{ ...pass, seconds: 9, job: "b" },
+	];
+	expect(await notesOf(async () => ({ passes }))).toEqual([
+		"Reading /visits on Ray: 1 of 4 files, 100 B of 400 B, about 15 s left",
+	]);
+});
+
+it("does not fail a command whose node cannot tell", async () => {
+	expect(await notesOf(() => Promise.reject(new Error("unknown method")))).toEqual([]);
+});
