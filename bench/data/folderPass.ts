@@ -1,7 +1,10 @@
 /** One pass of the `folders` benchmark, in its own process so that the peak memory is its own. */
 
+import { hash } from "node:crypto";
+import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import type { RayConfig } from "../../node/config/ray.ts";
+import { Cluster } from "../../node/data/cluster/cluster.ts";
 import { schemaFrom } from "../../node/data/declarations.ts";
 import { DataStreams } from "../../node/data/streaming/streams.ts";
 import { checkAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
@@ -11,18 +14,19 @@ import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.
 export interface FolderOrder {
 	readonly path: string;
 	readonly pass: "registration" | "query" | "evaluation";
+	/** The file in which registration leaves the manifest for the other passes. */
+	readonly registered: string;
+	readonly ray: RayConfig | undefined;
 	readonly cores: number;
 	readonly features: readonly string[];
 }
 
-export interface FolderFigures {
-	readonly seconds: number;
-	readonly cpuSeconds: number;
-	readonly peakMiB: number;
-	readonly result: string;
-}
+export type PassMessage = "started" | "midway" | { readonly result: string };
 
-async function run(streams: DataStreams, { path, pass, cores, features }: FolderOrder): Promise<string> {
+async function run(
+	streams: DataStreams,
+	{ path, registered, pass, cores, features }: FolderOrder,
+): Promise<string> {
 	const columns = Object.fromEntries(features.map((name) => [name, { kind: "number", bounds: [0, 1] }]));
 	const description = schemaFrom({
 		name: "bench",
@@ -32,7 +36,6 @@ async function run(streams: DataStreams, { path, pass, cores, features }: Folder
 	const settings = { batchMemoryMiB: 256, engineMemoryMiB: 256, engineThreads: 1, parallelFiles: cores };
 	const key = new Uint8Array(32);
 	const common = { description, settings, splitKey: key };
-	const registered = join(path, "_registered.json");
 	if (pass === "registration") {
 		const { location, trainingRows, heldOutRows, content } = await streams.survey({
 			...common,
@@ -41,12 +44,21 @@ async function run(streams: DataStreams, { path, pass, cores, features }: Folder
 			location: { kind: "file", path },
 		});
 		await writeFile(registered, JSON.stringify({ location, trainingRows, heldOutRows }));
-		return content;
+		return [content, trainingRows, heldOutRows].join();
 	}
 	// No two rows are identical.
 	const set = { ...common, split: "cells", ...JSON.parse(await readFile(registered, "utf8")) };
 	if (pass === "query") {
-		const query = { kind: "sum", column: features[0], bounds: [0, 1], where: [], privacy: { epsilon: 1 } };
+		// With the condition, every file has another sum.
+		const where = [{ column: "y", equals: "a" }];
+		const query = {
+			kind: "sum",
+			column: features[0],
+			bounds: [0, 1],
+			where,
+			maximumRecordsPerSite: 1e9,
+			privacy: { epsilon: 1 },
+		};
 		return (await streams.sums(set, query as never)).join();
 	}
 	const job = checkAnyJob({
@@ -73,20 +85,22 @@ async function run(streams: DataStreams, { path, pass, cores, features }: Folder
 }
 
 disableTelemetry();
-// Sampled, because Linux counts the parent's memory in a child's `maxRSS`.
-let peakBytes = 0;
-setInterval(() => {
-	peakBytes = Math.max(peakBytes, process.memoryUsage.rss());
-}, 20).unref();
+const order: FolderOrder = JSON.parse(process.argv[2]!);
+const tell = (message: PassMessage) => process.send!(message);
 const streams = new DataStreams();
-const [startMs, before] = [performance.now(), process.cpuUsage()];
-const result = await run(streams, JSON.parse(process.argv[2]!));
-const { user, system } = process.cpuUsage(before);
-const figures: FolderFigures = {
-	seconds: (performance.now() - startMs) / 1000,
-	cpuSeconds: (user + system) / 1e6,
-	peakMiB: peakBytes / 2 ** 20,
-	result,
-};
-process.stdout.write(JSON.stringify(figures));
-void streams.stop();
+if (order.ray !== undefined) {
+	const cluster = new Cluster(order.ray);
+	streams.folders.useExecutor(cluster);
+	const { signal } = new AbortController();
+	await Promise.all((await cluster.workers()).map(({ id }) => cluster.probe([], signal, id)));
+}
+tell("started");
+const watch = setInterval(() => {
+	if (!streams.folders.progress().some(({ files, filesDone }) => filesDone >= files / 4)) return;
+	clearInterval(watch);
+	tell("midway");
+}, 50);
+tell({ result: hash("sha256", await run(streams, order)) });
+// The parent reads this process's counters before it ends it.
+await once(process, "disconnect");
+process.exit();
