@@ -10,6 +10,7 @@ import { fields, printable, table } from "../common/text.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
+import { withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
 import { type Grounds, withGroundsFlags } from "../data/statement/flags.ts";
 
@@ -94,9 +95,10 @@ export function registerData(program: Command, bind: Bind): void {
 				...(options.reason === undefined ? {} : { reason: options.reason }),
 				...(statement && { statement }),
 			};
-			const added = await addDataset(node, { name, ...where, ...mapped, description, stream }, () =>
+			const adding = addDataset(node, { name, ...where, ...mapped, description, stream }, () =>
 				out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
 			);
+			const added = await withPassProgress(node, out, {}, adding);
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
 			if (options.publish) await publishAdded(node, name, out);
 			await printDataset(added, out);

@@ -13,7 +13,6 @@ const INTERVAL_SECONDS = 5;
 /** Whose passes are shown: a job's, or else those that belong to no job. */
 interface Subject {
 	readonly job?: string;
-	readonly path?: string;
 }
 
 export function passText({ path, runsOn, files, filesDone, bytes, bytesDone, seconds }: PassView): string {
@@ -23,9 +22,9 @@ export function passText({ path, runsOn, files, filesDone, bytes, bytesDone, sec
 }
 
 /** @returns none if the node cannot tell, as an earlier release cannot */
-export async function passesOf(node: RpcClient, { job, path = "" }: Subject): Promise<PassView[]> {
+export async function passesOf(node: RpcClient, { job }: Subject): Promise<PassView[]> {
 	const { passes } = await node.call("data.passes", {}).catch(() => ({ passes: [] }));
-	return passes.filter((pass) => pass.job === job && pass.path.startsWith(path));
+	return passes.filter((pass) => pass.job === job);
 }
 
 /** Prints the progress of long passes on stderr, until `work` settles. */
