@@ -81,16 +81,6 @@ it("keeps the ledger of twelve monthly deliveries", { timeout: 300_000 }, async 
 		expect(stated[i]! / exactEpsilon(releases, NOISE)).toBeGreaterThan(1);
 		expect(stated[i]! / exactEpsilon(releases, NOISE)).toBeLessThan(1.25);
 	}
-	await writeFile(
-		"/tmp/wt/grow.out",
-		[
-			await althing(node, "data", "show", name),
-			await althing(node, "budget", "tree"),
-			await althing(node, "budget", "show"),
-			stated.join(),
-			[1, 2, 3, 4, 42].map((n) => exactEpsilon(n, NOISE)),
-		].join("\n"),
-	); // DEBUG
 	await expect(ask(node, 1)).rejects.toMatchObject({ code: "budget.exceeded" });
 	expect(await node.call("budget.audit", {})).toMatchObject({
 		charges: { total: 24 },

@@ -19,7 +19,7 @@ import type { DataStreams } from "../streaming/streams.ts";
 import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
 import { withDelivery } from "./deliveryStore.ts";
 import { deliveriesIn, digestsOf, filesOf, joined, joinedLocation, latestOf } from "./joined.ts";
-import { knownRecords } from "./knownRecords.ts";
+import { knownRecords, notDisjoint } from "./knownRecords.ts";
 import { changedDeliveries, newFiles, nothingNew } from "./newFiles.ts";
 
 export interface ExtensionContext {
@@ -123,16 +123,16 @@ async function withPersons(
 	};
 	const countOf = (persons: Delivery["persons"]) => (persons ? persons.training + persons.heldOut : 0);
 	const persons = await personsIn(all);
-	const others =
-		change === "added" ? dataset.persons : await personsIn(all.filter((one) => one !== delivery));
-	const isApart = countOf(persons) === countOf(others) + countOf(delivery.persons);
-	if (change === "added" && delivery.isDisjoint && !isApart)
-		throw new AlthingError(
-			"data.not_disjoint",
-			`The delivery has persons who are already in dataset ${dataset.name}. Nothing was added. Repeat the command without --disjoint, so that they keep their budget.`,
-			{ name: dataset.name },
-		);
-	return { ...delivery, isDisjoint: delivery.isDisjoint && isApart, whole: { ...delivery.whole, persons } };
+	// Of two deliveries, the later one declares whether they share persons.
+	const apart = all.filter(
+		(one) => one !== delivery && (one.first < delivery.first ? delivery : one).isDisjoint,
+	);
+	if (apart.length > 0) {
+		const together = apart.length === kept.length ? persons : await personsIn(withDelivery(apart, delivery));
+		const others = change === "added" ? dataset.persons : await personsIn(apart);
+		if (countOf(together) !== countOf(others) + countOf(delivery.persons)) throw notDisjoint(dataset);
+	}
+	return { ...delivery, whole: { ...delivery.whole, persons } };
 }
 
 /** Assigns the accounts and stores the delivery. It comes last, so a crash leaves at most an unused account. */
@@ -145,16 +145,13 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 			"data.changed",
 			`Dataset ${dataset.name} was removed or extended while the files were read. Nothing was added. Try again.`,
 		);
-	const known =
-		change === "compacted"
-			? undefined
-			: knownRecords(read, { dataset, kept, related, isVouched: reason !== undefined });
 	const account = accountOf(dataset);
-	// Whether anyone has in fact returned must not decide the account, because other members can see its balance.
-	const mayReturn = read.persons !== undefined && !read.isDisjoint;
-	const inherited = mayReturn
-		? deliveriesOf(budgets.ledger.account(account)!)
-		: accountsOfAll([read, known ?? read]);
+	// Whether anyone has in fact returned must not decide the accounts, because other members can see their balance.
+	const mayReturn = change === "added" && read.persons !== undefined && !read.isDisjoint;
+	const declared = mayReturn ? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) } : read;
+	const compared = { dataset, kept, related, isVouched: reason !== undefined };
+	const known = change === "compacted" ? undefined : knownRecords(declared, compared);
+	const inherited = (known ?? declared).accounts;
 	const hasNewAccount = inherited.length === 0;
 	const composes = read.isDisjoint ? "disjoint" : "sequential";
 	const accounts = hasNewAccount ? [await budgets.openDelivery(account, composes)] : inherited;

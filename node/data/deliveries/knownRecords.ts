@@ -9,7 +9,7 @@ import { hasSameRecords } from "../splitChoice.ts";
 import { digestsOf, filesOf } from "./joined.ts";
 
 export interface KnownRecords {
-	/** The delivery accounts that have paid for some of the records or persons. */
+	/** The delivery's own accounts, and those that have paid for its records before. */
 	readonly accounts: readonly number[];
 	/** Whether records may have been read before under another train/test split. */
 	readonly mayChangeSides: boolean;
@@ -27,7 +27,7 @@ interface Compared {
 
 const VOUCH = "If the match is false, repeat the command with `--reason TEXT`.";
 
-/** @throws AlthingError `data.known_records`, `data.several_budgets` */
+/** @throws AlthingError `data.known_records`, `data.several_budgets`, `data.not_disjoint` */
 export function knownRecords(added: Delivery, compared: Compared): KnownRecords {
 	const { dataset, related, isVouched } = compared;
 	requireNewToDataset(added, compared);
@@ -44,14 +44,31 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 			{ datasets: foreign.map((one) => one.dataset) },
 		);
 	}
-	const own = related.filter((one) => isOwn(one) && (hasRows(one) || one.persons !== "none"));
-	const doubts = related.filter((one) => one.rows === "contains" && !own.includes(one));
+	const own = related.filter((one) => isOwn(one) && hasRows(one));
+	const paidBy = ({ deliveryAccounts: accounts = FIRST_DELIVERY }: Related) => ({ accounts });
+	const accounts = accountsOfAll([added, ...own.map(paidBy)]);
+	const withSamePersons = related.filter((one) => isOwn(one) && one.persons !== "none");
+	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
+	const doubts = related.filter((one) => one.rows === "contains");
 	const doubt = `It has all rows of earlier data of ${namesOf(doubts)}, which may be chance, because they are few or common. If they are the same records, they now count twice and against two budgets.`;
 	return {
-		accounts: accountsOfAll(own.map(({ deliveryAccounts: accounts = FIRST_DELIVERY }) => ({ accounts }))),
-		mayChangeSides: own.some(hasRows),
+		accounts,
+		mayChangeSides: own.length > 0,
 		warnings: doubts.length === 0 ? [] : [doubt],
 	};
+}
+
+/** If the accounts of all deliveries with a person are nested, the innermost are charged for every release about them. */
+function areNested(one: readonly number[], other: readonly number[]): boolean {
+	return one.length > 0 && new Set([...one, ...other]).size === Math.max(one.length, other.length);
+}
+
+export function notDisjoint({ name }: RegisteredDataset): AlthingError {
+	return new AlthingError(
+		"data.not_disjoint",
+		`The new files have persons who already have another budget in dataset ${name}. Nothing was added. Deliver their rows without --disjoint and --replace, so that they keep that budget.`,
+		{ name },
+	);
 }
 
 /** A record that is in a dataset twice has twice the sensitivity that the noise is calibrated to. */

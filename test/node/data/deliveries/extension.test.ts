@@ -5,6 +5,7 @@ import type { RegisteredDataset } from "../../../../node/data/datasets.ts";
 import { joined } from "../../../../node/data/deliveries/joined.ts";
 import { minPublicSize, publicSizes } from "../../../../node/data/publicSize.ts";
 import { VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
+import { mockBucket } from "../s3/mockBucket.ts";
 import { Site } from "./site.ts";
 import { numbers, PLAIN, VISITS, visits } from "./visits.ts";
 
@@ -135,15 +136,17 @@ describe("budgets follow the person", slow, () => {
 			"p/4.csv",
 			visits(numbers(3300), (row) => (row === 3300 ? 3200 : row)),
 		);
-		expect((await site.extend("p", { disjoint: true })).delivery.accounts).toEqual([2]);
-		await site.write(
-			"p/4.csv",
-			visits(numbers(3300), (row) => (row === 3300 ? 3000 : row)),
-		);
-		expect((await site.extend("p", { replace: one(4) })).delivery).toMatchObject({
-			accounts: [1, 2],
-			disjoint: false,
-		});
+		expect(await codeOf(site.extend("p", { disjoint: true }))).toBe("data.not_disjoint");
+		expect((await site.extend("p")).delivery.accounts).toEqual([1, 2]);
+		const correct = async (added: number) => {
+			await site.write(
+				"p/1.csv",
+				visits(numbers(3000), (row) => (row === 3000 ? added : row)),
+			);
+			return site.extend("p", { replace: one(1) });
+		};
+		expect(await codeOf(correct(3250))).toBe("data.not_disjoint");
+		expect((await correct(3350)).delivery.accounts).toEqual([1]);
 		expect(await persons()).toBe(397);
 	});
 });
@@ -240,4 +243,17 @@ it("pins a job's deliveries across an extension and a restart, until they are re
 	await site.datasets.remove({ name: "j" });
 	await site.add("j");
 	for (const job of ["before it grew", "late"]) expect(await codeOf(read(job))).toBe("data.changed");
+});
+
+it("takes new and rewritten objects of a folder on S3", release, async () => {
+	const { objects, folder } = await mockBucket({ "visits/1.csv": visits(numbers(8000)) });
+	await site.add("lake", { path: folder.path, credentials: folder.credentialsFile });
+	objects["visits/2.csv"] = visits(numbers(8100));
+	expect(await site.extend("lake")).toMatchObject({ change: "added", rows: 100 });
+	objects["visits/1.csv"] = visits(numbers(8000, 99));
+	expect(await codeOf(site.extend("lake"))).toBe("data.changed");
+	objects["visits/1.csv"] = visits(numbers(8000).reverse());
+	expect(await site.extend("lake")).toMatchObject({ change: "compacted" });
+	await site.extend("lake", { path: await site.write("local.csv", visits(numbers(8200))) });
+	expect(await count("lake")).toBe(300);
 });

@@ -9,7 +9,6 @@ import { BUDGET_KIND } from "../../../../node/budget/ledgerRecords.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { chargedTo, withoutSpent } from "../../../../node/data/deliveries/selection.ts";
 import { rangeField } from "../../../../node/data/delivery.ts";
-import type { StreamingConfig } from "../../../../node/data/firstReading.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { withUnit } from "../../../../src/privacy/budget/units.ts";
@@ -23,7 +22,7 @@ export class Site {
 	datasets!: Datasets;
 	#releases = 0;
 
-	async start(settings: Partial<StreamingConfig> = {}): Promise<void> {
+	async start(): Promise<void> {
 		this.root ||= await mkdtemp(join(tmpdir(), "althing-deliveries-"));
 		this.store = await openStore({ directory: this.path("store"), key: new Uint8Array(32) });
 		const { journal, audit } = this.store;
@@ -42,7 +41,7 @@ export class Site {
 				"test",
 			);
 		}
-		const streaming = { ...SETTINGS, thresholdMiB: 0.05, parallelFiles: 1, ...settings };
+		const streaming = { ...SETTINGS, thresholdMiB: 0.05, parallelFiles: 1, remote: { retries: 0 } };
 		this.budgets = budgets;
 		this.datasets = await Datasets.open(
 			this.store,
