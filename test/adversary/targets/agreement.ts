@@ -32,13 +32,14 @@ const LATE_MS = 4000;
 
 type Script = "refusal" | "late-member" | "closed" | "abort";
 
-function start(script: Script, cheaters: readonly number[]): Run<AgreementMessage> {
+function start(script: Script, cheaters: readonly number[], isLarge = false): Run<AgreementMessage> {
 	const answerOf = (index: number) => (index !== ODD ? "accept" : script === "refusal" ? "refuse" : "silent");
 	const job = new AgreementSimulation({
 		members: MEMBERS,
 		seed: SEED,
 		answers: Array.from({ length: MEMBERS }, (_, index) => answerOf(index)),
 		joinable: script !== "closed",
+		isLarge,
 		beaconKey: () => KEY,
 	});
 	const { simulation, peers, proposal } = job;
@@ -135,6 +136,12 @@ export const target: Target<AgreementMessage> = {
 			coalitions: [[OTHER]],
 			guarantees: "result",
 			start: (cheaters) => start("closed", cheaters),
+		},
+		{
+			name: "large",
+			coalitions: [[SUBMITTER], [ODD]],
+			guarantees: "result",
+			start: (cheaters) => start("closed", cheaters, true),
 		},
 		{
 			name: "abort",
