@@ -64,6 +64,8 @@ interface Reading {
 
 /** A registration that takes longer than this continues in the background. */
 const ANSWER_AFTER_MS = 20_000;
+/** The same for a trainer, which may first have to start. Scripts of earlier releases expect no `reading` before this. */
+const HELD_ANSWER_AFTER_MS = 118_000;
 
 export class Datasets implements DataService {
 	readonly #collection: Collection<RegisteredDataset>;
@@ -193,14 +195,16 @@ export class Datasets implements DataService {
 	async add(params: NewDataset, context?: CallContext): Promise<DatasetDetail> {
 		const { name } = params;
 		const { mapping, ...unread } = this.#unread(params);
-		if (trainerOf(unread) !== undefined || "heldBy" in unread.description.features)
-			return this.#detail(await this.#register(await this.#readHeld(unread), params, context));
+		const isHeld = trainerOf(unread) !== undefined || "heldBy" in unread.description.features;
 		const reading: Reading = { unread, error: null };
 		this.#reading.set(name, reading);
-		const registered = this.#readTable({ ...unread, mapping }, params).then(async ({ summary, ...read }) => {
-			if (params.accept !== true) requireLikely(unread.description, summary);
+		const pass: Promise<ReadDataset & { readonly summary?: DataSummary }> = isHeld
+			? this.#readHeld(unread)
+			: this.#readTable({ ...unread, mapping }, params);
+		const registered = pass.then(async ({ summary, ...read }) => {
+			if (summary !== undefined && params.accept !== true) requireLikely(unread.description, summary);
 			const added = await this.#register(read, params, context);
-			this.#summaries.set(name, summary);
+			if (summary !== undefined) this.#summaries.set(name, summary);
 			this.#reading.delete(name);
 			return this.#detail(added, summary);
 		});
@@ -208,7 +212,7 @@ export class Datasets implements DataService {
 		registered.catch((error: unknown) => {
 			reading.error = error;
 		});
-		const late = AbortSignal.timeout(ANSWER_AFTER_MS);
+		const late = AbortSignal.timeout(isHeld ? HELD_ANSWER_AFTER_MS : ANSWER_AFTER_MS);
 		const inProgress = new Promise<DatasetDetail>((answer) =>
 			late.addEventListener("abort", () => answer(this.#detail(beingRead(unread)))),
 		);

@@ -31,6 +31,8 @@ INCOMPLETE = 0
 PROGRESS_SECONDS = 10
 # The node answers after 25 s at the latest.
 WAIT_SECONDS = 120
+# That limit applies to each call that sends, and a message may have gigabytes.
+SENT_BYTES = 2**24
 # Between attempts to reach a node that is away.
 AGAIN_SECONDS = 2
 # What a node that was started again says, or one that is about to be.
@@ -261,7 +263,8 @@ class _Node:
             connection.putheader("content-length", str(sum(len(piece) for piece in body)))
             connection.endheaders()
             for piece in body:
-                connection.send(piece)
+                for at in range(0, len(piece), SENT_BYTES):
+                    connection.send(piece[at : at + SENT_BYTES])
             response = connection.getresponse()
             return response, response.read()
         except (OSError, http.client.HTTPException) as error:

@@ -486,6 +486,25 @@ async function addHeld(
 	return datasets.add({ name, path: `trainer://${trainer}`, description, ...more }, context);
 }
 
+it("answers before a slow trainer is registered, and keeps its name meanwhile", async ({
+	onTestFinished,
+}) => {
+	const late = new AbortController();
+	const split = Promise.withResolvers<void>();
+	const { dealt } = HeldRecords.prototype;
+	onTestFinished(() => void vi.restoreAllMocks());
+	vi.spyOn(AbortSignal, "timeout").mockReturnValueOnce(late.signal);
+	vi.spyOn(HeldRecords.prototype, "dealt").mockImplementationOnce(async (given) => {
+		late.abort();
+		await split.promise;
+		return dealt.call(held, given);
+	});
+	expect(await addHeld("slow", "ward")).toMatchObject({ reading: true });
+	await expect(addHeld("slow", "ward")).rejects.toMatchObject({ code: "data.exists" });
+	split.resolve();
+	await expect.poll(() => datasets.get("slow")?.content, { timeout: 30_000 }).toBe(held.content);
+});
+
 it("adds up the costs of a trainer's records that were rescaled", { tags: "slow" }, async () => {
 	await addHeld("first", "ward");
 	const one = await spend("first", "train");
