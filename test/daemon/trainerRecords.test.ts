@@ -46,11 +46,20 @@ it.skipIf(!HAS_NUMPY)(
 		onTestFinished(() => void child.kill());
 		const printed = json(child.stdout) as Promise<number[]>;
 		await expect
-			.poll(async () => (await node.call("trainer.show", { name: NAME })).records, { timeout: 60_000 })
+			.poll(async () => (await node.call("trainer.show", { name: NAME })).records, {
+				timeout: TEST_MS,
+				interval: 500,
+			})
 			.toBe(2 ** 24 + BEYOND);
 		const label = { kind: "class", column: "outcome", classes: ["home", "stays"] };
 		const description = { name: NAME, label, features: { heldBy: "trainer" } };
 		await node.call("data.add", { name: NAME, path: `trainer://${NAME}`, description });
+		await expect
+			.poll(async () => (await node.call("data.show", { name: NAME })).reading, {
+				timeout: TEST_MS,
+				interval: 500,
+			})
+			.toBeFalsy();
 		const { id } = await node.call("job.submit", {
 			spec: {
 				...digitsJob({ set: NAME }),
