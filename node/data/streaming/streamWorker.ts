@@ -88,12 +88,12 @@ async function run(
 			const counts = { trainingRows, heldOutRows, float32Codes: task.set.float32Codes };
 			const collect = (source: RecordSource) =>
 				collectParts({ source, description, split, ...counts, signal });
-			return { result: { kind: "collected", parts: await readingWithSplit(set, collect) } };
+			return { result: { kind: "collected", parts: await readingWithSplit(set, collect, signal) } };
 		}
 		case "records": {
 			const { label, key, person, derivation } = task.set.description;
 			const wanted = task.withKeys ? { label, key, person, derivation } : { label, person };
-			const records = await reading(task.set, (source) => collectRecords(source, wanted, signal));
+			const records = await reading(task.set, (source) => collectRecords(source, wanted, signal), { signal });
 			const buffers = [records.features.buffer, records.labels.buffer] as ArrayBuffer[];
 			return { result: { kind: "records", records }, transfer: buffers };
 		}
@@ -138,7 +138,11 @@ async function run(
 			const sizes = await shardsOf(task.set, mapper)?.cohortSizes();
 			const isMet = sizes
 				? sizes.trainingRows >= task.minimum
-				: await readingWithSplit(task.set, (source) => hasTrainingUnits(source, task.minimum, signal));
+				: await readingWithSplit(
+						task.set,
+						(source) => hasTrainingUnits(source, task.minimum, signal),
+						signal,
+					);
 			return { result: { kind: "minimum", isMet } };
 		}
 		case "keys": {
@@ -146,7 +150,7 @@ async function run(
 			const pass = (source: RecordSource) => passOver(source, description, task.pass, signal);
 			const keysOnly = columnIn(task.pass) === undefined && description.derivation === undefined;
 			const registered = { ...task.set, description: registeredSchemaOf(description) };
-			return { result: { kind: "keys", result: await reading(registered, pass, { keysOnly }) } };
+			return { result: { kind: "keys", result: await reading(registered, pass, { keysOnly, signal }) } };
 		}
 		default:
 			return { result: await runMapTask(task, signal) };

@@ -220,6 +220,7 @@ describe("a folder", { tags: "slow" }, () => {
 		["column names", "year=SECRET/b.csv", "id,age,ill,more\na,1,no,2\n"],
 		["separator", "year=SECRET/b.csv", "id;age;ill\na;1;no\n"],
 		["partition columns", "zone=SECRET/b.csv", "id,age,ill\na,1,no\n"],
+		["with a header", "year=SECRET/b.csv", "7,1,no\n8,2,yes\n"],
 		["neither", "year=SECRET/b.json", '{"age":1}\n'],
 		["transaction log", "_delta_log/0.json", "{}"],
 		["unfinished", "_temporary/0", ""],

@@ -139,10 +139,14 @@ async function examinedFile(
 	options: Options,
 ): Promise<Examined> {
 	const folder = unread.path;
-	const { mapping: _, ...file } = await recognized({ ...unread, path }, description);
+	const unsupported = () =>
+		badFolder(folder, `${path} is neither Parquet nor CSV with a header. Convert it, or move it out`);
+	const { mapping: _, ...file } = await recognized({ ...unread, path }, description).catch((error: unknown) =>
+		Promise.reject(hasCode(error, "data.no_header") ? unsupported() : error),
+	);
 	const { kind, format } = file;
 	if (kind !== "parquet" && (kind !== "csv" || format?.sheet !== undefined || format?.header === "none"))
-		throw badFolder(folder, `${path} is neither Parquet nor CSV with a header. Convert it, or move it out`);
+		throw unsupported();
 	const keys = partitionOf(folder, listed.path).map(({ name }) => caseless(name));
 	if (new Set(keys).size < keys.length)
 		throw badFolder(folder, `${path} has a partition column twice. Rename one`);
