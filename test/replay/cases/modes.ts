@@ -28,6 +28,7 @@ const TREES = job("federated_learning", {
 	training: { rounds: 4 },
 	privacy: shared,
 });
+const wide = { aggregation: { sumBits: 64 } };
 const alone = { technique: "differential_privacy" };
 /** Streamed records are sampled by position, so these cases sample all of them. */
 const everyRecord = { training: { expectedBatch: 400 }, privacy: { samplingRate: 1 } };
@@ -77,6 +78,7 @@ const trees = [
 	jobCase("trees/organizations", classes, merged(TREES, { privacy: { unit: "client" } }), { steps: 2 }),
 	jobCase("trees/regression", numbers, TREES),
 	jobCase("trees/streamed", streamed, TREES),
+	jobCase("trees/64 bits", classes, merged(TREES, wide)),
 	jobCase("trees/single site", classes, merged(TREES, alone), ALONE),
 ];
 
@@ -130,6 +132,7 @@ const queries = [
 		job("query", { query: { ...QUERIES[3], privacy: budget, maximumRecordsPerSite: RECORD_CAP } }),
 		{ only: /cap/ },
 	),
+	jobCase("queries/64 bits", classes, job("query", { query: { ...QUERIES[3], privacy: budget }, ...wide })),
 	caseOf("evaluation", classes, async (run) => {
 		const trained = await run.job(
 			merged(NETWORK, { training: { rounds: 1 }, aggregation: { phaseTimeoutMs: 60_000 } }),

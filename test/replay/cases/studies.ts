@@ -46,6 +46,12 @@ const recordCase = (name: string, file: JobFile, options?: CaseOptions, tables =
 
 export const studyCases: readonly Case[] = [
 	recordCase("counts", study(SMALL_TABLE, FIXED_CURVES), EXTREME),
+	recordCase(
+		"streamed, 64 bits",
+		merged(study(SMALL_TABLE, FIXED_CURVES), { aggregation: { sumBits: 64 } }),
+		EXTREME,
+		clinic("class", { stream: true }),
+	),
 	recordCase("table and curves", study(TABLE, CURVES)),
 	recordCase("regressions", study(...REGRESSIONS), SLOW),
 	recordCase("numeric label", study(glm("poisson", "outcome ~ age")), SLOW, numbers),
