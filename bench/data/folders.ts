@@ -43,7 +43,7 @@ export const folders: Bench<Options> = {
 	libraries: ["@duckdb/node-api"],
 	notes: [
 		"Each pass runs in a new process. CPU time includes all of Ray's processes. Overhead compares it with all cores.",
-		"Start is the CPU time to load the code, connect and start the map processes. The other columns exclude it.",
+		"Start is the CPU time to load the code, connect and start the map processes. Only the overhead includes it.",
 		"Peak memory is given for a tenth of the files, then for all.",
 	],
 	async run(options) {
@@ -125,6 +125,8 @@ function rowOf(
 ): Cells {
 	const alike = all.filter((other) => other.pass === pass);
 	const local = usesRay(mode) ? alike.find((other) => other.mode === "all")?.whole : undefined;
+	// Local threads start during the pass, and map processes before it.
+	const withStart = (figures: FolderFigures) => figures.cpuSeconds + figures.startCpuSeconds;
 	const peaks = (key: "nodePeakMiB" | "workerPeakMiB") =>
 		whole[key] === 0 ? "-" : `${amount(sample?.[key])} / ${amount(whole[key])}`;
 	return {
@@ -133,7 +135,7 @@ function rowOf(
 		Result: whole.result === alike[0]!.whole.result ? whole.result.slice(0, 8) : "DIFFERS",
 		Time: amount(whole.seconds, "s"),
 		"CPU per GB": amount(whole.cpuSeconds / sizeGb, "s"),
-		Overhead: amount(local && Math.round(100 * (whole.cpuSeconds / local.cpuSeconds - 1)), "%"),
+		Overhead: amount(local && Math.round(100 * (withStart(whole) / withStart(local) - 1)), "%"),
 		Start: amount(whole.startCpuSeconds, "s"),
 		"Node, MiB": peaks("nodePeakMiB"),
 		"Map process, MiB": peaks("workerPeakMiB"),
