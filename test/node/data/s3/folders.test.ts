@@ -111,6 +111,11 @@ describe("a folder on disk or S3", { tags: "slow" }, () => {
 			await expect(listFolder(folder, REMOTE)).rejects.toThrow(why);
 	});
 
+	it("needs the header that Spark omits by default", async () => {
+		for (const folder of await bothPlaces({ "visits/ward=a/part-0.csv": "10,1\n20,2\n" }))
+			await expect(examined(folder, schema, REMOTE)).rejects.toMatchObject({ code: "data.bad_folder" });
+	});
+
 	it("names a bad file without its partition value", async () => {
 		for (const folder of await bothPlaces({ "visits/ward=SECRET/a.parquet": "PAR1\x15\0" }))
 			for (const read of [
