@@ -67,6 +67,7 @@ function forecasts(completed: JobDetail[] = [], run = performForecast): Forecast
 		store,
 		datasets: {
 			forAdmission: () => undefined,
+			get: () => undefined,
 			list: async () => [{ name: "doses", path: privateFile } as never],
 		},
 		thread: { run },
