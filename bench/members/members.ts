@@ -11,15 +11,24 @@ import { STEPS, type Step, scenarioOf } from "./steps.ts";
 import { COORDINATES, mostCohorts } from "./summing.ts";
 import { runWhole, type Trace } from "./wholeRun.ts";
 
-type Options = { readonly members: readonly number[]; readonly step: string; readonly record: string };
+type Options = {
+	readonly members: readonly number[];
+	readonly whole: readonly number[];
+	readonly step: string;
+	readonly record: string;
+};
 
 export const members: Bench<Options> = {
 	name: "members",
 	summary: "CPU, messages and bytes per member in simulated federations of hundreds to thousands",
 	options: {
 		members: {
-			description: `sizes; above ${MAX_MEMBERS}, only agreement runs, against generated peers`,
+			description: "sizes of the federation",
 			default: [256, 1024, 4096, 10_000],
+		},
+		whole: {
+			description: "above this size, only agreement runs, against generated peers",
+			default: [MAX_MEMBERS],
 		},
 		step: { description: "what to measure", default: "all", choices: ["all", ...STEPS, "key"] },
 		record: {
@@ -32,7 +41,7 @@ export const members: Bench<Options> = {
 	notes: [
 		"No daemon runs. Every member is the product's state machine in the simulator, with the default rules and no faults. Steps take no virtual time, so no member times out from load.",
 		"whole: all members run, sharing verified signatures and decoded broadcasts. The members with the median and the most bytes then run again alone, on the same inputs in a new thread, which gives their CPU time.",
-		"sampled: one real member runs against generated peers, beyond the size that a charter allows. extrapolated: scaled from one dealing among 256.",
+		"sampled: one real member runs against generated peers. extrapolated: scaled from one dealing among 256.",
 		"Messages and bytes count both directions. Transport, storage, the audit log and training are not included.",
 	],
 	async run(options) {
@@ -41,7 +50,7 @@ export const members: Bench<Options> = {
 		const rows: Cells[] = [];
 		for (const step of STEPS.filter(isWanted))
 			for (const size of options.members) {
-				if (size <= MAX_MEMBERS) rows.push(...(await wholeRows(step, size)));
+				if (size <= Math.min(MAX_MEMBERS, ...options.whole)) rows.push(...(await wholeRows(step, size)));
 				else if (step === "agree") rows.push(await sampledRow(size));
 			}
 		if (isWanted("key")) {

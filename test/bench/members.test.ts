@@ -4,7 +4,7 @@ import { scenarioOf } from "../../bench/members/steps.ts";
 import { runWhole } from "../../bench/members/wholeRun.ts";
 
 it("counts a member's messages in an agreement", { tags: "slow" }, async () => {
-	const [table] = await members.run({ members: [10], step: "agree", record: "no" });
+	const [table] = await members.run({ members: [10], whole: [10], step: "agree", record: "no" });
 	// A proposal, a response and a reveal to and from 9 others, and 5 messages between the leader and each of them.
 	expect(table?.rows).toMatchObject([{ Method: "whole", Messages: "59 / 99" }]);
 });

@@ -47,7 +47,7 @@ export function generatedDeclaration({ peer }: SigningKey): Declaration {
 	return {
 		organization: `Hospital ${peer.slice(-12)}`,
 		declared: { records: 100_000, software: "althing 0.2.0" },
-		addresses: [`/ip4/192.0.2.1/tcp/4001/p2p/${peer}`],
+		addresses: [`/ip4/127.0.0.1/tcp/4001/p2p/${peer}`],
 	};
 }
 
@@ -71,11 +71,12 @@ export function generatedJoin(
 	chain: CharterChain,
 	inviter: SigningKey,
 	candidate: SigningKey,
+	declare = generatedDeclaration,
 ): ChangeRequest {
 	return signChangeRequest(candidate, chain.federationId, GENERATED_AT, {
 		kind: "join",
 		ticket: generatedTicket(chain, inviter, candidate),
-		declaration: generatedDeclaration(candidate),
+		declaration: declare(candidate),
 	});
 }
 
@@ -95,9 +96,13 @@ export function generatedCertificate(
 }
 
 /** Returns a verified chain in which the first key founds a federation and the others join, 16 in each version. */
-export function generatedChain(keys: readonly SigningKey[], rules: Rules): CharterChain {
+export function generatedChain(
+	keys: readonly SigningKey[],
+	rules: Rules,
+	declare = generatedDeclaration,
+): CharterChain {
 	const founder = keys[0] as SigningKey;
-	const declaration = generatedDeclaration(founder);
+	const declaration = declare(founder);
 	let chain = CharterChain.found(founder, {
 		federation: "generated",
 		rules,
@@ -105,7 +110,9 @@ export function generatedChain(keys: readonly SigningKey[], rules: Rules): Chart
 		createdAt: GENERATED_AT,
 	});
 	for (let joined = 1; joined < keys.length; joined += MAX_CHANGES) {
-		const joins = keys.slice(joined, joined + MAX_CHANGES).map((key) => generatedJoin(chain, founder, key));
+		const joins = keys
+			.slice(joined, joined + MAX_CHANGES)
+			.map((key) => generatedJoin(chain, founder, key, declare));
 		const charter = chain.successor(joins, GENERATED_AT);
 		const slot = charterSlot(chain.federationId, charter.version);
 		const final = { kind: "final", iteration: 0, value: charterHash(charter) } as const;
