@@ -71,6 +71,8 @@ export class StreamThread {
 	/** Cancels all tasks, and resolves when the thread has exited. */
 	async close(): Promise<void> {
 		if (this.#ended === undefined) await this.run({ kind: "close" }).catch(() => {});
+		// A process with nothing else to do would exit before this resolves.
+		this.#worker.ref();
 		await this.#exit;
 	}
 
