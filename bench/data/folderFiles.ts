@@ -9,7 +9,7 @@ import { sqlText } from "../../node/data/sources/engine/lockedEngine.ts";
 const FEATURES = Array.from({ length: 64 }, (_, i) => `x${i}`);
 /** Each file shifts these columns against the others by one more row, so that no row occurs twice. */
 const ROTATED = FEATURES.slice(0, 4);
-const FLOAT_BYTES = 4;
+const FLOAT_BYTES = 8;
 
 export interface GeneratedFolder {
 	readonly path: string;
@@ -46,7 +46,7 @@ export async function generated(
 async function template(file: string, rows: number): Promise<{ bytes: Buffer; columns: Buffer[] }> {
 	const engine = await DuckDBInstance.create(":memory:");
 	const connection = await engine.connect();
-	const cells = FEATURES.map((name) => `random()::FLOAT AS ${name}`).join(", ");
+	const cells = FEATURES.map((name) => `random() AS ${name}`).join(", ");
 	await connection.run(
 		`COPY (SELECT ${cells}, if(random() < 0.5, 'a', 'b') AS y FROM range(${rows}))
 		TO ${sqlText(file)} (FORMAT parquet, COMPRESSION uncompressed)`,
@@ -63,7 +63,7 @@ async function template(file: string, rows: number): Promise<{ bytes: Buffer; co
 	engine.closeSync();
 	await rm(file);
 	for (const values of columns) {
-		const floats = new Float32Array(Uint8Array.from(values).buffer);
+		const floats = new Float64Array(Uint8Array.from(values).buffer);
 		assert(
 			floats.every((value) => value >= 0 && value <= 1),
 			"a column chunk is not one page of plain floats",
