@@ -1,4 +1,7 @@
-# As long as the slowest method of the node may take, and a little more.
+# These wait for a pass over a dataset, for which the node allows a day.
+PASS_METHODS <- c("data.extend", "query.ask", "query.release")
+PASS_SECONDS <- 86430
+# As long as any other method of the node may take, and a little more.
 CALL_SECONDS <- 150
 
 #' Connect to an Althing node
@@ -110,7 +113,8 @@ accepted <- function(response) {
 
 call_method <- function(wire, method, parameters) {
   body <- list(bytes = charToRaw(json_of(parameters)), type = "application/json")
-  response <- accepted(perform(wire, paste0("/rpc/v1/", method), CALL_SECONDS, body))
+  seconds <- if (method %in% PASS_METHODS) PASS_SECONDS else CALL_SECONDS
+  response <- accepted(perform(wire, paste0("/rpc/v1/", method), seconds, body))
   warn_about(answer_of(httr2::resp_body_string(response)))
 }
 

@@ -19,7 +19,10 @@ from .events import Event, read_events
 from .methods import Methods
 from .study.calls import StudyCalls
 
-# As long as the slowest method of the node may take, and a little more.
+# These wait for a pass over a dataset, for which the node allows a day.
+PASS_METHODS = ("data.extend", "query.ask", "query.release")
+PASS_SECONDS = 86_430
+# As long as any other method of the node may take, and a little more.
 CALL_SECONDS = 150
 # The node says something every 15 s.
 SILENCE_SECONDS = 60
@@ -76,10 +79,11 @@ class Node(Methods, StudyCalls):
         return self._fetch("GET", path)
 
     def _request(self, method: str, /, **parameters: Any) -> Any:
-        return json.loads(self._fetch("POST", f"/rpc/v1/{method}", json.dumps(parameters).encode()))
+        timeout = PASS_SECONDS if method in PASS_METHODS else CALL_SECONDS
+        return json.loads(self._fetch("POST", f"/rpc/v1/{method}", json.dumps(parameters).encode(), timeout))
 
-    def _fetch(self, method: str, path: str, body: bytes | None = None) -> bytes:
-        with self._open(method, path, body=body, timeout=CALL_SECONDS) as response:
+    def _fetch(self, method: str, path: str, body: bytes | None = None, timeout: float = CALL_SECONDS) -> bytes:
+        with self._open(method, path, body=body, timeout=timeout) as response:
             return response.read()
 
     def _open(
