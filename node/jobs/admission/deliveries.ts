@@ -25,12 +25,19 @@ export async function affordableFor(
 	budgets: Budgets,
 ): Promise<RegisteredDataset> {
 	const { promise, bringsRecords } = traitsOf(spec);
-	return withoutSpent(whole, { budgets, analyst: submitter }, async (some) => {
+	const costsOn = async (some: RegisteredDataset) => {
 		if (bringsRecords?.(self) === false || refusalByPolicy(spec, policy) !== undefined) return [];
 		const who = sizedFor(requireCharter(spec, charter), declaredSize(spec, withPublicSizes(some), self));
 		return costsOf(await plan(spec, who), promise);
-		// The job's other checks meet the same error, and refuse it.
-	}).catch(() => whole);
+	};
+	try {
+		// Otherwise a spent period would refuse the job whose first charge begins the next.
+		await budgets.renewDue(whole.name);
+		return await withoutSpent(whole, { budgets, analyst: submitter }, costsOn);
+	} catch {
+		// The job's other checks or its first charge meet the same error.
+		return whole;
+	}
 }
 
 /** Returns the deliveries of an accepted job. Undefined if they are gone, which the job reports when it reads. */

@@ -32,7 +32,7 @@ class StoredNode(althing.Node):
         self.calls = {}
         self.answers = {"check": {"problems": []}, "submit": job, "status": job, "show": job, **answers}
 
-    def _fetch(self, method, path, body=None):
+    def _fetch(self, method, path, body=None, timeout=None):
         name = path.rpartition("/")[2].removeprefix("job.")
         self.calls[name] = json.loads(body)
         return json.dumps(self.answers[name]).encode()
