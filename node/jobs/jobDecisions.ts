@@ -19,7 +19,7 @@ import { judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
-import { affordableFor, pinnedIfPresent } from "./admission/deliveries.ts";
+import { affordableFor, pinnedIfPresent, WITHOUT_SPENT } from "./admission/deliveries.ts";
 import { foreseen } from "./admission/foresight.ts";
 import type { Acceptance, JobPolicy, Planner } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
@@ -190,7 +190,7 @@ export class JobDecisions {
 		const dataset = accepts ? pinnedIfPresent(this.#options.datasets, job) : undefined;
 		// The others would take the result for one over all records.
 		const isPartial = (rangeField(dataset).deliveries?.first ?? 1) > 1;
-		const told = isPartial ? `${reason}, without our oldest deliveries, whose budget is spent` : reason;
+		const told = isPartial ? reason + WITHOUT_SPENT : reason;
 		job.respond(accepts, told, this.#ownSize(job.spec, dataset));
 		await entered;
 	}

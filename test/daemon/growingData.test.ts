@@ -170,7 +170,9 @@ it("reads and charges only the deliveries that jobs were accepted for", {
 		expect(done.notices?.join()).toContain("Too little budget is left to include delivery 1.");
 		if (i === 0) expect(Math.abs(countOf(done.answer) - 1600)).toBeLessThan(50);
 	}
-	expect(await althing(deciding, "job", "show", jobs[0]!)).toContain("without our oldest deliveries");
+	const shown = await althing(deciding, "job", "show", jobs[0]!);
+	expect(shown).toContain("without our oldest deliveries");
+	expect(shown).toContain("leaves out the oldest deliveries of Organization n0,");
 	for (const [node, read] of [
 		[grown, "2,3"],
 		[growing, "1"],

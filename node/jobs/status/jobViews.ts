@@ -12,6 +12,7 @@ import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
 import type { PeerState } from "../../network/port.ts";
 import { cohortSecurityOf } from "../admission/cohortSecurity.ts";
+import { WITHOUT_SPENT } from "../admission/deliveries.ts";
 import type { FinishedRound } from "../runs/run.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -84,7 +85,9 @@ export function detailOf(
 				peer,
 				organization,
 				decision: response === undefined ? "pending" : response.accept ? "accepted" : "rejected",
-				...(response === undefined || response.accept ? {} : { reason: response.reason }),
+				...(response === undefined || (response.accept && !isPartial(response))
+					? {}
+					: { reason: response.reason }),
 				...(upgrade === undefined ? {} : { upgrade }),
 			};
 		}),
@@ -99,7 +102,35 @@ export function detailOf(
 		contributors: detail.history.at(-1)?.survivors.length ?? 0,
 		nameOf: (peer) => distinctName(detail.participants, peer),
 	});
-	return { ...detail, presentation };
+	const partial = (job.participants ?? []).filter((peer) => isPartial(answers.get(peer)));
+	return withSpentWarning({ ...detail, presentation }, partial);
+}
+
+function isPartial(answer: MemberAnswer | undefined): boolean {
+	return answer?.accept === true && answer.reason.endsWith(WITHOUT_SPENT);
+}
+
+/** Warns in a job's answer that these participants left out deliveries. */
+function withSpentWarning(detail: ReturnType<typeof detailOf>, partial: readonly PeerId[]): typeof detail {
+	const { answer, presentation, participants } = detail;
+	if (partial.length === 0 || answer === undefined) return detail;
+	const names = partial.map((peer) => distinctName(participants, peer)).join(", ");
+	const warning = {
+		code: "spent_deliveries",
+		message: `The result leaves out the oldest deliveries of ${names}, because too little of their budget is left.`,
+	};
+	const { result } = presentation ?? {};
+	return {
+		...detail,
+		answer: { ...answer, warnings: [warning, ...(Array.isArray(answer.warnings) ? answer.warnings : [])] },
+		...(presentation &&
+			result && {
+				presentation: {
+					...presentation,
+					result: { ...result, warnings: [warning, ...(result.warnings ?? [])] },
+				},
+			}),
+	};
 }
 
 /** Separates the training rounds from the one after them, which only evaluates the final model. */
