@@ -92,8 +92,10 @@ function* groupsOf(data: Guarded, estimand: Estimand, weightedOf: WeightedOf): S
 		return sums;
 	};
 	// The squared shares add up to the inverse of the effective size.
-	const ofSquares = records < MANY_RECORDS ? 2 : 2 ** 16 / records;
-	const span = Float64Array.from([0, 1].flatMap(() => [2, 2, ofSquares, ofSquares, 2]));
+	const ofSquares = [1 - treated, treated].map((part) =>
+		records < MANY_RECORDS ? 2 : Math.min(2, 2 ** 16 / (part * records)),
+	);
+	const span = Float64Array.from(ofSquares.flatMap((squares) => [2, 2, squares, squares, 2]));
 	const sum = { name: "treatment groups", length: 2 * GROUP_SUMS, span, local };
 	const { total } = yield* preciseSum(sum, data.organizations);
 	return [0, 1].map((g) => {

@@ -122,6 +122,7 @@ export function* solve(model: GlmModel): Steps<ExactSum, Solution> {
 	const problem: NewtonProblem = {
 		name: model.name,
 		terms: data.design.terms.slice(0, spreads.length).map(({ name }) => name),
+		moments: data.terms,
 		organizations: data.organizations,
 		start: { beta: meanOnly(model), basis: diagonalBasis(spreads, mass) },
 		mass,

@@ -15,6 +15,7 @@ import {
 } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { LocalValues } from "../contract/scan.ts";
+import type { Moments } from "./moments.ts";
 import { notConverged, refuseCollinear, separation } from "./noEstimate.ts";
 import { preciseSum } from "./preciseSum.ts";
 
@@ -27,6 +28,8 @@ const TOLERANCE = 1e-6;
 /** How far the likelihood and the information may grow in one step before a sum must be repeated. */
 const HEADROOM = 16;
 const MIN_PIVOT = 1e-8;
+/** A level with a smaller share of the records is rare. */
+const RARE_SHARE = 1e-5;
 
 export interface Point {
 	readonly beta: Float64Array;
@@ -41,6 +44,8 @@ export interface NewtonProblem {
 	/** The prefix of the sums' names. */
 	readonly name: string;
 	readonly terms: readonly string[];
+	/** Those of the terms, before centering. */
+	readonly moments?: readonly Moments[];
 	readonly organizations: number;
 	/** Its basis should roughly whiten the information, as {@link diagonalBasis} does. */
 	readonly start: Point;
@@ -134,17 +139,34 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 			throw separation(problem.terms, here.step, columnNorms(startRoot));
 
 		const radius = 2 + shiftOf(moved(beta, problem.start.beta, -1));
-		let share = problem.isQuadratic ? 1 : Math.min(1, radius / shift);
+		let share = problem.isQuadratic
+			? 1
+			: Math.min(1, radius / shift, shareForRareLevels(problem, beta, here.step));
 		size = here.nextSize;
 		// Close to the maximum, rounding could pass for a fall.
 		const isSafe = problem.isQuadratic || here.decrement < 1e-3;
+		const tolerance = Math.min(1e-8 * size, 1 + 1e-10 * size);
 		let next = yield* evaluateAt(share);
-		while (!isSafe && next.objective < here.objective - 1e-8 * size) {
+		while (!isSafe && next.objective < here.objective - tolerance) {
 			share /= 3;
 			next = yield* evaluateAt(share);
 		}
 		[beta, previous, here] = [moved(beta, here.step, share), here.decrement, next];
 	}
+}
+
+/** A step's length is a mean over all records, which a rare level hardly affects. Its coefficient gets a limit of its own. */
+function shareForRareLevels(
+	{ moments = [], start }: NewtonProblem,
+	beta: Float64Array,
+	step: Float64Array,
+): number {
+	const shares = moments.slice(0, beta.length).map(({ mean, spread }, j) => {
+		const variance = spread * spread;
+		const isRareLevel = variance < RARE_SHARE && Math.abs(mean * (1 - mean) - variance) < 0.01 * variance;
+		return isRareLevel ? (2 + Math.abs(beta[j]! - start.beta[j]!) / 2) / Math.abs(step[j]!) : 1;
+	});
+	return Math.min(...shares);
 }
 
 /**

@@ -24,7 +24,9 @@ export interface AnalysisNoise {
 }
 
 /** The steps per clipping bound in which units are added. Equal units round alike, so more units need finer steps. */
-const FINE_SCALE = { 32: 2 ** 22, 64: 2 ** 36 } as const;
+const FINE_SCALE = 2 ** 36;
+/** A 32-bit plan allows for the coarser steps of builds without `large-studies`. */
+const PLANNED_FINE_SCALE = { 32: 2 ** 22, 64: FINE_SCALE } as const;
 /** The sum of this many units is exact in a double. */
 const UNITS_PER_DOUBLE = 2 ** 16;
 /** Up to this size, floating-point error moves a participant's coordinate by at most 1/4. */
@@ -38,7 +40,7 @@ const MAX_BOUND = 1e100;
 /** Bounds the L2 distance between the results of {@link integersOf} with and without one unit. */
 export function sensitivityOf(scale: number, length: number, bits: StudyBits): number {
 	const rounding = bits === WIDE_BITS ? 1.5 : 1;
-	return (scale + Math.sqrt(length) * (rounding + scale / (2 * FINE_SCALE[bits]))) * MARGIN;
+	return (scale + Math.sqrt(length) * (rounding + scale / (2 * PLANNED_FINE_SCALE[bits]))) * MARGIN;
 }
 
 /**
@@ -76,9 +78,8 @@ function requestOf(
 	bits: StudyBits,
 	samplerOf: () => GaussianSampler,
 ): Request {
-	const fineScale = FINE_SCALE[bits];
 	function* scans(): Scans<Float64Array> {
-		return (yield { sums: sum.length, add: (block, { sums }) => addUnits(sum, block, fineScale, sums) }).sums;
+		return (yield { sums: sum.length, add: (block, { sums }) => addUnits(sum, block, sums) }).sums;
 	}
 	return {
 		name: `${sum.name}, ${sum.length} values`,
@@ -87,7 +88,7 @@ function requestOf(
 		scans,
 		encode(own, random) {
 			const totals = own instanceof Float64Array ? own : scanTable(scans(), own);
-			const integers = integersOf(totals, fineScale, noise);
+			const integers = integersOf(totals, noise);
 			const sampler = samplerOf();
 			addGaussian(
 				integers,
@@ -100,18 +101,14 @@ function requestOf(
 }
 
 /** Converts the sum of all of this participant's clipped vectors from fine steps to integer units. */
-function integersOf(
-	totals: Float64Array,
-	fineScale: number,
-	{ scale, coordinateBound }: AnalysisNoise,
-): Float64Array {
+function integersOf(totals: Float64Array, { scale, coordinateBound }: AnalysisNoise): Float64Array {
 	return totals.map((total) =>
-		Math.max(-coordinateBound, Math.min(coordinateBound, Math.round((total / fineScale) * scale))),
+		Math.max(-coordinateBound, Math.min(coordinateBound, Math.round((total / FINE_SCALE) * scale))),
 	);
 }
 
 /** Adds the clipped vector of each of a table's units, exactly. */
-function addUnits(sum: NoisedSum, table: StudyTable, fineScale: number, sums: Layers): void {
+function addUnits(sum: NoisedSum, table: StudyTable, sums: Layers): void {
 	const totals = new Float64Array(sum.length);
 	const vector = new Float64Array(sum.length);
 	const { unitStarts } = table;
@@ -119,7 +116,7 @@ function addUnits(sum: NoisedSum, table: StudyTable, fineScale: number, sums: La
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
 		try {
 			write(unitStarts[unit]!, unitStarts[unit + 1]!, vector);
-			addClipped(vector, sum.bound, fineScale, totals);
+			addClipped(vector, sum.bound, totals);
 		} catch {
 			// The unit counts as zeros, like one whose vector is not finite.
 		}
@@ -139,11 +136,11 @@ function writerOf(sum: NoisedSum, table: StudyTable): ReturnType<NoisedSum["loca
 	}
 }
 
-/** Adds a unit's vector in steps of `bound / fineScale`, unless its norm is not finite. */
-function addClipped(vector: Float64Array, bound: number, fineScale: number, totals: Float64Array): void {
+/** Adds a unit's vector in steps of `bound / FINE_SCALE`, unless its norm is not finite. */
+function addClipped(vector: Float64Array, bound: number, totals: Float64Array): void {
 	let squares = 0;
 	for (let i = 0; i < vector.length; i++) squares += vector[i]! * vector[i]!;
 	if (!(squares > 0 && squares < Number.POSITIVE_INFINITY)) return;
-	const factor = fineScale / Math.max(bound, Math.sqrt(squares));
+	const factor = FINE_SCALE / Math.max(bound, Math.sqrt(squares));
 	for (let i = 0; i < vector.length; i++) totals[i]! += Math.floor(vector[i]! * factor + 0.5);
 }

@@ -113,6 +113,7 @@ function* maximize(fit: Fitting): Steps<ExactSum, { solution: Solution; initial:
 	const problem: NewtonProblem = {
 		name: "partial likelihood",
 		terms: pool.design.terms.map(({ name }) => name),
+		moments: pool.terms,
 		organizations: pool.organizations,
 		start: { beta: new Float64Array(spreads.length), basis: diagonalBasis(spreads, events) },
 		mass: events,

@@ -74,9 +74,11 @@ function excessEvents(groups: readonly GroupCounts[]): { excess: Float64Array; c
 		const spread = (events * (atRisk - events)) / Math.max(1, atRisk - 1);
 		for (let g = 0; g < k; g++) {
 			const share = risks[g]![cell]! / atRisk;
-			excess[g]! += groups[g]!.events[cell]! - events * share;
+			const [own, others] = [groups[g]!.events[cell]!, (atRisk - risks[g]![cell]!) / atRisk];
+			// Unlike 1 - share, these forms keep their digits if a group has nearly all records.
+			excess[g]! += own * others - (events - own) * share;
 			for (let h = 0; h < k; h++)
-				covariance[g * k + h]! += spread * share * (Number(g === h) - risks[h]![cell]! / atRisk);
+				covariance[g * k + h]! += spread * share * (g === h ? others : -risks[h]![cell]! / atRisk);
 		}
 	}
 	return { excess, covariance };
@@ -90,12 +92,17 @@ export function logRankTest(groups: readonly GroupCounts[]): HypothesisTest | un
 	const k = groups.length;
 	if (k < 2) return undefined;
 	const { excess, covariance } = excessEvents(groups);
-	const { values, vectors } = symmetricEigen(covariance);
+	// Without scaling, a small group beside huge ones would pass for rounding error.
+	const deviations = excess.map((_, g) => Math.sqrt(covariance[g * k + g]!) || 1);
+	const standardized = excess.map((value, g) => value / deviations[g]!);
+	const { values, vectors } = symmetricEigen(
+		covariance.map((value, at) => value / (deviations[Math.floor(at / k)]! * deviations[at % k]!)),
+	);
 	const floor = RANK_TOLERANCE * values[0]!;
 	let [statistic, rank] = [0, 0];
 	for (const [j, value] of values.entries()) {
 		if (value <= floor) continue;
-		statistic += dot(excess, vectors.subarray(j * k, (j + 1) * k)) ** 2 / value;
+		statistic += dot(standardized, vectors.subarray(j * k, (j + 1) * k)) ** 2 / value;
 		rank += 1;
 	}
 	return rank === 0 ? undefined : chiSquaredTest("log-rank", statistic, rank);

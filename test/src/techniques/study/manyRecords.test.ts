@@ -1,6 +1,5 @@
 /** Ten billion records at each of four sites: every pass reads 100 rows, and merges 100 million copies of its tallies. */
 import { describe, expect, test } from "vitest";
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
 import type {
 	CoxFit,
 	GlmFit,
@@ -8,16 +7,11 @@ import type {
 	Propensity,
 	TableOne,
 } from "../../../../src/techniques/study/contract/answer.ts";
-import {
-	mergeTallies,
-	type StudyProgress,
-	type Tallies,
-} from "../../../../src/techniques/study/passes/question.ts";
-import { progressAfter, tallySources } from "../../../../src/techniques/study/passes/studyPass.ts";
 import { studies } from "../../../../src/techniques/study/technique.ts";
+import { copied } from "./copies.ts";
 import { CURVES, GLMS, jobOf, POOLED, planOf, recordsOfSites, vector } from "./pooledTable.ts";
 import { codesOf, expectAgreement } from "./regression/fitting.ts";
-import { runStudy, type Streamed } from "./wholeStudy.ts";
+import { runStudy } from "./wholeStudy.ts";
 
 const COPIES = 1e8;
 const EXPECTED = JSON.parse(String(vector("copies.json")));
@@ -25,38 +19,14 @@ const COX = { kind: "cox", formula: "Surv(days, status) ~ age + smoker" };
 const TABLE = { kind: "table_one", by: "status", columns: ["age", "stage"] };
 const PRIVATE = { privacy: { mechanism: "distributed_gaussian", epsilon: 1 } };
 
-function copiesOf(tallies: Tallies): Tallies {
-	const total: Tallies = new Map();
-	for (const bit of COPIES.toString(2)) {
-		mergeTallies(total, structuredClone(total));
-		if (bit === "1") mergeTallies(total, structuredClone(tallies));
-	}
-	return total;
-}
-
-function copied({ rows, features, labels, columns: names }: CodedRecords): Streamed {
-	const columns = names.map((_, column) => features.filter((_, at) => at % names.length === column));
-	const open = async () => ({
-		name: "copies",
-		columns: names,
-		async *chunks() {
-			yield { rows, columns, labels };
-		},
-		interrupt() {},
-		async close() {},
-	});
-	let progress: StudyProgress = { known: new Map() };
-	return async (round) => {
-		for (;;) {
-			const question = { ...round, known: progress.known };
-			progress = progressAfter(question, copiesOf(await tallySources(question, [open], { memoryMiB: 8 })));
-			if (progress.values !== undefined) return progress.values;
-		}
-	};
-}
-
 async function answersTo(spec: ReturnType<typeof jobOf>) {
-	return (await runStudy(spec, planOf(spec, 1e10), (await recordsOfSites(spec)).map(copied))).analyses;
+	return (
+		await runStudy(
+			spec,
+			planOf(spec, 1e10),
+			(await recordsOfSites(spec)).map((records) => copied(records, COPIES)),
+		)
+	).analyses;
 }
 
 describe("an exact study of 40 billion records", { tags: "slow" }, () => {
