@@ -220,10 +220,9 @@ export class JobStream {
 	}> {
 		const trainer = await this.#training();
 		const { lossBound } = this.#options.plan;
-		const isExact = this.#options.spec.training.testRecordsPerSite !== undefined;
 		const byPerson = this.#byPerson;
 		if (byPerson !== undefined)
-			return { every: [], result: () => byPerson.evaluate(trainer, parameters, lossBound, isExact) };
+			return { every: [], result: () => byPerson.evaluate(trainer, parameters, lossBound) };
 		const evaluate = (block: Rows) => trainer.evaluate(parameters, block, lossBound);
 		const heldOut = this.#heldOut;
 		if (heldOut !== undefined) return { every: [], result: () => evaluate(heldOut) };
@@ -231,15 +230,14 @@ export class JobStream {
 		const { shards, plan, backend } = this.#options;
 		if (shards !== undefined) {
 			const result = async () => {
-				if (kept === undefined)
-					return shards.losses({ model: plan.model, backend, parameters }, { lossBound, isExact });
+				if (kept === undefined) return shards.losses({ model: plan.model, backend, parameters }, lossBound);
 				await shards.testRows(kept.add);
 				this.#heldOut = kept.rows;
 				return evaluate(kept.rows);
 			};
 			return { every: [], result };
 		}
-		const { total, every } = lossSums(trainer, parameters, { lossBound, isExact });
+		const { total, every } = lossSums(trainer, parameters, lossBound);
 		const take = (block: Rows) => {
 			kept?.add(block);
 			return every.take(block);
@@ -248,7 +246,7 @@ export class JobStream {
 			every: [{ ...every, take }],
 			result: async () => {
 				this.#heldOut = kept?.rows;
-				return total;
+				return total.rounded();
 			},
 		};
 	}

@@ -1,9 +1,9 @@
 /** Sums a model's gradients or losses over the blocks of a pass. */
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
+import { EvaluationTotal } from "../../../src/learning/evaluationTotal.ts";
 import { createTrainer, type EngineTrainer } from "../../../src/learning/trainer.ts";
-import { addExactly } from "../../../src/techniques/training/evaluation/exactEvaluation.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob } from "./jobRecords.ts";
-import type { MapTask, Scoring } from "./streamTasks.ts";
+import type { MapTask } from "./streamTasks.ts";
 
 /** Returns a consumer of the training set, and the total that it adds to. */
 export function gradientSums(trainer: EngineTrainer, parameters: Float32Array) {
@@ -17,18 +17,10 @@ export function gradientSums(trainer: EngineTrainer, parameters: Float32Array) {
 }
 
 /** Returns a consumer of the test set, and the total that it adds to. */
-export function lossSums(trainer: EngineTrainer, parameters: Float32Array, { lossBound, isExact }: Scoring) {
-	const total = { lossSum: 0, correct: 0, examples: 0 };
-	const take: EveryRecord["take"] = async (block) => {
-		if (isExact)
-			return await trainer.scoreRows(parameters, block, lossBound, (loss, score) =>
-				addExactly(total, loss, score),
-			);
-		const one = await trainer.evaluate(parameters, block, lossBound);
-		total.lossSum += one.lossSum;
-		total.correct += one.correct;
-		total.examples += one.examples;
-	};
+export function lossSums(trainer: EngineTrainer, parameters: Float32Array, lossBound: number) {
+	const total = new EvaluationTotal();
+	const take: EveryRecord["take"] = async (block) =>
+		total.add(await trainer.evaluate(parameters, block, lossBound));
 	return { total, every: { part: "heldOut", rows: BLOCK_ROWS, take } as const };
 }
 
@@ -42,10 +34,13 @@ export async function modelSumsOf(
 	try {
 		const { total, every } =
 			task.kind === "losses"
-				? lossSums(trainer, parameters, task.scoring)
+				? lossSums(trainer, parameters, task.lossBound)
 				: gradientSums(trainer, parameters);
 		await passOfJob(shard, { every: [every] });
-		if ("lossSum" in total) return Float64Array.of(total.lossSum, total.correct, total.examples);
+		if (total instanceof EvaluationTotal) {
+			const { lossSum, correct, examples } = total.rounded();
+			return Float64Array.of(lossSum, correct, examples);
+		}
 		const sums = new Float64Array(1 + total.sum.length);
 		sums[0] = total.examples;
 		sums.set(total.sum, 1);

@@ -5,8 +5,8 @@ import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { personAt, personKey } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
 import { takeRows } from "../../../src/learning/batch.ts";
+import { EvaluationTotal } from "../../../src/learning/evaluationTotal.ts";
 import type { EngineTrainer, Evaluation } from "../../../src/learning/trainer.ts";
-import { addExactly } from "../../../src/techniques/training/evaluation/exactEvaluation.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 
 /** The cached rows and the persons' sums each get this fraction of the batch memory. */
@@ -36,17 +36,9 @@ export class PersonEvaluation {
 		this.#fitsCache = registeredSizes(records).heldOutRows * rowBytes <= roomBytes;
 	}
 
-	/**
-	 * @param isExact rounds each person's means, so that billions of them add up exactly
-	 * @throws AlthingError `data.*`, `learning.*`
-	 */
-	async evaluate(
-		trainer: EngineTrainer,
-		parameters: Float32Array,
-		lossBound: number,
-		isExact = false,
-	): Promise<Evaluation> {
-		const total = { lossSum: 0, correct: 0, examples: 0 };
+	/** @throws AlthingError `data.*`, `learning.*` */
+	async evaluate(trainer: EngineTrainer, parameters: Float32Array, lossBound: number): Promise<Evaluation> {
+		const total = new EvaluationTotal();
 		for (let shard = 0; shard < this.#shards; shard++) {
 			const sums = new Map<string, { loss: number; score: number; rows: number }>();
 			await this.#read(async (block) => {
@@ -60,16 +52,10 @@ export class PersonEvaluation {
 					sums.set(key, { loss: own.loss + loss, score: own.score + score, rows: own.rows + 1 });
 				});
 			});
-			for (const { loss, score, rows } of sums.values()) {
-				if (isExact) addExactly(total, loss / rows, score / rows);
-				else {
-					total.lossSum += loss / rows;
-					total.correct += score / rows;
-					total.examples++;
-				}
-			}
+			for (const { loss, score, rows } of sums.values())
+				total.add({ lossSum: loss / rows, correct: score / rows, examples: 1 });
 		}
-		return total;
+		return total.rounded();
 	}
 
 	/** Erases the cached rows. */

@@ -4,12 +4,13 @@ import { SEED_BYTES } from "../../../src/data/batches/fileCoins.ts";
 import { PlannedBatches, type Rows } from "../../../src/data/batches/plannedBatches.ts";
 import type { Part, PlannedSteps } from "../../../src/data/batches/streamedPass.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
+import { EvaluationTotal } from "../../../src/learning/evaluationTotal.ts";
 import type { Evaluation } from "../../../src/learning/trainer.ts";
 import type { MetricsPart } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import { shardTasks } from "./shards.ts";
 import { eachAnswer, type Mapper, sumOfAnswers } from "./slots.ts";
-import type { ModelAt, RegisteredStream, Scoring, SummingTask, TreeRound } from "./streamTasks.ts";
+import type { ModelAt, RegisteredStream, SummingTask, TreeRound } from "./streamTasks.ts";
 
 /** Floating-point sums depend on their grouping, so their shards must not depend on the executor. */
 const FIXED_SHARDS = { minTasks: 64 };
@@ -58,12 +59,13 @@ export class ShardedSet {
 		return eachAnswer(this.#mapper, tasks, "rows", ({ blocks }) => blocks.forEach(take));
 	}
 
-	async losses(at: ModelAt, scoring: Scoring): Promise<Evaluation> {
-		const [lossSum, correct, examples] = await this.#sum(
-			{ kind: "losses", set: this.set, at, scoring },
-			FIXED_SHARDS,
+	async losses(at: ModelAt, lossBound: number): Promise<Evaluation> {
+		const tasks = shardTasks({ kind: "losses", set: this.set, at, lossBound }, FIXED_SHARDS);
+		const total = new EvaluationTotal();
+		await eachAnswer(this.#mapper, tasks, "sums", ({ sums }) =>
+			total.add({ lossSum: sums[0]!, correct: sums[1]!, examples: sums[2]! }),
 		);
-		return { lossSum: lossSum!, correct: correct!, examples: examples! };
+		return total.rounded();
 	}
 
 	async gradient(at: ModelAt): Promise<{ sum: Float64Array; examples: number }> {

@@ -77,12 +77,6 @@ export interface ModelAt {
 	readonly parameters: Float32Array;
 }
 
-export interface Scoring {
-	readonly lossBound: number;
-	/** Round each record's figures, so that billions of them add up exactly. */
-	readonly isExact: boolean;
-}
-
 /** A task whose answers over disjoint records add up. */
 export type SummingTask =
 	| { readonly kind: "sums"; readonly set: RegisteredStream; readonly query: QuerySpec }
@@ -95,7 +89,7 @@ export type SummingTask =
 			readonly kind: "losses";
 			readonly set: RegisteredStream;
 			readonly at: ModelAt;
-			readonly scoring: Scoring;
+			readonly lossBound: number;
 	  }
 	/** Counts the training records, and sums their gradients. */
 	| { readonly kind: "gradient"; readonly set: RegisteredStream; readonly at: ModelAt };

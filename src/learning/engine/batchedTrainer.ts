@@ -9,6 +9,7 @@ import { discard } from "../../privacy/values.ts";
 import { type Batch, requireBatch } from "../batch.ts";
 import { type Clipping, clippingTargets, countWithin } from "../clipping.ts";
 import { drawDropoutMasks } from "../dropout.ts";
+import { EvaluationTotal } from "../evaluationTotal.ts";
 import { allFinite, requirePositive } from "../finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "../loss.ts";
 import { type Model, outputUnits, parameterCount, requireParameterCount } from "../model.ts";
@@ -78,14 +79,14 @@ export class BatchedTrainer implements EngineTrainer {
 
 	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
 		const { personStarts } = batch;
-		let [lossSum, correct, row, person] = [0, 0, 0, 0];
+		const total = new EvaluationTotal();
+		let [row, person] = [0, 0];
 		await this.scoreRows(parameters, batch, lossBound, (loss, score) => {
 			if (row++ === personStarts?.[person + 1]) person += 1;
 			const rows = personStarts === undefined ? 1 : personStarts[person + 1]! - personStarts[person]!;
-			lossSum += loss / rows;
-			correct += score / rows;
+			total.add({ lossSum: loss / rows, correct: score / rows, examples: 1 });
 		});
-		return { lossSum, correct, examples: personCount(batch) };
+		return { ...total.rounded(), examples: personCount(batch) };
 	}
 
 	async scoreRows(parameters: Float32Array, batch: Batch, lossBound: number, take: TakeScore): Promise<void> {

@@ -205,15 +205,20 @@ describe("a job's stream", () => {
 		}
 	});
 
-	it("evaluates on a grid if the test set may have billions of records", { tags: "slow" }, async () => {
-		const evaluated = async (room: object) => {
-			const training = { rounds: 6, expectedBatch: 2000, finalEvaluationShare: 0.8, ...room };
-			const { stream, state } = opened({ training, privacy: { ...PRIVACY, samplingRate: 0.01 } }, 0.3);
-			return (await stream.round(0, state)).evaluation!;
+	// One more record can overflow the cache, so a difference would add to the sensitivity.
+	it("sums the same losses whether or not it keeps the test set", { tags: "slow" }, async () => {
+		const lossWith = async (memoryMiB: number) => {
+			const training = {
+				rounds: 6,
+				expectedBatch: 2000,
+				finalEvaluationShare: 0.8,
+				testRecordsPerSite: "maximum",
+			};
+			const { stream, state } = opened({ training, privacy: { ...PRIVACY, samplingRate: 0.01 } }, memoryMiB);
+			await stream.round(0, state);
+			return (await stream.round(1, state)).evaluation!.lossSum;
 		};
-		const [plain, exact] = [await evaluated({}), await evaluated({ testRecordsPerSite: "maximum" })];
-		expect(exact).toEqual({ ...plain, lossSum: expect.toSatisfy((sum) => Number.isInteger(sum * 2 ** 15)) });
-		expect(Math.abs(exact.lossSum - plain.lossSum)).toBeLessThan(plain.examples * 2 ** -16);
+		expect(await lossWith(0.3)).toBeCloseTo(await lossWith(8), 10);
 	});
 
 	it("sums the gradients of all records for jobs that take them all", async () => {
