@@ -20,6 +20,8 @@ export interface Share {
 	readonly between: number;
 	/** The variance of the independent noise in each sum. */
 	readonly noiseVariance: number;
+	/** How far each v may have been rounded down. */
+	readonly rounding?: number;
 }
 
 export const Z_95 = 1.959963984540054;
@@ -61,7 +63,7 @@ export function estimated(share: Share, z = Z_95): Estimated | undefined {
 	const b = yes * records + sampling / 2 - noise;
 	if (a <= 0) return { value, interval: [0, 1] };
 	const reach = Math.sqrt(Math.max(0, b * b - a * (yes * yes - noise)));
-	return withinUnit(value, (b - reach) / a, (b + reach) / a);
+	return withinUnit(value, (b - reach) / a, (b + reach) / a + (share.rounding ?? 0));
 }
 
 /**

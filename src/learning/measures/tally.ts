@@ -148,9 +148,17 @@ export class Tally {
 	/** @param noiseVariance the variance of the noise in each sum */
 	shares(section: Section, noiseVariance: number): Share[] {
 		const { first, shares } = this.#sections[section];
+		// A person's errors are rounded twice: for each row, and as a mean.
+		const grid = this.shape.classes === 0 && this.#steps !== undefined && { rounding: 2 / this.#steps };
 		return Array.from({ length: shares }, (_, place) => {
 			const at = first + SUMS_A_SHARE * place;
-			return { yes: this.sums[at]!, no: this.sums[at + 1]!, between: this.sums[at + 2]!, noiseVariance };
+			return {
+				yes: this.sums[at]!,
+				no: this.sums[at + 1]!,
+				between: this.sums[at + 2]!,
+				noiseVariance,
+				...grid,
+			};
 		});
 	}
 

@@ -156,7 +156,9 @@ function explained({ value, interval: [low, high] }: Estimated, labels: Share): 
 	if (mean === undefined) return undefined;
 	const records = labels.yes + labels.no;
 	const variance = mean * (1 - mean) - labels.between / records;
-	const reach = (Z_95 * Math.sqrt(2 * records * variance ** 2 + 2 * labels.noiseVariance)) / records;
+	const reach =
+		(Z_95 * Math.sqrt(2 * records * variance ** 2 + 2 * labels.noiseVariance)) / records +
+		(labels.rounding ?? 0);
 	if (variance - reach < NO_VARIANCE) return undefined;
 	return {
 		value: 1 - value / variance,

@@ -10,12 +10,13 @@ import type { LocalJob } from "../../jobs/localJob.ts";
 import { passedFor } from "../../jobs/passes.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
-import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
+import { Tally } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { signedSums } from "../../privacy/signedSums.ts";
-import { inUnits } from "../queries/localVector.ts";
+import { inUnits, VALUE_STEPS } from "../queries/localVector.ts";
 import type { QueryPlan } from "../queries/plan.ts";
 import { withNoiseShare } from "../queries/queryRound.ts";
+import type { TallyPasses } from "./passes.ts";
 
 type Job = LocalJob<Specification, QueryPlan>;
 
@@ -51,7 +52,7 @@ export interface NoisedMetrics extends TestMetrics {
 export function metricsIn(
 	state: Uint8Array,
 	plan: QueryPlan,
-	shape: TallyShape,
+	{ shape, grain }: Pick<TallyPasses, "shape" | "grain">,
 	names: Parameters<typeof testMetricsOf>[2],
 ): NoisedMetrics | undefined {
 	const { success, data } = z
@@ -61,7 +62,7 @@ export function metricsIn(
 	if (!success)
 		throw new AlthingError("query.bad_state", "the stored evaluation is damaged; fetch it again from a peer");
 	if (data === null) return undefined;
-	const tally = new Tally(shape);
+	const tally = new Tally(shape, VALUE_STEPS / grain);
 	tally.sums.set(data.sums.map((sum) => sum / plan.unitsPerRecord));
 	const noiseRecords = (plan.sigmaLocal * Math.sqrt(data.survivors)) / plan.unitsPerRecord;
 	return { ...testMetricsOf(tally, noiseRecords ** 2, names), noiseRecords };

@@ -151,7 +151,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 			...oneSumPlan(asked, who, plan),
 			initialState: () => NOT_EVALUATED,
 			answer: (state) => {
-				const metrics = metricsIn(state, plan, shape, { groups: groupNames(by), sites });
+				const metrics = metricsIn(state, plan, { shape, grain }, { groups: groupNames(by), sites });
 				return metrics && person ? { ...metrics, person } : metrics;
 			},
 			passes: tallyPasses({

@@ -1,6 +1,6 @@
 /**
- * Sums of losses and scores that are exact in any order. Over billions of records, the rounding errors of plain
- * floating-point sums could exceed the margin in their sensitivity.
+ * The grid of trees' losses and scores, on which plain sums are exact in any order. A job must use it on every path or on
+ * none: the exact size of a dataset can decide the path.
  */
 import type { Evaluation } from "../../../learning/trainer.ts";
 import { LOSS_BOUND } from "./metrics.ts";
@@ -9,6 +9,8 @@ import { LOSS_BOUND } from "./metrics.ts";
 const STEPS = 2 ** 18;
 /** The most records or persons whose sums are exact in doubles. */
 export const MAX_TEST_RECORDS = 2 ** 53 / STEPS;
+/** Widens the intervals from 64-bit sums. It covers a mean's rounding to the grid, and their own floating-point error. */
+export const WIDE_MARGIN = 1 / STEPS;
 
 type EvaluationSums = { -readonly [Sum in keyof Evaluation]: number };
 

@@ -27,7 +27,7 @@ import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
 import { MAXIMUM_ROOM } from "./evaluationBudget.ts";
-import { MAX_TEST_RECORDS } from "./exactEvaluation.ts";
+import { MAX_TEST_RECORDS, WIDE_MARGIN } from "./exactEvaluation.ts";
 import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
 
 const SUMS = 3;
@@ -195,7 +195,11 @@ export function finalMetrics(
 	};
 	const [loss = 0, score = 0, rest = 0] = isWide ? fromWide(sum) : [0, 1, 2].map(unwrapped);
 	const noiseVariance = survivors * sigmaLocal * sigmaLocal;
-	return metricsOf({ loss, score, count: score + rest, noiseVariance, isCountDerived: true }, largestError);
+	const margin = isWide ? WIDE_MARGIN : 0;
+	return metricsOf(
+		{ loss, score, count: score + rest, noiseVariance, isCountDerived: true, margin },
+		largestError,
+	);
 }
 
 /**

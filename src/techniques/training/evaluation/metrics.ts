@@ -46,6 +46,8 @@ export interface EvaluationSums {
 	readonly noiseVariance: number;
 	/** Whether the count was not released itself but is the score plus the sum of 1 - score. */
 	readonly isCountDerived?: boolean;
+	/** Added to each side of an interval, as a share of the metric's range. */
+	readonly margin?: number;
 }
 
 /** A score is too noisy if its interval could be wider than this share of its range, whatever its value. */
@@ -60,15 +62,20 @@ type Estimate = readonly [value: number, low: number, high: number];
  * @param largestError for regression, the error of a record that scores 0; undefined for classification
  */
 export function metricsOf(sums: EvaluationSums, largestError: number | undefined): RoundMetrics {
-	const { count, noiseVariance, isCountDerived } = sums;
+	const { count, noiseVariance, isCountDerived, margin = 0 } = sums;
 	if (noiseVariance === 0) return count > 0 ? exactMetrics(sums, largestError) : {};
 	if (count <= 0) return { tooNoisy: 1 };
 	const countVariance = (isCountDerived ? 2 : 1) * noiseVariance;
 	// The rule depends only on the count. A rule that used the score would show only the luckier draws.
 	const widestWidth = 2 * Z_95 * Math.sqrt((isCountDerived ? 1 : 2) * noiseVariance);
-	const score = ratio(sums.score, count, [noiseVariance, isCountDerived ? noiseVariance : 0, countVariance]);
+	const score = ratio(
+		sums.score,
+		count,
+		[noiseVariance, isCountDerived ? noiseVariance : 0, countVariance],
+		margin,
+	);
 	return {
-		...noisyLoss(ratio(sums.loss, count, [noiseVariance, 0, countVariance])),
+		...noisyLoss(ratio(sums.loss, count, [noiseVariance, 0, countVariance], margin)),
 		...(largestError === undefined
 			? { accuracy: score[0], accuracyLow: score[1], accuracyHigh: score[2] }
 			: noisyError(score, largestError)),
@@ -112,6 +119,7 @@ function ratio(
 	numerator: number,
 	denominator: number,
 	[numeratorVariance, covariance, denominatorVariance]: readonly [number, number, number],
+	margin: number,
 ): Estimate {
 	const value = withinUnit(numerator / denominator);
 	const scale = (Z_95 * Z_95) / (denominator * denominator);
@@ -121,7 +129,7 @@ function ratio(
 	const b = value - scale * covariance;
 	const c = value * value - scale * numeratorVariance;
 	const reach = Math.sqrt(Math.max(0, b * b - a * c));
-	return [value, withinUnit((b - reach) / a), withinUnit((b + reach) / a)];
+	return [value, withinUnit((b - reach) / a - margin), withinUnit((b + reach) / a + margin)];
 }
 
 function withinUnit(value: number): number {

@@ -6,6 +6,7 @@ import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { residuesOf, signedSums } from "../../../privacy/signedSums.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
+import { WIDE_MARGIN } from "../../training/evaluation/exactEvaluation.ts";
 import { finalContribution, finalMetrics } from "../../training/evaluation/finalEvaluation.ts";
 import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
 import { noisedReport } from "../../training/plan/lossReports.ts";
@@ -120,17 +121,18 @@ export function applySum(
 	const noise = plan.evaluation.sigmaLocal * Math.sqrt(survivors);
 	return {
 		state: encodeTreeState({ ...next, steps: state.steps + 1 }),
-		metrics: evaluates(table.spec.training, round) ? curvePoint(table, values, noise) : {},
+		metrics: evaluates(table.spec.training, round) ? curvePoint(table, plan, values, noise) : {},
 	};
 }
 
 function curvePoint(
 	{ task, spec }: Table,
+	{ isWide }: TreePlan,
 	[loss = 0, score = 0, count = 0]: Float64Array,
 	noise: number,
 ): AppliedSum["metrics"] {
 	if (spec.training.finalEvaluationShare !== undefined) {
-		const sums = { loss, score, count, noiseVariance: noise * noise };
+		const sums = { loss, score, count, noiseVariance: noise * noise, margin: isWide ? WIDE_MARGIN : 0 };
 		return metricsOf(sums, maxErrorOf(task, spec.data.description));
 	}
 	// Metrics are part of certified results, so a job that an older version started keeps their format.

@@ -217,7 +217,7 @@ describe("across sites", () => {
 		const ten = { ...sitesOf(10), largestSize: 1e10 };
 		const plan = evaluations.plan(spec, ten);
 		const jobPlan = evaluations.jobPlan(spec, ten, plan) as SumPlan;
-		const records = await recordsOf(classes, (dose) => (classes === 0 ? dose + 7 : Number(dose > 60)));
+		const records = await recordsOf(classes, (dose) => (classes === 0 ? dose + 0.25 : Number(dose > 60)));
 		const models = [classes === 0 ? network(0, "linear_regression", [0.5, 0]) : threshold];
 		const copies = (Math.floor(1e10 / records.heldOutRows) - 1) | 1;
 		const sums = repeated(
@@ -237,11 +237,16 @@ describe("across sites", () => {
 			survivors: 10,
 		});
 		const right = records.doses.filter((dose) => dose < 50 || dose > 60).length / records.heldOutRows;
+		// Each squared error is rounded down to 0.
+		const interval = expect.toSatisfy(([low, high]) => low <= 0.25 && 0.25 <= high && high < 0.5);
 		expect(jobPlan.answer!(result.state)).toMatchObject({
 			records: expect.closeTo(10 * copies * records.heldOutRows, -3),
 			measures:
 				classes === 0
-					? { meanAbsoluteError: { value: expect.closeTo(7, 3) } }
+					? {
+							meanAbsoluteError: { value: expect.closeTo(0.25, 3), interval },
+							rootMeanSquaredError: { interval },
+						}
 					: { accuracy: { value: expect.closeTo(right, 7) } },
 		});
 	});

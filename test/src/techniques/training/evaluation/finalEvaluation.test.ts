@@ -170,3 +170,12 @@ it("prints no more digits than an interval supports, and says what an older mode
 	);
 	expect(modelCaveat({ ...model, evaluatedRounds: 20, accuracyInterval: [0.5, 0.6] })).toBeUndefined();
 });
+
+it("has intervals that contain the metrics of ten billion test records", () => {
+	const plan = planFinalEvaluation(SHARED, { ...THREE, participants: 1, minimumSurvivors: 1 }, 3, "maximum");
+	const { vector } = finalContribution(SHARED, plan, held(1e10, 0.8), seededWordsForTests(1));
+	const metrics = finalMetrics(plan, { sum: vector, survivors: 1 }, undefined);
+	expect(metrics.accuracyLow).toBeLessThan(0.8);
+	expect(metrics.accuracyHigh).toBeGreaterThan(0.8);
+	expect(metrics.accuracyHigh! - metrics.accuracyLow!).toBeLessThan(1e-5);
+});
