@@ -1,6 +1,6 @@
 /** Sums a model's gradients or losses over the blocks of a pass. */
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
-import { EvaluationTotal } from "../../../src/learning/evaluationTotal.ts";
+import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
 import { createTrainer, type EngineTrainer } from "../../../src/learning/trainer.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob } from "./jobRecords.ts";
 import type { MapTask } from "./streamTasks.ts";

@@ -5,7 +5,7 @@ import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { personAt, personKey } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
 import { takeRows } from "../../../src/learning/batch.ts";
-import { EvaluationTotal } from "../../../src/learning/evaluationTotal.ts";
+import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
 import type { EngineTrainer, Evaluation } from "../../../src/learning/trainer.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 

@@ -4,7 +4,7 @@ import { SEED_BYTES } from "../../../src/data/batches/fileCoins.ts";
 import { PlannedBatches, type Rows } from "../../../src/data/batches/plannedBatches.ts";
 import type { Part, PlannedSteps } from "../../../src/data/batches/streamedPass.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { EvaluationTotal } from "../../../src/learning/evaluationTotal.ts";
+import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
 import type { Evaluation } from "../../../src/learning/trainer.ts";
 import type { MetricsPart } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";

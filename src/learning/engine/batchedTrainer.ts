@@ -9,13 +9,13 @@ import { discard } from "../../privacy/values.ts";
 import { type Batch, requireBatch } from "../batch.ts";
 import { type Clipping, clippingTargets, countWithin } from "../clipping.ts";
 import { drawDropoutMasks } from "../dropout.ts";
-import { EvaluationTotal } from "../evaluationTotal.ts";
 import { allFinite, requirePositive } from "../finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "../loss.ts";
 import { type Model, outputUnits, parameterCount, requireParameterCount } from "../model.ts";
 import { addTo } from "../vectors/passes.ts";
 import { chunkSizes } from "./chunkSizes.ts";
 import type { ClippedGradientSum, EngineTrainer, Evaluation, GradientSum, TakeScore } from "./contract.ts";
+import { EvaluationTotal } from "./evaluationTotal.ts";
 import type { Backend, ProgramKind, ProgramOutputs } from "./operations.ts";
 import { clippedPersonSum } from "./personSums.ts";
 

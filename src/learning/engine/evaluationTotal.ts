@@ -2,8 +2,8 @@
  * Adds losses and scores without rounding error. The error of a plain sum grows with the records and depends on their
  * order, so it could move neighboring totals further apart than their sensitivity allows.
  */
-import { addTerm, emptyLayers, roundedSums } from "../statistics/exactSummation.ts";
-import type { Evaluation } from "./engine/contract.ts";
+import { addTerm, emptyLayers, roundedSums } from "../../statistics/exactSummation.ts";
+import type { Evaluation } from "./contract.ts";
 
 export class EvaluationTotal {
 	readonly #sums = emptyLayers(2);
