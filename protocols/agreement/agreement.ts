@@ -356,7 +356,7 @@ export class JobAgreement {
 			for (const [peer, everybodys] of receivers) this.#tell(out, peer, everybodys);
 		}
 		const holder = this.#fetch.next(nowMs, this.#options.random);
-		if (holder !== undefined) out.send(holder, { kind: "start_request", generation: this.#generation });
+		if (holder !== undefined) this.#requestStart(out, holder);
 		if (this.#fetch.isPending) this.#keepTime(out);
 		if (this.isOpen && (this.#enoughSinceMs !== undefined || this.#decision.isUnderWay))
 			this.#decision.tick(out, nowMs);
@@ -490,6 +490,10 @@ export class JobAgreement {
 		this.#keepTime(out);
 	}
 
+	#requestStart(out: Collector, holder: PeerId): void {
+		out.send(holder, { kind: "start_request", generation: this.#generation });
+	}
+
 	/** Answers a request for a whole start. */
 	#show(out: Collector, peer: PeerId, generation: number): void {
 		const started = this.#starts[generation];
@@ -508,7 +512,10 @@ export class JobAgreement {
 		this.#decision.receive(from, message, start, out);
 		if (outline === undefined || !this.#decision.lacksContent) return;
 		this.#decision.learn(from, this.#rebuilt(outline), out);
-		if (this.#decision.lacksContent) this.#fetchFrom(out, from);
+		if (!this.#decision.lacksContent) return;
+		// Only the leader may hold an undecided start, so it must not wait its turn behind false offers.
+		if (from === this.#decision.leader) this.#requestStart(out, from);
+		else this.#fetchFrom(out, from);
 	}
 
 	/** Rebuilds a start from this member's own knowledge. If that differs from the leader's, so does the hash. */

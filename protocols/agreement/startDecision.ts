@@ -98,6 +98,10 @@ export class StartDecision {
 		return this.#decision.hasVoted || this.#decision.iteration > 0;
 	}
 
+	get leader(): PeerId {
+		return this.#decision.leader;
+	}
+
 	/** Whether this member leads, and may propose a start of its own. */
 	get wantsProposal(): boolean {
 		return this.#decision.leads && this.#decision.isFree && !this.#decision.hasVoted;

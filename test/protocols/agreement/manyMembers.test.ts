@@ -44,6 +44,24 @@ test.each(["a reveal that only the leader gets", "a false outline"])(
 	},
 );
 
+test("false offers of a start do not keep a member from asking the leader", () => {
+	const { net } = large({ members: 20 });
+	const liars = [1, 2, 3, 4].map((i) => net.peer((net.leader + i) % 20));
+	const offer = { kind: "proposal", proposal: net.proposal, generation: 1 } as const;
+	const leader = net.peer(net.leader);
+	net.simulation.intercept((envelope) => {
+		const { from, to, message } = envelope;
+		if (to === leader) return liars.includes(from) && message.kind === "decision" ? [] : undefined;
+		if (message.kind === "reveal" && liars.includes(message.reveal.peer)) return [];
+		if (message.kind === "start_request" && liars.includes(to))
+			return [{ ...envelope, from: to, to: from, message: offer }];
+		return liars.includes(from) ? [{ ...envelope, message: offer }] : undefined;
+	});
+	net.run();
+	expect(net.simulation.nowMs).toBeLessThan(2000);
+	expect(net.agreed.certificate).toMatchObject({ statement: { iteration: 0 } });
+});
+
 test.each([true, false])("a returning member fetches one copy, if joinable is %s", (joinable) => {
 	const { net, copies, other } = large({ joinable, absent: (leader) => [(leader + 1) % 7] });
 	net.run();
@@ -72,7 +90,7 @@ test("repeated requests draw one start in five seconds", () => {
 	expect([10_000, 14_999, 15_000].map(answers)).toEqual([1, 0, 1]);
 });
 
-test.each([1, 2, 3])("all take part in the end although 30 %% of the messages are lost (seed %i)", (seed) => {
+test.each([1, 2, 3])("all take part in the end although three in ten messages are lost (seed %i)", (seed) => {
 	const { net } = large({ seed, lossProbability: 0.3 });
 	net.run(600_000, () => net.running.every((index) => net.participants(index)?.length === 7));
 	expect(net.agreed.start.participants).toHaveLength(7);
