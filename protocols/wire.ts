@@ -7,6 +7,11 @@ import { isPeerId, type PeerId } from "../crypto/primitives/identity.ts";
 
 /** The limit on a membership or agreement message. It holds the longest entries of the largest federation. */
 export const MAX_LONG_MESSAGE_BYTES = 12 * 2 ** 20;
+/**
+ * The most array and map entries in a message. An entry of one byte can take 250 bytes of memory, so a long message
+ * may hold no more of them than fit in a control message.
+ */
+export const MAX_MESSAGE_ITEMS = 2 ** 20;
 
 /** A byte string of exactly `length` bytes. */
 export function bytes(length: number): z.ZodType<Uint8Array> {
@@ -50,7 +55,7 @@ export function decodeMessageOf<T>(
 	const code = `${protocol}.malformed`;
 	let value: unknown;
 	try {
-		value = decodeCanonical(encoded, maximumBytes, byteStrings);
+		value = decodeCanonical(encoded, maximumBytes, byteStrings, MAX_MESSAGE_ITEMS);
 	} catch (cause) {
 		const why = cause instanceof Error ? cause.message : cause;
 		throw new AlthingError(code, `The ${protocol} message cannot be decoded: ${why}.`, {}, { cause });

@@ -51,12 +51,14 @@ function encoded<T>(write: () => T): T {
  * Decodes canonical CBOR and rejects every other form, so that a signed value has only one encoding. Integers
  * beyond 2^53 are returned as bigint. Byte strings are copied by default.
  * @param maxBytes longer input is rejected before parsing (default 1 MiB)
+ * @param maxItems the most entries of all arrays and maps together
  * @throws AlthingError `encoding.not_canonical` | `encoding.too_large`
  */
 export function decodeCanonical(
 	bytes: Uint8Array,
 	maxBytes: number = DEFAULT_MAX_BYTES,
 	byteStrings: ByteStrings = "copies",
+	maxItems = Number.POSITIVE_INFINITY,
 ): unknown {
 	if (bytes.length > maxBytes) {
 		throw new AlthingError(
@@ -66,7 +68,7 @@ export function decodeCanonical(
 		);
 	}
 	try {
-		return readCanonical(plain(bytes), MAX_DEPTH, byteStrings);
+		return readCanonical(plain(bytes), MAX_DEPTH, byteStrings, maxItems);
 	} catch (cause) {
 		throw new AlthingError(
 			"encoding.not_canonical",

@@ -21,8 +21,13 @@ export const SHORT_BYTES = 64;
 export type ByteStrings = "copies" | "views";
 
 /** @throws Error explaining why the bytes are not the canonical encoding of a single value */
-export function readCanonical(bytes: Uint8Array, maximumDepth: number, byteStrings: ByteStrings): unknown {
-	const reader = new Reader(bytes, byteStrings);
+export function readCanonical(
+	bytes: Uint8Array,
+	maximumDepth: number,
+	byteStrings: ByteStrings,
+	maxItems: number,
+): unknown {
+	const reader = new Reader(bytes, byteStrings, maxItems);
 	const value = reader.value(maximumDepth);
 	reader.end();
 	return value;
@@ -33,8 +38,10 @@ class Reader {
 	readonly #view: DataView;
 	readonly #byteStrings: ByteStrings;
 	#at = 0;
+	#itemsLeft: number;
 
-	constructor(bytes: Uint8Array, byteStrings: ByteStrings) {
+	constructor(bytes: Uint8Array, byteStrings: ByteStrings, maxItems: number) {
+		this.#itemsLeft = maxItems;
 		this.#byteStrings = byteStrings;
 		this.#bytes = bytes;
 		this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -71,8 +78,14 @@ class Reader {
 		}
 	}
 
+	#countItems(size: number | bigint): void {
+		this.#itemsLeft -= Number(size);
+		if (this.#itemsLeft < 0) throw new Error("it has too many items");
+	}
+
 	#array(size: number | bigint, depth: number): unknown[] {
 		requireDepth(depth);
+		this.#countItems(size);
 		const values: unknown[] = [];
 		for (let i = 0; i < size; i++) values.push(this.value(depth - 1));
 		return values;
@@ -80,6 +93,7 @@ class Reader {
 
 	#map(size: number | bigint, depth: number): object {
 		requireDepth(depth);
+		this.#countItems(size);
 		const values: Record<string, unknown> = {};
 		let previousAt = 0;
 		let previousEnd = 0;

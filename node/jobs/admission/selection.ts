@@ -28,6 +28,7 @@ import {
 	minSafeSurvivors,
 	requireSafeCohort,
 } from "../../../src/techniques/training/selection/cohort.ts";
+import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
 
 /** Returns only the declared characteristic that the job's selection uses, so that no other is revealed. */
@@ -128,7 +129,10 @@ export function participationOf(
 			dropped: selected - minimumSurvivors,
 		});
 	}
-	return { participants, corruption, minimumSurvivors };
+	const who = { participants, corruption, minimumSurvivors };
+	// A start that omits members has a larger corrupt fraction, for which no masking graph may exist.
+	if (participants > MAX_COMPLETE_COHORT) cohortSecurityOf(spec, who);
+	return who;
 }
 
 /**

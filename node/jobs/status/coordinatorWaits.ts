@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { MAX_ELECTORATE } from "../../../protocols/decision/index.ts";
 import { STEPS, type Wait } from "../../../protocols/wait.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
@@ -14,11 +15,10 @@ const METHOD = "round-wait";
 /** The coordinator is asked only about rounds older than this, and at most this often per job. */
 const SLOW_MS = 2000;
 const TIMEOUT_MS = 1500;
-const MAX_AWAITED = 256;
-const MAX_BODY_BYTES = 32 * 1024;
+const MAX_BODY_BYTES = 64 * MAX_ELECTORATE;
 
 const answerSchema = z
-	.strictObject({ round: z.int(), step: z.enum(STEPS), awaited: z.array(z.string()).max(MAX_AWAITED) })
+	.strictObject({ round: z.int(), step: z.enum(STEPS), awaited: z.array(z.string()).max(MAX_ELECTORATE) })
 	.nullable();
 type Answer = z.infer<typeof answerSchema>;
 type Job = Pick<JobRuntime, "jobId" | "participants" | "run">;
@@ -47,7 +47,7 @@ export class CoordinatorWaits {
 			const wait = job?.participants?.includes(from) ? job.run?.wait?.() : undefined;
 			if (wait?.coordinator !== network.self) return { body: encodeCanonical(null) };
 			const { round = 0, step, awaited } = wait;
-			return { body: encodeCanonical({ round, step, awaited: awaited.slice(0, MAX_AWAITED) }) };
+			return { body: encodeCanonical({ round, step, awaited: [...awaited] }) };
 		});
 	}
 

@@ -1,13 +1,20 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { requireUpgradedMembers } from "../../../node/federation/rules/enlargement.ts";
 import { reviewAmendment } from "../../../node/federation/rules/review.ts";
 import { amendedRules, foundingRules } from "../../../node/federation/rules/rulesFile.ts";
 import { requireFederationSize } from "../../../node/jobs/admission/federationSize.ts";
+import { participationOf } from "../../../node/jobs/admission/selection.ts";
+import { CoordinatorWaits } from "../../../node/jobs/status/coordinatorWaits.ts";
 import { messageIn, packetOf } from "../../../node/network/longMessages.ts";
-import { MAX_MESSAGE_BYTES } from "../../../node/network/port.ts";
+import { MAX_MESSAGE_BYTES, type Packet } from "../../../node/network/port.ts";
+import { decodeAgreementMessage } from "../../../protocols/agreement/index.ts";
+import { decodeFederationMessage } from "../../../protocols/federation/index.ts";
 import { SPOKEN } from "../../../protocols/version.ts";
+import { STEPS } from "../../../protocols/wait.ts";
+import { MAX_MESSAGE_ITEMS } from "../../../protocols/wire.ts";
 import type { JobTraits } from "../../../src/jobs/traits.ts";
-import { charter, judge, organizations } from "../jobs/judging.ts";
+import { charter, judge, organizations, spec } from "../jobs/judging.ts";
 
 const LARGE = foundingRules({ maximumMembers: 1024 });
 const head = charter({}, organizations(3));
@@ -66,4 +73,34 @@ it("sends a message as a payload only if it is too long and the peer expects tha
 	const packets = [packetOf(short, SPOKEN), packetOf(long, SPOKEN), packetOf(long, {})];
 	expect(packets.map(({ body }) => body.length)).toEqual([short.length, 0, long.length]);
 	expect(packets.map((packet) => messageIn(packet).length)).toEqual([short.length, long.length, long.length]);
+});
+
+it("decodes no more items from a long message than fit in a control message", () => {
+	const half = new Array(MAX_MESSAGE_ITEMS / 2 - 1).fill(0);
+	const [most, more] = [encodeCanonical({ a: half, b: half }), encodeCanonical({ a: half, b: half, c: 0 })];
+	for (const decode of [decodeAgreementMessage, decodeFederationMessage]) {
+		expect(() => decode(most)).toThrow("malformed at kind");
+		expect(() => decode(more)).toThrow("too many items");
+	}
+});
+
+it("refuses to plan for participants that have no secure masking graph, although all members have one", () => {
+	const large = charter({ maximumMembers: 1024, assumedCorruptFraction: 0.33 }, organizations(1024));
+	expect(participationOf(spec(), large, 1024).corruption).toBe(337);
+	expect(() => participationOf(spec(), large, 922)).toThrow("share holders");
+});
+
+it("names every participant that the coordinator waits for", async () => {
+	const participants = organizations(1024).map(({ peer }) => peer.padEnd(52, "x"));
+	const [coordinator, ...others] = participants;
+	const job = (awaited: string[]) => {
+		const wait = () => ({ round: 1, step: STEPS[0], coordinator, sinceMs: 0, awaited });
+		return { jobId: "job", participants, run: { wait } } as never;
+	};
+	const onRequest = vi.fn();
+	const request = (_to: string, _method: string, packet: Packet) =>
+		onRequest.mock.lastCall?.[1](others[0], packet);
+	const at = (self?: string) => new CoordinatorWaits({ network: { self, onRequest, request } } as never);
+	at(coordinator).serve(() => job(others));
+	expect((await at(others[0]).of(job([]), 10_000))?.awaited).toHaveLength(1023);
 });
