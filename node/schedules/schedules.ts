@@ -108,7 +108,10 @@ export class Schedules implements ScheduleService {
 	/** Submits at most one job for each schedule, however many periods have passed. */
 	submitDue(): Promise<void> {
 		return this.#inTurn(async () => {
-			for (const schedule of await this.#stored.list()) await this.#attempt(schedule);
+			const failures: unknown[] = [];
+			for (const schedule of await this.#stored.list())
+				await this.#attempt(schedule).catch((error: unknown) => failures.push(error));
+			if (failures.length > 0) throw failures[0];
 		});
 	}
 
@@ -147,9 +150,10 @@ export class Schedules implements ScheduleService {
 		const { store, jobs } = this.#parts;
 		const { name, runs } = schedule;
 		const submittedMs = this.#confirmedMs();
-		const caller = this.#callerOf(schedule);
 		await this.#requireEnded(runs.at(-1)?.job);
 		const { spec, cost } = await this.#checked(schedule.specJson);
+		// After the check, which can wait long for a worker.
+		const caller = this.#callerOf(schedule);
 		requireRoom(schedule, cost, submittedMs);
 		const run = { period: nextPeriod(schedule, submittedMs), submittedMs, ...cost };
 		// Stored first, so that a crash can lose a period's job but never repeat it.

@@ -142,3 +142,22 @@ it("puts each time in one period, and no more periods in a year than it budgets 
 		}),
 	);
 });
+
+it("submits the other schedules' jobs if one fails unexpectedly", async () => {
+	for (const name of ["first", "second"]) await add({ name, start: "2028-02-01" });
+	world.submit.mockRejectedValueOnce(new Error("crash"));
+	world.nowMs = Date.parse("2028-02-01");
+	await expect(schedules.submitDue()).rejects.toThrow("crash");
+	expect(world.submit).toHaveBeenCalledTimes(2);
+});
+
+it("submits nothing if the token is revoked while the job is checked", async () => {
+	await add();
+	Object.defineProperty(world, "problems", {
+		get() {
+			world.hasToken = false;
+			return [];
+		},
+	});
+	expect(await at("2028-03-01")).toMatchObject({ problem: { code: "schedule.no_owner" }, runs: [{}] });
+});
