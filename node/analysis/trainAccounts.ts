@@ -25,7 +25,7 @@ import type { NodeConfig } from "../config/schema.ts";
 import { dataUsed } from "../data/auditEntries.ts";
 import type { Datasets } from "../data/datasets.ts";
 import { detailOf } from "../data/datasetViews.ts";
-import { chargedTo, withoutSpent } from "../data/deliveries/selection.ts";
+import { chargedTo } from "../data/deliveries/selection.ts";
 import { isIdentifierName } from "../data/describing/identifiers.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
 import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
@@ -91,6 +91,12 @@ export class TrainAccounts implements TrainService {
 	): Promise<void> {
 		const { self, config, datasets, budgets, pool } = this.#options;
 		const opened = await this.#unchanged(dataset);
+		// The file is no longer the dataset, and the count that sizes the job could read other deliveries than the job.
+		if (opened.deliveries !== undefined)
+			throw new AlthingError(
+				"usage.invalid",
+				`These records are registered as dataset ${dataset}, which has since been extended. Train on it with \`althing train --data ${dataset}\`.`,
+			);
 		const spec = resolveSpecification(
 			asProposed(checkAnyJob(given, () => {})),
 			datasets.get(dataset)?.description,
@@ -116,11 +122,8 @@ export class TrainAccounts implements TrainService {
 		};
 		const draft = { ...withPublicSizes(opened), description: registeredSchemaOf(spec.data.description!) };
 		const isStreamed = stream || opened.streamed !== undefined;
-		const chosen = await withoutSpent(opened, { budgets, analyst: self.peer }, async () =>
-			costsOf(await plan(spec, participation), traitsOf(spec).promise),
-		);
 		const view =
-			datasets.forAdmission(chosen.deliveries ? chosen : dataset) ??
+			datasets.forAdmission(dataset) ??
 			(isStreamed ? { ...draft, stream: streamNeeds(draft, config.data.streaming) } : draft);
 		const at = new Date().toISOString();
 		const { ledger } = budgets;
@@ -153,10 +156,10 @@ export class TrainAccounts implements TrainService {
 		const job = costs.map((cost) => ({ ...cost, extraDelta }));
 		const asked = { dataset, jobId: DRAFT, at };
 		const refusal =
-			refusalByBudget(ledger, { ...asked, costs: chargedTo(chosen, before), analyst: caller as PeerId }) ??
+			refusalByBudget(ledger, { ...asked, costs: chargedTo(opened, before), analyst: caller as PeerId }) ??
 			refusalByBudget(ledger, {
 				...asked,
-				costs: chargedTo(chosen, [...before, ...job]),
+				costs: chargedTo(opened, [...before, ...job]),
 				analyst: self.peer,
 			});
 		if (refusal !== undefined) throw refused(refusal);

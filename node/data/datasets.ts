@@ -25,7 +25,7 @@ import { deliveryViews, detailOf, viewOf } from "./datasetViews.ts";
 import { type DeclaredDataset, declaredDataset, type NewDataset, requireLikely } from "./declarations.ts";
 import { DeliveryStore, editionOf } from "./deliveries/deliveryStore.ts";
 import { extend } from "./deliveries/extension.ts";
-import { joinedLocation } from "./deliveries/joined.ts";
+import { exportsOf, joinedLocation, partsOf } from "./deliveries/joined.ts";
 import type { Delivery } from "./delivery.ts";
 import {
 	type ReadDataset,
@@ -110,7 +110,14 @@ export class Datasets implements DataService {
 		this.#trainers = trainers;
 		this.#files = new RegisteredFiles(store, (file) => this.streams.digest(file));
 		const sourceOf = (dataset: RegisteredDataset) => this.#set(dataset);
-		this.#index = new RecordIndex({ store, streams: this.streams, registered: this.#registered, sourceOf });
+		this.#index = new RecordIndex({
+			store,
+			streams: this.streams,
+			registered: this.#registered,
+			grown: this.#grown,
+			partsOf,
+			sourceOf,
+		});
 	}
 
 	/**
@@ -130,7 +137,7 @@ export class Datasets implements DataService {
 			(key === dataset.name ? datasets.#known : datasets.#removed).set(dataset.name, dataset);
 		}
 		await datasets.#files.load();
-		await datasets.deliveries.load(datasets.#known.values());
+		await datasets.deliveries.load(datasets.#registered());
 		// After a failure, the next use of the dataset retries.
 		datasets.#adoptFiles().catch(() => {});
 		// Sketch older datasets before the operator can edit their files. After a failure, the next registration
@@ -235,6 +242,7 @@ export class Datasets implements DataService {
 			streams: this.streams,
 			settings: this.#streaming,
 			index: this.#index,
+			registered: this.#registered,
 			budgets: this.#budgets,
 			audit: this.#audit,
 			actor: actorOf(context?.caller),
@@ -289,6 +297,8 @@ export class Datasets implements DataService {
 			streams: this.streams,
 			settings: this.#streaming,
 			registered: this.#registered,
+			copiable: () =>
+				this.#grown().flatMap((one) => exportsOf(one).map((digests) => ({ ...one, ...digests }))),
 			sketchKey: await this.#index.key(),
 			withSamePersons: (sketch) => this.#index.withSamePersons(sketch),
 		});
@@ -313,6 +323,12 @@ export class Datasets implements DataService {
 		[...new Map([...this.#removed, ...this.#known]).values()].sort((a, b) =>
 			a.addedAt < b.addedAt ? 1 : -1,
 		);
+
+	/** Those that have grown, with all their deliveries. */
+	readonly #grown = () =>
+		this.#registered()
+			.map((one) => this.deliveries.whole(one))
+			.filter(({ deliveries }) => deliveries !== undefined);
 
 	#register(
 		read: ReadDataset,
@@ -358,7 +374,8 @@ export class Datasets implements DataService {
 
 	/** The latest registration under a name, removed or not. */
 	latest(name: string): RegisteredDataset | undefined {
-		return this.get(name) ?? this.#latest(name);
+		const latest = this.#latest(name);
+		return latest && this.deliveries.whole(latest);
 	}
 
 	/** The job interface of the trainers that hold datasets. */

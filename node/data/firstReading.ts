@@ -57,6 +57,8 @@ interface TableReading extends ReadingContext {
 	readonly location: StreamedSet["location"];
 	/** Stream the dataset regardless of its size. */
 	readonly stream: boolean;
+	/** The grown datasets, once for each set of their records that may have been copied. */
+	readonly copiable: () => readonly RegisteredDataset[];
 	/** Finds the versions of datasets that share person ids with a sketch. */
 	readonly withSamePersons: (sketch: Sketch) => Promise<readonly DatasetVersion[]>;
 }
@@ -78,7 +80,7 @@ interface HeldReading extends ReadingContext {
  */
 export async function readTable(
 	unread: UnreadDataset,
-	{ registered, sketchKey, streams, settings, location, stream, withSamePersons }: TableReading,
+	{ registered, copiable, sketchKey, streams, settings, location, stream, withSamePersons }: TableReading,
 ): Promise<ReadDataset & { readonly summary: DataSummary }> {
 	const { name, path, description, stated } = unread;
 	const declared = { ...unread, isMapped: location.mapping !== undefined };
@@ -93,7 +95,7 @@ export async function readTable(
 	};
 	const before = registered().find((other) => other.name === name);
 	const first = await splitLike(before);
-	const { twin, earlier: byRecords } = twinOf({ ...first, name, path }, registered());
+	const { twin, earlier: byRecords } = twinOf({ ...first, name, path }, [...registered(), ...copiable()]);
 	const byPersons = samePersonsAs(name, await withSamePersons(first.sketch!), registered());
 	const earlier = byPersons ?? byRecords;
 	const { splitKey } = earlier ?? unread;

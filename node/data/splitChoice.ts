@@ -124,7 +124,8 @@ export function revised(
 }
 
 function hasSameParts(earlier: RegisteredDataset, read: RegisteredDataset): boolean {
-	if (splitOf(earlier) !== splitOf(read)) return false;
+	// A grown dataset numbers identical rows by delivery, and its revision predates its corrections.
+	if (earlier.deliveries !== undefined || splitOf(earlier) !== splitOf(read)) return false;
 	if (read.assignment !== undefined) return earlier.assignment === read.assignment;
 	if (earlier.content !== undefined) return earlier.content === read.content;
 	// Release 0.1 stored no content, so the sizes of both parts stand in for it.

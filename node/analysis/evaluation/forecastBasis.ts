@@ -106,7 +106,8 @@ export async function requireStandIn(
 	for (const dataset of await datasets.list()) {
 		const registered = datasets.get(dataset.name);
 		const location = registered && locationOf(registered);
-		const own = await identities([dataset, ...(location?.kind === "folder" ? location.files : [])]);
+		const delivered = registered?.deliveries?.map((one) => one.location) ?? [];
+		const own = await identities([dataset, ...(location?.kind === "folder" ? location.files : delivered)]);
 		if (own.isDisjointFrom(given)) continue;
 		throw new AlthingError(
 			"policy.private_stand_in",

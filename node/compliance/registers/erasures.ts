@@ -125,7 +125,7 @@ export class Erasures {
 	}
 
 	/**
-	 * Refuses an erasure that would also remove datasets with different records. An overlap estimate or an
+	 * Refuses an erasure that would also remove datasets with different records. An overlap estimate, a delivery or an
 	 * operator's choice can put other people's records in the same account, and a stopped job cannot be
 	 * resumed.
 	 */
@@ -134,7 +134,9 @@ export class Erasures {
 		const named = datasets.latest(dataset);
 		const others = names.filter((name) => {
 			const other = datasets.get(name);
-			const isJoined = [named, other].some((one) => one?.overlaps !== undefined || one?.budgetChosen);
+			const isJoined = [named, other].some(
+				(one) => one?.overlaps !== undefined || one?.budgetChosen || one?.deliveries,
+			);
 			return isJoined && other?.content !== named?.content;
 		});
 		if (others.length === 0) return;

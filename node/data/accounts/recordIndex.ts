@@ -4,6 +4,7 @@ import type { Store } from "../../store/index.ts";
 import type { Relation } from "../overlap/overlap.ts";
 import { sharesPersons } from "../overlap/personSketch.ts";
 import type { Sketch } from "../overlap/sketch.ts";
+import { unionOf } from "../overlap/union.ts";
 import { accountOf, locationOf, personColumnOf, type RegisteredDataset, trainerOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import type { DataStreams } from "../streaming/streams.ts";
@@ -19,6 +20,10 @@ export interface RecordIndexOptions {
 	readonly streams: DataStreams;
 	/** The latest registration under each name, removed or not. */
 	readonly registered: () => readonly RegisteredDataset[];
+	/** Those of them that have grown, with all their deliveries. */
+	readonly grown: () => readonly RegisteredDataset[];
+	/** Returns each delivery of a grown dataset as a dataset. */
+	readonly partsOf: (grown: RegisteredDataset) => readonly RegisteredDataset[];
 	readonly sourceOf: (dataset: RegisteredDataset) => StreamedSet;
 }
 
@@ -74,7 +79,17 @@ export class RecordIndex {
 			if (state !== "final" && !(await this.#sketchAgain(dataset)) && state === "missing")
 				unsketched.push(dataset);
 		}
+		for (const grown of this.#options.grown()) await this.#completeDeliveries(grown);
 		return unsketched;
+	}
+
+	async #completeDeliveries(grown: RegisteredDataset): Promise<void> {
+		const isFinal = async (records: SketchedRecords) => (await this.#sketches.state(records)) === "final";
+		if (await isFinal(unionRecordsOf(grown))) return;
+		let isComplete = true;
+		for (const part of this.#options.partsOf(grown))
+			if (!(await isFinal(recordsOf(part))) && !(await this.#sketchAgain(part))) isComplete = false;
+		if (isComplete) await this.addUnion(grown);
 	}
 
 	/** @throws AlthingError `data.*` if the new dataset has to be read again and cannot be */
@@ -173,12 +188,25 @@ export class RecordIndex {
 		return this.#write(() => this.#sketches.put(recordsOf(dataset), sketch));
 	}
 
+	/** Stores the sketch of all of a dataset's deliveries together. Each must have been added. */
+	addUnion(grown: RegisteredDataset): Promise<void> {
+		return this.#write(async () => {
+			let union: Sketch | undefined;
+			for (const part of this.#options.partsOf(grown)) {
+				const sketch = await this.#sketches.get(recordsOf(part));
+				if (sketch !== undefined) union = union === undefined ? sketch : unionOf(union, sketch);
+			}
+			if (union !== undefined) await this.#sketches.put(unionRecordsOf(grown), union);
+		});
+	}
+
 	/**
 	 * Deletes the sampled cells stored for a dataset name and its account. Row digests are kept, so that the
 	 * budget still follows the records. Bypasses the queue, because reading a large source can take hours.
 	 */
 	erase(withdrawn: Match): Promise<void> {
-		for (const dataset of this.#options.registered())
+		const { registered, grown, partsOf } = this.#options;
+		for (const dataset of [...registered(), ...grown().flatMap(partsOf)])
 			if (dataset.name === withdrawn.dataset || accountOf(dataset) === withdrawn.account)
 				this.#closed.add(registrationId(dataset));
 		return this.#write(() => this.#sketches.erase(withdrawn));
@@ -260,8 +288,15 @@ export class RecordIndex {
 	}
 }
 
-function registrationId({ name, addedAt }: RegisteredDataset): string {
-	return `${name}/${addedAt}`;
+function registrationId({ name, addedAt, deliveries }: RegisteredDataset): string {
+	return `${name}/${addedAt}/${deliveries?.[0]?.serial ?? 0}`;
+}
+
+/** A new delivery supersedes the union. A replacement begins another, so that the replaced records stay known. */
+function unionRecordsOf(grown: RegisteredDataset): SketchedRecords {
+	const deliveries = grown.deliveries!;
+	const replacements = Math.max(...deliveries.map(({ serial }) => serial)) + 1 - deliveries.at(-1)!.last;
+	return { ...recordsOf(grown), union: `${grown.addedAt}/${replacements}` };
 }
 
 /** Release 0.1 stored no content digest, so the registration time distinguishes its versions. */

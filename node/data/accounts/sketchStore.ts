@@ -29,6 +29,7 @@ const sketchSchema = z.strictObject({
 	counts: bytes,
 	persons: z.strictObject({ threshold: z.int(), digests: bytes }).optional(),
 	person: z.string().optional(),
+	union: z.string().optional(),
 });
 
 const detailSchema = z.strictObject({
@@ -53,6 +54,8 @@ export interface SketchedRecords {
 	readonly fingerprint?: string | undefined;
 	/** The person column. The same content is sketched once for each, so that no id is forgotten. */
 	readonly person?: string | undefined;
+	/** Names a sketch of all deliveries of a dataset. It replaces the earlier sketch with that name. */
+	readonly union?: string | undefined;
 }
 
 export class SketchStore {
@@ -82,6 +85,8 @@ export class SketchStore {
 		const { columns, threshold, digests, counts, detail, persons } = sketch;
 		const sample = { threshold, digests: bytesOf(digests), counts: bytesOf(counts) };
 		const ids = persons && { persons: { ...persons, digests: bytesOf(persons.digests) } };
+		// Its old detail describes other rows, and must not survive a crash.
+		if (records.union !== undefined) await this.#details.delete(id);
 		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...ids });
 		if (detail !== undefined)
 			await this.#details.put(id, { tokens: bytesOf(detail.tokens), profiles: [...detail.profiles] });
@@ -100,28 +105,29 @@ export class SketchStore {
 	/** Yields the sketches one at a time. Each takes up to 1.2 MiB, or more with hundreds of columns. */
 	async *all(): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
 		for await (const [id, stored] of this.#sketches.entries()) {
-			const {
-				dataset,
-				account,
-				content,
-				fingerprint,
-				columns,
-				threshold,
-				erased,
-				deliveryAccounts,
-				persons,
-			} = stored;
-			const detail = erased ? undefined : await this.#details.get(id);
-			const sketch = {
-				columns,
-				threshold,
-				digests: new Float64Array(bufferOf(stored.digests)),
-				counts: new Float64Array(bufferOf(stored.counts)),
-				detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
-				...(persons && { persons: { ...persons, digests: new Float64Array(bufferOf(persons.digests)) } }),
-			};
-			yield { dataset, account, deliveryAccounts, content, fingerprint, sketch };
+			const { dataset, account, deliveryAccounts, content, fingerprint, union } = stored;
+			const sketch = await this.#decoded(id, stored);
+			yield { dataset, account, deliveryAccounts, content, fingerprint, union, sketch };
 		}
+	}
+
+	async get(records: SketchedRecords): Promise<Sketch | undefined> {
+		const id = await this.#idOf(records);
+		const stored = await this.#sketches.get(id);
+		return stored && this.#decoded(id, stored);
+	}
+
+	async #decoded(id: string, stored: z.infer<typeof sketchSchema>): Promise<Sketch> {
+		const { columns, threshold, erased, persons } = stored;
+		const detail = erased ? undefined : await this.#details.get(id);
+		return {
+			columns,
+			threshold,
+			digests: new Float64Array(bufferOf(stored.digests)),
+			counts: new Float64Array(bufferOf(stored.counts)),
+			detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
+			...(persons && { persons: { ...persons, digests: new Float64Array(bufferOf(persons.digests)) } }),
+		};
 	}
 
 	/** Yields the person ids of each version that has them. */
@@ -143,8 +149,8 @@ export class SketchStore {
 	}
 
 	/** Keys of a collection are not encrypted, and a content fingerprint reveals the exact number of records. */
-	async #idOf({ dataset, content, person }: SketchedRecords): Promise<string> {
-		const version = person === undefined ? [content] : [content, person];
+	async #idOf({ dataset, content, person, union }: SketchedRecords): Promise<string> {
+		const version = [union ?? content, ...(person === undefined ? [] : [person])];
 		return `${dataset}/${toHex(hashFields("althing/sketch-id/1", await this.key(), ...version)).slice(0, 32)}`;
 	}
 }

@@ -19,7 +19,7 @@ import type { DataStreams } from "../streaming/streams.ts";
 import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
 import { withDelivery } from "./deliveryStore.ts";
 import { deliveriesIn, digestsOf, filesOf, joined, joinedLocation, latestOf } from "./joined.ts";
-import { knownRecords, notDisjoint } from "./knownRecords.ts";
+import { knownRecords, notDisjoint, sharedByHand } from "./knownRecords.ts";
 import { changedDeliveries, newFiles, nothingNew } from "./newFiles.ts";
 
 export interface ExtensionContext {
@@ -31,6 +31,8 @@ export interface ExtensionContext {
 	readonly budgets: Budgets;
 	readonly audit: Pick<AuditLog, "append">;
 	readonly actor: string | undefined;
+	/** The latest registration under each name, removed or not. */
+	registered(): readonly RegisteredDataset[];
 	/** Returns a delivery with the present versions of its files. Throws `data.changed`. */
 	confirm(delivery: Delivery): Promise<Delivery>;
 	/** Whether the dataset has been neither removed nor extended meanwhile. */
@@ -148,7 +150,12 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 	const account = accountOf(dataset);
 	// Whether anyone has in fact returned must not decide the accounts, because other members can see their balance.
 	const mayReturn = change === "added" && read.persons !== undefined && !read.isDisjoint;
-	const declared = mayReturn ? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) } : read;
+	const isUnvouched = change === "added" && !mayReturn && reason === undefined;
+	const shared = isUnvouched ? sharedByHand(dataset, context.registered()) : [];
+	const declared =
+		mayReturn || shared.length > 0
+			? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) }
+			: read;
 	const compared = { dataset, kept, related, isVouched: reason !== undefined };
 	const known = change === "compacted" ? undefined : knownRecords(declared, compared);
 	const inherited = (known ?? declared).accounts;
@@ -163,6 +170,7 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 	const alone = joined(dataset, [delivery]);
 	await index.add(alone, sketch);
 	const grown = joined(dataset, withDelivery(kept, delivery));
+	await index.addUnion(grown);
 	await Promise.all([
 		audit.append(dataExtended(grown, delivery, { actor, change, reason })),
 		context.keep(delivery),
@@ -173,7 +181,7 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 		newAccount: hasNewAccount,
 		files: filesOf(delivery).length,
 		rows: summary.rows,
-		warnings: [...summaryWarnings(summary), ...(known?.warnings ?? [])],
+		warnings: [...summaryWarnings(summary), ...shared, ...(known?.warnings ?? [])],
 	};
 }
 

@@ -1,12 +1,13 @@
 /** Presents deliveries as one dataset, so that passes and job admission need not know of them. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { DIGEST_RANGE } from "../../../src/data/split/splitSurvey.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
 import { publicSizes } from "../publicSize.ts";
 import { locationOf, type RegisteredDataset } from "../registered.ts";
 import type { FolderFile, FolderLocation } from "../sources/location.ts";
 
-const DIGEST_RANGE = 2 ** 52;
+type Digests = Pick<Delivery, "content" | "fingerprint">;
 
 /**
  * Returns a dataset's deliveries, oldest first. Its registration is the first.
@@ -70,13 +71,27 @@ export function joined(dataset: RegisteredDataset, deliveries: readonly Delivery
 	};
 }
 
+/** Returns each delivery as a dataset. */
+export function partsOf(grown: RegisteredDataset): RegisteredDataset[] {
+	return deliveriesIn(grown).map((one) => joined(grown, [one]));
+}
+
+/** Returns the digests that an export could have: those of each delivery, and of all up to each. */
+export function exportsOf(grown: RegisteredDataset): Digests[] {
+	let before: Digests[] = [];
+	return deliveriesIn(grown).flatMap((one) => {
+		before = [digestsOf([...before, one])];
+		return [digestsOf([one]), ...before];
+	});
+}
+
 /** Returns the delivery that was added or replaced last. */
 export function latestOf(deliveries: readonly Delivery[]): Delivery {
 	return deliveries.reduce((latest, one) => (one.serial > latest.serial ? one : latest));
 }
 
 /** Returns the digests that a survey of all these records would find. */
-export function digestsOf(deliveries: readonly Delivery[]): Pick<Delivery, "content" | "fingerprint"> {
+export function digestsOf(deliveries: readonly Digests[]): Digests {
 	const fingerprints = deliveries.flatMap(({ fingerprint }) => fingerprint ?? []);
 	return {
 		content: deliveries.map(({ content }) => content).reduce(addDigests),

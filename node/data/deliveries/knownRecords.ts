@@ -44,10 +44,13 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 			{ datasets: foreign.map((one) => one.dataset) },
 		);
 	}
-	const own = related.filter((one) => isOwn(one) && hasRows(one));
+	const isSingle = ({ union }: Related) => union === undefined;
+	const matches = related.filter((one) => isOwn(one) && hasRows(one));
+	// A union matches whenever one of its deliveries does, and would bring the accounts of all.
+	const own = matches.some(isSingle) ? matches.filter(isSingle) : matches;
 	const paidBy = ({ deliveryAccounts: accounts = FIRST_DELIVERY }: Related) => ({ accounts });
 	const accounts = accountsOfAll([added, ...own.map(paidBy)]);
-	const withSamePersons = related.filter((one) => isOwn(one) && one.persons !== "none");
+	const withSamePersons = related.filter((one) => isOwn(one) && isSingle(one) && one.persons !== "none");
 	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
 	const doubts = related.filter((one) => one.rows === "contains");
 	const doubt = `It has all rows of earlier data of ${namesOf(doubts)}, which may be chance, because they are few or common. If they are the same records, they now count twice and against two budgets.`;
@@ -61,6 +64,19 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 /** If the accounts of all deliveries with a person are nested, the innermost are charged for every release about them. */
 function areNested(one: readonly number[], other: readonly number[]): boolean {
 	return one.length > 0 && new Set([...one, ...other]).size === Math.max(one.length, other.length);
+}
+
+/**
+ * Returns a warning if the operator has joined datasets in this one's budget. The node may be unable to match their
+ * records, so it cannot tell whether one of them already has a delivery's.
+ */
+export function sharedByHand(dataset: RegisteredDataset, registered: readonly RegisteredDataset[]): string[] {
+	const sharing = registered.filter((one) => accountOf(one) === accountOf(dataset));
+	const others = sharing.map(({ name }) => name).filter((name) => name !== dataset.name);
+	if (others.length === 0 || !sharing.some(({ budgetChosen, account }) => budgetChosen && account)) return [];
+	return [
+		`The delivery has no budget of its own, because its records may be in ${others.join(", ")}, which --budget-of joined with ${dataset.name}. For records that are in none of these, pass --reason TEXT.`,
+	];
 }
 
 export function notDisjoint({ name }: RegisteredDataset): AlthingError {
@@ -81,8 +97,9 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 		);
 	const copied = kept.find((one) => hasSameRecords(one, added));
 	if (copied !== undefined) throw refusal(copied);
-	if (kept.length > 1 && hasSameRecords(digestsOf(kept), added))
-		throw refusal({ first: kept[0]!.first, last: kept.at(-1)!.last });
+	if (kept.length === 0) return;
+	const all = { first: kept[0]!.first, last: kept.at(-1)!.last, ...digestsOf(kept) };
+	if (hasSameRecords(all, added)) throw refusal(all);
 	if (isVouched) return;
 	const files = new Set(fileDigestsOf(added));
 	const overlapped = new Set(related.filter(({ rows }) => rows === "overlaps").map(({ content }) => content));
@@ -90,6 +107,7 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 		(one) => overlapped.has(one.content) || fileDigestsOf(one).some((file) => files.has(file)),
 	);
 	if (repeated !== undefined) throw refusal(repeated, VOUCH);
+	if (overlapped.has(all.content)) throw refusal(all, VOUCH);
 }
 
 /** Identifies each file by its bytes, and by its records in any format. */

@@ -8,7 +8,7 @@ import { MIN_OVERLAP } from "./overlap.ts";
 import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
 
 /** 256 KiB of digests. */
-const MAX_PERSONS = 32_768;
+export const MAX_PERSONS = 32_768;
 
 export class PersonSketchBuilder {
 	readonly #hash: PersonHash;

@@ -16,9 +16,9 @@ const MAX_ROWS = 8192;
 const MAX_CELLS = 2 ** 18;
 /** In a wider table, the columns with the smallest keyed name hashes are sketched. */
 const MAX_COLUMNS = 1024;
-const PROFILE_VALUES = 64;
+export const PROFILE_VALUES = 64;
 /** Small enough for the JavaScript engine to store as integers in a Map. */
-const PROFILE_RANGE = 2 ** 30;
+export const PROFILE_RANGE = 2 ** 30;
 
 export interface Sketch {
 	/** Keyed hash of each column's name, and its index in the source. */
@@ -147,6 +147,10 @@ export interface SketchPart {
 	readonly columns: readonly (ColumnRange & { values: SamplePart<undefined> })[];
 }
 
+export function maxSampledRows(columns: number): number {
+	return Math.min(MAX_ROWS, Math.floor(MAX_CELLS / columns));
+}
+
 /** Builds a sketch in one pass. Memory does not grow with the number of rows. */
 export class SketchBuilder {
 	readonly #tokenizer: Tokenizer;
@@ -160,7 +164,7 @@ export class SketchBuilder {
 		this.#tokenizer = new Tokenizer(key, layout, width);
 		this.#hash = rowHash(key);
 		const { columns } = this.#tokenizer;
-		this.#sample = new BottomK(Math.min(MAX_ROWS, Math.floor(MAX_CELLS / columns.length)), DIGEST_RANGE);
+		this.#sample = new BottomK(maxSampledRows(columns.length), DIGEST_RANGE);
 		this.#columns = columns.map(() => ({
 			values: new BottomK(PROFILE_VALUES, PROFILE_RANGE),
 			min: Number.POSITIVE_INFINITY,

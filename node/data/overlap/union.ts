@@ -1,0 +1,64 @@
+/** Combines the sketches of a dataset's deliveries. A sample of the dataset may overlap no single one enough. */
+import { BottomK } from "./bottomK.ts";
+import { MAX_PERSONS } from "./personSketch.ts";
+import {
+	type ColumnProfile,
+	DIGEST_RANGE,
+	maxSampledRows,
+	PROFILE_RANGE,
+	PROFILE_VALUES,
+	type Sketch,
+} from "./sketch.ts";
+
+/**
+ * Returns the sketch of the rows of two tables with the same columns. Its samples are those that one pass would take.
+ * It has detail only if both have.
+ */
+export function unionOf(one: Sketch, other: Sketch): Sketch {
+	const { columns } = one;
+	const both = [one, other];
+	const width = columns.length;
+	const rows = new BottomK<Uint32Array | undefined>(maxSampledRows(width), DIGEST_RANGE);
+	const persons = new BottomK<undefined>(MAX_PERSONS, DIGEST_RANGE);
+	for (const { threshold, digests, counts, detail, persons: ids } of both) {
+		const tokensOf = (row: number) => detail?.tokens.subarray(row * width, (row + 1) * width);
+		const entries = Array.from(digests, (hash, row) => ({ hash, count: counts[row]!, item: tokensOf(row) }));
+		rows.merge({ threshold, entries });
+		if (ids) persons.merge({ ...ids, entries: Array.from(ids.digests, (hash) => entryOf(hash, 1)) });
+	}
+	const sample = rows.sample();
+	const ids = Float64Array.from(persons.sample(), ({ hash }) => hash);
+	const union = {
+		columns,
+		threshold: rows.threshold,
+		digests: Float64Array.from(sample, ({ hash }) => hash),
+		counts: Float64Array.from(sample, ({ count }) => count),
+		...(one.persons && { persons: { threshold: persons.threshold, digests: ids } }),
+	};
+	if (both.some(({ detail }) => detail === undefined)) return union;
+	const tokens = new Uint32Array(sample.length * width);
+	for (const [row, { item }] of sample.entries()) tokens.set(item!, row * width);
+	const share = estimatedRows(one) / (estimatedRows(one) + estimatedRows(other));
+	const profiles = one.detail!.profiles.map((own, i) => mixed(own, other.detail!.profiles[i]!, share));
+	return { ...union, detail: { tokens, profiles } };
+}
+
+/** @param share the first table's fraction of all rows */
+function mixed(one: ColumnProfile, other: ColumnProfile, share: number): ColumnProfile {
+	const values = new BottomK<undefined>(PROFILE_VALUES, PROFILE_RANGE);
+	const add = ({ threshold, shares }: ColumnProfile, weight: number) =>
+		values.merge({ threshold, entries: shares.map(([hash, own]) => entryOf(hash, own * weight)) });
+	add(one, share);
+	add(other, 1 - share);
+	const shares = values.sample().map(({ hash, count }) => [hash, count] as const);
+	// In a table of a few rows, any column of whole numbers looks like a counter.
+	return { threshold: values.threshold, shares, isCounter: (share < 0.5 ? other : one).isCounter };
+}
+
+function entryOf(hash: number, count: number) {
+	return { hash, count, item: undefined };
+}
+
+function estimatedRows({ counts, threshold }: Sketch): number {
+	return (counts.reduce((sum, count) => sum + count, 0) * DIGEST_RANGE) / threshold;
+}
