@@ -48,7 +48,8 @@ export async function readCredentials<Schema extends z.ZodType>(
 	}
 	let content: unknown;
 	try {
-		content = parse(text);
+		// The parser's warnings would print the line with the secret.
+		content = parse(text, { logLevel: "error" });
 	} catch {
 		throw refuse("is not valid YAML");
 	}
@@ -57,5 +58,7 @@ export async function readCredentials<Schema extends z.ZodType>(
 	const issue = parsed.error.issues[0];
 	const where =
 		issue?.path.join(".") || (issue?.code === "unrecognized_keys" ? "an unknown key" : "the top level");
-	throw refuse(`is not valid at ${where}; see docs/how-to/prepare-data.md for its keys`);
+	throw refuse(
+		`is not valid at ${where}; see docs/how-to/prepare-data.md for its keys, and put the values in quotes`,
+	);
 }

@@ -1,6 +1,6 @@
 /** Listing and downloading from a bucket that fails. */
 import { hash } from "node:crypto";
-import { readdir, readFile, stat } from "node:fs/promises";
+import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { listFolder } from "../../../../node/data/sources/folders/listing.ts";
@@ -110,6 +110,19 @@ describe("a request", () => {
 		await textOf(file);
 		expect(requests[0]!.headers["x-amz-security-token"]).toBe("renewed");
 		expect(requests[0]!.rawHeaders.join()).not.toContain(LOGIN.secret);
+	});
+
+	it("logs no secret that YAML takes for a tag", async () => {
+		const { file, folder, port } = await oneObject();
+		const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+		onTestFinished(() => warn.mockRestore());
+		await writeFile(
+			folder.credentialsFile,
+			`keyId: a\nsecret: !SECRET\nendpoint: http://127.0.0.1:${port}\n`,
+		);
+		const error = await textOf(file).catch((error) => error);
+		expect(inspect([error, warn.mock.calls], { depth: 4 })).not.toContain("SECRET");
+		expect(error.message).toContain("quotes");
 	});
 
 	it("ends when the server is silent or the pass is canceled", { tags: "slow" }, async () => {
