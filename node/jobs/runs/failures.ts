@@ -57,12 +57,23 @@ const UNTIL_RESTARTED = [
 	"data.changed",
 ];
 
+/** The data's server or the Ray cluster is down, or is being set up. */
+const UNTIL_REACHABLE = [
+	"data.unreadable",
+	"data.credentials",
+	"cluster.unreachable",
+	"cluster.not_installed",
+	"cluster.other_build",
+	"cluster.bad_key_file",
+	"cluster.other_key",
+];
+
 /**
- * Whether a failed contribution may succeed once its trainer is back. A failed clipping test is not among these: it
- * must not be repeated until it passes.
+ * Whether a failed contribution may succeed once its trainer or its data are back. A failed clipping test must not be
+ * repeated until it passes. Nor must a task that may have failed for the size of its sample.
  */
 export function isTransient(error: unknown): error is AlthingError {
-	return error instanceof AlthingError && UNTIL_RESTARTED.includes(error.code);
+	return error instanceof AlthingError && [...UNTIL_RESTARTED, ...UNTIL_REACHABLE].includes(error.code);
 }
 
 /** The number of phases within which the others finish a round without this node, if they can. */

@@ -115,8 +115,8 @@ describe.each([
 		return { job, tries };
 	}
 
-	test("rejoins it if the round needs it", () => {
-		const { job, tries } = run("trainer.no_answer", 5);
+	test.each(["trainer.no_answer", "cluster.unreachable"])("rejoins it after %s if it is needed", (code) => {
+		const { job, tries } = run(code, 5);
 		expect(job.check()[0]?.survivors).toHaveLength(5);
 		expect(tries).toBe(3);
 	});
