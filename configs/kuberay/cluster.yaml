@@ -60,7 +60,9 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - from: [{ podSelector: { matchLabels: { ray.io/cluster: althing } } }]
-    - from: [{ podSelector: { matchLabels: { app.kubernetes.io/name: althing } } }]
+    - from:
+        # The instance is the name of the node's Helm release.
+        - podSelector: { matchLabels: { app.kubernetes.io/name: althing, app.kubernetes.io/instance: althing } }
       ports: [{ port: 10001 }]
   egress:
     - to: [{ podSelector: { matchLabels: { ray.io/cluster: althing } } }]

@@ -1,4 +1,4 @@
-# Connects the node of configs/helm/althing to cluster.yaml. Add these to your own values.
+# Connects the node of configs/helm/althing to cluster.yaml. Merge these into your own values: Helm replaces lists.
 image:
   repository: registry.example.org/althing-ray
 config:

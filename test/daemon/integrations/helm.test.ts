@@ -52,10 +52,14 @@ describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the
 		} = parse(readFileSync(join(CHART, "../../kuberay/values.yaml"), "utf8"));
 		const chart = await render({ ...extras, "config.data": config.data });
 		expect(configOf(chart).data).toMatchObject(config.data);
-		// The cluster's network policy admits the node by this label.
-		expect(chart["StatefulSet/althing"].spec.template.metadata.labels["app.kubernetes.io/name"]).toBe(
-			"althing",
+		const [cluster, policy] = readFileSync(join(CHART, "../../kuberay/cluster.yaml"), "utf8").split(
+			"\n---\n",
 		);
+		expect(parse(policy!).spec.ingress[1].from).toEqual([
+			{ podSelector: chart["StatefulSet/althing"].spec.selector },
+		]);
+		// The chart's default tag is the version, and the node refuses workers of another build.
+		expect(cluster!.match(/(?<=althing-ray:)\S+/g)).toEqual([VERSION, VERSION]);
 	});
 
 	it("lets its one pod be evicted, with time to drain and within the members' reach", async () => {
