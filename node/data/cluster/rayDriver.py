@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import queue
+import signal
 import socket
 import struct
 import subprocess
@@ -108,6 +109,9 @@ class Driver:
         import ray
 
         ray.init(address=address, log_to_driver=False, logging_level="ERROR")
+        # Ray's and Python's handlers end only the main thread, and the others would keep reporting a healthy driver.
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, signal.SIG_DFL)
         self._ray = ray
         self._step = ray.remote(num_cpus=1, max_retries=RETRIES, retry_exceptions=True)(map_step)
         self._outbox = outbox
@@ -146,6 +150,8 @@ class Driver:
 
 def main(address: str) -> None:
     os.environ["RAY_USAGE_STATS_ENABLED"] = "0"
+    # Otherwise a call after a lost connection would start a cluster on this machine.
+    os.environ["RAY_ENABLE_AUTO_CONNECT"] = "0"
     # Whatever Ray prints must not mix with the frames.
     to_node = os.fdopen(os.dup(1), "wb")
     os.dup2(2, 1)
@@ -155,7 +161,7 @@ def main(address: str) -> None:
     def reporting(work: Callable[[], None]) -> None:
         try:
             work()
-        except Exception as error:
+        except BaseException as error:
             outbox.put(({"kind": "failed", "reason": f"{type(error).__name__}: {error}"}, b""))
 
     def in_thread(work: Callable[[], None]) -> None:
