@@ -124,7 +124,7 @@ async function examined(
 	const { ledger } = budgets;
 	const folders = (await datasets.list()).flatMap(({ name }) => {
 		const set = datasets.source(name);
-		return set.location.kind === "folder" ? [{ name, ...set }] : [];
+		return set.location.kind === "folder" ? [set] : [];
 	});
 	return examineNode({
 		directory,

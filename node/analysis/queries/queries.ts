@@ -123,7 +123,7 @@ export class Queries implements QueryService {
 		registered: RegisteredDataset,
 		data: QueriedData,
 		question: Question,
-		{ caller }: CallContext,
+		{ caller, signal }: CallContext,
 	): Promise<{ id: string; answer: QuestionAnswer; charged: Charged }> {
 		const { pool, datasets, budgets, store } = this.#options;
 		const dataset = registered.name;
@@ -134,7 +134,8 @@ export class Queries implements QueryService {
 		if (question.kind === "release") datasets.requireInMemory(dataset, "a release of several queries");
 		// Checked first, so that an unreadable dataset is not charged.
 		await datasets.requireUnchanged(registered);
-		if (question.kind === "query") await datasets.streams.folders.requireReady(datasets.source(registered));
+		const isLoaded = question.kind !== "query";
+		await datasets.streams.folders.requireReady(datasets.source(registered), { signal, isLoaded });
 		const startedMs = performance.now();
 		const { cost, charged, costs } = await this.#priced(data, question);
 		const id = `query-${toHex(randomBytes(8))}`;

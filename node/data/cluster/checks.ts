@@ -7,7 +7,6 @@ import type { ClusterWorker } from "./driver.ts";
 import type { ProbedSet } from "./messages.ts";
 
 type Check = DoctorReport["checks"][number];
-type NamedSet = ProbedSet & { readonly name: string };
 
 /** Within the time limit of `node.doctor`. */
 const TIMEOUT_MS = 45_000;
@@ -15,7 +14,7 @@ const TIMEOUT_MS = 45_000;
 /** @param folders the datasets whose passes go to the cluster */
 export async function clusterChecks(
 	cluster: Cluster,
-	folders: readonly NamedSet[],
+	folders: readonly ProbedSet[],
 	late = AbortSignal.timeout(TIMEOUT_MS),
 ): Promise<Check[]> {
 	const name = "Ray cluster";
@@ -37,23 +36,14 @@ export async function clusterChecks(
 async function workerCheck(
 	cluster: Cluster,
 	{ id, host }: ClusterWorker,
-	folders: readonly NamedSet[],
+	folders: readonly ProbedSet[],
 	late: AbortSignal,
 ): Promise<Check> {
 	const name = `Ray worker ${host} (${id.slice(0, 8)})`;
 	try {
-		const canRead = await cluster.probe(folders, late, id);
-		const missing = folders.filter((_, index) => !canRead[index]).map((folder) => folder.name);
-		if (missing.length === 0) {
-			const detail = `has this node's key and build ${cluster.build}; readable folders: ${folders.length}`;
-			return { name, state: "ok", detail };
-		}
-		return {
-			name,
-			state: "failed",
-			detail: `cannot read the registered files of ${missing.join(", ")}`,
-			remedy: "give the worker the same files, or the same credentials file, at the same path as the node",
-		};
+		await cluster.probe(folders, late, id);
+		const detail = `has this node's key and build ${cluster.build}; readable folders: ${folders.length}`;
+		return { name, state: "ok", detail };
 	} catch (error) {
 		return failed(name, error, late);
 	}

@@ -82,20 +82,19 @@ export class Cluster implements MapExecutor {
 		});
 	}
 
-	/** Resolves when some worker has answered with the node's key and build. @throws AlthingError `cluster.*` */
-	async requireReady(): Promise<void> {
-		await this.probe([], new AbortController().signal);
-	}
-
 	/** @throws AlthingError `cluster.*` */
 	workers(): Promise<readonly ClusterWorker[]> {
 		return this.#using((channel) => this.#workersOf(channel));
 	}
 
-	/** Returns whether a worker can read each dataset. @throws AlthingError `cluster.*`, `data.pass_ended` */
-	probe(sets: readonly ProbedSet[], signal: AbortSignal, worker?: string): Promise<boolean[]> {
+	/**
+	 * Checks that a worker has the node's key and build, and can reach these datasets.
+	 * @param worker its id; by default Ray chooses
+	 * @throws AlthingError `cluster.*`, `data.*`
+	 */
+	async probe(sets: readonly ProbedSet[], signal: AbortSignal, worker?: string): Promise<void> {
 		const probe = sets.map(({ location, settings }) => ({ location, settings }));
-		return this.#using((channel) => ask(channel, { probe }, signal, worker) as Promise<boolean[]>);
+		await this.#using((channel) => ask(channel, { probe }, signal, worker));
 	}
 
 	/** Ends all tasks, and resolves when the driver has exited. */
@@ -147,5 +146,7 @@ async function ask(
 		);
 	const answer = opened.payload as Answer;
 	if ("result" in answer) return answer.result;
-	throw restoreError({ ...answer.error, message: `On Ray worker ${host}: ${answer.error.message}` });
+	const { code, message } = answer.error;
+	const advice = code === "data.changed" ? " But first check that this worker sees the node's files." : "";
+	throw restoreError({ ...answer.error, message: `On Ray worker ${host}: ${message}${advice}` });
 }

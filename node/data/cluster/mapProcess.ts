@@ -5,11 +5,11 @@
 import type { Writable } from "node:stream";
 import { buildId } from "../../build.ts";
 import { describeError } from "../../workers/messages.ts";
+import { probeFolder } from "../sources/folders/probe.ts";
 import type { MapTask } from "../streaming/streamTasks.ts";
 import { StreamThread } from "../streaming/streamThread.ts";
 import { framesOf, writeFrame } from "./frames.ts";
 import type { Answer, Fault, Request } from "./messages.ts";
-import { canRead } from "./probe.ts";
 import { readClusterKey, Sealer } from "./sealing.ts";
 
 /** Answers tasks until the input ends, which also abandons the task under way. */
@@ -24,9 +24,10 @@ export async function serveMapTasks(
 	let isStale = false;
 
 	async function run(request: Request): Promise<unknown> {
-		return "task" in request
-			? thread.run(onThisMachine(request.task))
-			: Promise.all(request.probe.map(canRead));
+		if ("task" in request) return thread.run(onThisMachine(request.task));
+		for (const { location, settings } of request.probe)
+			if (location.kind === "folder") await probeFolder(location, { remote: settings.remote });
+		return undefined;
 	}
 
 	async function answer(box: Uint8Array): Promise<Uint8Array | Fault> {

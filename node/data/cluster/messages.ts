@@ -9,7 +9,7 @@ export type ProbedSet = Pick<StreamedSet, "location" | "settings">;
 
 export type Request =
 	| { readonly task: MapTask }
-	/** Its result says for each dataset whether the worker can read it. */
+	/** Fails if the worker cannot read one of these datasets. */
 	| { readonly probe: readonly ProbedSet[] };
 
 export type Answer = { readonly result: unknown } | { readonly error: TransferredError };

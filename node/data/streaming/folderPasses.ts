@@ -2,7 +2,8 @@
 
 import { availableParallelism } from "node:os";
 import type { PassService, PassView } from "../../api/data/passes.ts";
-import type { StreamSettings } from "../sources/location.ts";
+import { probeFolder } from "../sources/folders/probe.ts";
+import { isOnDisk, type StreamSettings } from "../sources/location.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { filesOf, isSeparable } from "./shards.ts";
 import type { MapTask, RegisteredStream, StreamResult } from "./streamTasks.ts";
@@ -22,9 +23,16 @@ export class FolderPasses implements PassService {
 		this.#cluster = executor;
 	}
 
-	/** Checks the cluster, if a query of this dataset would use one. @throws AlthingError `cluster.*` */
-	async requireReady(set: RegisteredStream): Promise<void> {
-		if (isSeparable(set)) await this.#cluster?.requireReady?.();
+	/**
+	 * Checks the cluster and the buckets that a query of this dataset would use.
+	 * @param how `isLoaded` if the node loads the records into its own memory
+	 * @throws AlthingError `cluster.*`, `data.*`
+	 */
+	async requireReady(set: RegisteredStream, how: { signal: AbortSignal; isLoaded?: boolean }): Promise<void> {
+		const { location, settings } = set;
+		if (this.#cluster && isSeparable(set) && !how.isLoaded) await this.#cluster.probe?.([set], how.signal);
+		else if (location.kind === "folder" && !isOnDisk(location))
+			await probeFolder(location, { ...settings, signal: how.signal });
 	}
 
 	progress(): PassView[] {

@@ -1,5 +1,5 @@
 /** The interface between a pass over a folder and whatever runs its tasks: this machine's threads, or a cluster. */
-import type { MapTask, StreamResult } from "./streamTasks.ts";
+import type { MapTask, StreamedSet, StreamResult } from "./streamTasks.ts";
 
 export interface MapExecutor {
 	/** A pass is cut into about this many tasks if it has enough files, and into more if they would be too large. */
@@ -14,6 +14,6 @@ export interface MapExecutor {
 		onAnswer: (index: number, result: StreamResult) => void,
 		signal: AbortSignal,
 	): Promise<void>;
-	/** Rejects if no task could run now. It reads no record. */
-	requireReady?(): Promise<void>;
+	/** Rejects if no task on these datasets could run now. It reads no record. */
+	probe?(sets: readonly StreamedSet[], signal: AbortSignal): Promise<void>;
 }

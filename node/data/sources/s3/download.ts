@@ -1,7 +1,7 @@
 /** Downloads an object to a temporary file, and verifies it before any record is read. */
 import { createHash, randomUUID } from "node:crypto";
 import { appendFileSync } from "node:fs";
-import { type FileHandle, open, rm } from "node:fs/promises";
+import { constants, type FileHandle, open, access as requireAccess, rm } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,6 +24,8 @@ interface PinnedObject {
 
 /** Not found, another ETag, and shorter than the part already received. */
 const CHANGED_STATUSES = [404, 412, 416];
+/** Few enough for `althing doctor` to learn the cause in time. */
+const PROBE_RETRIES = 3;
 
 /**
  * On Linux the file loses its name before its first byte is written, so the system frees it however the process ends.
@@ -86,10 +88,28 @@ async function fill(file: FileHandle, object: PinnedObject, access: FileAccess):
 			}
 		}
 	};
-	await getFromS3({ bucket, key, credentialsFile, headers }, access, read).catch((error: unknown) => {
-		throw error instanceof S3Failure && CHANGED_STATUSES.includes(error.status) ? differs() : error;
-	});
+	await getFromS3({ bucket, key, credentialsFile, headers }, access, read).catch(restated(path));
 	if (receivedBytes !== sizeBytes || (digest !== undefined && digest !== hash.digest("hex"))) throw differs();
+}
+
+/** Checks that a download could start, by asking for one byte. @throws as {@link download} */
+export async function probeObject(
+	{ path, credentialsFile }: PinnedObject,
+	access: FileAccess,
+): Promise<void> {
+	const allowed = allowedRemote(access.remote, path);
+	const remote = { ...allowed, retries: Math.min(allowed.retries, PROBE_RETRIES) };
+	await requireAccess(scratchOf(access), constants.W_OK).catch(unwritable(access));
+	const request = { ...bucketAndKey(path), credentialsFile, headers: () => ({ range: "bytes=0-0" }) };
+	await getFromS3(request, { ...access, remote }, async () => {}).catch(restated(path));
+}
+
+function restated(path: string): (error: unknown) => never {
+	return (error) => {
+		const hasChanged =
+			error instanceof S3Failure && CHANGED_STATUSES.includes(error.status) && !error.lacksBucket;
+		throw hasChanged ? changed(`Data file ${path}`) : error;
+	};
 }
 
 function scratchOf({ copiesFolder }: FileAccess): string {

@@ -7,12 +7,15 @@ export class S3Failure extends AlthingError {
 	readonly isTransient: boolean;
 	/** The HTTP status, or 0 if the server did not refuse the request. */
 	readonly status: number;
+	/** Whether the bucket is missing, and not just an object. */
+	readonly lacksBucket: boolean;
 
 	/** @param why whole sentences */
-	constructor(bucket: string, why: string, { isTransient = false, status = 0 } = {}) {
+	constructor(bucket: string, why: string, { isTransient = false, status = 0, lacksBucket = false } = {}) {
 		super("data.unreadable", `Cannot read from s3://${bucket}. ${why}`, { bucket });
 		this.isTransient = isTransient;
 		this.status = status;
+		this.lacksBucket = lacksBucket;
 	}
 }
 
@@ -41,6 +44,7 @@ export async function refusalOf(bucket: string, answer: IncomingMessage): Promis
 	return new S3Failure(bucket, `The server answered HTTP ${status}${named}. ${advice}.`, {
 		isTransient,
 		status,
+		lacksBucket: code === "NoSuchBucket",
 	});
 }
 

@@ -1,6 +1,6 @@
 /** The node's and the worker's halves of the cluster, joined by pipes instead of Ray. */
 
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
@@ -11,6 +11,7 @@ import { type Driver, RayDriver, type Reply } from "../../../../node/data/cluste
 import { framesOf, writeFrame } from "../../../../node/data/cluster/frames.ts";
 import { serveMapTasks } from "../../../../node/data/cluster/mapProcess.ts";
 import { schemaFrom } from "../../../../node/data/declarations.ts";
+import { listFolder } from "../../../../node/data/sources/folders/listing.ts";
 import { DataStreams } from "../../../../node/data/streaming/streams.ts";
 import type { RegisteredStream } from "../../../../node/data/streaming/streamTasks.ts";
 import { VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
@@ -22,14 +23,14 @@ const folder = join(root, "visits");
 const config = { address: "127.0.0.1:1", keyFile: join(root, "key"), python: join(root, "python") };
 const COUNT = { kind: "count", where: [{ column: "ill", equals: "yes" }], privacy: { epsilon: 1 } };
 const streams = new DataStreams();
+const { signal } = new AbortController();
 const endings: (() => Promise<void>)[] = [];
 let set: RegisteredStream;
 
 const writePart = (part: number, age = `2${part}`) =>
 	writeFile(join(folder, `${part}.csv`), `age,ill\n${age},yes\n3${part},no\n4${part},yes\n`);
 const count = async () => (await streams.sums(set, COUNT as never))[0]! / VALUE_STEPS;
-const checks = (cluster: Cluster, late?: AbortSignal) =>
-	clusterChecks(cluster, [{ ...set, name: "visits" }], late);
+const checks = (cluster: Cluster, late?: AbortSignal) => clusterChecks(cluster, [set], late);
 
 function mapProcess(keyFile = config.keyFile, build?: string): (box: Uint8Array) => Promise<Reply> {
 	const [input, output] = [new PassThrough(), new PassThrough()];
@@ -111,10 +112,28 @@ describe("a pass on a cluster", { tags: "slow", timeout: 60_000 }, () => {
 		const { location } = await streams.survey({ ...set, settings, location: bucket.folder });
 		const onS3 = { ...set, location, settings: { ...settings, copiesFolder: join(root, "absent") } };
 		expect((await streams.sums(onS3, COUNT as never))[0]).toBe(2 * VALUE_STEPS);
-		const probe = () => cluster.probe([set, onS3], new AbortController().signal);
-		expect(await probe()).toEqual([true, true]);
-		await rm(bucket.folder.credentialsFile);
-		expect(await probe()).toEqual([true, false]);
+		const check = async () => (await clusterChecks(cluster, [onS3]))[1];
+		bucket.requests.length = 0;
+		expect(await check()).toMatchObject({ state: "ok" });
+		expect.soft(bucket.requests.map(({ headers }) => headers.range)).toEqual(["bytes=0-0"]);
+		await chmod(bucket.folder.credentialsFile, 0o644);
+		expect(await check()).toMatchObject({ state: "failed", detail: expect.stringContaining("chmod") });
+	});
+
+	it.each(["a worker", "the node"])("is not ready for a query if %s cannot read from S3", async (reader) => {
+		streams.folders.useExecutor(reader === "a worker" ? clusterOf(worker) : undefined);
+		const { folder, faults, objects } = await mockBucket({ "visits/ward=SECRET/0.csv": "age\n1\n" });
+		const settings = { ...SETTINGS, remote: {} };
+		const location = { kind: "folder", path: folder.path, files: await listFolder(folder, settings) };
+		const ready = () =>
+			streams.folders.requireReady({ ...set, settings, location } as RegisteredStream, { signal });
+		await ready();
+		faults.push((response) => response.writeHead(400).end("<Code>ExpiredToken</Code>"));
+		await expect(ready()).rejects.toThrow("Renew");
+		faults.push((response) => response.writeHead(404).end("<Code>NoSuchBucket</Code>"));
+		await expect(ready()).rejects.toThrow("NoSuchBucket");
+		delete objects["visits/ward=SECRET/0.csv"];
+		await expect(ready()).rejects.toThrow("ward=*/0.csv has changed");
 	});
 
 	it("refuses other file contents, in an error that Ray cannot read", async () => {
@@ -132,6 +151,7 @@ describe("a pass on a cluster", { tags: "slow", timeout: 60_000 }, () => {
 		});
 		expect(Buffer.concat(seen).toString("latin1")).not.toMatch(/visits|changed/);
 		await rm(join(folder, "2.csv"));
+		await expect(streams.folders.requireReady(set, { signal })).rejects.toThrow("ENOENT");
 		expect((await checks(cluster))[1]).toMatchObject({
 			state: "failed",
 			detail: expect.stringContaining("visits"),
@@ -147,7 +167,7 @@ describe("a pass on a cluster", { tags: "slow", timeout: 60_000 }, () => {
 		const cluster = clusterOf(start());
 		const error = await count().catch((error) => error);
 		expect(error.code).toBe(code);
-		await expect(streams.folders.requireReady(set)).rejects.toMatchObject({ code });
+		await expect(streams.folders.requireReady(set, { signal })).rejects.toMatchObject({ code });
 		expect((await checks(cluster))[1]).toMatchObject({ state: "failed", detail: error.message });
 	});
 

@@ -1,0 +1,33 @@
+/** Checks that this machine can reach a folder's files, without reading a record. */
+import { access, constants, stat } from "node:fs/promises";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { changed } from "../../../../src/data/split/split.ts";
+import type { FolderFile, FolderLocation } from "../location.ts";
+import type { FileAccess } from "../remoteSettings.ts";
+import { bucketAndKey } from "../s3/endpoint.ts";
+import { withoutValues } from "../tables/partitions.ts";
+
+/**
+ * Tries each local file, and one object for each bucket and credentials file. Comparing contents takes a pass.
+ * @throws AlthingError `data.unreadable`, `data.changed`, and as `getFromS3`
+ */
+export async function probeFolder(folder: FolderLocation, how: FileAccess): Promise<void> {
+	const placeOf = ({ path, credentialsFile }: FolderFile) =>
+		credentialsFile === undefined ? path : `${bucketAndKey(path).bucket}:${credentialsFile}`;
+	for (const file of new Map(folder.files.map((file) => [placeOf(file), file])).values())
+		await probeFile(file, how).catch((error: unknown) => {
+			throw withoutValues(error, (file.delivery ?? folder).path, file.path);
+		});
+}
+
+async function probeFile({ path, sizeBytes, credentialsFile }: FolderFile, how: FileAccess): Promise<void> {
+	if (credentialsFile !== undefined)
+		return (await import("../s3/download.ts")).probeObject({ path, sizeBytes, credentialsFile }, how);
+	await access(path, constants.R_OK).catch(({ code }: NodeJS.ErrnoException) => {
+		throw new AlthingError(
+			"data.unreadable",
+			`Cannot read data file ${path} (${code}). Check its mount and permissions.`,
+		);
+	});
+	if ((await stat(path)).size !== sizeBytes) throw changed(`Data file ${path}`);
+}
