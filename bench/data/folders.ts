@@ -30,7 +30,7 @@ interface Measurement {
 
 export const folders: Bench<Options> = {
 	name: "folders",
-	summary: "Passes over a folder of Parquet files, on one core, on all, and on Ray",
+	summary: "passes over a folder of Parquet files, on one core, on all, and on Ray",
 	options: {
 		"size-gb": { description: "size of the generated folder, GB (10^9 bytes)", default: [0.05] },
 		files: { description: "files in the folder, at least 4", default: [20] },

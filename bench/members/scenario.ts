@@ -8,7 +8,7 @@ import { MAX_MEMBERS, rulesSchema } from "../../protocols/federation/charter/rul
 /** The default rules, in a large federation. */
 export const RULES = rulesSchema.parse({ maximumMembers: MAX_MEMBERS });
 
-export interface Member<Message, Task, Result> {
+interface Member<Message, Task, Result> {
 	readonly machine: Machine<Message, Task, Result, unknown, unknown>;
 	/** Takes the member's first steps. */
 	begin(nowMs: number): readonly Effects<Message, Task, unknown, unknown>[];
