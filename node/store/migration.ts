@@ -59,7 +59,7 @@ export const MIGRATIONS: readonly Migration[] = [
 	// Adds digests to datasets, the version of the rules to votes on amendments, and the records of fast rounds. Earlier
 	// releases would report such votes and records as damaged.
 	{},
-	// Adds datasets that are folders, which earlier releases would report as damaged.
+	// Adds folders, deliveries with their accounts, schedules and large charters. Earlier releases would misread them.
 	{},
 ];
 
