@@ -31,7 +31,7 @@ import type {
 	SurveyedSet,
 } from "./streamTasks.ts";
 import { StreamThread } from "./streamThread.ts";
-import { isReadByFile, talliesOf } from "./studyPasses.ts";
+import { talliesOf } from "./studyPasses.ts";
 import { IDLE_MS, ThreadPool } from "./threadPool.ts";
 
 type Location = StreamedSet["location"];
@@ -41,7 +41,7 @@ export class DataStreams {
 	readonly #jobs = new Map<string, StreamThread>();
 	readonly #pool = new ThreadPool();
 	readonly folders = new FolderPasses(this.#pool);
-	/** By job, ends its passes over shards. */
+	/** By job, ends the passes that do not run on its own thread. */
 	readonly #endings = new Map<string, AbortController>();
 	/** By job, what the passes of a study have found for its later rounds. */
 	readonly #findings = new Map<string, Known>();
@@ -88,8 +88,7 @@ export class DataStreams {
 	 * @throws AlthingError `data.*`, `study.*`
 	 */
 	async study(jobId: string, set: RegisteredStream, round: StudyRound): Promise<Float64Array> {
-		const { executor, signal } = this.#mapper(set, jobId);
-		const mapper = { executor: isReadByFile(set) ? executor : this.#pool.executor(1), signal };
+		const mapper = this.#mapper(set, jobId);
 		let question = { ...round, known: this.#findings.get(jobId) ?? (new Map() as Known) };
 		for (;;) {
 			const tallies = await talliesOf(
@@ -101,7 +100,7 @@ export class DataStreams {
 			const { known, values } = answer(result, "studyProgress").progress;
 			question = { ...round, known };
 			if (values === undefined) continue;
-			if (!signal.aborted) this.#findings.set(jobId, known);
+			if (!mapper.signal.aborted) this.#findings.set(jobId, known);
 			return values;
 		}
 	}
@@ -226,14 +225,13 @@ export class DataStreams {
 
 	/** Runs a task on the shards of a folder and adds their answers, or on one thread if the records are not separable. */
 	async #summed(whole: SummingTask, jobId?: string): Promise<Float64Array> {
-		if (!isSeparable(whole.set)) return answer(await this.#once(whole), "sums").sums;
 		const mapper = this.#mapper(whole.set, jobId);
 		const task = (await this.#confirmed(whole)) as SummingTask;
-		return sumOfAnswers(mapper, shardTasks(task, mapper.executor));
+		return sumOfAnswers(mapper, isSeparable(task.set) ? shardTasks(task, mapper.executor) : [task]);
 	}
 
-	#mapper({ settings }: StreamedSet, jobId?: string): Mapper {
-		const executor = this.folders.executor(settings, jobId);
+	#mapper(set: StreamedSet, jobId?: string): Mapper {
+		const executor = isSeparable(set) ? this.folders.executor(set.settings, jobId) : this.#pool.executor(1);
 		if (jobId === undefined) return { executor, signal: this.#stopping.signal };
 		const ending = this.#endings.get(jobId) ?? new AbortController();
 		this.#endings.set(jobId, ending);

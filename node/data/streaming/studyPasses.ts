@@ -8,15 +8,10 @@ import { isSeparable, shardTasks } from "./shards.ts";
 import { eachAnswer, type Mapper } from "./slots.ts";
 import type { RegisteredStream } from "./streamTasks.ts";
 
-/** Whether a study can read a dataset's files one by one. Otherwise one reader takes all records. */
-export function isReadByFile(set: RegisteredStream): boolean {
-	return isSeparable(set);
-}
-
 /** Returns the parts of a dataset or shard that are cut into blocks separately. */
 export function partsOf(set: RegisteredStream): RegisteredStream["location"][] {
 	const { location } = set;
-	if (location.kind !== "folder" || !isReadByFile(set)) return [location];
+	if (location.kind !== "folder" || !isSeparable(set)) return [location];
 	return location.files.map((file) => ({ ...location, files: [file] }));
 }
 
@@ -27,7 +22,7 @@ export async function talliesOf(
 	question: StudyQuestion,
 ): Promise<Tallies> {
 	const whole = { kind: "study", set, question } as const;
-	const tasks = isReadByFile(set) ? shardTasks(whole, mapper.executor) : [whole];
+	const tasks = isSeparable(set) ? shardTasks(whole, mapper.executor) : [whole];
 	const total: Tallies = new Map();
 	await eachAnswer(mapper, tasks, "studyTallies", ({ tallies }) => mergeTallies(total, tallies));
 	return total;

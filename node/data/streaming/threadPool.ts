@@ -39,25 +39,39 @@ export class ThreadPool {
 
 	/** Returns an executor on up to `threads` threads. If tasks fail, it throws the error of the first in their order. */
 	executor(threads: number): MapExecutor {
+		const minTasks = TASKS_PER_THREAD * threads;
 		return {
-			minTasks: TASKS_PER_THREAD * threads,
+			minTasks,
 			map: async (tasks, onAnswer, signal) => {
 				const failures = new Map<number, unknown>();
 				const working: Promise<unknown>[] = [];
+				/** By index, the oldest first. */
+				const running = new Map<number, Promise<unknown>>();
 				let started = 0;
 				const hasWork = () => started < tasks.length && failures.size === 0 && !signal.aborted;
 				const work = async (thread: StreamThread) => {
 					while (hasWork()) {
+						// Answers wait in memory for the oldest task, so the others must not run far ahead of it.
+						const [oldest = started] = running.keys();
+						if (started >= oldest + minTasks) {
+							await running.get(oldest);
+							continue;
+						}
 						const index = started++;
+						const settled = thread
+							.run(tasks[index]!)
+							.then(
+								(result) => onAnswer(index, result),
+								(error: unknown) => failures.set(index, error),
+							)
+							.finally(() => running.delete(index));
+						running.set(index, settled);
 						// Another pass may have returned its threads meanwhile.
 						if (hasWork() && this.#borrowed < threads - 1) {
 							this.#borrowed++;
 							working.push(start().finally(() => this.#borrowed--));
 						}
-						await thread.run(tasks[index]!).then(
-							(result) => onAnswer(index, result),
-							(error: unknown) => failures.set(index, error),
-						);
+						await settled;
 					}
 				};
 				const start = () => this.using(work, signal).catch((error) => failures.set(tasks.length, error));
