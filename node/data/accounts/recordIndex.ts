@@ -3,6 +3,7 @@ import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
 import type { Relation } from "../overlap/overlap.ts";
 import { sharesPersons } from "../overlap/personSketch.ts";
+import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
 import { accountOf, locationOf, personColumnOf, type RegisteredDataset, trainerOf } from "../registered.ts";
@@ -118,7 +119,7 @@ export class RecordIndex {
 			if (compared.length === 0) return;
 			const found = await streams.overlapping({
 				key: await this.key(),
-				added: sketch,
+				added: await this.#withFiles(added, sketch),
 				earlier: compared.map((one) => one.sketch),
 				set: isHeld ? undefined : sourceOf(added),
 			});
@@ -161,7 +162,7 @@ export class RecordIndex {
 			const earlier = batch.map((one) => one.sketch);
 			const found = await streams.overlapping({
 				key: await this.key(),
-				added: sketch,
+				added: await this.#withFiles(added, sketch),
 				earlier,
 				set: sourceOf(added),
 			});
@@ -185,7 +186,14 @@ export class RecordIndex {
 	}
 
 	add(dataset: RegisteredDataset, sketch: Sketch): Promise<void> {
-		return this.#write(() => this.#sketches.put(recordsOf(dataset), sketch));
+		return this.#write(async () =>
+			this.#sketches.put(recordsOf(dataset), await this.#withFiles(dataset, sketch)),
+		);
+	}
+
+	async #withFiles(dataset: RegisteredDataset, sketch: Sketch): Promise<Sketch> {
+		const rows = dataset.trainingRows + dataset.heldOutRows;
+		return { ...sketch, files: sketchedFiles(await this.key(), locationOf(dataset), rows) };
 	}
 
 	/** Stores the sketch of all of a dataset's deliveries together. Each must have been added. */

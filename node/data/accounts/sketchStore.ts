@@ -29,6 +29,10 @@ const sketchSchema = z.strictObject({
 	counts: bytes,
 	persons: z.strictObject({ threshold: z.int(), digests: bytes }).optional(),
 	person: z.string().optional(),
+	files: z
+		.array(z.tuple([z.int(), z.int()]).readonly())
+		.readonly()
+		.optional(),
 	union: z.string().optional(),
 });
 
@@ -82,12 +86,12 @@ export class SketchStore {
 
 	async put(records: SketchedRecords, sketch: Sketch): Promise<void> {
 		const id = await this.#idOf(records);
-		const { columns, threshold, digests, counts, detail, persons } = sketch;
+		const { columns, threshold, digests, counts, detail, persons, files } = sketch;
 		const sample = { threshold, digests: bytesOf(digests), counts: bytesOf(counts) };
 		const ids = persons && { persons: { ...persons, digests: bytesOf(persons.digests) } };
 		// Its old detail describes other rows, and must not survive a crash.
 		if (records.union !== undefined) await this.#details.delete(id);
-		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...ids });
+		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...ids, files });
 		if (detail !== undefined)
 			await this.#details.put(id, { tokens: bytesOf(detail.tokens), profiles: [...detail.profiles] });
 	}
@@ -125,6 +129,7 @@ export class SketchStore {
 			threshold,
 			digests: new Float64Array(bufferOf(stored.digests)),
 			counts: new Float64Array(bufferOf(stored.counts)),
+			files: stored.files,
 			detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
 			...(persons && { persons: { ...persons, digests: new Float64Array(bufferOf(persons.digests)) } }),
 		};

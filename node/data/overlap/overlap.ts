@@ -9,6 +9,7 @@ import { containment, countsAgree } from "./evidence.ts";
 import { growthTest } from "./growth.ts";
 import type { Lookup } from "./lookup.ts";
 import { Projection } from "./projection.ts";
+import { overlapByFiles } from "./sharedFiles.ts";
 import { DIGEST_RANGE, rowHash, type Sketch } from "./sketch.ts";
 
 /** Two tables share a budget if they overlap in at least this fraction of the smaller table's records. */
@@ -39,6 +40,7 @@ export async function overlapping(
 	const hash = rowHash(key);
 	const screens: { readonly index: number; readonly screen: Screen }[] = [];
 	const found = earlier.map((sketch, index) => {
+		if (overlapByFiles(sketch, added) >= MIN_OVERLAP) return true;
 		const comparisons = columnPairings(sketch, added).map(
 			(pairs) => new Comparison(hash, sketch, added, pairs),
 		);

@@ -33,7 +33,12 @@ export interface Sketch {
 	readonly detail?: SketchDetail | undefined;
 	/** Present if the schema names a person. */
 	readonly persons?: PersonSketch | undefined;
+	/** Absent if an earlier release made the sketch. */
+	readonly files?: readonly SketchedFile[] | undefined;
 }
+
+/** A keyed hash of a file's bytes, and its number of records (sharedFiles.ts). */
+export type SketchedFile = readonly [digest: number, rows: number];
 
 /** The keyed hashes of all person ids that hash below `threshold`, ascending (personSketch.ts). */
 export type PersonSketch = Pick<Sketch, "threshold" | "digests">;
