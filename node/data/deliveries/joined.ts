@@ -130,7 +130,14 @@ export function filesOf({
 	heldOutRows,
 }: Delivery): FolderFile[] {
 	const { texts, formats, mapping: _, ...source } = location;
-	const delivery = { path: location.path, texts, formats, numbering: repeatedRows > 0 ? serial : null };
+	const header = source.kind === "folder" ? source.header : undefined;
+	const delivery = {
+		path: location.path,
+		header,
+		texts,
+		formats,
+		numbering: repeatedRows > 0 ? serial : null,
+	};
 	const files =
 		source.kind === "folder" ? source.files : [{ ...source, records: trainingRows + heldOutRows }];
 	return files.map((file) => ({ ...file, delivery }));

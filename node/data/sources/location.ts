@@ -41,6 +41,9 @@ export const fileLocationSchema = z.strictObject({
 });
 export type FileLocation = z.infer<typeof fileLocationSchema>;
 
+/** The column names of a CSV folder. They are stored once, and `format.columns` of each file is empty. */
+const header = textFormatSchema.shape.columns.optional();
+
 const folderFileSchema = fileLocationSchema
 	.omit({ texts: true, formats: true, mapping: true })
 	.required({ records: true })
@@ -53,7 +56,7 @@ const folderFileSchema = fileLocationSchema
 		/** In a dataset that has grown, the values of the file's own delivery. They replace the folder's. */
 		delivery: fileLocationSchema
 			.pick({ path: true, texts: true, formats: true })
-			.extend({ numbering: z.int().nullable() })
+			.extend({ header, numbering: z.int().nullable() })
 			.optional(),
 	});
 export type FolderFile = z.infer<typeof folderFileSchema>;
@@ -63,6 +66,7 @@ export const folderLocationSchema = z.strictObject({
 	path: z.string(),
 	/** The manifest: the files that had records at registration, in reading order. They have the same columns. */
 	files: z.array(folderFileSchema).min(1),
+	header,
 	texts: fileLocationSchema.shape.texts,
 	formats,
 	mapping,
@@ -97,6 +101,19 @@ export type StreamedLocation = z.infer<typeof locationSchema>;
 export function textFormatsOf(location: StreamedLocation): TextFormat[] {
 	const files = location.kind === "folder" ? location.files : location.kind === "csv" ? [location] : [];
 	return files.flatMap(({ format }) => format ?? []);
+}
+
+/** Returns a location with the versions that a later one has for the same files. Nothing else is taken from that. */
+export function withVersions<Location extends StreamedLocation | UnreadFile>(
+	location: Location,
+	later: Location,
+): Location {
+	if (location.kind !== "folder" || later.kind !== "folder") return location;
+	const files = location.files.map((file, index) => {
+		const { path, digest, version } = later.files[index] ?? file;
+		return path === file.path && digest === file.digest ? { ...file, version } : file;
+	});
+	return { ...location, files };
 }
 
 /** Whether all records are in local files, which can be checked without a pass. */

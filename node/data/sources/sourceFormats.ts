@@ -13,6 +13,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { TextFormat } from "../files/textFormat.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
+import { inOneNotation } from "./folders/notation.ts";
 import { type StreamedLocation, textFormatsOf } from "./location.ts";
 
 /** Returns how strongly this kind of source implies that the point in 1.234 is a decimal mark. */
@@ -33,7 +34,7 @@ export function pointConventionOf({
  * @throws AlthingError `data.pass_ended`, and the errors of {@link decideFormats}
  */
 export async function withFormats(
-	location: StreamedLocation,
+	given: StreamedLocation,
 	source: RecordSource,
 	description: DatasetSchema,
 	stated: StatedFormats,
@@ -41,22 +42,20 @@ export async function withFormats(
 	gather?: EvidenceGatherer,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
-	if (texts === undefined) return { location, warnings: [] };
+	if (texts === undefined) return { location: given, warnings: [] };
 	const header = texts.columns.map((column) => column.name);
 	const { features, label, ignoredRowNames } = describedColumns(description, texts.columns, name);
 	const described = [
 		...features,
 		...(label === undefined ? [] : [{ ...label, as: labelColumn(description) }]),
 	];
-	const dialects = textFormatsOf(location);
-	const [format] = dialects;
 	const { formats, plain, ...decided } = await decideFormats({
 		source: name,
 		texts: textsUntil(source, signal),
 		gather,
 		columns: described.map(({ place, as }) => ({ place, as, name: header[place]! })),
 		stated: overriding(formatsIn(description), stated),
-		pointConvention: pointConventionOf({ kind: location.kind, format }),
+		pointConvention: pointConventionOf({ kind: given.kind, format: textFormatsOf(given)[0] }),
 	});
 	await requireOneMark(name, texts, formats);
 	const warnings = [
@@ -65,6 +64,9 @@ export async function withFormats(
 		...described.flatMap(({ place }) => texts.columns[place]!.warning ?? []),
 		...decided.warnings,
 	];
+	const location = given.kind === "folder" ? inOneNotation(given, formats) : given;
+	const dialects = textFormatsOf(location);
+	const [format] = dialects;
 	// Blank rows are left out after their cells are parsed, so the evidence has not seen them.
 	if (!("path" in location) || format === undefined || dialects.some(({ blankRows }) => blankRows !== "none"))
 		return { location: { ...location, formats }, warnings };

@@ -12,6 +12,7 @@ import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/t
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
+import { withVersions } from "../sources/location.ts";
 import { heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
 import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
@@ -48,7 +49,8 @@ async function sized(registered: RegisteredStream, mapper: Mapper): Promise<Size
 
 async function setOfJob(set: RegisteredStream, mapper: Mapper): Promise<SizedSet> {
 	job ??= await sized(set, mapper);
-	if (job.shards) job.shards.set = { ...job.set, location: set.location };
+	// The name may stand for other records by now, which the job's counts and split do not describe.
+	if (job.shards) job.shards.set = { ...job.set, location: withVersions(job.set.location, set.location) };
 	return job;
 }
 

@@ -180,6 +180,9 @@ describe("a folder", { tags: "slow" }, () => {
 		await add(`${name}-file`, { description: schema });
 		expect(JSON.stringify(await add(name, { description: schema }))).toContain("copies of another");
 		await expectSame(name);
+		const canceled = datasets.streams.sums(datasets.source(name), COUNT as never, "job");
+		void datasets.streams.forget("job");
+		await expect(canceled).rejects.toMatchObject({ code: "data.pass_ended" });
 		if (name === "persons")
 			expect(await count(name, { ...COUNT, privacy: { epsilon: 1, unit: "person", rowsPerPerson: 1 } })).toBe(
 				50,
@@ -192,6 +195,57 @@ describe("a folder", { tags: "slow" }, () => {
 		await add("half", { path: join(await write("both", { "a.csv": rows(0), "b.csv": rows(300) }), "b.csv") });
 		await add("both");
 		expect(accountOf(datasets.require("both"))).toBe(accountOf(datasets.require("half")));
+	});
+
+	it("shares its budget with a subfolder whose rows are too common to recognize", async () => {
+		const rows = (length: number) =>
+			`age,ill,year\n${Array.from({ length }, (_, i) => `${i % 3},${i % 2 ? "yes" : "no"},2020\n`).join("")}`;
+		await write("common", { "a/0.csv": rows(60), "b/0.csv": rows(900) });
+		await write("alike", { "0.csv": rows(200) });
+		await add("common");
+		await add("common-a", { path: join(root, "common/a") });
+		await add("alike");
+		expect(["common-a", "alike"].map((name) => accountOf(datasets.require(name)))).toEqual([
+			"common",
+			"alike",
+		]);
+	});
+
+	it("keeps a job on its first records if the name is registered anew", async () => {
+		const rows = (length: number) =>
+			HEADER + Array.from({ length }, (_, i) => `r${i},${i},no,2024\n`).join("");
+		await write("renewed", { "a.csv": rows(50) });
+		await add("renewed");
+		const spec = treeJob(
+			datasets.require("renewed").description,
+			{ kind: "boosted_trees", depth: 2 },
+			{ training: { rounds: 3 } },
+		);
+		const { state } = trainTrees(spec, [await datasets.parts("renewed")]);
+		const sums = () =>
+			datasets.streams.histograms("kept", { set: datasets.source("renewed"), spec, round: 2, state });
+		const first = await sums();
+		await datasets.remove({ name: "renewed" });
+		// Its identical rows need numbers, which the job's split does not give them.
+		await write("renewed", { "b.csv": rows(40) });
+		await add("renewed");
+		expect(await sums()).toEqual(first);
+	});
+
+	it("warns of rows that have only their partition's values", async () => {
+		await write("blank", { "year=2021/a.csv": "id,age,ill\nz,1,no\n,,\n" });
+		expect(JSON.stringify(await add("blank"))).toContain("only empty cells");
+	});
+
+	it("is refused if only a later file has timestamps of an unknown zone", async () => {
+		const path = await write("zones", { _SUCCESS: "" });
+		const engine = await DuckDBInstance.create(":memory:", { threads: "1" });
+		const connection = await engine.connect();
+		for (const [i, type] of ["TIMESTAMP", "TIMESTAMPTZ"].entries())
+			await connection.run(`COPY (SELECT '2021-01-01'::${type} AS seen) TO '${path}/${i}.parquet'`);
+		connection.closeSync();
+		engine.closeSync();
+		await expect(add("zones")).rejects.toThrow("timestamps of unknown time zone");
 	});
 
 	it("decides the decimal mark over all files", async () => {

@@ -59,14 +59,15 @@ export async function openFolder(
 		// A pass can take hours, so the check at its start is not enough.
 		const alone = { ...folder, files: [file] };
 		await requireUnchanged(alone);
-		const { path, texts } = file.delivery ?? folder;
+		const { path, header, texts } = file.delivery ?? folder;
+		const format = file.format && { ...file.format, ...(header && { columns: header }) };
 		const { formats } = file.delivery ?? options;
 		let local: LocalFile | undefined;
 		let source: RecordSource | undefined;
 		try {
 			local = await take(file, signal);
 			const partition = partitionOf(path, file.path);
-			source = await openFile({ ...file, path: local.path, texts }, description, {
+			source = await openFile({ ...file, path: local.path, format, texts }, description, {
 				...options,
 				formats,
 				shared,

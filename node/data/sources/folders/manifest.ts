@@ -1,6 +1,8 @@
 /** Builds the manifest of a new folder, and checks that its files form one table. */
 
 import { isDeepStrictEqual } from "node:util";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { passEnded } from "../../../../src/data/cancellation.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
@@ -38,6 +40,10 @@ export type Examiner = (
 ) => Promise<void>;
 
 const MAX_FILE_WARNINGS = 10;
+/** A stored value has at most 16 MiB, and also holds the schema and the digests of each file's records. */
+const MAX_MANIFEST_BYTES = 15 * 2 ** 20;
+const BLANK_ROWS =
+	"Rows that have only empty cells are left out, although their partition has values. If they are records, export the table as Parquet.";
 
 /** @throws AlthingError `data.bad_folder`, `data.empty`, `data.pass_ended`, and the errors of a single file */
 export async function manifestOf(
@@ -55,6 +61,7 @@ export async function manifestOf(
 	const files: FolderFile[] = [];
 	const doubts: string[] = [];
 	let shared: Examined["traits"] | undefined;
+	let header: string[] | undefined;
 	let seen = 0;
 	const add = (found: Examined | undefined) => {
 		seen++;
@@ -67,7 +74,9 @@ export async function manifestOf(
 					folder,
 					`${shown} differs from the files before it in its ${trait}. Export all files alike, or move it out`,
 				);
-		files.push(found.file);
+		const { format } = found.file;
+		header ??= format?.columns;
+		files.push({ ...found.file, ...(format && { format: { ...format, columns: [] } }) });
 		doubts.push(...found.warnings.map((warning) => `${shown}: ${warning}`));
 	};
 	const take = (found: readonly (Examined | undefined)[]) => found.forEach(add);
@@ -79,6 +88,8 @@ export async function manifestOf(
 			`Data folder ${folder} has no ${except ? "new " : ""}Parquet or CSV file with records. Check the path.`,
 			{ path: folder },
 		);
+	if (encodeCanonical(files as Encodable).length > MAX_MANIFEST_BYTES)
+		throw badFolder(folder, "the list of its files is too long to store. Merge them, or shorten their paths");
 	const distinct = new Set(
 		files.map(({ path, digest }) => JSON.stringify([partitionOf(folder, path), digest])),
 	);
@@ -88,7 +99,7 @@ export async function manifestOf(
 		["Files that are copies of another, so that their records count again", files.length - distinct.size],
 	] as const;
 	return {
-		location: { kind: "folder", path: folder, files: inOneNotation(files), ...(mapping && { mapping }) },
+		location: { kind: "folder", path: folder, files, ...(header && { header }), ...(mapping && { mapping }) },
 		warnings: [
 			...doubts.slice(0, MAX_FILE_WARNINGS),
 			...counted.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}.`),
@@ -169,18 +180,13 @@ async function examinedFile(
 			"partition columns": keys,
 			"column names or their order": columns.map(({ name, isRowNames = false }) => [name, isRowNames]),
 			"column types": columns.map(({ holds }) => holds),
+			// Only the first file's columns are warned about.
+			"timestamps of unknown time zone": columns.map(({ warning }) => warning !== undefined),
 		};
-		return { file: { ...file, ...listed, records, digest }, traits, warnings: table.warnings ?? [] };
+		const losesRows = keys.length > 0 && format !== undefined && format.blankRows !== "none";
+		const warnings = [...(table.warnings ?? []), ...(losesRows ? [BLANK_ROWS] : [])];
+		return { file: { ...file, ...listed, records, digest }, traits, warnings };
 	} finally {
 		engine.close();
 	}
-}
-
-/** A cell must have the same raw code in every file, also in one whose own cells do not reveal the notation. */
-function inOneNotation(files: readonly FolderFile[]): FolderFile[] {
-	const decimal = files.some(({ format }) => format?.decimal === ",") ? "," : ".";
-	const slashDates = files.find(({ format }) => format?.slashDates)?.format?.slashDates;
-	return files.map((file) =>
-		file.format ? { ...file, format: { ...file.format, decimal, ...(slashDates && { slashDates }) } } : file,
-	);
 }

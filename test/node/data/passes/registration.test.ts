@@ -2,14 +2,20 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { schemaFrom } from "../../../../node/data/declarations.ts";
 import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
+import { overlapByFiles } from "../../../../node/data/overlap/sharedFiles.ts";
 import { SharedEngine } from "../../../../node/data/sources/engine/lockedEngine.ts";
+import { listFolder } from "../../../../node/data/sources/folders/listing.ts";
+import { examinedFiles, manifestOf } from "../../../../node/data/sources/folders/manifest.ts";
 import type { FolderLocation, UnreadFile } from "../../../../node/data/sources/location.ts";
+import { examiningOptions } from "../../../../node/data/sources/openLocation.ts";
 import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
 import { rereading } from "../../../../node/data/streaming/registration/passes.ts";
 import { SurveyTotals } from "../../../../node/data/streaming/registration/surveyTotals.ts";
 import { surveySet } from "../../../../node/data/streaming/surveySet.ts";
+import { MAX_BODY_BYTES } from "../../../../node/store/journalFormat.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../../../../src/data/occurrenceCounter.ts";
 import { doubtful } from "../../../../src/data/survey/recordSurvey.ts";
 import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
@@ -93,6 +99,34 @@ describe("registering a folder in shards", { tags: "slow" }, () => {
 		await expect(doubts("1.5", "2,5")).rejects.toMatchObject({ code: "data.not_numeric" });
 	});
 
+	it("keeps the raw codes of one file although a small file seems to have decimal commas", async () => {
+		const { folder, file } = write(HEADER, [
+			lines(50, (i) => `v${i};p${i};${i}.5;2021-01-01;no`),
+			["w;3,4;50;2021-01-01;no"],
+		]);
+		expect((await survey(folder, unruly(9))).content).toBe((await survey(file)).content);
+	});
+
+	it("fits 10,000 wide CSV files into one stored value, and refuses a list that cannot fit", async () => {
+		const names = lines(200, (i) => `measurement_${i}`);
+		const { folder } = write([HEADER, ...names].join(";"), [[`v;p;1;2021-01-01;no${";1".repeat(200)}`]]);
+		const options = examiningOptions(SETTINGS, signal);
+		const [one] = await examinedFiles(
+			folder,
+			{ files: await listFolder(folder), first: 0 },
+			description,
+			options,
+		);
+		const manifest = (pathLength: number) => {
+			const file = { ...one!.file, path: one!.file.path.padEnd(pathLength, "x") };
+			return manifestOf(folder, description, options, {
+				examine: async (_folder, _files, take) => take(Array(10_000).fill({ ...one, file })),
+			});
+		};
+		expect(encodeCanonical((await manifest(1000)).location as never).length).toBeLessThan(MAX_BODY_BYTES);
+		await expect(manifest(1300)).rejects.toMatchObject({ code: "data.bad_folder" });
+	});
+
 	it("leaves out known files, and is refused if none is left", async () => {
 		const folder = aged("1", "2");
 		const without = (...files: number[]) =>
@@ -100,6 +134,12 @@ describe("registering a folder in shards", { tags: "slow" }, () => {
 		expect((await without(0)).summary.rows).toBe(1);
 		await expect(without(0, 1)).rejects.toMatchObject({ code: "data.empty" });
 	});
+});
+
+it("measures the overlap of files by the smaller table's records", () => {
+	const of = (...files: [number, number][]) => ({ files });
+	expect(overlapByFiles(of([1, 20], [2, 1e9]), of([1, 20], [1, 20], [3, 80]))).toBe(0.2);
+	expect(overlapByFiles({}, of([1, 20]))).toBe(0);
 });
 
 it("counts occurrences only in a folder of up to 6 million rows", () => {
