@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { accountOf } from "../../../node/data/registered.ts";
@@ -50,8 +50,16 @@ async function write(name: string, files: Record<string, string>): Promise<strin
 	return join(root, name);
 }
 
-const add = (name: string, more: object = {}) =>
-	datasets.add({ name, path: join(root, name), description, accept: true, stream: true, ...more });
+async function add(name: string, more: object = {}) {
+	const path = join(root, name);
+	const added = await datasets.add({ name, path, description, accept: true, stream: true, ...more });
+	if (!added.reading) return added;
+	// On a busy machine, the registration continues in the background.
+	const show = () => datasets.show({ name }, { caller: { role: "admin" } } as never);
+	await vi.waitUntil(async () => !(await show()).reading, { timeout: 120_000 });
+	return show();
+}
+
 const count = async (name: string, query: object = COUNT) =>
 	(await datasets.streams.sums(datasets.source(name), query as never))[0]! / VALUE_STEPS;
 const job = (name: string, keys: object) =>
