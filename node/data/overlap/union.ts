@@ -10,6 +10,9 @@ import {
 	type Sketch,
 } from "./sketch.ts";
 
+/** Keeps a union within one stored value. Older files remain in the sketches of their own deliveries. */
+const MAX_FILES = 100_000;
+
 /**
  * Returns the sketch of the rows of two tables with the same columns. Its samples are those that one pass would take.
  * It has detail only if both have.
@@ -33,6 +36,7 @@ export function unionOf(one: Sketch, other: Sketch): Sketch {
 		threshold: rows.threshold,
 		digests: Float64Array.from(sample, ({ hash }) => hash),
 		counts: Float64Array.from(sample, ({ count }) => count),
+		...(other.files && { files: [...(one.files ?? []), ...other.files].slice(-MAX_FILES) }),
 		...(one.persons && { persons: { threshold: persons.threshold, digests: ids } }),
 	};
 	if (both.some(({ detail }) => detail === undefined)) return union;
