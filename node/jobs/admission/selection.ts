@@ -117,7 +117,7 @@ export function participationOf(
 	if (participants > MAX_COMPLETE_COHORT && needsCompleteGraph(traits)) {
 		throw new AlthingError(
 			"job.cohort_too_large",
-			`buffered rounds, Poisson selection and selection by loss support up to ${MAX_COMPLETE_COHORT} participants, but this job has ${participants}. Select a fixed number of participants instead`,
+			`buffered rounds, Poisson selection and selection by loss support up to ${MAX_COMPLETE_COHORT} participants, but this job has ${participants}. Use synchronous rounds with all participants or, if the federation has a key, select a fixed number`,
 			{ participants },
 		);
 	}
