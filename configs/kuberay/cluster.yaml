@@ -62,7 +62,8 @@ spec:
     - from: [{ podSelector: { matchLabels: { ray.io/cluster: althing } } }]
     - from:
         # The instance is the name of the node's Helm release.
-        - podSelector: { matchLabels: { app.kubernetes.io/name: althing, app.kubernetes.io/instance: althing } }
+        - podSelector:
+            { matchLabels: { app.kubernetes.io/name: althing, app.kubernetes.io/instance: althing } }
       ports: [{ port: 10001 }]
   egress:
     - to: [{ podSelector: { matchLabels: { ray.io/cluster: althing } } }]

@@ -10,6 +10,7 @@ import {
 	type TrainingMessage,
 	type TrainingOutput,
 } from "../../../../protocols/training/index.ts";
+import { Membership } from "../../../../protocols/training/membership.ts";
 import { ASK_MS, CatchUp } from "../../../../protocols/training/recovery/catchUp.ts";
 import { Recovery } from "../../../../protocols/training/recovery/recovery.ts";
 import { partCount, partOf } from "../../../../protocols/training/stateParts.ts";
@@ -34,7 +35,7 @@ export class Member implements Machine<TrainingMessage, never, never, never> {
 			() => chain,
 		);
 		this.#others = electorate.members.filter((peer) => peer !== self);
-		const membership = { others: this.#others, count: 1, takeInformed() {} };
+		const membership = new Membership({ self: { peer: self }, electorate } as never);
 		const advance = (_out: Collector, _record: unknown, next: Checkpoint) => (chain.head = next);
 		this.#recovery = new Recovery({ catchUp: this.catchUp, membership, chain, rounds: { advance } } as never);
 	}

@@ -164,7 +164,7 @@ function recoveryOf(
 	const participants = () => ({ electorate: { members: ["behind", ...HOLDERS], corruption } });
 	const standing = () => ({ head: head(), certified: head(), proof: undefined });
 	const catchUp = new CatchUp({ self, participants } as never, standing);
-	const membership = { others: [], count: 1, takeInformed() {} };
+	const membership = { count: 1, partnerAt() {}, takeInformed() {}, others: [] };
 	return [new Recovery({ catchUp, membership, chain: standing(), rounds: { advance } } as never), catchUp];
 }
 
