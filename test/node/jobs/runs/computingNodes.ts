@@ -138,6 +138,7 @@ export class ComputingNodes {
 			return registered === undefined
 				? undefined
 				: {
+						name,
 						trainingRows: registered.dataset.rows,
 						heldOutRows: 0,
 						splitKey: new Uint8Array(32),
@@ -158,9 +159,10 @@ export class ComputingNodes {
 				forAdmission: get,
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
-				records: async (name: string) => data[name]?.dataset,
-				source: (name: string) => data[name]?.dataset,
+				records: async ({ name }: { name: string }) => data[name]?.dataset,
+				source: ({ name }: { name: string }) => data[name]?.dataset,
 				attachedJobs: NO_TRAINERS,
+				deliveries: { rangeOf: () => undefined },
 				streams: {
 					forget: async () => {},
 					overKeys: ({ keys = [], columns, features }: Dataset, pass: KeyPass) => {
