@@ -84,7 +84,7 @@ async function openNode(self: SigningKey, records: number) {
 				records: async () => ({ rows: records }),
 				streams: { forget: async () => {} },
 				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
-				deliveries: { rangeOf: () => undefined },
+				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 			} as never,
 			onFatal: (error) => fatal.push(error),
 		}),

@@ -105,7 +105,7 @@ export class OneNode {
 				forAdmission: () => (this.hasData ? OFFERED : undefined),
 				streams: { forget: async () => {} },
 				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
-				deliveries: { rangeOf: () => undefined },
+				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 			} as never,
 			budgets: {
 				ledger: { affords: () => true, account: () => undefined, chargesOf: () => [], history: () => [] },

@@ -74,7 +74,7 @@ async function openNode(self: SigningKey) {
 			records: async () => ({ rows: 10 }),
 			streams: { forget: async () => {} },
 			attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
-			deliveries: { rangeOf: () => undefined },
+			deliveries: { pin: async () => {}, rangeOf: () => undefined },
 		} as never,
 		onFatal: (error) => fatal.push(error),
 	});

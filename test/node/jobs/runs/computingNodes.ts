@@ -156,13 +156,13 @@ export class ComputingNodes {
 			nowMs: () => performance.now() + this.skippedMs,
 			datasets: {
 				get,
-				forAdmission: get,
+				forAdmission: (which: string | object) => (typeof which === "string" ? get(which) : which),
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
 				records: async ({ name }: { name: string }) => data[name]?.dataset,
 				source: ({ name }: { name: string }) => data[name]?.dataset,
 				attachedJobs: NO_TRAINERS,
-				deliveries: { rangeOf: () => undefined },
+				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 				streams: {
 					forget: async () => {},
 					overKeys: ({ keys = [], columns, features }: Dataset, pass: KeyPass) => {

@@ -53,7 +53,7 @@ beforeAll(async () => {
 				records: async () => ({}),
 				streams: { forget: async () => {} },
 				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
-				deliveries: { rangeOf: () => undefined },
+				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 			} as never,
 			publish: (event) => void (place === 0 && events.push(event)),
 			onFatal: (error) => fatal.push(error),

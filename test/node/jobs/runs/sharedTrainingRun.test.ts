@@ -90,7 +90,7 @@ async function openNode(self: SigningKey, place: number) {
 				forAdmission: () => dataset,
 				streamed: () => undefined,
 				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
-				deliveries: { rangeOf: () => undefined },
+				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 				requireUnchanged: async () => {},
 				parts: async () => ({ train, heldOut }),
 				streams: { forget: async () => {} },
