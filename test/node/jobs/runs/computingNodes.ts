@@ -160,7 +160,8 @@ export class ComputingNodes {
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
 				records: async ({ name }: { name: string }) => data[name]?.dataset,
-				source: ({ name }: { name: string }) => data[name]?.dataset,
+				source: (which: string | { name: string }) =>
+					data[typeof which === "string" ? which : which.name]?.dataset,
 				attachedJobs: NO_TRAINERS,
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 				streams: {
