@@ -9,9 +9,10 @@ import { tableTexts } from "../sources/engine/tableTexts.ts";
 import { openTable } from "../sources/fileSource.ts";
 import { badFolder, isFolder, type ListedFile, listFolder } from "../sources/folders/listing.ts";
 import { withLocalFile } from "../sources/folders/localFile.ts";
+import { withoutValues } from "../sources/folders/shownPaths.ts";
 import { type FileLocation, recognized, type UnreadFile } from "../sources/location.ts";
 import type { FileAccess } from "../sources/remoteSettings.ts";
-import { partitionOf, withoutValues, withPartition } from "../sources/tables/partitions.ts";
+import { partitionOf, withPartition } from "../sources/tables/partitions.ts";
 
 export type NamedFile = Pick<UnreadFile, "path" | "sheet" | "credentialsFile">;
 

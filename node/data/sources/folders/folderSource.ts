@@ -7,8 +7,9 @@ import { SharedEngine } from "../engine/lockedEngine.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
 import { isOnS3 } from "../s3/endpoint.ts";
-import { partitionOf, renamedIn, withoutValues } from "../tables/partitions.ts";
+import { partitionOf } from "../tables/partitions.ts";
 import { type LocalFile, localFile } from "./localFile.ts";
+import { renamedIn, withoutValues } from "./shownPaths.ts";
 
 type Read<T> = (source: RecordSource, file: FolderFile) => AsyncIterable<T>;
 

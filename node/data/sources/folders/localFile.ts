@@ -3,7 +3,7 @@ import { changed } from "../../../../src/data/split/split.ts";
 import { versionOf } from "../fileDigest.ts";
 import { type FolderFile, stampOf } from "../location.ts";
 import type { FileAccess } from "../remoteSettings.ts";
-import { renamedIn } from "../tables/partitions.ts";
+import { renamedIn } from "./shownPaths.ts";
 
 type PinnedFile = Pick<FolderFile, "path" | "sizeBytes" | "version" | "digest" | "credentialsFile">;
 

@@ -13,9 +13,10 @@ import { tableTexts } from "../engine/tableTexts.ts";
 import { digestOf } from "../fileDigest.ts";
 import { type FileOptions, openTable } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
-import { partitionOf, shownPath, withoutValues } from "../tables/partitions.ts";
+import { partitionOf } from "../tables/partitions.ts";
 import { badFolder, type ListedFile, listFolder } from "./listing.ts";
 import { withLocalFile } from "./localFile.ts";
+import { shownPath, withoutValues } from "./shownPaths.ts";
 
 type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
 

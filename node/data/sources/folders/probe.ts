@@ -5,7 +5,7 @@ import { changed } from "../../../../src/data/split/split.ts";
 import type { FolderFile, FolderLocation } from "../location.ts";
 import type { FileAccess } from "../remoteSettings.ts";
 import { bucketAndKey } from "../s3/endpoint.ts";
-import { withoutValues } from "../tables/partitions.ts";
+import { withoutValues } from "./shownPaths.ts";
 
 /**
  * Tries each local file, and one object for each bucket and credentials file. Comparing contents takes a pass.

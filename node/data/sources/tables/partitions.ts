@@ -1,7 +1,6 @@
 /** Partition columns: subfolders named `key=value`, as Hive, Spark, Arrow and DuckDB write them. */
 import { dirname, relative, sep } from "node:path";
 import { unescape as percentDecoded } from "node:querystring";
-import { AlthingError } from "../../../../crypto/error.ts";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import { sqlName, sqlText } from "../engine/lockedEngine.ts";
 import type { Table, TableColumn } from "../engine/table.ts";
@@ -53,31 +52,4 @@ export function withPartition(table: Table, partition: Partition): Table {
 /** Whether {@link withPartition} added a column. */
 export function isPartitionColumn(column: TableColumn): boolean {
 	return column.sqlName === column.name + ALIAS_SUFFIX;
-}
-
-/** Returns a file's path for messages. Partition values are cells, so they are left out. */
-export function shownPath(folder: string, path: string): string {
-	const names = relative(folder, path).split(sep);
-	return [folder.replace(/\/$/, ""), ...names.map((name) => name.replace(/=.*/s, "=*"))].join("/");
-}
-
-/** Restates an error about a file with its {@link shownPath}. @param index the file's place in the folder */
-export function withoutValues(error: unknown, folder: string, path: string, index?: number): unknown {
-	const shown = shownPath(folder, path);
-	return renamedIn(
-		error,
-		path,
-		index === undefined || shown === path ? shown : `${shown} (file ${index + 1})`,
-	);
-}
-
-/** Restates an error with another name for a path. */
-export function renamedIn(error: unknown, path: string, name: string): unknown {
-	if (!(error instanceof AlthingError) || name === path) return error;
-	const renamed = (text: string) => text.split(path).join(name);
-	const facts = Object.entries(error.facts).map(([key, fact]) => [
-		key,
-		typeof fact === "string" ? renamed(fact) : fact,
-	]);
-	return new AlthingError(error.code, renamed(error.message), Object.fromEntries(facts));
 }
