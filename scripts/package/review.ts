@@ -116,7 +116,7 @@ function checkCopies({ components }: Sbom, folder: string): void {
 		assert.equal(hash.digest("hex"), hashes?.[0]?.content, `the hash of ${name}`);
 	}
 	const unlisted = globSync("dist/**", { cwd: folder })
-		.filter((path) => !/\.(js|d\.ts|json|txt|css|html|svg)$/.test(path))
+		.filter((path) => !/\.(js|py|d\.ts|json|txt|css|html|svg)$/.test(path))
 		.filter((path) => lstatSync(join(folder, path)).isFile() && !listed.some(({ name }) => name === path));
 	assert.deepEqual(unlisted, [], "binaries that the SBOM omits");
 }
