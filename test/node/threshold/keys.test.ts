@@ -10,9 +10,9 @@ it.each([
 	["before the federation is open for the rest of the node", async () => undefined],
 ])("hears of a charter that changes %s", async (_when, whileOpening) => {
 	const charterChanged = vi.fn();
-	const federation = { chain: "version 1" as never };
+	const federation = { chain: { head: { version: 1, rules: {} } } as never };
 	const change = () => {
-		federation.chain = "version 2" as never;
+		federation.chain = { head: { version: 2, rules: {} } } as never;
 		keys.charterChanged();
 	};
 	vi.spyOn(Keyring, "open").mockImplementation(async () => {
@@ -22,7 +22,7 @@ it.each([
 	const keys = new Keys({} as never, () => undefined);
 	await keys.open({} as never, federation);
 	if (charterChanged.mock.calls.length === 0) change();
-	expect(charterChanged.mock.calls).toEqual([["version 2"]]);
+	expect(charterChanged.mock.calls).toEqual([[{ head: { version: 2, rules: {} } }]]);
 });
 
 it("approves no repair for a member that took another's name", async () => {
