@@ -163,6 +163,7 @@ async function train(daemons: readonly Daemon[], setting: Setting, signal: Abort
 			jobs: setting.jobs,
 			heavy: setting.heavy,
 			runningLimit: setting.running,
+			mostAtOnce: mostAtOnce(certified),
 			completed: done(),
 			failed,
 			retries: [...retries.values()].reduce((sum, count) => sum + count, 0),
@@ -206,6 +207,15 @@ async function train(daemons: readonly Daemon[], setting: Setting, signal: Abort
 			};
 		}),
 	};
+}
+
+/** Returns the largest number of jobs that were between their first and their last round at one time. */
+function mostAtOnce(certified: readonly Certified[]): number {
+	const byJob = [...Map.groupBy(certified, ({ job }) => job).values()];
+	const spans = byJob.map((rounds) => ({ firstMs: rounds[0]!.atMs, lastMs: rounds.at(-1)!.atMs }));
+	const runningAt = (ms: number) =>
+		spans.filter(({ firstMs, lastMs }) => firstMs <= ms && ms <= lastMs).length;
+	return Math.max(0, ...spans.map(({ firstMs }) => runningAt(firstMs)));
 }
 
 /**

@@ -30,7 +30,7 @@ print(sampled)
 
 it.skipIf(!HAS_NUMPY)(
 	"samples records beyond 2^24 like all others",
-	{ tags: "release", timeout: TEST_MS },
+	{ timeout: TEST_MS },
 	async ({ onTestFinished }) => {
 		const fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 8, delta: 1e-5 } }));
 		onTestFinished(() => fleet.end());
