@@ -7,9 +7,6 @@ import { AlthingError } from "../error.ts";
 import { type ByteStrings, readCanonical, SHORT_BYTES } from "./cborReader.ts";
 import { type Encodable, writeCanonical, writeCanonicalParts } from "./cborWriter.ts";
 
-/** The default input limit of {@link decodeCanonical}: the size of one network message. */
-const DEFAULT_MAX_BYTES = 1024 * 1024;
-
 /**
  * The maximum nesting of arrays and maps. It is far more than any message needs, and far below the stack's
  * limit.
@@ -50,13 +47,14 @@ function encoded<T>(write: () => T): T {
 /**
  * Decodes canonical CBOR and rejects every other form, so that a signed value has only one encoding. Integers
  * beyond 2^53 are returned as bigint. Byte strings are copied by default.
- * @param maxBytes longer input is rejected before parsing (default 1 MiB)
+ * @param maxBytes longer input is rejected before parsing. Give it for untrusted bytes that the network has not bounded.
+ *   There is no default, because a node must be able to read whatever it has stored
  * @param maxItems the most entries of all arrays and maps together
  * @throws AlthingError `encoding.not_canonical` | `encoding.too_large`
  */
 export function decodeCanonical(
 	bytes: Uint8Array,
-	maxBytes: number = DEFAULT_MAX_BYTES,
+	maxBytes: number = bytes.length,
 	byteStrings: ByteStrings = "copies",
 	maxItems = Number.POSITIVE_INFINITY,
 ): unknown {

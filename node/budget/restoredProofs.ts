@@ -45,5 +45,5 @@ export async function keepProofs(
 }
 
 export function decodeProofs(body: Uint8Array): z.infer<typeof proofsSchema> {
-	return proofsSchema.parse(decodeCanonical(body, body.length));
+	return proofsSchema.parse(decodeCanonical(body));
 }

@@ -765,9 +765,7 @@ export class Federation implements FederationService {
 
 /** Rebuilds the chain from the journal. If a version was written twice, the later record wins. */
 function storedChain(records: readonly Uint8Array[]): CharterChain {
-	const links = records.map(
-		(record) => decodeCanonical(record, record.length) as unknown as Partial<ChainLink>,
-	);
+	const links = records.map((record) => decodeCanonical(record) as unknown as Partial<ChainLink>);
 	const versions = new Map(links.map((link) => [link.charter?.version, link]));
 	return CharterChain.verify([...versions.values()]);
 }

@@ -45,7 +45,8 @@ export interface RpcClient {
 const CALL_TIMEOUT_MS = 150_000;
 /** Four keep-alive intervals. A stream that is silent for this long is considered dead. */
 const STREAM_SILENCE_MS = 60_000;
-const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
+/** Just under the longest string that Node.js can parse. A job's CSV report repeats its labels on every row. */
+const MAX_ANSWER_BYTES = 500 * 1024 * 1024;
 const MAX_DOWNLOAD_BYTES = 2 * 1024 * 1024 * 1024;
 
 /** @param options.user the name to record with the data directory's token. Other tokens have their own. */

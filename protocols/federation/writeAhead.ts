@@ -56,7 +56,7 @@ export function encodeWriteAhead(promise: FederationWriteAhead): Uint8Array {
  */
 export function decodeWriteAhead(bytes: Uint8Array): FederationWriteAhead {
 	try {
-		return writeAheadSchema.parse(decodeCanonical(bytes, bytes.length));
+		return writeAheadSchema.parse(decodeCanonical(bytes));
 	} catch (cause) {
 		throw new AlthingError(
 			"federation.corrupt_promise",

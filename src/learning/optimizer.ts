@@ -228,7 +228,7 @@ const stateSchema = z.strictObject({
 
 /** @throws AlthingError `learning.invalid_optimizer_state` or `encoding.*` when the bytes are damaged. */
 export function decodeOptimizerState(bytes: Uint8Array): OptimizerState {
-	const parsed = stateSchema.safeParse(decodeCanonical(bytes, bytes.length));
+	const parsed = stateSchema.safeParse(decodeCanonical(bytes));
 	if (parsed.success) {
 		// The decoder returns its own copies, so these arrays do not alias `bytes`.
 		const velocity = float32InBytes(parsed.data.velocity);

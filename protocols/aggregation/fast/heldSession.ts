@@ -39,7 +39,7 @@ export function encodeHeldFast({ proposed, slices, secrets }: HeldFastSession): 
 export function decodeHeldFast(held: ByteParts): HeldFastSession {
 	try {
 		const encoded = joined(held);
-		const { proposed, slices, ...secrets } = heldSchema.parse(decodeCanonical(encoded, encoded.length));
+		const { proposed, slices, ...secrets } = heldSchema.parse(decodeCanonical(encoded));
 		return { proposed: decodeFastMessage(proposed) as Proposed, slices, secrets };
 	} catch (cause) {
 		throw unreadableHeld(cause);

@@ -116,13 +116,7 @@ function encodableSecrets(members: readonly PeerId[], secrets: HeldSecrets): Enc
 export function decodeHeld(context: Context, held: ByteParts): HeldSession {
 	try {
 		const encoded = joined(held);
-		const {
-			proposal: body,
-			sum,
-			secrets,
-			shown,
-			parts,
-		} = heldSchema.parse(decodeCanonical(encoded, encoded.length));
+		const { proposal: body, sum, secrets, shown, parts } = heldSchema.parse(decodeCanonical(encoded));
 		const proposal = decodeMessage(body) as MessageOf<"propose">;
 		return {
 			proposal,

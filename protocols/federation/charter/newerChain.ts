@@ -18,7 +18,7 @@ interface NewerChain {
 
 /** @param encoded canonical CBOR that the protocol's schema has refused */
 export function readNewerChain(encoded: Uint8Array, chain: CharterChain): NewerChain {
-	const links = messageSchema.safeParse(decodeCanonical(encoded, encoded.length)).data?.links ?? [];
+	const links = messageSchema.safeParse(decodeCanonical(encoded)).data?.links ?? [];
 	const readable: ChainLink[] = [];
 	for (const link of links) {
 		const { data } = chainLinkSchema.safeParse(link);

@@ -101,7 +101,7 @@ export function roundsIn(records: readonly Uint8Array[]): RoundsStanding {
 	const decisions = new Map<number, Kept[]>();
 	let present = FIRST_TRIAL;
 	for (const bytes of records) {
-		const promise = writeAheadSchema.safeParse(decodeCanonical(bytes, bytes.length)).data;
+		const promise = writeAheadSchema.safeParse(decodeCanonical(bytes)).data;
 		if (promise?.kind === "computation" && promise.round === applied.length) {
 			const own = written.get(promise.round) ?? { ...present, records: [], blobs: [] };
 			written.set(promise.round, own);
@@ -128,7 +128,7 @@ export function roundsIn(records: readonly Uint8Array[]): RoundsStanding {
 
 /** Returns the round that a record marks as completed, if any. */
 export function appliedIn(record: Uint8Array): AppliedRound | undefined {
-	const promise = writeAheadSchema.safeParse(decodeCanonical(record, record.length)).data;
+	const promise = writeAheadSchema.safeParse(decodeCanonical(record)).data;
 	return promise?.kind === "applied" ? promise : undefined;
 }
 

@@ -40,7 +40,7 @@ export function encodeOwnPart({ errorsTaken, bottom, top, answered }: OwnPart): 
 
 /** @throws AlthingError `vertical.bad_part` */
 export function decodeOwnPart(bytes: Uint8Array): OwnPart {
-	const parsed = partSchema.safeParse(decodeCanonical(bytes, bytes.length));
+	const parsed = partSchema.safeParse(decodeCanonical(bytes));
 	if (!parsed.success) {
 		throw new AlthingError("vertical.bad_part", "This organization's stored part of the model is damaged.");
 	}

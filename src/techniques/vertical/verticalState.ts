@@ -30,7 +30,7 @@ export function encodeVerticalState({ seed, activations, errors }: VerticalState
 
 /** @throws AlthingError `vertical.bad_state` */
 export function decodeVerticalState(bytes: Uint8Array): VerticalState {
-	const parsed = stateSchema.safeParse(decodeCanonical(bytes, bytes.length));
+	const parsed = stateSchema.safeParse(decodeCanonical(bytes));
 	if (parsed.success) {
 		const { seed, errors } = parsed.data;
 		const activations = parsed.data.activations.map(float64FromBytes);

@@ -207,3 +207,7 @@ test("byte strings read as views equal their copies, and only the long ones shar
 	expect(copies.some(({ buffer }) => buffer === encoded.buffer)).toBe(false);
 	expect(() => decodeCanonical(encoded.subarray(0, -1), encoded.length, "views")).toThrow(/ends too early/);
 });
+
+test("has no limit of its own", () => {
+	expect(decodeCanonical(encodeCanonical(new Uint8Array(2 ** 21)))).toHaveLength(2 ** 21);
+});

@@ -96,7 +96,7 @@ function encodable(value: Encodable | Float64Array | BigUint64Array): Encodable 
 /** @throws AlthingError `encryption.malformed` */
 export function read<Kind extends MessageKind>(kind: Kind, message: Uint8Array): Message<Kind> {
 	try {
-		return SHAPES[kind].parse(decodeCanonical(message, message.length)) as Message<Kind>;
+		return SHAPES[kind].parse(decodeCanonical(message)) as Message<Kind>;
 	} catch (cause) {
 		throw new AlthingError("encryption.malformed", `The "${kind}" message cannot be read.`, {}, { cause });
 	}

@@ -218,7 +218,7 @@ function read<Content>(schema: z.ZodType<Content>, message: Uint8Array): Content
 
 function decoded(message: Uint8Array): unknown {
 	try {
-		return decodeCanonical(message, message.length);
+		return decodeCanonical(message);
 	} catch {
 		return undefined;
 	}

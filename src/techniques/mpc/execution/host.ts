@@ -242,7 +242,7 @@ function encodedState({ kept, outputs }: Computed): Uint8Array {
 function vectorsIn(field: Field, state: Uint8Array, part: "kept" | "outputs"): Record<string, SharedVector> {
 	try {
 		const read = (bytes: Uint8Array) => field.decode(bytes, bytes.length / (8 * field.words));
-		const vectors = Object.entries(stateSchema.parse(decodeCanonical(state, state.length))[part]);
+		const vectors = Object.entries(stateSchema.parse(decodeCanonical(state))[part]);
 		return Object.fromEntries(
 			vectors.map(([name, { known, hidden }]) => [name, { known: read(known), hidden: read(hidden) }]),
 		);

@@ -93,7 +93,7 @@ export function decodeLocalState(
 	bytes: Uint8Array,
 	counts: { readonly parameterCount: number; readonly sharedCount: number },
 ): LocalState {
-	const parsed = stateSchema.safeParse(decodeCanonical(bytes, bytes.length));
+	const parsed = stateSchema.safeParse(decodeCanonical(bytes));
 	if (parsed.success) {
 		const { parameters: ownBytes, controlVariate: variateBytes, ...rest } = parsed.data;
 		const parameters = ownBytes && float32FromBytes(ownBytes);

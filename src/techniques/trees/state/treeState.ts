@@ -140,7 +140,7 @@ export function decodeTree(encoded: Uint8Array): Tree {
 
 function decoded<Value>(schema: z.ZodType<Value>, encoded: Uint8Array): Value {
 	try {
-		return schema.parse(decodeCanonical(encoded, encoded.length));
+		return schema.parse(decodeCanonical(encoded));
 	} catch (cause) {
 		throw new AlthingError(
 			"training.bad_state",

@@ -21,7 +21,7 @@ export function initialState(): Uint8Array {
 
 /** @throws AlthingError `vertical.bad_state`, `encoding.not_canonical` */
 export function publicationsIn(state: Uint8Array): Uint8Array[] {
-	const parsed = stateSchema.safeParse(decodeCanonical(state, state.length));
+	const parsed = stateSchema.safeParse(decodeCanonical(state));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError(
 		"vertical.bad_state",

@@ -79,7 +79,7 @@ export function decodePublication({ data, model }: VerticalTreesJob, bytes: Uint
 		labels: z.instanceof(Uint8Array).refine(isLabels).optional(),
 	});
 	try {
-		const { trees, ...rest } = schema.parse(decodeCanonical(bytes, bytes.length));
+		const { trees, ...rest } = schema.parse(decodeCanonical(bytes));
 		requireDerivable(rest.description);
 		const columns = z.int().min(1).max(MAX_COLUMNS).parse(columnCount(rest.description.features));
 		return {

@@ -75,12 +75,13 @@ export function planOf(spec: ResolvedStudyJob, largestSize = 128): SumPlan {
 	return studies.jobPlan(spec, who, studies.plan(spec, who)) as SumPlan;
 }
 
-export function recordsOfSites(spec: ResolvedStudyJob) {
+export function recordsOfSites(spec: ResolvedStudyJob, [header, ...lines] = [HEADER, ...LINES]) {
+	const rows = lines.length / ORGANIZATIONS.length;
 	const folder = mkdtempSync(join(tmpdir(), "althing-study-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));
 	const parts = ORGANIZATIONS.map((name, index) => {
 		const path = join(folder, `${name}.csv`);
-		writeFileSync(path, [HEADER, ...LINES.slice(100 * index, 100 * (index + 1))].join("\n"));
+		writeFileSync(path, [header, ...lines.slice(rows * index, rows * (index + 1))].join("\n"));
 		return recordsIn(unread(path), spec.data.description);
 	});
 	return Promise.all(parts);
