@@ -94,15 +94,19 @@ export async function describeFile(
 	}
 }
 
-function lookAt(path: string, { sheet, credentials, decimal }: DescribeOptions): Promise<FileLook> {
+function lookAt(
+	path: string,
+	{ sheet, credentials, decimal, label, person }: DescribeOptions,
+): Promise<FileLook> {
 	const file = locate({ path, sheet, credentials });
 	if (file.kind !== "file")
 		throw new AlthingError(
 			"data.bad_address",
 			"This command reads a local file or folder, or a folder on S3.",
 		);
+	const givenColumns = [label, person].filter((column) => column !== undefined);
 	// No node takes part: the user's own process reads, with the user's own credentials.
-	return lookInto(file, decimal, { remote: {} });
+	return lookInto({ ...file, givenColumns }, decimal, { remote: {} });
 }
 
 /** Derives a valid schema name from a file name. */

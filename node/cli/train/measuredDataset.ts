@@ -12,7 +12,7 @@ import { MAX_CATEGORIES, schemaOf } from "../../data/measuring/measuredSchema.ts
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset } from "../data/addDataset.ts";
-import { isCohortError, trainedSchema } from "./cohort.ts";
+import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import { LUCKY_SIGMAS, planned } from "./filePlan.ts";
 import { allowanceOf } from "./ledgerFit.ts";
@@ -38,8 +38,11 @@ const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 export async function addMeasured(run: Run, name: string, beforeUse: () => Promise<void>): Promise<Prepared> {
 	const { client, out, path, options } = run;
 	const { person, decimal, sheet } = options;
-	const { plan, tallies } = await withUndescribedFile({ path, sheet, person }, options, (file) =>
-		planned(run, name, file),
+	const givenColumns = [fileLabel(options), person].filter((column) => column !== undefined);
+	const { plan, tallies } = await withUndescribedFile(
+		{ path, sheet, person, givenColumns },
+		options,
+		(file) => planned(run, name, file),
 	);
 	const { label } = plan;
 	const file = {

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
-import type { TextFormat } from "../files/textFormat.ts";
+import type { TextExpectation, TextFormat } from "../files/textFormat.ts";
 import type { EngineLimits, LockedEngine } from "../sources/engine/lockedEngine.ts";
 import type { Table } from "../sources/engine/table.ts";
 import { tableTexts } from "../sources/engine/tableTexts.ts";
@@ -14,7 +14,8 @@ import { type FileLocation, recognized, type UnreadFile } from "../sources/locat
 import type { FileAccess } from "../sources/remoteSettings.ts";
 import { partitionOf, withPartition } from "../sources/tables/partitions.ts";
 
-export type NamedFile = Pick<UnreadFile, "path" | "sheet" | "credentialsFile">;
+export type NamedFile = Pick<UnreadFile, "path" | "sheet" | "credentialsFile"> &
+	Pick<TextExpectation, "givenColumns">;
 
 export interface OpenedTable {
 	readonly table: Table;
@@ -37,8 +38,11 @@ const LIMITS = { threads: 1, memoryMiB: 256 };
  * Opens one file. The caller must close the engine.
  * @throws AlthingError `data.*` if the file cannot be read, `data.no_columns` for images
  */
-export async function openUndescribed({ path, sheet }: NamedFile, limits = LIMITS): Promise<OpenedTable> {
-	const location = await recognized({ path, sheet });
+export async function openUndescribed(
+	{ path, sheet, givenColumns }: NamedFile,
+	limits = LIMITS,
+): Promise<OpenedTable> {
+	const location = await recognized({ path, sheet, givenColumns });
 	const { kind, format } = location;
 	if (kind === "idx")
 		throw new AlthingError(
@@ -55,7 +59,7 @@ export async function openUndescribed({ path, sheet }: NamedFile, limits = LIMIT
  * @throws AlthingError `data.bad_folder`, `data.empty`, and as {@link openUndescribed}
  */
 export async function visitFolder<T extends object>(
-	{ path: folder, sheet }: NamedFile,
+	{ path: folder, sheet, givenColumns }: NamedFile,
 	groups: readonly (readonly ListedFile[])[],
 	access: FileAccess,
 	visit: (opened: OpenedTable, file: ListedFile & { readonly records: number }) => Promise<T>,
@@ -63,7 +67,7 @@ export async function visitFolder<T extends object>(
 	const results: T[] = [];
 	let shared: unknown;
 	const read = async (file: ListedFile, path: string) => {
-		const opened = await openUndescribed({ path, sheet });
+		const opened = await openUndescribed({ path, sheet, givenColumns });
 		try {
 			const { kind, format, engine } = opened;
 			if (kind === "json" || format?.sheet !== undefined || format?.header === "none")

@@ -5,6 +5,12 @@ import { caseless, normalText } from "../../../src/data/features/text.ts";
 
 /** The header must be within this many rows of the start. */
 export const MAX_ROWS_ABOVE = 50;
+/** With fewer records, a value that occurs once is no surprise. */
+const MIN_CATEGORY_RECORDS = 20;
+/** A column holds categories if at most this share of its cells occur once. */
+const MAX_UNIQUE_SHARE = 0.02;
+/** Words that records have in place of a value, besides those that are read as missing. */
+const PLACEHOLDER = /^(?:unk(?:nown)?|missing|refused|declined|pending|inf(?:inity)?|not .+)$/i;
 
 /** Normalizes a header cell. Spreadsheet headers often contain line breaks to fit their columns. */
 export function columnName(cell: string): string {
@@ -47,7 +53,9 @@ export function namedHeader(rows: Rows, names: ReadonlySet<string>, isOrdered: b
 	const most = Math.max(0, ...known);
 	if (most === 0) return undefined;
 	const place = known.indexOf(most);
-	const isRecord = (isOrdered || most < names.size) && hasNamesAsValues(rows[place]!, rows, names);
+	const [row, above = []] = [rows[place]!, rows[place - 1]];
+	const followsRecord = lastFilled(above) === row.length && looksLikeRecord(above, rows);
+	const isRecord = (isOrdered || most < names.size || followsRecord) && hasNamesAsValues(row, rows, names);
 	return isRecord ? undefined : place;
 }
 
@@ -61,8 +69,11 @@ function hasNamesAsValues(row: readonly string[], rows: Rows, names: ReadonlySet
 	);
 }
 
-/** Returns the row that looks like a header, or undefined if the first rows look like records. */
-export function likelyHeader(rows: Rows): number | undefined {
+/**
+ * Returns the row that looks like a header, or undefined if the first rows look like records.
+ * @param given the column names that the user gave, normalized with `caseless`
+ */
+export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | undefined {
 	const first = rows.slice(0, MAX_ROWS_ABOVE);
 	// A title fills few cells. The first full row is the header, or a record below a header with gaps.
 	const { width } = commonWidth(rows);
@@ -70,8 +81,10 @@ export function likelyHeader(rows: Rows): number | undefined {
 	const fullWidth = Math.min(width, Math.max(...rows.map(lastFilled)));
 	const full = first.findIndex((row) => filled(row) >= fullWidth);
 	if (full < 0) return undefined;
-	const isHeader = (place: number) =>
-		isNumbered(rows[place]!) || !looksLikeRecord(rows[place]!, rows.slice(place + 1));
+	const isHeader = (place: number) => {
+		const [row, below] = [rows[place]!, rows.slice(place + 1)];
+		return isNumbered(row) || !looksLikeRecord(row, below) || hasMostlyNames(row, below, given);
+	};
 	if (isHeader(full)) return full;
 	// Records with gaps may come between the header and the first full row.
 	const above = [...first.keys()].slice(0, full).filter((place) => filled(first[place]!) * 2 >= width);
@@ -79,6 +92,55 @@ export function likelyHeader(rows: Rows): number | undefined {
 		above.findLast(isHeader) ??
 		above.findLast((place) => hasTextAboveNumbers(first[place]!, rows.slice(place + 1)))
 	);
+}
+
+/**
+ * Whether a row is a header although some cells look like values, such as `dead` above `dead` and `alive`. Column
+ * names are public, so one quantity among its like makes the row a record, unless the user named another cell.
+ */
+function hasMostlyNames(row: readonly string[], below: Rows, given: ReadonlySet<string>): boolean {
+	const others = otherRows(row, below);
+	// A repeated row may be a frequent record, whose categories the other rows lack.
+	const isRepeated = others.length < below.filter((other) => !isBlank(other)).length;
+	const signs = row.map((cell, place) => {
+		const column = others.map((other) => other[place]?.trim() ?? "");
+		return signOf(cell.trim(), column, given);
+	});
+	const count = (sign: Sign) => signs.filter((one) => one === sign).length;
+
+	if (count("given name") > 0 && !isRepeated) return true;
+	if (count("quantity") > 0) return false;
+
+	const strong = count("above quantities") + count("given name");
+	const weak = count("given value") + (isRepeated ? 0 : count("above categories"));
+	const lead = strong + weak - count("value");
+	return lead > 0 || (lead === 0 && strong > 0);
+}
+
+type Sign = "given name" | "given value" | "above quantities" | "above categories" | "quantity" | "value";
+
+/** Returns what a cell suggests about its row, compared with the cells below it. */
+function signOf(cell: string, column: readonly string[], given: ReadonlySet<string>): Sign | undefined {
+	if (cell === "") return undefined;
+	const present = column.filter((other) => !isMissingWord(other));
+	const holdsQuantities = present.filter(isQuantity).length * 2 > present.length;
+	const recurs = column.includes(cell);
+
+	if (holdsQuantities && isQuantity(cell)) return "quantity";
+	if (knownNames([cell], given) > 0) return recurs ? "given value" : "given name";
+	if (recurs || isMissingWord(cell) || PLACEHOLDER.test(cell)) return "value";
+	if (holdsQuantities) return "above quantities";
+	return holdsCategories(present) ? "above categories" : undefined;
+}
+
+/** Whether a cell has a digit before any letter, as numbers, dates, `<5` and `70 kg` do. */
+function isQuantity(cell: string): boolean {
+	return /^[^\p{L}\d]*\d/u.test(cell);
+}
+
+function holdsCategories(cells: readonly string[]): boolean {
+	const unique = [...Map.groupBy(cells, (cell) => cell).values()].filter(({ length }) => length === 1);
+	return cells.length >= MIN_CATEGORY_RECORDS && unique.length <= MAX_UNIQUE_SHARE * cells.length;
 }
 
 export function lastFilled(row: readonly string[]): number {

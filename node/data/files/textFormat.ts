@@ -54,6 +54,8 @@ export type TextFormat = z.infer<typeof textFormatSchema>;
 export interface TextExpectation {
 	/** The schema. Its column names identify the header, or name the columns of a headerless file. */
 	readonly description?: DatasetSchema | undefined;
+	/** The columns that the user named. Without a schema, they help to identify the header. */
+	readonly givenColumns?: readonly string[] | undefined;
 	/** The decimal mark declared by the operator. */
 	readonly decimal?: "." | "," | undefined;
 }
@@ -70,11 +72,11 @@ const NAMED_LINES = 5;
  */
 export async function textFormat(
 	file: PackedText,
-	{ description, decimal }: TextExpectation = {},
+	{ description, givenColumns, decimal }: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { guessed, ...sample } = await sampleOf(file);
-	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description);
+	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description, givenColumns);
 	const { separator, blankSeparated, headerRow, header, cells, names } = layout;
 	const hasQuotedCells = /^\ufeff?"/.test(sample.text.split(/\r\n?|\n/, headerRow + 1)[headerRow] ?? "");
 	const checked = await checkText({ ...file, blankSeparated }, guessed, layout, hasQuotedCells);

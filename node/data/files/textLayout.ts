@@ -3,7 +3,13 @@
  * names.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { columnsNamed, headerlessNames, positionalName, statesOrder } from "../../../src/data/columnOrder.ts";
+import {
+	columnsNamed,
+	headerlessNames,
+	isPositionalName,
+	positionalName,
+	statesOrder,
+} from "../../../src/data/columnOrder.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { empty } from "./fileKind.ts";
@@ -31,8 +37,15 @@ export interface TextLayout extends ScannedLayout {
 	readonly fullRowsAbove: SeparatedSample["rows"];
 }
 
-/** @throws AlthingError `data.empty`, `data.no_header`, `data.past_limit` */
-export function layoutOf(sample: TextSample, description: DatasetSchema | undefined): TextLayout {
+/**
+ * @param givenColumns the columns that the user named, for a file without a schema
+ * @throws AlthingError `data.empty`, `data.no_header`, `data.past_limit`
+ */
+export function layoutOf(
+	sample: TextSample,
+	description: DatasetSchema | undefined,
+	givenColumns: readonly string[] = [],
+): TextLayout {
 	const { path, text, isWhole } = sample;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
 	requireFirstLineEnd(sample);
@@ -40,7 +53,7 @@ export function layoutOf(sample: TextSample, description: DatasetSchema | undefi
 	if (rows.every(isBlank)) throw isWhole ? empty(path) : lineTooLong(path, rows.length + 1);
 	if (commonWidth(rows).width > MAX_COLUMNS) throw tooManyColumns(path);
 	const isOrdered = description?.columnOrder !== undefined;
-	const headerRow = namedHeader(rows, names, isOrdered) ?? unnamedHeader(rows, description);
+	const headerRow = namedHeader(rows, names, isOrdered) ?? unnamedHeader(rows, description, givenColumns);
 	const found = { separator, ...(blankSeparated ? { blankSeparated } : {}) };
 	if (headerRow === undefined) return { ...found, ...withoutHeader(path, rows, description) };
 	const records = rows.slice(headerRow + 1).filter((row) => !isBlank(row));
@@ -79,11 +92,17 @@ function requireFirstLineEnd({ path, text, isWhole }: TextSample): void {
 function unnamedHeader(
 	rows: SeparatedSample["rows"],
 	description: DatasetSchema | undefined,
+	givenColumns: readonly string[],
 ): number | undefined {
 	const { width } = commonWidth(rows.filter((row) => !isComment(row)));
 	const mayBeHeader = (row: readonly string[]) =>
 		!isComment(row) || row.length === width || (description === undefined && isNumpyHeader(row, width));
-	const row = likelyHeader(rows.map((cells) => (mayBeHeader(cells) ? cells : [])));
+	// A user who names a column V3 expects no header.
+	const given = new Set(givenColumns.filter((name) => !isPositionalName(name)).map(caseless));
+	const row = likelyHeader(
+		rows.map((cells) => (mayBeHeader(cells) ? cells : [])),
+		given,
+	);
 	if (row === undefined || description === undefined || !statesOrder(description)) return row;
 	return !isComment(rows[row]!) && hasTextAboveNumbers(rows[row]!, rows.slice(row + 1)) ? row : undefined;
 }
@@ -108,11 +127,7 @@ function withoutHeader(
 	const records = rows.slice(headerRow).filter((row) => !isBlank(row));
 	const { width: cells } = commonWidth(records);
 	const isStated = description !== undefined && statesOrder(description);
-	if (!isStated && hasTextAboveNumbers(records[0]!, records.slice(1)))
-		throw noHeader(
-			path,
-			"its first line is partly like a header and partly like a record. If it is a header, use its names in the schema. If it is a record, list the columns under `columnOrder` in the schema",
-		);
+	if (!isStated && hasTextAboveNumbers(records[0]!, records.slice(1))) throw unclearHeader(path, description);
 	const namesFor = (count: number) =>
 		description === undefined
 			? Array.from({ length: count }, (_, place) => positionalName(place))
@@ -149,6 +164,20 @@ function lacksRowNames(
 	if (endsWithSeparator || first.includes("") || new Set(first).size < first.length) return false;
 	if (text.includes(`\n"${first[0]}"`)) return true;
 	return blankSeparated ? first.every((cell, row) => cell === String(row + 1)) : separator === "\t";
+}
+
+function unclearHeader(path: string, description: DatasetSchema | undefined): AlthingError {
+	const doubt = "its first line is partly like a header and partly like a record";
+	if (description !== undefined)
+		return noHeader(
+			path,
+			`${doubt}. If it is a header, use its names in the schema. If it is a record, list the columns under \`columnOrder\` in the schema`,
+		);
+	return new AlthingError(
+		"data.no_header",
+		`Data file ${path} has no clear header: ${doubt}. If it is a header, name the label's column with --label, or rename the columns whose names look like their values. If it is a record, add a header line.`,
+		{ path },
+	);
 }
 
 function noHeader(path: string, why: string): AlthingError {

@@ -10,7 +10,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
-import { type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
+import { type TextExpectation, type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
 import { digestOf, FileDigests, versionOf } from "./fileDigest.ts";
 import type { RemoteSettings } from "./remoteSettings.ts";
 import { isOnS3 } from "./s3/endpoint.ts";
@@ -156,7 +156,13 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, textFormat and countJsonRecords
  */
 export async function recognized(
-	{ path, decimal, sheet: name, mapping }: Omit<UnreadFile, "kind">,
+	{
+		path,
+		decimal,
+		sheet: name,
+		mapping,
+		givenColumns,
+	}: Omit<UnreadFile, "kind"> & Pick<TextExpectation, "givenColumns">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { kind, gzip } = await fileKind(path);
@@ -178,7 +184,7 @@ export async function recognized(
 		kind === "zip"
 			? await (await import("../files/workbook/sheetText.ts")).findSheet(path, name, description)
 			: undefined;
-	const format = await textFormat({ path, gzip, sheet }, { description, decimal });
+	const format = await textFormat({ path, gzip, sheet }, { description, givenColumns, decimal });
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(
 			"data.no_header",

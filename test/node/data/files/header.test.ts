@@ -1,0 +1,108 @@
+import { dirname } from "node:path";
+import { gzipSync } from "node:zlib";
+import { describe, expect, it } from "vitest";
+import { createOutput } from "../../../../node/cli/common/output.ts";
+import { describeFile } from "../../../../node/cli/data/describeFile.ts";
+import { layoutOf } from "../../../../node/data/files/textLayout.ts";
+import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { refusal, schemaOf, scratch } from "./tables.ts";
+
+const RECORDS = 60;
+const CELLS: Record<string, (row: number) => string> = {
+	age: (row) => String(20 + row),
+	weight: (row) => `${50 + row}.5`,
+	seen: (row) => `${1950 + row}-03-01`,
+	name: (row) => `person-${row}`,
+	sex: (row) => (row % 2 ? "male" : "female"),
+	town: (row) => (row % 7 ? "Oslo" : "Bergen"),
+	smoker: (row) => (row % 3 ? "never" : "smoker"),
+	dead: (row) => (row % 5 ? "alive" : "dead"),
+};
+
+/** Returns a CSV text with records of `columns` below `firstLine`. */
+function table(columns: string, firstLine = columns): string {
+	const record = (row: number) => columns.split(",").map((column) => CELLS[column]!(row));
+	return [firstLine, ...Array.from({ length: RECORDS }, (_, row) => record(row))].join("\n");
+}
+
+function layout(text: string, given: string[] = [], schema?: DatasetSchema) {
+	return layoutOf({ path: "table.csv", text, isWhole: true }, schema, given);
+}
+
+describe("a column that holds its own name", () => {
+	const [files, folder] = [scratch(), scratch()];
+
+	it.each(["age,weight,sex,dead", "age,weight,smoker,dead", "age,dead", "seen,dead", "sex,town,dead"])(
+		"keeps the header %s",
+		(columns) => {
+			const { names, records } = layout(table(columns));
+			expect([names.join(), records.length]).toEqual([columns, RECORDS]);
+			expect(layout(`Patients\n\n${table(columns)}`).headerRow).toBe(2);
+		},
+	);
+
+	it.each([
+		["sex,dead", "dead"],
+		["name,dead", "dead"],
+		["age,smoker,dead", "dead"],
+		["sex,smoker,dead", "dead"],
+		["sex,smoker,dead", "sex"],
+	])("keeps the header %s with the label %s", (columns, label) => {
+		expect(layout(table(columns), [label]).names.join()).toBe(columns);
+	});
+
+	it.each([
+		["commas", table("sex,dead")],
+		["tabs", table("sex,dead").replaceAll(",", "\t")],
+		["gzip", gzipSync(table("sex,dead"))],
+	])("is described with --label in a file with %s", async (_, content) => {
+		const { text } = await describeFile(files.saved(content), { label: "dead" }, createOutput(true, process));
+		expect(text).toMatch(/sex/);
+		expect(text).not.toMatch(/columnOrder/);
+	});
+
+	it("is measured in a folder", async () => {
+		const path = dirname(folder.saved(table("sex,dead")));
+		const file = await withUndescribedFile({ path, givenColumns: ["dead"] }, {}, async (opened) => opened);
+		expect(file).toMatchObject({ header: ["sex", "dead"], publicRows: RECORDS });
+	});
+});
+
+it("finds a header of years by its label", () => {
+	expect(layout(table("age,weight,sex", "2019,2020,sex"), ["sex"]).names).toEqual(["2019", "2020", "sex"]);
+});
+
+describe("the first record of a file without a header", () => {
+	it.each([
+		["age,town,sex,dead", "19,Alta,other,dead", ["dead"]],
+		["seen,town,dead", "1949-01-02,Alta,dead", ["dead"]],
+		["name,sex,dead", "Ann,female,dead", ["dead"]],
+		["name,town,dead", "Ann,Alta,dead", []],
+		["town,sex,dead", "Alta,other,dead\nAlta,other,dead", []],
+		["name,age,dead", "Ann,NA,dead", []],
+		["name,dead", "V2,dead", ["V2"]],
+		["age,weight", "19,7", ["7"]],
+	])("stays a record in %s: %j", (columns, first, given) => {
+		expect(layout(table(columns, first), given)).toMatchObject({ header: "none", headerRow: 0 });
+	});
+
+	it.each([
+		["name,age,weight,dead", "Ann,old,70,dead"],
+		["name,age,sex,dead", "Ann,old,female,dead"],
+		["name,age,dead", "Ann,>89,dead"],
+		["name,age,dead", "Ann,unknown,dead"],
+	])("is refused unquoted if unclear in %s: %j", (columns, first) => {
+		const read = () => layout(table(columns, first));
+		expect(read).toThrow(expect.objectContaining(refusal("data.no_header", /--label.*add a header line/)));
+		expect(read).not.toThrow(/Ann|schema/);
+	});
+
+	it("is not skipped for a later record that spells all names", () => {
+		const schema = schemaOf({
+			smoker: { kind: "category", values: ["never", "smoker"] },
+			dead: { kind: "category", values: ["alive", "dead"] },
+		});
+		expect(layout(table("smoker,dead", "never,alive"), [], schema).records).toHaveLength(RECORDS + 1);
+	});
+});
