@@ -2,7 +2,7 @@
  * Runs a protocol's state machine on the node's network, journal and workers.
  *
  * Effects are applied in step order. A step's write-ahead records are durable before any of its messages is
- * sent. A journal failure is fatal. An undelivered message is not, because every protocol retransmits the
+ * sent. An error stops the driver. An undelivered message does not, because every protocol retransmits the
  * messages it depends on.
  */
 import type { PeerId } from "../crypto/primitives/identity.ts";
@@ -12,11 +12,13 @@ export interface DriverOptions<Message, Task, Result, Output, Promise_> {
 	readonly persist: (record: Promise_) => Promise<void>;
 	readonly send: (to: PeerId, message: Message, blob: Uint8Array | undefined) => Promise<void>;
 	readonly execute: (task: Task) => Promise<Result>;
-	/** Called in order. An error that it throws is fatal. */
+	/** Called in order. */
 	readonly onOutput: (output: Output) => void | Promise<void>;
 	readonly onFault: (fault: Fault) => void;
-	/** Called when a step or a write-ahead record fails. The node must stop before it sends anything else. */
-	readonly onFatal: (error: unknown) => void;
+	/** Called when a step, a write-ahead record or an output fails. The driver then takes no more input. */
+	readonly onError: (error: unknown) => void;
+	/** Whether the driver continues after an error. Only for a machine that has no write-ahead records to contradict. */
+	readonly survivesErrors?: boolean;
 	readonly onUndelivered?: (to: PeerId, error: unknown) => void;
 	readonly nowMs: () => number;
 	/**
@@ -102,7 +104,9 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 		try {
 			effects = input(this.#options.nowMs());
 		} catch (error) {
-			this.#options.onFatal(error);
+			// The machine may have changed halfway, without the records that go with the change.
+			if (!this.#options.survivesErrors) this.#stopped = true;
+			this.#options.onError(error);
 			return;
 		}
 		this.#underWay += 1 + (effects.work?.length ?? 0);
@@ -167,9 +171,9 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 		try {
 			await action();
 		} catch (error) {
-			this.#stopped = true;
-			this.#hasFailed = true;
-			this.#options.onFatal(error);
+			this.#hasFailed = !this.#options.survivesErrors;
+			this.#stopped ||= this.#hasFailed;
+			this.#options.onError(error);
 		}
 	}
 

@@ -26,6 +26,8 @@ const NODE_CAPABILITIES = [
 	"fast-rounds",
 	// The node reads charters with `maximumMembers`, proposals in outline, and long messages that travel as payloads.
 	"large-charters",
+	// The node tells a job's participants, when they ask, that it has aborted the job, failed, or cannot contribute.
+	"job-absences",
 ] as const;
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];

@@ -23,7 +23,7 @@ interface NodeEntriesOptions {
 	readonly directory: string;
 	readonly config: NodeConfig;
 	readonly peer: PeerId;
-	readonly onFatal: (error: unknown) => void;
+	readonly onError: (error: unknown) => void;
 }
 
 /** Repeated events are counted and flushed at this interval, so each adds at most 144 entries a day. */
@@ -40,6 +40,7 @@ export class NodeEntries {
 	readonly #timers: NodeJS.Timeout[] = [];
 	#backups = Promise.resolve();
 	#hasFailed = false;
+	#isAfterCrash = false;
 
 	constructor(options: NodeEntriesOptions) {
 		this.#options = options;
@@ -48,14 +49,20 @@ export class NodeEntries {
 		this.calls = new CallEntries(this.#log, this.#repeats);
 	}
 
+	/** Whether the node's previous run ended without a clean shutdown. */
+	get isAfterCrash(): boolean {
+		return this.#isAfterCrash;
+	}
+
 	async start(): Promise<void> {
-		const { config, peer, store, onFatal } = this.#options;
+		const { config, peer, store, onError } = this.#options;
 		const configuration = { ...config, alerts: loggedAlertsConfig(config.alerts) };
 		const from = Math.max(0, this.#log.size - LAST_ENTRIES);
 		const [last] = await this.#log.latest(1, {
 			from,
 			types: ["log.began", "node.started", "node.stopped", "backup.restored"],
 		});
+		this.#isAfterCrash = last === undefined ? from > 0 : last.type === "node.started";
 		await this.#log.append({
 			type: "node.started",
 			facts: {
@@ -64,15 +71,15 @@ export class NodeEntries {
 				organization: config.organization.name,
 				configuration,
 				configurationHash: toHex(sha256(Buffer.from(JSON.stringify(configuration)))),
-				afterCrash: last === undefined ? from > 0 : last.type === "node.started",
+				afterCrash: this.#isAfterCrash,
 			},
 		});
 		if (store.recovery.damagedIndex !== undefined) this.damaged("index");
 		if (store.recovery.damagedSummary) this.damaged("summary");
 		await this.#enterBackups();
 		this.#timers.push(
-			setInterval(() => this.#repeats.flush().catch(onFatal), REPEATS_MS).unref(),
-			setInterval(() => this.#enterBackups().catch(onFatal), BACKUP_NOTES_MS).unref(),
+			setInterval(() => this.#repeats.flush().catch(onError), REPEATS_MS).unref(),
+			setInterval(() => this.#enterBackups().catch(onError), BACKUP_NOTES_MS).unref(),
 		);
 	}
 
@@ -112,7 +119,7 @@ export class NodeEntries {
 	}
 
 	damaged(part: string): void {
-		this.#repeats.note(() => ({ type: "store.damaged", facts: { part } })).catch(this.#options.onFatal);
+		this.#repeats.note(() => ({ type: "store.damaged", facts: { part } })).catch(this.#options.onError);
 	}
 
 	/** Records only the first fatal error, because later ones follow from it. */
@@ -145,10 +152,12 @@ export class NodeEntries {
 	}
 
 	#enterBackups(): Promise<void> {
-		this.#backups = this.#backups.then(async () => {
+		const entered = this.#backups.then(async () => {
 			for await (const facts of backupNotes(this.#options.directory))
 				await this.#log.append({ type: "backup.made", facts });
 		});
-		return this.#backups;
+		// The caller reports an error. It must not keep later notes out of the log.
+		this.#backups = entered.catch(() => undefined);
+		return entered;
 	}
 }

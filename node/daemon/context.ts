@@ -11,6 +11,7 @@ import { declareLoad, declareMetrics, type NodeMetrics, NodeRegistry } from "../
 import type { Connector } from "../outbound/connector.ts";
 import type { ServerCertificate } from "../outbound/serverCertificate.ts";
 import { EventHub } from "../rpc/events.ts";
+import { isStoreFailure } from "../store/index.ts";
 import type { KeyUses } from "../threshold/requests/keyUses.ts";
 import type { Trainers } from "../trainers/trainers.ts";
 import type { NodeEntries } from "./auditEntries.ts";
@@ -24,6 +25,8 @@ interface NodeSettings {
 	readonly connector: Connector;
 	/** For secure WebSockets, if the node listens on any. */
 	readonly certificate: ServerCertificate | undefined;
+	/** Whether unfinished jobs are halted instead of resumed. */
+	readonly haltsJobs?: boolean | undefined;
 	readonly secrets: { readonly identitySeed: Uint8Array; readonly storeKey: Uint8Array };
 }
 
@@ -50,6 +53,8 @@ export interface NodeContext extends NodeSettings {
 	readonly publish: (event: NewEvent) => void;
 	/** Stops the node because of a fatal error. */
 	readonly fail: (error: unknown) => void;
+	/** Handles the error of work that the node can do without: logs it, and stops the node only if the store has failed. */
+	readonly report: (error: unknown) => void;
 	/** Begins a graceful shutdown. */
 	readonly stop: (reason: string) => void;
 }
@@ -70,10 +75,15 @@ export function createContext(
 		void lifecycle.fail(error);
 	}
 
+	function report(error: unknown): void {
+		if (isStoreFailure(error)) fail(error);
+		else settings.log.error({ err: error }, "a background task failed; the node continues");
+	}
+
 	function publish(event: NewEvent): void {
 		const logged = later.entries?.blamed(event);
 		if (logged === undefined) events.publish(event);
-		else logged.then(() => events.publish(event), fail);
+		else logged.then(() => events.publish(event)).catch(report);
 	}
 
 	return {
@@ -87,6 +97,7 @@ export function createContext(
 		later,
 		publish,
 		fail,
+		report,
 		stop: (reason) => void lifecycle.stop(reason),
 	};
 }

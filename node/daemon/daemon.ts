@@ -33,6 +33,8 @@ export interface DaemonOptions {
 	readonly passphrase: string;
 	/** Runs a temporary node for one command. It listens on free loopback ports and logs only errors. */
 	readonly forCommand?: boolean;
+	/** Halts every unfinished job instead of resuming it. */
+	readonly haltsJobs?: boolean | undefined;
 }
 
 /**
@@ -64,7 +66,11 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 		lock = await acquireInstanceLock(directory);
 		lifecycle.handleSignals();
 		const secrets = await openKeystore({ directory, passphrase: options.passphrase });
-		const node = createContext({ directory, config, log, connector, certificate, secrets }, lifecycle);
+		const { haltsJobs } = options;
+		const node = createContext(
+			{ directory, config, log, connector, certificate, secrets, haltsJobs },
+			lifecycle,
+		);
 		const status = await lifecycle.start(async (start) => {
 			await start("lock", () => ({ stop: async () => lock?.release() }));
 			return startParts(node, start);

@@ -120,7 +120,7 @@ class FederatedJobs {
 			isJob: (jobId) => this.current?.has(jobId) === true,
 			log: this.#node.log.child({ component: "audit" }),
 			publish: this.#node.publish,
-			onFatal: this.#node.fail,
+			onError: this.#node.report,
 		});
 		this.current = await openJobs(this.#node, this.#local, {
 			of: "federation",
@@ -152,7 +152,7 @@ async function openOffers(node: NodeContext, { store, data: { datasets } }: Loca
 		publications: await Publications.open(store, datasets),
 		log: node.log.child({ component: "offers" }),
 		publish: node.publish,
-		onFatal: node.fail,
+		onError: node.report,
 	});
 }
 
@@ -166,11 +166,11 @@ function createThresholdKey(
 		self: node.self,
 		log: node.log.child({ component: "keys" }),
 		nowMs: () => performance.now(),
-		onFatal: node.fail,
 	};
 	const keys: Keys = new Keys(
 		{
 			...shared,
+			onFatal: node.fail,
 			directory: join(node.directory, "keys"),
 			storeKey: node.secrets.storeKey,
 			journal: store.journal,
@@ -185,6 +185,7 @@ function createThresholdKey(
 	);
 	const keyUses = new KeyUses({
 		...shared,
+		onError: node.report,
 		key: () => keys.current(),
 		autoApproveOpenings: node.config.policy.autoApproveOpenings,
 		isDue: (occasion) => jobs.current?.isDue(occasion) === true,

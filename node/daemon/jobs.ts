@@ -67,6 +67,7 @@ export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope):
 		gatherMs: GATHER_MS,
 		resultsDirectory: join(node.directory, "results"),
 		records,
+		startup: { isAfterCrash: local.entries.isAfterCrash, haltsJobs: node.haltsJobs === true },
 		log: node.log.child({ component: "jobs" }),
 		nowMs: () => performance.now(),
 		metrics: node.metrics,

@@ -28,7 +28,7 @@ export async function openNodeStore(node: NodeContext): Promise<Part & { store: 
 
 export async function startNodeEntries(node: NodeContext, store: Store): Promise<NodeEntries> {
 	const { directory, config } = node;
-	const entries = new NodeEntries({ store, directory, config, peer: node.self.peer, onFatal: node.fail });
+	const entries = new NodeEntries({ store, directory, config, peer: node.self.peer, onError: node.report });
 	node.later.entries = entries;
 	await entries.start();
 	return entries;

@@ -559,7 +559,7 @@ export class Federation implements FederationService {
 					data: { peer: fault.peer, code: fault.code, message: fault.message, proof: fault.proof },
 				});
 			},
-			onFatal: options.onFatal,
+			onError: options.onFatal,
 			onUndelivered: (to, error) =>
 				options.log.debug({ peer: to, err: error }, "federation message not delivered"),
 			nowMs: options.nowMs,

@@ -15,6 +15,7 @@ import { chargedTo } from "../data/deliveries/selection.ts";
 import { rangeField } from "../data/delivery.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
+import { isStoreFailure } from "../store/index.ts";
 import { judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
@@ -27,6 +28,7 @@ import { keysPerYearOf } from "./admission/keyQuota.ts";
 import { refusalByExactResults } from "./admission/policyChecks.ts";
 import { refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
+import { jobErrorOf } from "./runs/failures.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { Decision, JobEntries } from "./state/auditEntries.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
@@ -76,13 +78,13 @@ export class JobDecisions {
 
 	/** Applies the policy, which accepts the job, refuses it or requires manual approval. */
 	async decide(job: JobRuntime): Promise<void> {
+		if (job.paused) return;
+
 		this.#beingJudged.add(job);
-		const found = await this.judge(job);
-		await this.#pin(job, found);
-		const judged = await this.#withinKeyQuota(job, found);
-		const isHeld = judged.decision === "accept" && (await this.#parts.keyChecks.holds(job.spec));
-		const verdict = this.#recounted(job, await this.#prepared(job, isHeld ? { decision: "ask" } : judged));
+		const judged = await this.#applyPolicy(job).catch((error: unknown) => this.#refusalFor(job, error));
 		this.#beingJudged.delete(job);
+
+		const verdict = this.#recounted(job, judged);
 		// A person decided, or the node began to stop, while the job was being planned.
 		if (job.agreement.ownResponse !== undefined || job.paused) return;
 		if (verdict.decision === "accept") await this.respond(job, true, "within our policy", { by: "policy" });
@@ -93,6 +95,24 @@ export class JobDecisions {
 			const data = { message: `job ${name} is waiting for approval`, name };
 			this.#options.publish({ type: "job.approval_wanted", job: job.jobId, data });
 		}
+	}
+
+	async #applyPolicy(job: JobRuntime): Promise<Acceptance> {
+		const found = await this.judge(job);
+		await this.#pin(job, found);
+
+		const judged = await this.#withinKeyQuota(job, found);
+		const isHeld = judged.decision === "accept" && (await this.#parts.keyChecks.holds(job.spec));
+		return this.#prepared(job, isHeld ? { decision: "ask" } : judged);
+	}
+
+	/** Refuses a job that could not be judged, so that the others do not wait. They are not told the error's text. */
+	#refusalFor({ jobId }: JobRuntime, error: unknown): Acceptance {
+		if (isStoreFailure(error)) throw error;
+
+		this.#options.log.error({ job: jobId, err: error }, "could not judge the job");
+		const reason = "the node could not check the job; its operator finds the details in its log";
+		return { decision: "refuse", code: jobErrorOf(error).code, reason };
 	}
 
 	/** Makes the choice of deliveries durable before an acceptance. An approval chooses again. */
@@ -113,7 +133,7 @@ export class JobDecisions {
 	async outlook(job: JobRuntime): Promise<Pick<JobDetail, "here" | "notices" | "deliveries"> | undefined> {
 		const { jobId, spec, charter, proposal, agreement } = job;
 		if (agreement.ownResponse !== undefined || !agreement.isOpen) return undefined;
-		const verdict = await this.judge(job);
+		const verdict: Verdict = await this.judge(job).catch((error: unknown) => this.#refusalFor(job, error));
 		const refusal = verdict.decision === "refuse" ? { refusal: verdict.reason } : {};
 		try {
 			const who = this.expected(spec, charter, verdict.dataset);

@@ -1,7 +1,7 @@
 /** Handles the events of running jobs: stores their states, records their rounds and manages their slots. */
 
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
-import { AlthingError, codeOf } from "../../crypto/error.ts";
+import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { excessNotice } from "../../src/privacy/budget/excess.ts";
@@ -15,7 +15,7 @@ import type { Logger } from "../logging/logger.ts";
 import type { NodeMetrics } from "../logging/metrics.ts";
 import type { Network } from "../network/port.ts";
 import { withCohortRule } from "./admission/charterFloor.ts";
-import { DivergedJobs, endsJobForAll, endsJobHere } from "./runs/failures.ts";
+import { endsJobForAll, endsJobHere, jobErrorOf } from "./runs/failures.ts";
 import { agreementEvent, type JobEventData, organizationOf, restartEvent } from "./runs/jobEvents.ts";
 import type { FinishedRound, RoundModel } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
@@ -23,6 +23,7 @@ import { type CurrentRulesOptions, refusalByCurrentRules } from "./runtime/curre
 import type { Departures } from "./runtime/departures.ts";
 import type { JobEvent, JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
+import type { Withdrawals } from "./runtime/withdrawals.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
 import { isEnd, type JobStates } from "./state/jobStates.ts";
 import type { MemberAnswers } from "./state/memberAnswers.ts";
@@ -41,7 +42,6 @@ export interface JobProgressOptions extends CurrentRulesOptions {
 	readonly publish: (event: { type: string; job?: string; data: JsonObject }) => void;
 	/** Called with each round's model, and again after a restart. */
 	readonly onRound: (job: JobRuntime, model: RoundModel) => Promise<void>;
-	readonly onFatal: (error: unknown) => void;
 }
 
 /** The stores and services that all jobs share. */
@@ -55,6 +55,9 @@ export interface JobParts {
 	readonly work: LocalWork;
 	readonly runs: Runs;
 	readonly departures: Departures;
+	readonly withdrawals: Withdrawals;
+	/** Throws if a job's result cannot be presented. */
+	readonly requireResult: (job: JobRuntime) => Promise<void>;
 	/** Called when a job is proposed and needs a decision. */
 	readonly onProposed: (job: JobRuntime) => Promise<void>;
 	/** Called when a job has ended and released its slot. */
@@ -86,7 +89,8 @@ export class JobProgress {
 	readonly #announcedMs = new Map<string, number>();
 	/** Jobs reported as exceeding their epsilon since the node started. */
 	readonly #exceeding = new Set<string>();
-	readonly #diverged = new DivergedJobs();
+	/** Jobs that are waiting for members that have stopped, with the reason that was given. */
+	readonly #lacking = new Map<string, string>();
 	/** The changes of state that are still being written. */
 	readonly #changes = new Set<Promise<void>>();
 
@@ -97,7 +101,7 @@ export class JobProgress {
 
 	async onEvent(job: JobRuntime, event: JobEvent): Promise<void> {
 		const { log, metrics } = this.#options;
-		const { states, keeping } = this.#parts;
+		const { states, keeping, withdrawals } = this.#parts;
 		switch (event.kind) {
 			case "fault": {
 				const { peer, code, message, proof } = event.fault;
@@ -106,22 +110,18 @@ export class JobProgress {
 				this.#publish(job, { type: "job.fault", data: { peer, code, message, proof } });
 				return;
 			}
-			case "failed": {
-				const { error } = event;
-				log.error({ job: job.jobId, err: error }, "the job failed on this node");
-				await this.setState(job, "failed", error instanceof Error ? error.message : String(error), {
-					code: codeOf(error),
-				});
+			case "failed":
+				await this.#recordFailure(job, event.error);
 				return;
-			}
 			case "agreement":
 				await this.#onAgreement(job, event.output);
 				return;
 			case "takenUp": {
+				withdrawals.forget(job.jobId);
 				const isCompleted = states.of(job.jobId) === "completed";
 				const refusal = isCompleted ? undefined : await refusalByCurrentRules(job, this.#options);
 				if (refusal === undefined) await this.#parts.entries.takenUp(job);
-				else job.endFor(refusal);
+				else void job.fail(refusal);
 				return;
 			}
 			case "told":
@@ -129,6 +129,8 @@ export class JobProgress {
 				return;
 			case "retry":
 				metrics.retries.inc();
+				withdrawals.noteFailedAttempt(job.jobId);
+				this.endHopeless(job);
 				if (event.reason !== undefined && states.of(job.jobId) === "running")
 					await this.setState(job, "waiting", event.reason);
 				return;
@@ -141,15 +143,17 @@ export class JobProgress {
 				await this.setState(job, "waiting", event.reason);
 				return;
 			case "continues":
-				if (states.of(job.jobId) === "waiting") await this.setState(job, "running");
+				withdrawals.forget(job.jobId, event.round);
+				if (states.of(job.jobId) === "waiting" && !withdrawals.has(job.jobId))
+					await this.setState(job, "running");
 				// A round can be certified without a participant that the next one needs.
 				if (traitsOf(job.spec).fixedSet) await this.noteReach(job);
 				return;
 			case "withdrawn":
-				this.#diverged.withdrawn(job.jobId, event.code, event.reason, this.#options.nowMs());
-				if (endsJobHere(event.code)) job.endFor(new AlthingError(event.code, event.reason));
-				else if (endsJobForAll(event.code)) job.abort(event.reason);
-				else await this.setState(job, "waiting", event.reason);
+				await this.#onWithdrawn(job, event);
+				return;
+			case "rejoined":
+				withdrawals.forget(job.jobId, event.round);
 				return;
 			case "paid":
 				await keeping.executed(job, { metrics: {}, seconds: 0 }, event.payment);
@@ -161,12 +165,48 @@ export class JobProgress {
 				await this.#options.onRound(job, event.model);
 				return;
 			case "done":
-				if (event.failure !== undefined) return this.onEvent(job, { kind: "failed", error: event.failure });
-				await this.setState(job, "completed");
-				// Not awaited, because the others may still need this participant to answer.
-				this.#finish(job).catch(this.#options.onFatal);
+				await this.#onDone(job, event.failure);
 				return;
 		}
+	}
+
+	async #onWithdrawn(
+		job: JobRuntime,
+		{ code, reason, round }: Extract<JobEvent, { kind: "withdrawn" }>,
+	): Promise<void> {
+		const error = new AlthingError(code, reason);
+		if (endsJobForAll(code)) return job.abort(reason);
+		if (endsJobHere(code, traitsOf(job.spec).fixedSet === true)) return void job.fail(error);
+
+		this.#parts.withdrawals.note(job.jobId, { error, round }, this.#options.nowMs());
+		await this.setState(job, "waiting", reason);
+	}
+
+	/** A job without a result fails, but keeps its run, because lagging participants may still need it. */
+	async #onDone(job: JobRuntime, failure: AlthingError | undefined): Promise<void> {
+		if (failure !== undefined) return this.#recordFailure(job, failure);
+		// A run that is being stopped has no result to check. If the job is resumed, it reports again.
+		if (job.paused) return;
+		try {
+			if (this.#parts.states.of(job.jobId) !== "completed") await this.#parts.requireResult(job);
+		} catch (error) {
+			return this.#recordFailure(job, error);
+		}
+
+		await this.setState(job, "completed");
+		// Not awaited, because the others may still need this participant to answer.
+		void job.guard(() => this.#finish(job));
+	}
+
+	async #recordFailure(job: JobRuntime, error: unknown): Promise<void> {
+		this.#options.log.error({ job: job.jobId, err: error }, "the job failed on this node");
+
+		const { code, message } = jobErrorOf(error);
+		const answers = code === "job.missing_participant" ? await this.#parts.answers.of(job) : [];
+		const refusals = [...answers].flatMap(([peer, { accept, reason }]) =>
+			accept ? [] : `${organizationOf(job.charter, peer)} refused the job: ${reason.replace(/\.$/, "")}.`,
+		);
+		await this.setState(job, "failed", [...refusals, message].join(" "), { code });
 	}
 
 	/**
@@ -185,11 +225,11 @@ export class JobProgress {
 	}
 
 	async #change(job: JobRuntime, state: JobState, given: string | undefined, cause: Cause): Promise<void> {
-		const { states, slots, keeping, entries, departures, onEnded } = this.#parts;
+		const { states, slots, keeping, entries, departures, withdrawals, onEnded } = this.#parts;
 		// Any other reason would promise that the job resumes.
-		const reason = (state === "waiting" ? departures.notice(job) : undefined) ?? given;
-		// A completed job is reopened only to serve its model, so later failures do not change its state.
-		if (states.of(job.jobId) === "completed" && state !== "completed") return;
+		const reason = (state === "waiting" ? this.shortfall(job) : undefined) ?? given;
+		if (!states.allows(job.jobId, state)) return;
+
 		const ends = isEnd(state) && states.of(job.jobId) !== state;
 		// The state takes effect before it is written. A job that stayed queued meanwhile could get a slot and start again.
 		if (isEnd(state)) slots.leave(job.jobId);
@@ -199,8 +239,10 @@ export class JobProgress {
 		]);
 		if (state === "completed") job.endAgreement();
 		if (states.hasEnded(job.jobId)) {
+			// A run that is still stopping would take its resources again.
+			if (job.paused && state === "aborted") await job.pause();
 			this.#forget(job.jobId);
-			this.#diverged.progressed(job.jobId);
+			withdrawals.forget(job.jobId);
 			departures.forget(job.jobId);
 			onEnded(job);
 		}
@@ -219,29 +261,43 @@ export class JobProgress {
 		const isUnderWay = () => job.participates && !this.#parts.states.hasEnded(job.jobId);
 		if (!isUnderWay()) return;
 		const refusal = await refusalByCurrentRules(job, this.#options);
-		if (refusal !== undefined && isUnderWay()) job.endFor(refusal);
+		if (refusal !== undefined && isUnderWay()) await job.fail(refusal);
 	}
 
-	/** Ends a job whose local training diverged, if the others cannot complete a round without this node. */
+	/** Ends a job whose contribution failed, if the others cannot complete a round without this node. */
 	endHopeless(job: JobRuntime): void {
-		const reason = this.#diverged.hopeless(job.jobId, job.spec.aggregation, this.#options.nowMs());
-		if (reason === undefined) return;
-		this.#diverged.progressed(job.jobId);
-		job.endFor(reason);
+		const failure = this.#parts.withdrawals.failure(job.jobId, job.spec.aggregation, this.#options.nowMs());
+		if (failure !== undefined) void job.fail(failure);
 	}
 
-	/** Lets a job continue without former members, or fails it if it cannot. */
+	/** Names the members that a job needs and lacks. What this organization can remedy itself comes before others' absences. */
+	shortfall(job: JobRuntime): string | undefined {
+		const { departures, withdrawals } = this.#parts;
+		const hasOwnCause = withdrawals.has(job.jobId) || job.awaitsAgreement;
+		return departures.notice(job) ?? (hasOwnCause ? undefined : departures.absenceNotice(job));
+	}
+
+	/** Lets a job continue without absent members, makes it wait for them, or fails it if they are gone for good. */
 	async applyDepartures(job: JobRuntime): Promise<void> {
 		const { states, departures } = this.#parts;
 		const { jobId } = job;
 		if (states.hasEnded(jobId)) return;
+
 		const { departed } = job;
 		if (departed.length > 0) job.run?.leaveOut?.(departed);
 		const failure = departures.failure(job, this.#options.nowMs());
-		if (failure !== undefined) return job.endFor(failure);
-		const notice = departures.notice(job);
-		if (notice !== undefined && states.of(jobId) === "waiting" && states.reasonOf(jobId) !== notice)
-			await this.setState(job, "waiting", notice);
+		if (failure !== undefined) return job.fail(failure);
+		if (!states.isRunning(jobId)) return;
+
+		const notice = this.shortfall(job);
+		const given = this.#lacking.get(jobId);
+		if (notice !== undefined) {
+			this.#lacking.set(jobId, notice);
+			if (states.reasonOf(jobId) !== notice) await this.setState(job, "waiting", notice);
+		} else if (this.#lacking.delete(jobId) && states.reasonOf(jobId) === given) {
+			await this.setState(job, "running");
+			await this.noteReach(job);
+		}
 	}
 
 	/** Marks a job as waiting while too few participants are connected, and as running when they are back. */
@@ -321,7 +377,7 @@ export class JobProgress {
 		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
 		slots.progressed(job.jobId, nowMs());
-		this.#diverged.progressed(job.jobId);
+		this.#parts.withdrawals.forget(job.jobId, round);
 		// Stated at the job's delta, like its mechanism executions.
 		const epsilonSpent = await budgets.spentBy(job.spec.data.set, job.jobId, promise);
 		const view: RoundView = roundViewOf(finished, epsilonSpent);
@@ -365,8 +421,10 @@ export class JobProgress {
 	#forget(jobId: string): void {
 		const { work, runs } = this.#parts;
 		this.#announcedMs.delete(jobId);
-		runs.forget(jobId);
-		work.forget(jobId);
+		this.#lacking.delete(jobId);
+		Promise.all([runs.forget(jobId), work.forget(jobId)]).catch((error: unknown) =>
+			this.#options.log.error({ job: jobId, err: error }, "could not release an ended job's resources"),
+		);
 	}
 
 	#measure({ outcome, usage }: FinishedRound): void {

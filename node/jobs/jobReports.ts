@@ -8,10 +8,11 @@ import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
 import { spentNotices } from "../data/deliveries/selection.ts";
 import { outdatedMembers } from "./admission/upgrades.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
+import { jobErrorOf } from "./runs/failures.ts";
 import { leftOutNotices } from "./runs/training/fixedSet.ts";
 import type { AttendedClock } from "./runtime/attendedClock.ts";
-import type { Departures } from "./runtime/departures.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
 import type { JobStates } from "./state/jobStates.ts";
@@ -20,7 +21,7 @@ import type { RoundHistory } from "./state/roundHistory.ts";
 import type { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { jobNow } from "./status/jobNow.ts";
 import { JobPeople } from "./status/jobPeople.ts";
-import { detailOf, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
+import { detailOf, detailWithResult, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
 
 interface Parts {
 	readonly history: RoundHistory;
@@ -28,7 +29,7 @@ interface Parts {
 	readonly answers: MemberAnswers;
 	readonly decisions: JobDecisions;
 	readonly waits: CoordinatorWaits;
-	readonly departures: Departures;
+	readonly progress: Pick<JobProgress, "shortfall">;
 	readonly slots: JobSlots;
 	readonly clock: AttendedClock;
 }
@@ -47,11 +48,7 @@ export class JobReports {
 	async show(job: JobRuntime): Promise<JobDetail> {
 		await job.wake();
 		const { state } = await this.summary(job);
-		const known = {
-			history: await this.#parts.history.of(job.jobId),
-			answers: await this.#parts.answers.of(job),
-			peers: this.#options.network.peers(),
-		};
+		const known = await this.#known(job);
 		const { self, datasets } = this.#options;
 		const pinned = known.answers.get(self.peer)?.accept ? datasets.deliveries.rangeOf(job.jobId) : undefined;
 		const {
@@ -72,13 +69,35 @@ export class JobReports {
 		const summary = await this.summary(job);
 		// A job that has ended meanwhile would be shown without its last round.
 		if (summary.state !== state) return this.show(job);
+
+		let detail: ReturnType<typeof detailOf>;
+		try {
+			detail = detailWithResult(job, known);
+		} catch (error) {
+			this.#options.log.error({ job: job.jobId, err: error }, "could not present the job's result");
+			detail = detailOf(job, known);
+			notices.push(`The result cannot be shown. ${jobErrorOf(error).message}`);
+		}
 		return {
 			...summary,
-			...detailOf(job, known),
+			...detail,
 			...people,
 			...(deliveries && { deliveries }),
 			...(here === undefined ? {} : { here }),
 			...(notices.length === 0 ? {} : { notices }),
+		};
+	}
+
+	/** Throws the technique's error if a finished job's result cannot be presented. */
+	async requireResult(job: JobRuntime): Promise<void> {
+		detailWithResult(job, await this.#known(job));
+	}
+
+	async #known(job: JobRuntime): Promise<Parameters<typeof detailOf>[1]> {
+		return {
+			history: await this.#parts.history.of(job.jobId),
+			answers: await this.#parts.answers.of(job),
+			peers: this.#options.network.peers(),
 		};
 	}
 
@@ -116,7 +135,7 @@ export class JobReports {
 			answers,
 			wait,
 			queue: this.#parts.slots.queue,
-			shortfall: this.#parts.departures.notice(job),
+			shortfall: this.#parts.progress.shortfall(job),
 			nowMs: this.#parts.clock.nowMs(),
 		};
 		const now = jobNow(job, known);

@@ -9,7 +9,6 @@ import {
 	decodeAgreementMessage,
 	type JobProposal,
 	jobIdOf,
-	proposalAmong,
 	signProposal,
 	verifyProposal,
 } from "../../protocols/agreement/index.ts";
@@ -38,9 +37,11 @@ import { JobReports } from "./jobReports.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { JournalRecovery } from "./journalRecovery.ts";
 import { type ProposedTraining, Protocols } from "./protocols.ts";
+import { restoreJobs } from "./restoreJobs.ts";
 import { RoundsInFlight } from "./roundsInFlight.ts";
 import { organizationOf } from "./runs/jobEvents.ts";
 import { Runs } from "./runs/runs.ts";
+import { type Absence, Absences } from "./runtime/absences.ts";
 import { AttendedClock } from "./runtime/attendedClock.ts";
 import { Departures } from "./runtime/departures.ts";
 import { exactResultsBefore } from "./runtime/exactResults.ts";
@@ -48,6 +49,7 @@ import { hasExactResult, jobDisclosure } from "./runtime/jobDisclosure.ts";
 import { JobRuntime } from "./runtime/jobRuntime.ts";
 import { JobSlots } from "./runtime/jobSlots.ts";
 import { StartBeacons } from "./runtime/startBeacons.ts";
+import { Withdrawals } from "./runtime/withdrawals.ts";
 import { JobEntries } from "./state/auditEntries.ts";
 import { JobStates } from "./state/jobStates.ts";
 import { MemberAnswers } from "./state/memberAnswers.ts";
@@ -77,6 +79,8 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #runs: Runs;
 	readonly #slots: JobSlots;
 	readonly #departures: Departures;
+	readonly #absences: Absences;
+	readonly #withdrawals = new Withdrawals();
 	readonly #keeping: RecordKeeping;
 	readonly #entries: JobEntries;
 	readonly #progress: JobProgress;
@@ -110,7 +114,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#waits = new CoordinatorWaits(options);
 		this.#keeping = new RecordKeeping(options.store, options.budgets);
 		this.#entries = new JobEntries(options);
-		this.#departures = new Departures(this.#runs);
+		this.#absences = new Absences(options);
+		this.#departures = new Departures(this.#runs, this.#absences);
 		this.#progress = new JobProgress(options, {
 			departures: this.#departures,
 			states,
@@ -121,6 +126,8 @@ export class Jobs implements Omit<JobService, "check"> {
 			entries: this.#entries,
 			work: this.#work,
 			runs: this.#runs,
+			withdrawals: this.#withdrawals,
+			requireResult: (job) => this.#reports.requireResult(job),
 			onProposed: (job) => this.#decisions.decide(job),
 			onEnded: (job) => this.#onEnded(job),
 		});
@@ -147,7 +154,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			waits: this.#waits,
 			slots: this.#slots,
 			clock: this.#clock,
-			departures: this.#departures,
+			progress: this.#progress,
 		});
 		this.#drafts = new JobDrafts(options, {
 			protocols: this.#protocols,
@@ -158,29 +165,26 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Restores every job in the journal. */
 	static async open(options: JobsOptions): Promise<Jobs> {
-		const { store, nowMs, records } = options;
+		const { store, nowMs } = options;
 		const jobs = new Jobs(options, await JobStates.open(store, nowMs), new RoundHistory(store, options.of));
 		jobs.#unsubscribe.push(() => jobs.#clock.stop());
-		await jobs.#recovery.recover();
+
+		const unrecovered = await jobs.#recovery.recover();
 		await jobs.#work.deleteFilesOfEnded((jobId) => jobs.#states.hasEnded(jobId));
-		// Restore all jobs before listening. Otherwise a message could start a job afresh, without its
-		// write-ahead records.
-		for (const [kind, written] of records) {
-			if (!kind.startsWith("agreement/") || jobs.#states.isForgotten(kind.slice("agreement/".length)))
-				continue;
-			const proposal = proposalAmong(written);
-			// The journal may also hold single-organization jobs, and jobs of another federation.
-			if (proposal?.federationId !== options.federationId) continue;
-			const job = jobs.#take(proposal, written);
-			// The other members keep their slots for the jobs that were running, so those come first.
-			if (jobs.#states.isRunning(job.jobId)) jobs.#slots.enter(job, options.nowMs());
-		}
-		jobs.#listen();
+		await restoreJobs(options, {
+			states: jobs.#states,
+			history: jobs.#history,
+			slots: jobs.#slots,
+			unread: jobs.#unread,
+			unrecovered,
+			take: (proposal, records) => jobs.#take(proposal, records),
+			listen: () => jobs.#listen(),
+		});
 		return jobs;
 	}
 
 	#listen(): void {
-		const { network, onFatal } = this.#options;
+		const { network } = this.#options;
 		this.#unsubscribe.push(
 			network.onMessage("agreement/", (from, channel, packet) => {
 				const job = this.#jobs.get(channel.slice("agreement/".length));
@@ -195,24 +199,45 @@ export class Jobs implements Omit<JobService, "check"> {
 			),
 			this.#starting.serve((jobId) => this.#jobs.get(jobId)),
 			this.#waits.serve((jobId) => this.#jobs.get(jobId)),
+			this.#absences.serve((jobId, asker) => this.#ownAbsence(jobId, asker)),
 			network.onAnnouncement(ROUNDS_TOPIC, (from, body) => this.#heardOfRound(from, body)),
 			network.onPeerChange((peer, connected) => {
 				for (const job of this.#jobs.values()) {
 					job.connectivity(peer, connected);
-					this.#progress.noteReach(job).catch(onFatal);
+					void job.guard(() => this.#progress.noteReach(job));
 				}
 			}),
 		);
 		const slotCheck = setInterval(() => {
-			for (const job of this.#jobs.values()) {
-				this.#progress.endHopeless(job);
-				if (!this.#stopping) this.#progress.applyDepartures(job).catch(onFatal);
-			}
+			void this.checkStalled();
 			this.#admitNext();
 			if ([...this.#jobs.keys()].every((jobId) => this.#states.hasEnded(jobId))) this.#clock.stop();
 			else this.#clock.start();
 		}, SLOT_CHECK_MS);
 		this.#unsubscribe.push(() => clearInterval(slotCheck));
+	}
+
+	/** Finds out what stalled jobs lack, and ends those that cannot recover. A timer calls it. Never rejects. */
+	async checkStalled(): Promise<void> {
+		const open = [...this.#jobs.values()].filter(({ jobId }) => !this.#states.hasEnded(jobId));
+		await this.#absences.poll(open.filter(({ jobId }) => this.#states.isRunning(jobId)));
+		if (this.#stopping) return;
+
+		const checks = open.map((job) =>
+			job.guard(() => {
+				this.#progress.endHopeless(job);
+				return this.#progress.applyDepartures(job);
+			}),
+		);
+		await Promise.all(checks);
+	}
+
+	#ownAbsence(jobId: string, asker: PeerId): Absence | undefined {
+		if (!this.#jobs.get(jobId)?.participants?.includes(asker)) return undefined;
+
+		const state = this.#states.of(jobId);
+		if (state === "aborted" || state === "failed") return state;
+		return this.#withdrawals.has(jobId) ? "withdrawn" : undefined;
 	}
 
 	/**
@@ -238,8 +263,8 @@ export class Jobs implements Omit<JobService, "check"> {
 	charterChanged(): void {
 		if (this.#stopping) return;
 		for (const job of this.#jobs.values()) {
-			this.#progress.applyAmendment(job).catch(this.#options.onFatal);
-			this.#progress.applyDepartures(job).catch(this.#options.onFatal);
+			void job.guard(() => this.#progress.applyAmendment(job));
+			void job.guard(() => this.#progress.applyDepartures(job));
 		}
 	}
 
@@ -285,7 +310,7 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Whether any job id starts with this prefix. */
 	has(prefix: string): boolean {
-		return [...this.#jobs.keys()].some((jobId) => jobId.startsWith(prefix));
+		return [...this.#jobs.keys()].some((jobId) => jobId.startsWith(prefix)) || this.#unread.hasStored(prefix);
 	}
 
 	/**
@@ -416,7 +441,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	/**
-	 * Aborts a job. It ends everywhere if this is the submitter, or a participant that the job cannot do without. Any
+	 * Aborts a job for good. It ends everywhere if this is the submitter, or a participant that the job cannot do without. Any
 	 * other organization only withdraws.
 	 */
 	async abort(
@@ -427,11 +452,15 @@ export class Jobs implements Omit<JobService, "check"> {
 		const reason = params.reason ?? "aborted by its operator";
 		const caller = context?.caller;
 		this.#requireOpen(job);
-		if (job.agreement.mayAbort(job.self)) job.abort(reason);
-		else {
-			await Promise.all([this.#decisions.respond(job, false, reason, { by: "person", caller }), job.pause()]);
-		}
-		await this.#progress.setState(job, "aborted", reason, { caller });
+
+		const endsForAll = job.agreement.mayAbort(job.self);
+		if (endsForAll) job.abort(reason);
+		// The state changes before anything is awaited, so that no concurrent call can resume the job.
+		await Promise.all([
+			endsForAll || this.#decisions.respond(job, false, reason, { by: "person", caller }),
+			job.pause(),
+			this.#progress.setState(job, "aborted", reason, { caller }),
+		]);
 		return this.#reports.summary(job);
 	}
 
@@ -448,28 +477,53 @@ export class Jobs implements Omit<JobService, "check"> {
 	async resume(params: { job: string }): Promise<JobSummary> {
 		this.#refuseWhileStopping();
 		const job = this.find(params.job);
+		this.#requireResumable(job);
 		const state = this.#states.of(job.jobId);
-		const ended = state === "completed" || state === "rejected";
-		if (ended || job.agreement.aborted !== undefined || job.agreement.ownResponse?.accept === false) {
-			throw new AlthingError("job.ended", `job ${params.job} is ${state} and cannot be resumed`, {
-				job: job.jobId,
-				state,
-			});
-		}
-		if (state === "running" || state === "proposed" || state === "queued") return this.#reports.summary(job);
+		if (state !== "waiting" && state !== "failed") return this.#reports.summary(job);
+
 		await job.pause();
-		const started = job.agreement.started !== undefined;
+		await job.settled();
+		// The job may have been aborted while it stopped.
+		this.#requireResumable(job);
+
+		const started = job.participates;
 		if (started && this.#slots.enter(job, this.#nowMs)) await this.#takeUp(job);
 		else {
-			await this.#progress.setState(job, started ? "queued" : "proposed");
 			job.unpause();
+			await this.#progress.setState(job, started ? "queued" : "proposed");
+			if (job.agreement.ownResponse === undefined) await job.guard(() => this.#decisions.decide(job));
 		}
 		return this.#reports.summary(job);
 	}
 
+	/** @throws AlthingError `job.ended` */
+	#requireResumable({ jobId, agreement, needsRestart }: JobRuntime): void {
+		const state = this.#states.of(jobId);
+		const facts = { job: jobId, state };
+		const isFinal = state === "completed" || state === "rejected" || state === "aborted";
+		if (isFinal || agreement.aborted !== undefined || agreement.ownResponse?.accept === false)
+			throw new AlthingError(
+				"job.ended",
+				`job ${jobId} is ${state} and cannot be resumed. Submit a new job instead`,
+				facts,
+			);
+		if (needsRestart)
+			throw new AlthingError(
+				"job.ended",
+				`job ${jobId} must be restored from the journal. Restart the node, then resume it`,
+				facts,
+			);
+	}
+
+	/** Runs a job that has a slot. Never rejects. */
 	async #takeUp(job: JobRuntime): Promise<void> {
-		await this.#progress.setState(job, "running");
-		await job.resume();
+		try {
+			job.unpause();
+			await this.#progress.setState(job, "running");
+			await job.resume();
+		} catch (error) {
+			await job.fail(error);
+		}
 	}
 
 	async #recordsOf(kind: string): Promise<readonly Uint8Array[]> {
@@ -483,10 +537,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (this.#stopping) return;
 		for (const id of this.#slots.next(this.#nowMs)) {
 			const job = this.#jobs.get(id);
-			if (job === undefined) continue;
-			this.#takeUp(job)
-				.catch((error: unknown) => this.#progress.onEvent(job, { kind: "failed", error }))
-				.catch(this.#options.onFatal);
+			if (job !== undefined && !job.paused) void this.#takeUp(job);
 		}
 	}
 
@@ -571,7 +622,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#jobs.set(jobId, job);
 		if (this.#isCompleted(job) || this.#progress.wasMissed(job)) job.agreement.end();
 		// Not awaited: the proposal is journaled after this entry, and before any message about the job is sent.
-		if (agreementRecords.length === 0) this.#entries.proposed(job, caller).catch(options.onFatal);
+		if (agreementRecords.length === 0) void job.guard(() => this.#entries.proposed(job, caller));
 		job.open();
 		return job;
 	}
@@ -596,7 +647,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				return;
 			}
 			const jobId = jobIdOf(proposal);
-			if (this.#jobs.has(jobId) || this.#states.isForgotten(jobId)) return;
+			if (this.#jobs.has(jobId) || this.#states.isForgotten(jobId) || this.#unread.hasStored(jobId)) return;
 			const charter = this.#options.charterByHash(proposal.charterHash);
 			if (charter !== undefined && charter.version < this.#options.charter().version - 1) {
 				log.warn({ peer: from }, "dropped a job proposal under a superseded charter");
@@ -647,8 +698,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		const job = this.#jobs.get(jobId);
 		if (job === undefined) return;
 		this.#jobs.delete(jobId);
-		const forgotten = [this.#states.forget(job), this.#answers.forget(jobId)];
-		this.#dropped = Promise.all([this.#dropped, job.stop(), ...forgotten]).catch(this.#options.onFatal);
+		const forgotten = job.guard(async () => {
+			await Promise.all([job.stop(), this.#states.forget(job), this.#answers.forget(jobId)]);
+		});
+		this.#dropped = Promise.all([this.#dropped, forgotten]);
 	}
 
 	/** Handles a coordinator's announcement of a certified round. A lagging node requests the result. */

@@ -48,6 +48,10 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly offersOf?: (peer: PeerId) => OfferList | undefined;
 	/** Journal records by kind, as read at start. */
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
+	/** How the node started. By default, after a clean shutdown and resuming its jobs. */
+	readonly startup?: { readonly isAfterCrash: boolean; readonly haltsJobs: boolean };
+	/** Stops the node. Only for a store that has failed: any other error ends just its job. */
+	readonly onFatal: (error: unknown) => void;
 	/** Whether these are federation jobs or single-organization jobs. */
 	readonly of: JobsOf;
 }

@@ -1,6 +1,8 @@
 /** Crash recovery: reconciles round history, budget charges and audit entries with the journal at startup. */
+import { isStoreFailure } from "../store/index.ts";
 import { hasCohorts } from "../store/jobRecords/cohortJobs.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
+import type { RunKind } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
 import type { JobStates } from "./state/jobStates.ts";
@@ -24,20 +26,41 @@ export class JournalRecovery {
 		this.#parts = parts;
 	}
 
-	/** Reconciles each job's round history and budget charges with the journal. */
-	async recover(): Promise<void> {
-		const history = this.#parts.history;
+	/**
+	 * Reconciles each job's round history and budget charges with the journal.
+	 * @returns the errors of the jobs for which that failed, by job id. Their unsettled charges stay spent.
+	 * @throws AlthingError if the store has failed
+	 */
+	async recover(): Promise<ReadonlyMap<string, unknown>> {
+		const { history, runs } = this.#parts;
 		const isComplete = await history.isComplete();
+		const errors = new Map<string, unknown>();
+
 		for (const [kind, written] of isComplete ? this.#options.records : await this.#recordsOfRuns()) {
-			const run = this.#parts.runs.writing(kind);
+			const run = runs.writing(kind);
 			if (run === undefined) continue;
-			const agreement = this.#options.records.get(`agreement/${run.jobId}`) ?? [];
-			const recovered = await run.kind.recover(run.jobId, written, hasCohorts(agreement));
-			await this.#parts.keeping.recover(recovered);
-			if (!this.#parts.states.hasEnded(run.jobId)) await this.#parts.entries.recover(run.jobId, recovered);
-			await history.complete(run.jobId, recovered.rounds);
+			try {
+				await this.#recoverJob(run.jobId, run.kind, written);
+			} catch (error) {
+				if (isStoreFailure(error)) throw error;
+				this.#options.log.error({ job: run.jobId, err: error }, "could not reconcile a job with the journal");
+				errors.set(run.jobId, error);
+			}
 		}
-		if (!isComplete) await history.noteComplete();
+
+		if (!isComplete && errors.size === 0) await history.noteComplete();
+		return errors;
+	}
+
+	async #recoverJob(jobId: string, kind: RunKind, written: readonly Uint8Array[]): Promise<void> {
+		const { keeping, states, entries, history } = this.#parts;
+		const agreement = this.#options.records.get(`agreement/${jobId}`) ?? [];
+		const recovered = await kind.recover(jobId, written, hasCohorts(agreement));
+
+		await keeping.recover(recovered);
+		// A job may have failed between a round's certificate and its audit entry.
+		if (!states.hasEnded(jobId) || states.isStopped(jobId)) await entries.recover(jobId, recovered);
+		await history.complete(jobId, recovered.rounds);
 	}
 
 	/** Replays the whole journal, by record kind. Startup loads only the records that are still needed. */

@@ -14,3 +14,4 @@ export type { Choose, Condense, JournalState } from "./journalSummary.ts";
 export { CHANGE_KIND, decodeChange } from "./reconcile.ts";
 export * from "./records.ts";
 export { openStore, rewriteStore, type Store, type StoreOptions, type StoreRecovery } from "./store.ts";
+export { isStoreFailure } from "./storeFailure.ts";

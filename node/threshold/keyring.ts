@@ -88,7 +88,7 @@ export class Keyring {
 				const { peer, code, message, proof } = fault;
 				options.publish({ type: "keys.fault", data: { peer, code, message, proof } });
 			},
-			onFatal: options.onFatal,
+			onError: options.onFatal,
 			onUndelivered: (to, error) => log.debug({ peer: to, err: error }, "key message not delivered"),
 			nowMs,
 		});

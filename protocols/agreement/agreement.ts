@@ -65,6 +65,8 @@ export interface JobAgreementOptions extends StartRules {
 	readonly awaitsConnected?: boolean | undefined;
 	/** Whether a member's build cannot read the job. Such a member never answers, so it is not awaited. */
 	readonly isOutdated?: ((peer: PeerId) => boolean) | undefined;
+	/** Names a member in the reason for a job's refusal. Defaults to its peer id. */
+	readonly nameOf?: (peer: PeerId) => string;
 	/** Whether a member has since left the federation. It is neither awaited nor proposed as a participant. */
 	readonly hasLeft?: ((peer: PeerId) => boolean) | undefined;
 	/** Whether the job cannot continue without any one participant, so that each may abort it. Defaults to false. */
@@ -233,7 +235,7 @@ export class JobAgreement {
 		const { self } = this.#options;
 		if (this.#abort !== undefined || !this.mayAbort(self.peer)) return {};
 		const out = this.#collector();
-		const abort = signAbort(this.proposal, self, { jobId: this.jobId, reason });
+		const abort = signAbort(this.proposal, self, { jobId: this.jobId, reason: shortenedReason(reason) });
 		this.#acceptAbort(out, abort);
 		out.sendAll(this.#others, this.#abortMessage(abort));
 		return out.effects();
@@ -581,7 +583,10 @@ export class JobAgreement {
 		const refusals = this.#responses.size - this.#acceptances;
 		if (this.#options.electorate.members.length - refusals >= needed) return false;
 		this.#refused = true;
-		const reasons = this.responses.filter((r) => !r.accept).map((r) => r.reason);
+		const { nameOf = (peer) => peer } = this.#options;
+		const reasons = this.responses.flatMap(({ peer, accept, reason }) =>
+			accept ? [] : `${nameOf(peer)}: ${reason}`,
+		);
 		out.output({
 			kind: "refused",
 			reason: `${refusals} ${refusals === 1 ? "member" : "members"} refused, ${needed} must accept: ${reasons.join("; ")}`,

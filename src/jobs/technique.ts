@@ -105,8 +105,6 @@ export interface Technique<
 	readonly protocols?: Protocols<Resolved>;
 	/** Returns the reason why this organization's dataset does not fit the job, if there is one. */
 	unfit(spec: Resolved, own: OwnRecords): Unfit | undefined;
-	/** Codes of errors that the job itself causes at every participant. They end the job and leave the node running. */
-	readonly endedBy?: readonly string[];
 	/**
 	 * Loads the functions that worker threads run for this technique. Only worker threads call it.
 	 * @param cache keeps a job's state from one task to the next

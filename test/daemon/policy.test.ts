@@ -158,7 +158,7 @@ describe("a person", () => {
 		await expect(fleet.node(0).call("job.resume", { job })).rejects.toMatchObject({ code: "job.ended" });
 	});
 
-	it("stops another's job only here, also over a restart, and takes it up again", {
+	it("stops another's job only here, and for good", {
 		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
@@ -177,9 +177,12 @@ describe("a person", () => {
 		expect((await fleet.node(0).call("job.show", { job })).history.at(-1)?.survivors).not.toContain(
 			node.peer,
 		);
-		await node.call("job.resume", { job });
-		await everywhere(job, "completed");
-		expect(await node.modelHash(job)).toBe(await fleet.node(0).modelHash(job));
+		await expect(node.call("job.resume", { job })).rejects.toMatchObject({ code: "job.ended" });
+		await everywhere(
+			job,
+			"completed",
+			fleet.nodes.filter((other) => other !== node),
+		);
 	});
 });
 
@@ -254,8 +257,8 @@ describe("a budget", () => {
 			expect(reason).toContain("limit");
 		}
 		// The others say what they wait for too.
-		const other = await fleet.node(0).untilJob(job, ({ state }) => state === "waiting");
-		expect(other.reason).toMatch(/^attempt \d+ at round \d+ ended: ./);
+		const other = await fleet.node(0).untilJob(job, ({ reason }) => !!reason?.includes("declined or failed"));
+		for (const { organization } of [first, second]) expect(other.reason).toContain(organization);
 		for (const node of [first, second]) {
 			await setBudget(node, 50);
 			await node.call("job.resume", { job });

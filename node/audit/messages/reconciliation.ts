@@ -29,7 +29,7 @@ interface ReconciliationOptions {
 	readonly isJob: (jobId: string) => boolean;
 	readonly log: Pick<Logger, "debug" | "error">;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
-	readonly onFatal: (error: unknown) => void;
+	readonly onError: (error: unknown) => void;
 }
 
 interface Member {
@@ -56,7 +56,7 @@ export class Reconciliation {
 	readonly #unsubscribe: readonly (() => void)[];
 
 	constructor(options: ReconciliationOptions) {
-		const { network, onFatal } = options;
+		const { network, onError } = options;
 		this.#options = options;
 		this.network = {
 			self: network.self,
@@ -75,7 +75,7 @@ export class Reconciliation {
 			peers: () => network.peers(),
 			onPeerChange: (...args) => network.onPeerChange(...args),
 		};
-		const timer = setInterval(() => this.compare().catch(onFatal), INTERVAL_MS).unref();
+		const timer = setInterval(() => this.compare().catch(onError), INTERVAL_MS).unref();
 		this.#unsubscribe = [
 			() => clearInterval(timer),
 			network.onRequest(METHOD, (from, { body }) => this.#answer(from, body)),
@@ -103,7 +103,7 @@ export class Reconciliation {
 				await Promise.all([outgoing.enter(), this.#enter(receiver.giveUp())]);
 		} catch (error) {
 			// Shutdown must continue even if the journal has failed.
-			this.#options.onFatal(error);
+			this.#options.onError(error);
 		}
 		clearTimeout(late);
 		this.#stopped.abort();
@@ -113,7 +113,7 @@ export class Reconciliation {
 	#member(peer: PeerId): Member {
 		const known = this.#members.get(peer);
 		if (known !== undefined) return known;
-		const { audit, network, onFatal } = this.#options;
+		const { audit, network, onError } = this.#options;
 		const member = {
 			outgoing: new Outgoing(peer, audit),
 			receiver: new Receiver(network.self, peer),
@@ -121,7 +121,7 @@ export class Reconciliation {
 		};
 		this.#members.set(peer, member);
 		// The first exchange cannot dispute anything, so run it immediately.
-		this.#exchange(peer, member)?.catch(onFatal);
+		this.#exchange(peer, member)?.catch(onError);
 		return member;
 	}
 

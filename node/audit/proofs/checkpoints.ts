@@ -98,7 +98,7 @@ export class Checkpoints {
 			execute: (task) => this.#prove(task),
 			onOutput: (output) => this.#onOutput(output),
 			onFault: (fault) => this.#onFault(fault),
-			onFatal: options.onFatal,
+			onError: options.onFatal,
 			nowMs: () => performance.now(),
 		});
 		this.#driver.step(() => this.#machine.start());

@@ -57,6 +57,7 @@ export function registerNode(program: Command, bind: Bind): void {
 				"--passphrase-file <file>",
 				"passphrase that unlocks the keys (default: ALTHING_PASSPHRASE or a prompt)",
 			)
+			.option("--halt-jobs", "halt every unfinished job, until `althing job resume` or `althing job abort`")
 			.addHelpText(
 				"after",
 				"\nExit codes: 0 stopped, 1 forced stop, 70 internal error, 74 storage, 75 busy, 77 keys, 78 configuration.",

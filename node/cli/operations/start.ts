@@ -28,7 +28,13 @@ function greeting({ organization, version, peer, federation, addresses }: NodeSt
 /** Resolves when the daemon has stopped, with its exit code (`node/lifecycle/exitCodes.ts`). */
 export async function start(
 	{ dataDirectory, out }: Session,
-	options: { config?: string; passphraseFile?: string; init?: boolean; organization?: string },
+	options: {
+		config?: string;
+		passphraseFile?: string;
+		init?: boolean;
+		organization?: string;
+		haltJobs?: boolean;
+	},
 ): Promise<number> {
 	try {
 		const passphrase = await readPassphrase({ file: options.passphraseFile });
@@ -40,6 +46,7 @@ export async function start(
 		const { stopped, status } = await startDaemon({
 			dataDirectory,
 			passphrase,
+			haltsJobs: options.haltJobs,
 			...(options.config === undefined ? {} : { configFile: options.config }),
 		});
 		// Service managers and scripts read the log.

@@ -29,7 +29,7 @@ interface OffersOptions {
 	readonly publications: Publications;
 	readonly log: Logger;
 	readonly publish: (event: NewEvent) => void;
-	readonly onFatal: (error: unknown) => void;
+	readonly onError: (error: unknown) => void;
 }
 
 interface Membership {
@@ -56,7 +56,8 @@ export class Offers implements OfferService {
 			onFault: ({ peer, code, isUnread }) => {
 				if (!(isUnread && this.#membership?.network.versions?.excuses(peer))) this.#onFault(peer, code);
 			},
-			onFatal: options.onFatal,
+			onError: options.onError,
+			survivesErrors: true,
 			nowMs: () => performance.now(),
 		});
 		options.datasets.onRemoved((name, actor) => this.#withdraw(name, actor));

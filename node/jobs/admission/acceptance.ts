@@ -44,7 +44,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 		const tooLarge = refusalByMemory(input, plan, who);
 		if (tooLarge !== undefined) return tooLarge;
 	} catch (error) {
-		return refusalBy(error, "job.invalid");
+		return refusalBy(error);
 	}
 	try {
 		const refusal =

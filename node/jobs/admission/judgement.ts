@@ -88,9 +88,8 @@ export function refuse(code: string, reason: string): Refusal {
 	return { decision: "refuse", code, reason };
 }
 
-export function refusalBy(error: unknown, code: string): Refusal {
-	return refuse(
-		error instanceof AlthingError ? error.code : code,
-		error instanceof Error ? error.message : String(error),
-	);
+/** Turns a typed error into a refusal. Throws any other again, because all members read a refusal's reason. */
+export function refusalBy(error: unknown): Refusal {
+	if (!(error instanceof AlthingError) || error.code === "workers.task_failed") throw error;
+	return refuse(error.code, error.message);
 }

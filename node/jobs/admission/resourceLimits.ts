@@ -58,7 +58,7 @@ export function refusalByMemory(
 	const description =
 		own && shownSchema(spec, { peer: self, submitted: submitter === self, description: own });
 	const unfed = stream?.refusal(plan.passes);
-	if (unfed !== undefined) return refusalBy(unfed, "data.cannot_stream");
+	if (unfed !== undefined) return refusalBy(unfed);
 	const rows = dataset === undefined || stream !== undefined ? 0 : rowsToLoad(dataset);
 	const columns = description === undefined ? 0 : inputCount(description);
 	const list = dataset && {

@@ -1,42 +1,37 @@
-/** Classifies the errors that end one job at this node without stopping the node. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
+/** Classifies a job's errors: which end it, and which it waits out. None of them stops the node. */
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { NO_ANSWER } from "../../../src/techniques/training/local/attachedTrainer.ts";
 
-/**
- * Errors that end a job of any technique: divergence, exceeded resource limits, and a lost state that
- * resuming can fetch.
- */
-const ANY_JOBS = ["learning.not_finite", "workers.timeout", "workers.memory", "training.lost_state"];
+const INTERNAL_ERROR = "job.internal_error";
+/** The operating system's errors that an operator can act on. */
+const SYSTEM_ERROR = /\b(EACCES|EDQUOT|EIO|EMFILE|ENOENT|ENOMEM|ENOSPC|EROFS):/;
 
 /**
- * Returns the cause of a training error if it affects only this job, and otherwise undefined. A sum that
- * cannot be applied, for example because of the learning rate, or a task that exceeds its limits ends the
- * job. Any other training error stops the node.
+ * Returns the error that a job reports for anything thrown. An unexpected error's text may quote a record, so it is
+ * replaced: data scientists read a job's reason, and some protocols send it to other members.
  */
-export function ownFailureIn(error: unknown, spec: ResolvedSpecification): AlthingError | undefined {
-	if (!(error instanceof AlthingError)) return undefined;
-	// A round's model went missing before it was recorded. A resumed job fetches it from the others.
-	if (error.code === "model.missing_state") return error;
-	if (error.code !== "training.apply_failed") return undefined;
-	const { cause } = error;
-	return cause instanceof AlthingError && isOwnFailure(cause, spec) ? cause : undefined;
-}
+export function jobErrorOf(error: unknown): AlthingError {
+	if (hasCode(error, "training.apply_failed")) return jobErrorOf(error.cause);
+	if (error instanceof AlthingError && error.code !== "workers.task_failed") return error;
 
-/** Whether an error is caused by the job itself, and would recur. */
-export function isOwnFailure({ code }: AlthingError, spec: ResolvedSpecification): boolean {
-	return [...ANY_JOBS, ...(techniqueOf(spec).endedBy ?? [])].includes(code);
+	const systemCode = error instanceof Error ? SYSTEM_ERROR.exec(error.message)?.[1] : undefined;
+	const what = systemCode === undefined ? "an internal error" : `the system error ${systemCode}`;
+	const message = `The job met ${what}. The node's operator finds the details in its log.`;
+	return new AlthingError(INTERNAL_ERROR, message, {}, { cause: error });
 }
 
 /**
- * Whether a failed contribution ends the job at this node. Running out of memory would recur and harm other
- * jobs, a diverged global model is the same for all, and a trainer that keeps failing needs an operator. A
- * late contribution may succeed in the next round.
+ * Whether a failed contribution ends the job at this node at once. A bug or a lack of memory would recur, a diverged
+ * global model is the same for all, and a trainer that keeps failing needs an operator. After other errors, the
+ * others may finish the round without this node: see runtime/withdrawals.ts.
+ * @param isNeeded whether no round can finish without this node
  */
-export function endsJobHere(code: string): boolean {
-	return ["workers.memory", "training.diverged", "trainer.keeps_failing"].includes(code);
+export function endsJobHere(code: string, isNeeded: boolean): boolean {
+	if ([INTERNAL_ERROR, "workers.memory", "training.diverged", "trainer.keeps_failing"].includes(code))
+		return true;
+	// Another job may have caused these.
+	if (code === "workers.crashed" || code === "workers.queue_full") return false;
+	return isNeeded && !awaitsRemedy(code);
 }
 
 /** Whether a contribution that the others must wait for can never succeed. They are told the error's message. */
@@ -76,34 +71,22 @@ export function isTransient(error: unknown): error is AlthingError {
 	return error instanceof AlthingError && [...UNTIL_RESTARTED, ...UNTIL_REACHABLE].includes(error.code);
 }
 
-/** The number of phases within which the others finish a round without this node, if they can. */
-const PHASES = 6;
+/** The budget or the dataset is not available until a person provides it. */
+const UNTIL_PROVIDED = [
+	"budget.delegated",
+	"budget.exceeded",
+	"budget.expired",
+	"budget.frozen",
+	"budget.no_account",
+	"job.no_data",
+	"trainer.not_approved",
+	"trainer.not_attached",
+];
 
-/** Tracks jobs whose local training diverged and that have completed no round since. */
-export class DivergedJobs {
-	readonly #since = new Map<string, { readonly atMs: number; readonly error: AlthingError }>();
+/** Nothing has failed: the node only votes, is computing another update, or is stopping. */
+const NO_FAILURE = ["training.excluded", "training.not_prepared", "workers.aborted", "workers.stopped"];
 
-	/** @param code the reason that this node withdrew from a round */
-	withdrawn(jobId: string, code: string, reason: string, nowMs: number): void {
-		if (code !== "learning.not_finite" || this.#since.has(jobId)) return;
-		this.#since.set(jobId, { atMs: nowMs, error: new AlthingError(code, reason) });
-	}
-
-	/** A round completed without this node, so the next one starts from a different model. */
-	progressed(jobId: string): void {
-		this.#since.delete(jobId);
-	}
-
-	/**
-	 * Returns the divergence error once it is clear that the others cannot complete a round without this node.
-	 */
-	hopeless(
-		jobId: string,
-		aggregation: ResolvedSpecification["aggregation"],
-		nowMs: number,
-	): AlthingError | undefined {
-		const diverged = this.#since.get(jobId);
-		const roundMs = (PHASES - 1) * aggregation.phaseTimeoutMs + contributionMsOf(aggregation);
-		return diverged !== undefined && nowMs - diverged.atMs > roundMs ? diverged.error : undefined;
-	}
+/** Whether a job may wait without a limit after this error, because its cause lies outside the job and can be removed. */
+export function awaitsRemedy(code: string): boolean {
+	return [UNTIL_RESTARTED, UNTIL_REACHABLE, UNTIL_PROVIDED, NO_FAILURE].some((codes) => codes.includes(code));
 }

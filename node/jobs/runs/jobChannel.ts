@@ -9,6 +9,8 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Machine, PersistedStep } from "../../../protocols/contract.ts";
 import { type DriverOptions, MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";
+import { isStoreFailure } from "../../store/index.ts";
+import { jobErrorOf } from "./failures.ts";
 import { RoundMeter, type RoundUsage } from "./roundMeter.ts";
 import type { RunSurroundings } from "./run.ts";
 
@@ -27,7 +29,6 @@ interface JobChannelOptions<Message, Task, Result, Output>
 	readonly decode: (body: Uint8Array) => Message;
 	/** Overrides the node's handler. */
 	readonly onFault?: RunSurroundings["onFault"];
-	readonly onFatal?: RunSurroundings["onFatal"];
 	/** Whether messages may overtake earlier payloads. The protocol must accept them in any order. */
 	readonly anyOrder?: boolean;
 }
@@ -39,16 +40,18 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 	readonly #meter: RoundMeter;
 	/** The payloads in transit, by recipient, each with its message. */
 	readonly #sending = new Map<PeerId, Map<Uint8Array, Uint8Array>>();
+	#isStopped = false;
 	/** Sends a message outside of a state machine step. */
 	readonly send: (to: PeerId, message: Message, blob?: Uint8Array) => Promise<void>;
 
 	constructor(
 		machine: JobMachine<Message, Task, Result, Output, Step>,
-		{ network, journal, blobs, log, nowMs, attendedMs, onFault, onFatal }: RunSurroundings,
+		{ network, journal, blobs, log, nowMs, attendedMs, onFault, onFailed }: RunSurroundings,
 		{
 			name,
 			encode,
 			decode,
+			execute,
 			anyOrder: overtakes,
 			...options
 		}: JobChannelOptions<Message, Task, Result, Output>,
@@ -81,7 +84,18 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 			},
 			send: this.send,
 			onFault,
-			onFatal,
+			execute: async (task) => {
+				try {
+					return await execute(task);
+				} catch (error) {
+					if (isStoreFailure(error)) onFailed(error);
+					const failure = jobErrorOf(error);
+					if (failure !== error && !this.#isStopped)
+						log.error({ err: error, channel: name }, "a task failed");
+					throw failure;
+				}
+			},
+			onError: onFailed,
 			onUndelivered: (to, error) =>
 				log.debug({ peer: to, err: error, channel: name }, "message not delivered"),
 			nowMs: attendedMs,
@@ -143,6 +157,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 
 	/** Resolves when all write-ahead records are durable. */
 	stop(): Promise<void> {
+		this.#isStopped = true;
 		return this.#driver.stop();
 	}
 }

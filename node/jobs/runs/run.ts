@@ -42,7 +42,7 @@ export interface RunKind {
 	 */
 	lacks?(gone: readonly PeerId[], job: Lineup): readonly PeerId[];
 	/** Releases the memory of an ended job. */
-	forget(jobId: string): void;
+	forget(jobId: string): void | Promise<void>;
 }
 
 /** What is known of a started job before it is planned. */
@@ -125,9 +125,12 @@ export type RunEvent =
 	  }
 	/** The job is stalled until the run reports `continues`. */
 	| { readonly kind: "waits"; readonly reason: string }
-	| { readonly kind: "continues" }
+	/** `round` is set if only that round has completed. The next one may be stalled already. */
+	| { readonly kind: "continues"; readonly round?: number }
 	/** This node does not contribute to the round. */
-	| { readonly kind: "withdrawn"; readonly code: string; readonly reason: string }
+	| { readonly kind: "withdrawn"; readonly code: string; readonly reason: string; readonly round?: number }
+	/** This node has paid for a contribution to this round, so that any withdrawal up to it is over. */
+	| { readonly kind: "rejoined"; readonly round: number }
 	/** This node irrevocably released something outside of a sum. */
 	| { readonly kind: "paid"; readonly payment: Payment }
 	| { readonly kind: "round"; readonly finished: FinishedRound }
@@ -218,10 +221,8 @@ export interface RunSurroundings {
 	readonly askWhoJoined: (holder: PeerId) => void;
 	readonly onEvent: (event: RunEvent) => void | Promise<void>;
 	readonly onFault: (fault: Fault) => void;
-	/** The job cannot continue on this node. Other jobs are unaffected. */
-	readonly onFailed: (error: AlthingError) => void;
-	/** A write-ahead guarantee cannot be met, so the node must stop before it sends anything else. */
-	readonly onFatal: (error: unknown) => void;
+	/** Ends the job on this node. Other jobs are unaffected, unless the error says that the store has failed. */
+	readonly onFailed: (error: unknown) => void;
 }
 
 /** The participants of one generation of a job's start, and the plan for them. */

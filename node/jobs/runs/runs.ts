@@ -65,7 +65,7 @@ export class Runs {
 	}
 
 	/** Releases the memory of an ended job. */
-	forget(jobId: string): void {
-		for (const kind of this.#kinds) kind.forget(jobId);
+	async forget(jobId: string): Promise<void> {
+		await Promise.all(this.#kinds.map((kind) => kind.forget(jobId)));
 	}
 }

@@ -1,12 +1,15 @@
 /**
- * Ends the jobs that need a member that has left or was expelled. A job keeps the charter version of its proposal, and
- * with it its quorum, its minimum number of survivors and its noise. None of them is lowered to continue.
+ * Names the members that a job needs and lacks, and ends the job if they are gone for good: they left the federation,
+ * were expelled or aborted the job. A job keeps the charter version of its proposal, and with it its quorum, its
+ * minimum number of survivors and its noise. None of them is lowered to continue.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { memberOf } from "../../../protocols/federation/index.ts";
+import { organizationOf } from "../runs/jobEvents.ts";
 import type { Runs } from "../runs/runs.ts";
+import type { Absence, Absences } from "./absences.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 
 /**
@@ -15,12 +18,20 @@ import type { JobRuntime } from "./jobRuntime.ts";
  */
 const GRACE_MS = 20_000;
 
+const ABSENCE_TEXT: Readonly<Record<Absence, (names: string) => string>> = {
+	aborted: (names) => `${names} aborted the job.`,
+	failed: (names) => `The job has failed at ${names}.`,
+	withdrawn: (names) => `${names} declined or failed to contribute to this round.`,
+};
+
 export class Departures {
 	readonly #runs: Runs;
+	readonly #absences: Pick<Absences, "of">;
 	/** For each job that lacks a member, where it stands and since when. */
 	readonly #stalled = new Map<string, { readonly standing: string; readonly sinceMs: number }>();
 
-	constructor(runs: Runs) {
+	constructor(runs: Runs, absences: Pick<Absences, "of">) {
+		this.#absences = absences;
 		this.#runs = runs;
 	}
 
@@ -28,7 +39,21 @@ export class Departures {
 	notice(job: JobRuntime): string | undefined {
 		const lacked = this.#lacked(job);
 		if (lacked.length === 0) return undefined;
-		return `${sentence(job, lacked)} Unless the remaining members can finish the job, it fails shortly and must be proposed again.`;
+		return `${this.#explain(job, lacked)} Unless the remaining members can finish the job, it fails shortly and must be proposed again.`;
+	}
+
+	/** Returns the status text of a job that needs members who have stopped, but can come back. */
+	absenceNotice(job: JobRuntime): string | undefined {
+		const { participants = [], participation } = job;
+		if (this.#absences.of(job).size === 0) return undefined;
+
+		const out = this.#absent(job, ["aborted", "failed", "withdrawn"]).filter((peer) =>
+			participants.includes(peer),
+		);
+		const hasEnoughInputs = participants.length - out.length >= (participation?.minimumSurvivors ?? 0);
+		const lacked = this.#lacked(job, hasEnoughInputs ? this.#absent(job, ["aborted", "failed"]) : out);
+		if (lacked.length === 0) return undefined;
+		return `${this.#explain(job, lacked)} The other participants cannot continue alone. Ask for the reason, which \`althing job show\` gives there, and have the job resumed there; or abort it.`;
 	}
 
 	/** Returns the job's error once it has lacked a member for {@link GRACE_MS} without progress. */
@@ -43,29 +68,57 @@ export class Departures {
 		if (known?.standing !== standing) this.#stalled.set(job.jobId, { standing, sinceMs: nowMs });
 		if (known?.standing !== standing || nowMs - known.sinceMs < GRACE_MS) return undefined;
 		this.forget(job.jobId);
-		return memberGone(job, lacked);
+		return this.#memberGone(job, lacked);
 	}
 
 	/** @throws AlthingError `job.member_gone` if the job lacks a member */
 	requireNone(job: JobRuntime): void {
 		const lacked = this.#lacked(job);
-		if (lacked.length > 0) throw memberGone(job, lacked);
+		if (lacked.length > 0) throw this.#memberGone(job, lacked);
 	}
 
 	forget(jobId: string): void {
 		this.#stalled.delete(jobId);
 	}
 
-	/** Returns the former members that a job cannot do without. */
-	#lacked(job: JobRuntime): readonly PeerId[] {
-		const { agreement, departed, run, spec, charter } = job;
+	/** Returns the former members, and the participants that report one of these absences. */
+	#absent(job: JobRuntime, kinds: readonly Absence[]): PeerId[] {
+		const reported = [...this.#absences.of(job)].flatMap(([peer, kind]) =>
+			kinds.includes(kind) ? peer : [],
+		);
+		return [...new Set([...job.departed, ...reported])];
+	}
+
+	#memberGone(job: JobRuntime, lacked: readonly PeerId[]): AlthingError {
+		return new AlthingError(
+			"job.member_gone",
+			`${this.#explain(job, lacked)} The job cannot continue with the remaining members. Propose it again.`,
+			{ job: job.jobId },
+		);
+	}
+
+	#explain(job: JobRuntime, lacked: readonly PeerId[]): string {
+		const absences = this.#absences.of(job);
+		const groups = Map.groupBy(lacked, (peer) =>
+			job.departed.includes(peer) ? undefined : absences.get(peer),
+		);
+		const sentences = [...groups].map(([absence, peers]) => {
+			if (absence === undefined) return formerMembersText(job, peers);
+			return ABSENCE_TEXT[absence](peers.map((peer) => organizationOf(job.charter, peer)).join(", "));
+		});
+		return sentences.join(" ");
+	}
+
+	/** Returns the absent members that a job cannot do without; by default, among those that are gone for good. */
+	#lacked(job: JobRuntime, absent = this.#absent(job, ["aborted"])): readonly PeerId[] {
+		const { agreement, run, spec, charter } = job;
 		// A job that closed without this organization is not its concern.
-		if (departed.length === 0 || !(job.participates || agreement.isOpen)) return [];
+		if (absent.length === 0 || !(job.participates || agreement.isOpen)) return [];
 		// Even a generation that adds members begins with a decision of the one before it.
 		const start = run === undefined ? agreement.started : agreement.starts[run.generation ?? 0];
 		if (start === undefined) return lackedToStart(job);
 		const participants = start.start.participants.map(({ response }) => response.peer);
-		const gone = participants.filter((peer) => departed.includes(peer));
+		const gone = participants.filter((peer) => absent.includes(peer));
 		if (gone.length === 0) return [];
 		return run?.lacks?.(gone) ?? this.#runs.of(spec).lacks?.(gone, { spec, charter, participants }) ?? gone;
 	}
@@ -77,16 +130,8 @@ function lackedToStart({ agreement, charter, departed }: JobRuntime): readonly P
 	return charter.members.length - refused.size - gone.length < agreement.acceptancesNeeded ? gone : [];
 }
 
-function memberGone(job: JobRuntime, lacked: readonly PeerId[]): AlthingError {
-	return new AlthingError(
-		"job.member_gone",
-		`${sentence(job, lacked)} The job cannot continue with the remaining members. Propose it again.`,
-		{ job: job.jobId },
-	);
-}
-
 /** Includes the peer ids, because a member's new identity usually has the same name. */
-function sentence({ charter }: JobRuntime, peers: readonly PeerId[]): string {
+function formerMembersText({ charter }: JobRuntime, peers: readonly PeerId[]): string {
 	const names = peers.map((peer) => `${memberOf(charter, peer)?.organization} (${peer})`).join(", ");
 	return `${names} ${peers.length === 1 ? "is no longer a member" : "are no longer members"} of the federation.`;
 }

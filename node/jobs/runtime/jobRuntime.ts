@@ -28,10 +28,12 @@ import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";
 import { messageIn, packetOf } from "../../network/longMessages.ts";
 import type { Packet } from "../../network/port.ts";
+import { isStoreFailure } from "../../store/index.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
 import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
 import { knownToLack } from "../admission/upgrades.ts";
+import { organizationOf } from "../runs/jobEvents.ts";
 import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
 
@@ -65,6 +67,8 @@ export interface JobSurroundings
 	/** Whether nothing is left to do. Such a job is reopened only on request: see {@link JobRuntime.wake}. */
 	readonly isOver: (job: JobRuntime) => boolean;
 	readonly onEvent: (job: JobRuntime, event: JobEvent) => void | Promise<void>;
+	/** Stops the node, because its store has failed. */
+	readonly onFatal: (error: unknown) => void;
 }
 
 export type JobEvent =
@@ -106,6 +110,8 @@ export class JobRuntime {
 	#waking: Promise<void> | undefined;
 	/** Whether this organization has paused the job. This also blocks a future start. */
 	#paused = false;
+	#failing: Promise<void> | undefined;
+	#needsRestart = false;
 
 	constructor(
 		proposal: JobProposal,
@@ -130,6 +136,7 @@ export class JobRuntime {
 			awaitsConnected: traitsOf(this.spec).fixedSet,
 			isOutdated: (peer) => this.#isOutdated(peer),
 			hasLeft: (peer) => this.departed.includes(peer),
+			nameOf: (peer) => organizationOf(around.charter, peer),
 			leaderTimeoutMs: 3000,
 			isLarge: isLarge(around.charter.rules),
 			joinable: traitsOf(this.spec).joinable,
@@ -145,9 +152,10 @@ export class JobRuntime {
 			},
 			send: (to, message) => this.#sendAgreement(to, message),
 			execute: () => Promise.reject(new Error("the agreement protocol has no tasks")),
-			onOutput: (output) => this.#agreementOutput(output),
-			onFault: (fault) => around.onEvent(this, { kind: "fault", fault }),
-			onFatal: around.onFatal,
+			// The agreement outlives a failure of the job, so that an abort still arrives.
+			onOutput: (output) => this.guard(() => this.#agreementOutput(output)),
+			onFault: (fault) => this.#reportFault(fault),
+			onError: (error) => void this.failUntilRestart(error),
 			onUndelivered: (to, error) =>
 				around.log.debug({ peer: to, err: error }, "agreement message not delivered"),
 			nowMs: around.attendedMs,
@@ -201,6 +209,11 @@ export class JobRuntime {
 	/** Whether this organization has paused its part of the job. */
 	get paused(): boolean {
 		return this.#paused;
+	}
+
+	/** Whether the job's state in memory may differ from its journal, so that only a restart can resume it. */
+	get needsRestart(): boolean {
+		return this.#needsRestart;
 	}
 
 	/** The run, while the job is running or being served to others. */
@@ -261,12 +274,12 @@ export class JobRuntime {
 
 	/** A peer announced that this round is certified. A lagging run requests the result. */
 	heardOfRound(from: PeerId, round: number): void {
-		this.#run?.heardOfRound?.(from, round);
+		void this.guard(() => this.#run?.heardOfRound?.(from, round));
 	}
 
 	connectivity(peer: PeerId, connected: boolean): void {
 		this.#agreementDriver.step(() => this.agreement.connectivity(peer, connected));
-		this.#run?.connectivity(peer, connected);
+		void this.guard(() => this.#run?.connectivity(peer, connected));
 	}
 
 	/** Returns why no round can complete with the current connections, if none can. */
@@ -289,22 +302,34 @@ export class JobRuntime {
 	/** Reopens a finished job to answer a request. */
 	async wake(): Promise<void> {
 		if (this.#run !== undefined || this.#paused || !this.participates || !this.#around.isOver(this)) return;
-		this.#waking ??= this.#begin()
-			.catch((error: unknown) => this.#around.onEvent(this, { kind: "failed", error }))
-			.finally(() => {
-				this.#waking = undefined;
-			});
+		this.#waking ??= this.guard(() => this.#begin()).finally(() => {
+			this.#waking = undefined;
+		});
 		await this.#waking;
 	}
 
-	/** Stops the run on this node, while the others continue. {@link resume} restarts it. */
+	/** Stops the run on this node, while the others continue. Never rejects. */
 	async pause(): Promise<void> {
 		this.#paused = true;
 		this.#turn++;
 		const run = this.#run;
 		this.#run = undefined;
-		this.#stopped = Promise.all([this.#stopped, run?.stop()]);
+		this.#stopped = Promise.all([this.#stopped, this.#stopRun(run)]);
 		await this.#stopped;
+	}
+
+	async #stopRun(run: Run | undefined): Promise<void> {
+		try {
+			await run?.stop();
+		} catch (error) {
+			this.#needsRestart = true;
+			this.#report(error, "the job did not stop cleanly");
+		}
+	}
+
+	/** Resolves when a failure that is under way has been recorded. */
+	async settled(): Promise<void> {
+		await this.#failing;
 	}
 
 	/** Clears the pause. {@link resume} is called when the job gets a slot. */
@@ -312,15 +337,15 @@ export class JobRuntime {
 		this.#paused = false;
 	}
 
-	/** Starts the run, or resumes it from the journal. */
+	/** Starts the run, or resumes it from the journal, unless the job has been paused since it got its slot. */
 	async resume(): Promise<void> {
-		this.#paused = false;
-		if (this.#starts.length > 0 && this.#run === undefined) await this.#begin();
+		if (!this.#paused && this.#starts.length > 0 && this.#run === undefined) await this.#begin();
 	}
 
 	async stop(): Promise<void> {
 		await this.pause();
 		await this.#agreementDriver.stop();
+		await this.#failing;
 	}
 
 	/** Whether a member announces too little for this job. A participant has proven otherwise. */
@@ -352,10 +377,7 @@ export class JobRuntime {
 			if (!this.participates || this.#paused || !this.#around.admitted(this)) return;
 			// Not awaited: the beacon needs the other members, who may be waiting for this node's agreement
 			// messages.
-			const takesPart = this.#run === undefined ? this.#begin() : this.#admitJoined();
-			takesPart
-				.catch((error: unknown) => this.#around.onEvent(this, { kind: "failed", error }))
-				.catch(this.#around.onFatal);
+			void this.guard(() => (this.#run === undefined ? this.#begin() : this.#admitJoined()));
 			return;
 		}
 		// A completed job keeps its result, even if a lagging member aborts.
@@ -414,7 +436,7 @@ export class JobRuntime {
 	}
 
 	#runSurroundings(): RunSurroundings {
-		const { onEvent, ...around } = this.#around;
+		const { onEvent, onFatal: _, ...around } = this.#around;
 		return {
 			...around,
 			mayHaveJoined: (peer) =>
@@ -422,11 +444,11 @@ export class JobRuntime {
 			askWhoJoined: (holder) => {
 				this.#agreementDriver.step(() => this.agreement.ask(holder));
 				// The generation may be known already, but have failed to plan.
-				void this.#admitJoined();
+				void this.guard(() => this.#admitJoined());
 			},
 			onEvent: (event) => onEvent(this, event),
-			onFault: (fault) => void onEvent(this, { kind: "fault", fault }),
-			onFailed: (error) => this.endFor(error),
+			onFault: (fault) => this.#reportFault(fault),
+			onFailed: (error) => void this.fail(error),
 		};
 	}
 
@@ -469,12 +491,48 @@ export class JobRuntime {
 		for (const generation of planned) run.admit(generation);
 	}
 
-	/** Fails the job on this node once its current work has stopped. The error would recur on a retry. */
-	endFor(error: AlthingError): void {
-		const { onEvent, onFatal } = this.#around;
-		this.pause()
-			.then(() => onEvent(this, { kind: "failed", error }))
-			.catch(onFatal);
+	/** Does some of the job's work. Never rejects: an error fails the job. */
+	async guard(work: () => void | Promise<void>): Promise<void> {
+		try {
+			await work();
+		} catch (error) {
+			void this.fail(error);
+		}
+	}
+
+	/**
+	 * Fails the job on this node once its current work has stopped, and keeps its charges. Every error of a job arrives
+	 * here, and only a failed store stops the node. Never rejects. A run must not await it, because it awaits the run.
+	 */
+	async fail(error: unknown): Promise<void> {
+		const stopped = this.pause();
+		if (isStoreFailure(error)) return this.#around.onFatal(error);
+
+		// Later errors follow from the first.
+		this.#failing ??= stopped
+			.then(() => this.#around.onEvent(this, { kind: "failed", error }))
+			.catch((cause: unknown) => this.#report(cause, "could not record the job's failure"))
+			.finally(() => {
+				this.#failing = undefined;
+				// A completed job has not failed, and the next request may open it again.
+				if (this.#around.isOver(this) && !this.#needsRestart) this.unpause();
+			});
+		await this.#failing;
+	}
+
+	/** Like {@link fail}, for an error after which the job {@link needsRestart}. */
+	failUntilRestart(error: unknown): Promise<void> {
+		this.#needsRestart = true;
+		return this.fail(error);
+	}
+
+	#report(error: unknown, message: string): void {
+		if (isStoreFailure(error)) this.#around.onFatal(error);
+		else this.#around.log.error({ err: error }, message);
+	}
+
+	#reportFault(fault: Fault): void {
+		void this.guard(() => this.#around.onEvent(this, { kind: "fault", fault }));
 	}
 
 	/** Decodes a message. A decoding error is the sender's fault unless its build is newer, and does not affect the job. */
@@ -490,7 +548,7 @@ export class JobRuntime {
 				message: error instanceof Error ? error.message : String(error),
 				proof: false,
 			};
-			void this.#around.onEvent(this, { kind: "fault", fault });
+			this.#reportFault(fault);
 			return;
 		}
 		use(message);

@@ -15,7 +15,7 @@ const storedSchema = z.strictObject({
 });
 type Stored = z.infer<typeof storedSchema>;
 
-/** Only a person can resume a job in these states. */
+/** A restart does not resume a job in these states. */
 const STOPPED: readonly JobState[] = ["aborted", "failed"];
 /** A job in these states computes nothing unless it is resumed. */
 const ENDED = ["completed", "failed", "aborted", "rejected"] as const;
@@ -85,6 +85,17 @@ export class JobStates {
 	isRunning(jobId: string): boolean {
 		const state = this.of(jobId);
 		return state === "running" || state === "waiting";
+	}
+
+	/**
+	 * Whether a job may enter a state. Completion and an abort are final, and a late report from a run does not revive a
+	 * failed job.
+	 */
+	allows(jobId: string, next: JobState): boolean {
+		const state = this.of(jobId);
+		if (state === "completed" || state === "aborted") return next === state;
+		if (state === "rejected") return next !== "failed";
+		return !(state === "failed" && next === "waiting");
 	}
 
 	/** Takes effect immediately, and is durable when it resolves. */

@@ -47,23 +47,19 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 	};
 }
 
-/** Returns the details that `job show` adds to the summary. */
-export function detailOf(
-	job: JobRuntime,
-	{
-		history,
-		answers,
-		peers,
-	}: {
-		readonly history: readonly RoundView[];
-		readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
-		readonly peers: readonly PeerState[];
-	},
-): Omit<JobDetail, keyof JobSummary> {
+interface Known {
+	readonly history: readonly RoundView[];
+	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
+	readonly peers: readonly PeerState[];
+}
+
+type Detail = Omit<JobDetail, keyof JobSummary>;
+
+/** Returns the details that `job show` adds to the summary, apart from the result. */
+export function detailOf(job: JobRuntime, { history, answers, peers }: Known): Detail {
 	const upgrades = new Map(peers.map(({ peer, upgrade }) => [peer, upgrade]));
-	const { promise, model, answerFrom, localMetrics } = traitsOf(job.spec);
-	const answer = answerFrom?.(history) as JsonObject | undefined;
-	const detail: Omit<JobDetail, keyof JobSummary> = {
+	const { promise, model, localMetrics } = traitsOf(job.spec);
+	return {
 		...(localMetrics && { localMetrics }),
 		...(promise === undefined
 			? {}
@@ -94,15 +90,20 @@ export function detailOf(
 		...splitRounds(job.spec, history),
 		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
 		...(model !== undefined && history.length > 0 ? { model: job.jobId } : {}),
-		...(answer === undefined ? {} : { answer }),
-		...job.run?.view(),
 	};
+}
+
+/** Returns the details with the job's answer and its presentation. Throws whatever the technique does. */
+export function detailWithResult(job: JobRuntime, known: Known): Detail {
+	const answer = traitsOf(job.spec).answerFrom?.(known.history) as JsonObject | undefined;
+	const detail: Detail = { ...detailOf(job, known), ...(answer && { answer }), ...job.run?.view() };
+
 	const presentation = presentJob(job.spec, {
 		answer: detail.answer,
 		contributors: detail.history.at(-1)?.survivors.length ?? 0,
 		nameOf: (peer) => distinctName(detail.participants, peer),
 	});
-	const partial = (job.participants ?? []).filter((peer) => isPartial(answers.get(peer)));
+	const partial = (job.participants ?? []).filter((peer) => isPartial(known.answers.get(peer)));
 	return withSpentWarning({ ...detail, presentation }, partial);
 }
 
@@ -111,7 +112,7 @@ function isPartial(answer: MemberAnswer | undefined): boolean {
 }
 
 /** Warns in a job's answer that these participants left out deliveries. */
-function withSpentWarning(detail: ReturnType<typeof detailOf>, partial: readonly PeerId[]): typeof detail {
+function withSpentWarning(detail: Detail, partial: readonly PeerId[]): Detail {
 	const { answer, presentation, participants } = detail;
 	if (partial.length === 0 || answer === undefined) return detail;
 	const names = partial.map((peer) => distinctName(participants, peer)).join(", ");

@@ -324,14 +324,14 @@ export class LocalWork {
 	}
 
 	/** Releases an ended job's memory, here and in every worker, and deletes its working files. */
-	forget(jobId: string): void {
+	async forget(jobId: string): Promise<void> {
 		this.charges.forget(jobId);
 		this.#records.delete(jobId);
 		this.uses.forget(jobId);
 		this.#options.pool.tell({ kind: "forget", jobId });
-		void this.#options.datasets.streams.forget(jobId);
-		void this.#options.datasets.attachedJobs.forget(jobId);
-		void this.#deleteFilesOf(jobId);
+
+		const { streams, attachedJobs } = this.#options.datasets;
+		await Promise.all([streams.forget(jobId), attachedJobs.forget(jobId), this.#deleteFilesOf(jobId)]);
 	}
 
 	/** Deletes working files that a crash left behind. */
@@ -340,7 +340,7 @@ export class LocalWork {
 		await Promise.all(left.filter(hasEnded).map((jobId) => this.#deleteFilesOf(jobId)));
 	}
 
-	/** Never rejects, because callers do not await it. */
+	/** Never rejects, because leftover files must not keep the node from starting. */
 	async #deleteFilesOf(jobId: string): Promise<void> {
 		try {
 			// A pass over the keys may still be writing there and find its folder missing.

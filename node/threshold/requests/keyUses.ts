@@ -36,7 +36,7 @@ export interface KeyUsesOptions {
 	readonly log: Logger;
 	readonly nowMs: () => number;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
-	readonly onFatal: (error: unknown) => void;
+	readonly onError: (error: unknown) => void;
 }
 
 interface Opened {
@@ -61,7 +61,7 @@ export class KeyUses implements OpeningService {
 	async open(network: Libp2pNetwork, federation: Federation): Promise<void> {
 		const { chain } = federation;
 		if (chain === undefined) return;
-		const { self, key, autoApproveOpenings, publish, log, nowMs, onFatal } = this.#options;
+		const { self, key, autoApproveOpenings, publish, log, nowMs, onError } = this.#options;
 		this.#organizationOf = (peer) => federation.organizations().get(peer) ?? peer;
 		const openings = new Openings({
 			self: self.peer,
@@ -99,7 +99,7 @@ export class KeyUses implements OpeningService {
 			onFault: (fault) => publish({ type: "keys.fault", data: { ...fault } }),
 			log,
 			nowMs,
-			onFatal,
+			onError,
 		});
 		openings.start(driver);
 		// Set this before any await, so that charter versions that arrive meanwhile are signed too.

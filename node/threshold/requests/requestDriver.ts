@@ -43,7 +43,7 @@ export interface RequestDriverOptions {
 	readonly onFault: (fault: { peer: PeerId; code: string; message: string; proof: boolean }) => void;
 	readonly log: Logger;
 	readonly nowMs: () => number;
-	readonly onFatal: (error: unknown) => void;
+	readonly onError: (error: unknown) => void;
 }
 
 interface Waiting {
@@ -61,7 +61,7 @@ export class RequestDriver {
 	#keyName: string | undefined;
 
 	constructor(options: RequestDriverOptions) {
-		const { self, network, log, onFatal, nowMs } = options;
+		const { self, network, log, onError, nowMs } = options;
 		this.#options = options;
 		this.#machine = new KeyRequests({ self, random: randomBytes });
 		this.#driver = new MachineDriver(this.#machine, {
@@ -75,7 +75,8 @@ export class RequestDriver {
 				log.warn({ peer: fault.peer, code: fault.code }, fault.message);
 				options.onFault(fault);
 			},
-			onFatal,
+			onError,
+			survivesErrors: true,
 			onUndelivered: (to, error) => log.debug({ peer: to, err: error }, "key request not delivered"),
 			nowMs,
 		});
@@ -186,7 +187,7 @@ export class RequestDriver {
 						this.judge(asker, id, verdict);
 						if (verdict.kind === "ask") this.#options.onAsked(output);
 					})
-					.catch(this.#options.onFatal);
+					.catch(this.#options.onError);
 				return;
 			}
 			case "withdrawn":

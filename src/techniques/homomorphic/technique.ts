@@ -28,6 +28,5 @@ export const homomorphicEncryption: Technique = {
 	plan: (spec, who) => formOf(spec).plan(spec, who),
 	jobPlan: (spec, who, plan) => formOf(spec).jobPlan(spec, who, plan),
 	unfit: (spec, own) => formOf(spec).unfit(spec, own),
-	endedBy: [...(encryptedRegressions.endedBy ?? []), ...(encryptedSums.endedBy ?? [])],
 	workerTasks: async () => (await import("./workerTasks.ts")).homomorphicWorkerTasks,
 };

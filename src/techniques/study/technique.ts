@@ -54,7 +54,6 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	jobPlan: studyJobPlan,
 	foresee,
 	unfit: schemaMismatch,
-	endedBy: ["study.disagreement", "study.bad_state", "study.incomplete_sum"],
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
 

@@ -56,7 +56,6 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 	plan: planVertical,
 	jobPlan: verticalJobPlan,
 	unfit,
-	endedBy: ["vertical.misaligned"],
 	workerTasks: async (sites) => (await import("./workerTasks.ts")).verticalWorkerTasks(sites),
 };
 

@@ -39,7 +39,7 @@ async function started(): Promise<NodeEntries> {
 		directory,
 		config,
 		peer: "a",
-		onFatal: (error) => expect.fail(`${error}`),
+		onError: (error) => expect.fail(`${error}`),
 	});
 	await node.start();
 	return node;

@@ -104,7 +104,7 @@ class Pair {
 			isJob: (job) => JOB.startsWith(job),
 			log: { debug() {}, error() {} },
 			publish: ({ data }) => own.alarms.push(data),
-			onFatal: (error) => own.alarms.push({ error }),
+			onError: (error) => own.alarms.push({ error }),
 		});
 		own.reconciliation.network.onMessage("training/", () => {});
 	}

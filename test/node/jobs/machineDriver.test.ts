@@ -27,7 +27,7 @@ function driver(overrides: Partial<DriverOptions<string, string, string, string,
 			if (output === "end" || output.startsWith("expired")) done.resolve();
 		},
 		onFault: (fault) => log.push(`fault ${fault.code}`),
-		onFatal: (error) => {
+		onError: (error) => {
 			log.push(`fatal ${error instanceof Error ? error.message : error}`);
 			done.resolve();
 		},
@@ -38,6 +38,16 @@ function driver(overrides: Partial<DriverOptions<string, string, string, string,
 }
 
 describe("the machine driver", () => {
+	it.each([false, true])("takes input after a failed step only if told to: %s", async (survivesErrors) => {
+		const { made, log } = driver({ survivesErrors });
+		made.step(() => {
+			throw new Error("bug");
+		});
+		made.step(() => ({ send: [{ to: "a", message: "vote" }] }));
+		await made.idle();
+		expect(log).toEqual(survivesErrors ? ["fatal bug", "sent vote to a"] : ["fatal bug"]);
+	});
+
 	it("makes a step's promises durable before anything of it leaves, in the order of the steps", async () => {
 		const { made, log } = driver();
 		made.step(() => ({ send: [{ to: "a", message: "1" }], persist: ["p1"] }));

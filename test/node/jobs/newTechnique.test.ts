@@ -62,7 +62,7 @@ async function openNode(self: SigningKey, records: number) {
 		log,
 		nowMs: () => performance.now(),
 		publish: () => {},
-		onFatal: (error) => fatal.push(error),
+		onError: (error) => fatal.push(error),
 	});
 	const chain = { federationId: FEDERATION, head: charter, links: [] };
 	await keyUses.open(network as never, { chain, organizations: () => new Map() } as never);

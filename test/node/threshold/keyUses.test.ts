@@ -60,7 +60,7 @@ async function open(node: Omit<Node, "uses">): Promise<KeyUses> {
 		log,
 		nowMs: () => performance.now(),
 		publish: () => {},
-		onFatal: (error) => fatal.push(error),
+		onError: (error) => fatal.push(error),
 	});
 	const chain = { federationId: FEDERATION, head: charter, links: [{ charter }], at: () => charter };
 	const network = world.join(self.peer, { classify: () => "member" });

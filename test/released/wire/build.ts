@@ -26,6 +26,8 @@ export const SCHEMAS = {
 	witnessing: ["protocols/audit/witnessing/messages.ts", "witnessMessageSchema"],
 	"reconciliation question": ["protocols/audit/reconciliation/messages.ts", "questionSchema"],
 	"reconciliation answer": ["protocols/audit/reconciliation/messages.ts", "answerSchema"],
+	"absence question": ["node/jobs/runtime/absences.ts", "questionSchema"],
+	"absence answer": ["node/jobs/runtime/absences.ts", "answerSchema"],
 	offers: ["protocols/offers/messages.ts", "offerMessageSchema"],
 	"offered schema": ["src/data/schema.ts", "registeredSchemaShape"],
 } as const;

@@ -66,7 +66,7 @@ export function computationRuns(
 		name,
 		open: (job, node) => MpcRun.open(name, job, node, work, computationOf(job, node.self.peer)),
 		recover: (jobId, records) => work.recover(jobId, records),
-		forget: (jobId) => void work.forget(jobId),
+		forget: (jobId) => work.forget(jobId),
 	};
 }
 

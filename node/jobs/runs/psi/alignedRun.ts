@@ -274,20 +274,16 @@ class AlignedRun implements Run {
 
 	/** Starts the wrapped run once the order is stored. */
 	async #begin(): Promise<void> {
-		const { log, onEvent, onFailed } = this.#node;
+		const { log, onEvent } = this.#node;
 		const { matches, unreadable } = this.#comparison?.learned ?? {};
 		log.info({ records: matches, unreadable }, "records aligned");
 		await onEvent({ kind: "continues" });
 		const data = { message: `the intersection has ${matches} records`, records: matches };
 		await onEvent({ kind: "told", event: { type: "job.aligned", data } });
-		try {
-			const run = await this.#kind.open(this.#job, this.#node);
-			if (this.#isStopped) return;
-			this.#run = run;
-			await run.start();
-		} catch (error) {
-			if (error instanceof AlthingError) onFailed(error);
-			else throw error;
-		}
+
+		const run = await this.#kind.open(this.#job, this.#node);
+		if (this.#isStopped) return;
+		this.#run = run;
+		await run.start();
 	}
 }

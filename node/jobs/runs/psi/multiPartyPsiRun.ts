@@ -41,7 +41,7 @@ export function multiPartyPsiRuns(site: LocalWork): RunKind {
 			return { charges: [], rounds: isOver ? [round] : [] };
 		},
 		lacks: comparedAmong,
-		forget: (jobId) => void keys.close(jobId),
+		forget: (jobId) => keys.close(jobId),
 	};
 }
 

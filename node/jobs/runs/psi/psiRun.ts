@@ -71,7 +71,7 @@ export function psiRuns(site: LocalWork): RunKind {
 			return { charges: keys.finalCharges(jobId), rounds: [round] };
 		},
 		lacks: comparedAmong,
-		forget: (jobId) => void keys.close(jobId),
+		forget: (jobId) => keys.close(jobId),
 	};
 }
 

@@ -10,7 +10,7 @@ import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
-import { endsJobHere, isOwnFailure } from "../failures.ts";
+import { awaitsRemedy } from "../failures.ts";
 import { RoundMeter } from "../roundMeter.ts";
 import {
 	channelOf,
@@ -109,7 +109,9 @@ class CentralRun implements Run {
 	async start(): Promise<void> {
 		if (this.#last !== undefined)
 			await this.#node.onEvent({ kind: "restored", model: modelAfter(this.#last) });
-		this.#training = this.#train().catch((error: unknown) => this.#failed(error));
+		this.#training = this.#train()
+			.catch((error: unknown) => this.#withdraw(error))
+			.catch(this.#node.onFailed);
 	}
 
 	/** This job has no peers. */
@@ -183,14 +185,10 @@ class CentralRun implements Run {
 		});
 	}
 
-	/** Budget and dataset errors leave the job resumable. Errors caused by the job itself end it. */
-	async #failed(error: unknown): Promise<void> {
-		const { onEvent, onFailed, onFatal } = this.#node;
-		if (!(error instanceof AlthingError)) return onFatal(error);
-		const { code, message: reason } = error;
-		if (isOwnFailure(error, this.#job.spec) || endsJobHere(code)) return onFailed(error);
-		if (code.startsWith("store.")) return onFatal(error);
-		await onEvent({ kind: "withdrawn", code, reason });
+	/** Leaves the job waiting for a budget or a dataset. Throws any other error again. */
+	async #withdraw(error: unknown): Promise<void> {
+		if (!(error instanceof AlthingError && awaitsRemedy(error.code))) throw error;
+		await this.#node.onEvent({ kind: "withdrawn", code: error.code, reason: error.message });
 	}
 }
 

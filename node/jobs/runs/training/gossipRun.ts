@@ -1,6 +1,5 @@
 /** Runs decentralized (gossip) training on this node. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
@@ -105,11 +104,6 @@ class GossipRun extends ChannelRun<GossipPlan> {
 			decode: decodeGossipMessage,
 			execute: (task) => work.execute(job, task),
 			onOutput: (output) => this.#onOutput(output),
-			onFatal: (error) => {
-				// No other node depends on this node's model, so only the job fails.
-				if (error instanceof AlthingError && error.code === "gossip.mixing_failed") node.onFailed(error);
-				else node.onFatal(error);
-			},
 		});
 	}
 

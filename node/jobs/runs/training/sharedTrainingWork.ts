@@ -202,9 +202,9 @@ export class SharedTrainingWork {
 		await training?.thread.stop();
 	}
 
-	forget(jobId: string): void {
+	async forget(jobId: string): Promise<void> {
 		this.#training.forget(jobId);
-		void this.stop(jobId);
+		await this.stop(jobId);
 	}
 
 	#trainingOf(jobId: string): Training {

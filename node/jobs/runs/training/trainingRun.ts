@@ -29,7 +29,6 @@ import type { Packet } from "../../../network/port.ts";
 import { cohortSecurityOf } from "../../admission/cohortSecurity.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
-import { ownFailureIn } from "../failures.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	awayAmong,
@@ -54,6 +53,8 @@ import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
 const NAME = "training";
+/** The number of attempts at one round in which an aggregation task may fail, if no member is corrupt. */
+const FAILED_AGGREGATIONS = 3;
 
 export function trainingRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
@@ -73,6 +74,7 @@ class TrainingRun implements Run {
 	readonly #work: TrainingWork;
 	readonly #machine: TrainingJob;
 	readonly #stopping = new AbortController();
+	#failedAggregations = { round: 0, iterations: new Set<number>() };
 	readonly #source = new StateSource({
 		read: async (state) => (await this.#read(state)).state,
 		send: (to, message, blob): Promise<void> => this.#channel.send(to, message, blob),
@@ -277,7 +279,6 @@ class TrainingRun implements Run {
 	}
 
 	#open(stateBytes: number) {
-		const { onFailed, onFatal } = this.#node;
 		return new JobChannel<
 			TrainingMessage,
 			TrainingTask,
@@ -296,16 +297,32 @@ class TrainingRun implements Run {
 				const onAway = () =>
 					this.#channel.step((nowMs) => ("round" in task ? this.#machine.absent(task.round, nowMs) : {}));
 				const read = "state" in task ? { ...task, ...(await this.#read(task.state)) } : task;
-				return await this.#work.execute(job, this.#machine, read, onAway);
+				try {
+					const result = await this.#work.execute(job, this.#machine, read, onAway);
+					if (task.kind === "charge") await this.#node.onEvent({ kind: "rejoined", round: task.round });
+					return result;
+				} catch (error) {
+					if (task.kind === "aggregate") this.#countFailedAggregation(error);
+					throw error;
+				}
 			},
 			onOutput: (output) => this.#onOutput(output),
 			overlap: roundOverlap(this.#started.spec),
-			onFatal: (error) => {
-				const own = ownFailureIn(error, this.#started.spec);
-				if (own === undefined) onFatal(error);
-				else onFailed(own);
-			},
 		});
+	}
+
+	/**
+	 * Ends the job if its aggregation keeps failing here, which the protocol would retry for ever. The limit grows
+	 * with f, because each corrupt coordinator can spoil an attempt.
+	 */
+	#countFailedAggregation(error: unknown): void {
+		const { roundInFlight: round, iteration } = this.#machine;
+		if (this.#failedAggregations.round !== round) this.#failedAggregations = { round, iterations: new Set() };
+
+		const { corruption } = this.#plannedFor(this.generation).participation;
+		const { size } = this.#failedAggregations.iterations.add(iteration);
+		if (size >= corruption + FAILED_AGGREGATIONS && !this.#stopping.signal.aborted)
+			this.#node.onFailed(error);
 	}
 
 	async #draw({ round, key }: Extract<TrainingTask, { kind: "beacon" }>): Promise<TrainingTaskResult> {
@@ -408,7 +425,7 @@ class TrainingRun implements Run {
 		const usage = { ...this.#channel.usage(), coordinator, term: attempt };
 		const charges = await this.#work.settle(jobId, { ...content, attempt: opened });
 		const { length, modulusBits, wrapProbability } = plan;
-		await onEvent({ kind: "continues" });
+		await onEvent({ kind: "continues", round: content.round });
 		await onEvent({
 			kind: "round",
 			finished: {

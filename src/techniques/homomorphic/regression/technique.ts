@@ -98,7 +98,6 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 		};
 	},
 	unfit,
-	endedBy: ["encryption.misaligned", "encryption.small_batch"],
 	workerTasks: async () => (await import("./workerTasks.ts")).encryptedWorkerTasks,
 };
 

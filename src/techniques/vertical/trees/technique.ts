@@ -55,7 +55,6 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 	plan: planVerticalTrees,
 	jobPlan,
 	unfit: unfitForTrees,
-	endedBy: ["vertical.misaligned", "vertical.bad_publication", "vertical.too_few_parts"],
 	workerTasks: async () => (await import("./workerTasks.ts")).verticalTreesTasks,
 };
 

@@ -50,7 +50,7 @@ it("writes the records of a step in their order, though the first waits for its 
 		journal: { append: async (_: string, record: Uint8Array) => written.push(...record) },
 		nowMs: () => 0,
 		attendedMs: () => 0,
-		onFatal: done.reject,
+		onFailed: done.reject,
 	};
 	const channel = new JobChannel(
 		{} as never,

@@ -1,0 +1,125 @@
+/** Restores the journal's jobs at startup. A job that cannot or must not continue fails, and the node starts. */
+import { AlthingError } from "../../crypto/error.ts";
+import { type JobProposal, proposalAmong } from "../../protocols/agreement/index.ts";
+import { isStoreFailure } from "../store/index.ts";
+import type { JobsOptions } from "./jobsOptions.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import type { JobSlots } from "./runtime/jobSlots.ts";
+import { CrashCounts, MAX_CRASHES } from "./state/crashCounts.ts";
+import type { JobStates } from "./state/jobStates.ts";
+import type { RoundHistory } from "./state/roundHistory.ts";
+import type { UnreadJobs } from "./state/unreadJobs.ts";
+
+const AGREEMENT = "agreement/";
+
+interface Parts {
+	readonly states: JobStates;
+	readonly history: RoundHistory;
+	readonly slots: JobSlots;
+	readonly unread: UnreadJobs;
+	/** The errors of the jobs whose charges and rounds could not be reconciled with the journal, by job id. */
+	readonly unrecovered: ReadonlyMap<string, unknown>;
+	/** Creates and opens a job's runtime. */
+	readonly take: (proposal: JobProposal, records: readonly Uint8Array[]) => JobRuntime;
+	/** Starts receiving messages. */
+	readonly listen: () => void;
+}
+
+interface StoredJob {
+	readonly jobId: string;
+	readonly proposal: JobProposal;
+	readonly records: readonly Uint8Array[];
+	readonly halt: AlthingError | undefined;
+}
+
+/** @throws AlthingError only if the store has failed */
+export async function restoreJobs(options: JobsOptions, parts: Parts): Promise<void> {
+	const crashes = new CrashCounts(options.store);
+	// Every count is durable before any job runs, because the next crash may come at once.
+	const stored = await readJobs(options, parts, crashes);
+
+	// All jobs open in one step, so that none takes another's slot. Listening earlier would let a message start a
+	// job afresh, without its write-ahead records.
+	const restored = stored.map((job) =>
+		restoreJob(job, options, parts).catch((error: unknown) => setAside(job.jobId, error, options, parts)),
+	);
+	parts.listen();
+	await Promise.all(restored);
+
+	for (const { jobId, halt } of stored) if (halt !== undefined) await crashes.clear(jobId);
+}
+
+async function readJobs(options: JobsOptions, parts: Parts, crashes: CrashCounts): Promise<StoredJob[]> {
+	const stored: StoredJob[] = [];
+	for (const [kind, records] of options.records) {
+		const jobId = kind.slice(AGREEMENT.length);
+		if (!kind.startsWith(AGREEMENT) || parts.states.isForgotten(jobId)) continue;
+
+		try {
+			const proposal = proposalAmong(records);
+			// The journal may also hold single-organization jobs, and jobs of another federation.
+			if (proposal?.federationId !== options.federationId) continue;
+			stored.push({ jobId, proposal, records, halt: await decideHalt(jobId, options, parts, crashes) });
+		} catch (error) {
+			await setAside(jobId, error, options, parts);
+		}
+	}
+	return stored;
+}
+
+/** Counts a crash during the job, and returns the reason to halt it, if there is one. */
+async function decideHalt(
+	jobId: string,
+	{ startup }: JobsOptions,
+	{ states, history }: Parts,
+	crashes: CrashCounts,
+): Promise<AlthingError | undefined> {
+	if (states.hasEnded(jobId)) return undefined;
+	if (startup?.haltsJobs) return halted("the node was started with --halt-jobs");
+
+	if (!startup?.isAfterCrash || !states.isRunning(jobId)) {
+		await crashes.clear(jobId);
+		return undefined;
+	}
+
+	const count = await crashes.count(jobId, await history.roundsOver(jobId));
+	return count < MAX_CRASHES
+		? undefined
+		: halted(`the node crashed ${count} times in a row while it was running`);
+}
+
+function halted(why: string): AlthingError {
+	return new AlthingError(
+		"job.halted",
+		`The job was halted, because ${why}. Check the node's log, then run \`althing job resume\` or \`althing job abort\`.`,
+	);
+}
+
+async function restoreJob(
+	{ jobId, proposal, records, halt }: StoredJob,
+	{ nowMs }: JobsOptions,
+	{ take, unrecovered, states, slots }: Parts,
+): Promise<void> {
+	const job = take(proposal, records);
+	if (unrecovered.has(jobId)) await job.failUntilRestart(unrecovered.get(jobId));
+	else if (halt !== undefined) await job.fail(halt);
+	// The other members keep their slots for the jobs that were running, so those come first.
+	else if (states.isRunning(jobId)) slots.enter(job, nowMs());
+}
+
+/** Fails a job that cannot be opened at all. Its records stay, so that a later build can read them. */
+async function setAside(
+	jobId: string,
+	error: unknown,
+	{ store }: JobsOptions,
+	{ states, unread }: Parts,
+): Promise<void> {
+	if (isStoreFailure(error)) throw error;
+
+	const { code, message } = unread.noteStored(jobId, error);
+	if (states.hasEnded(jobId)) return;
+	await Promise.all([
+		store.audit.append({ type: "job.ended", job: jobId, facts: { state: "failed", code } }),
+		states.set({ jobId }, "failed", message),
+	]);
+}

@@ -1,0 +1,116 @@
+/**
+ * Asks the participants of a stalled job whether they still take part. A member that has stopped a job stays
+ * connected, so the others could not tell it from a slow one.
+ *
+ * A member speaks only for itself and only to participants, so a false answer achieves no more than silence would.
+ * An answer has no reason or error code, because those can depend on records.
+ */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { type Capability, lackedBy } from "../../../protocols/version.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { Network } from "../../network/port.ts";
+import type { JobRuntime } from "./jobRuntime.ts";
+
+const METHOD = "job-absences";
+const TIMEOUT_MS = 4000;
+/** Larger federations are asked in turns. */
+const PEERS_PER_POLL = 64;
+const JOBS_PER_QUESTION = 256;
+const MAX_BODY_BYTES = 64 * JOBS_PER_QUESTION;
+
+const absenceSchema = z.enum(["aborted", "failed", "withdrawn"]);
+/** `aborted` is final, a `failed` job can be resumed, and a `withdrawn` member votes but has no contribution. */
+export type Absence = z.infer<typeof absenceSchema>;
+
+export const questionSchema = z.array(z.string().length(32)).max(JOBS_PER_QUESTION);
+/** One entry for each job id of the question. */
+export const answerSchema = z.array(absenceSchema.nullable()).max(JOBS_PER_QUESTION);
+
+type Job = Pick<JobRuntime, "jobId" | "participants" | "run">;
+
+interface Watched {
+	readonly round: number | undefined;
+	readonly absences: Map<PeerId, Absence>;
+}
+
+export class Absences {
+	readonly #network: Network;
+	readonly #log: Logger;
+	#watched = new Map<string, Watched>();
+	#turn = 0;
+
+	constructor({ network, log }: { readonly network: Network; readonly log: Logger }) {
+		this.#network = network;
+		this.#log = log;
+	}
+
+	/**
+	 * Answers other members' questions.
+	 * @param ownAbsence must return undefined unless the asker participates in the job
+	 * @returns a function that stops serving
+	 */
+	serve(ownAbsence: (jobId: string, asker: PeerId) => Absence | undefined): () => void {
+		return this.#network.onRequest(METHOD, (from, { body }) => {
+			const jobIds = questionSchema.parse(decodeCanonical(body, MAX_BODY_BYTES));
+			return { body: encodeCanonical(jobIds.map((jobId) => ownAbsence(jobId, from) ?? null)) };
+		});
+	}
+
+	/** Returns the absences that participants have reported during the job's current round. */
+	of({ jobId, run }: Job): ReadonlyMap<PeerId, Absence> {
+		const watched = this.#watched.get(jobId);
+		return watched !== undefined && watched.round === run?.round ? watched.absences : new Map();
+	}
+
+	/**
+	 * Asks about the jobs that have completed no round since the last poll. Never rejects.
+	 * @param running all jobs that are running or waiting
+	 */
+	async poll(running: readonly Job[]): Promise<void> {
+		const before = this.#watched;
+		const questions = new Map(this.#nextPeers().map((peer) => [peer, [] as string[]]));
+
+		this.#watched = new Map();
+		for (const { jobId, run, participants = [] } of running) {
+			const known = before.get(jobId);
+			const isStalled = known !== undefined && known.round === run?.round;
+			this.#watched.set(jobId, isStalled ? known : { round: run?.round, absences: new Map() });
+			if (isStalled) for (const peer of participants) questions.get(peer)?.push(jobId);
+		}
+
+		await Promise.all(
+			[...questions].map(async ([peer, jobIds]) => {
+				while (jobIds.length > 0) await this.#ask(peer, jobIds.splice(0, JOBS_PER_QUESTION));
+			}),
+		);
+	}
+
+	#nextPeers(): PeerId[] {
+		const { versions } = this.#network;
+		const canAnswer = (peer: PeerId) =>
+			versions === undefined || lackedBy<Capability>(versions.of(peer) ?? {}, [METHOD]).length === 0;
+		const peers = this.#network.peers().filter(({ peer, connected }) => connected && canAnswer(peer));
+
+		const turns = Math.ceil(peers.length / PEERS_PER_POLL);
+		const turn = this.#turn++ % turns;
+		return peers.filter((_, place) => place % turns === turn).map(({ peer }) => peer);
+	}
+
+	async #ask(peer: PeerId, jobIds: string[]): Promise<void> {
+		const asked = jobIds.map((jobId) => this.#watched.get(jobId)?.absences);
+		try {
+			const question = { body: encodeCanonical(jobIds) };
+			const { body } = await this.#network.request(peer, METHOD, question, { timeoutMs: TIMEOUT_MS });
+			const answers = answerSchema.length(jobIds.length).parse(decodeCanonical(body, MAX_BODY_BYTES));
+
+			for (const [place, absence] of answers.entries()) {
+				if (absence === null) asked[place]?.delete(peer);
+				else asked[place]?.set(peer, absence);
+			}
+		} catch (error) {
+			this.#log.debug({ peer, err: error }, "a participant did not say whether it still takes part");
+		}
+	}
+}

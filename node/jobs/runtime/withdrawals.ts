@@ -1,0 +1,61 @@
+/** Tracks the jobs to whose current round this node could not contribute, and ends those that cannot recover. */
+import type { AlthingError } from "../../../crypto/error.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
+import { awaitsRemedy } from "../runs/failures.ts";
+
+/** The number of phases within which the others finish a round without this node, if they can. */
+const PHASES = 6;
+/** The number of failed attempts that shows the same sooner. */
+const ATTEMPTS = 3;
+
+interface Withdrawal {
+	readonly error: AlthingError;
+	readonly round?: number | undefined;
+	readonly sinceMs: number;
+	failedAttempts: number;
+}
+
+export class Withdrawals {
+	readonly #byJob = new Map<string, Withdrawal>();
+
+	/** Notes why this node has no contribution. A repetition does not start the count again. */
+	note(jobId: string, cause: Pick<Withdrawal, "error" | "round">, nowMs: number): void {
+		const known = this.#byJob.get(jobId);
+		const isRepeated = known !== undefined && known.round === cause.round && !awaitsRemedy(known.error.code);
+		this.#byJob.set(
+			jobId,
+			isRepeated ? { ...known, ...cause } : { ...cause, sinceMs: nowMs, failedAttempts: 0 },
+		);
+	}
+
+	noteFailedAttempt(jobId: string): void {
+		const known = this.#byJob.get(jobId);
+		if (known !== undefined) known.failedAttempts++;
+	}
+
+	/**
+	 * Forgets a withdrawal, because the job has moved on, was resumed or has ended.
+	 * @param throughRound keeps a withdrawal from a later round, since rounds overlap
+	 */
+	forget(jobId: string, throughRound = Infinity): void {
+		if ((this.#byJob.get(jobId)?.round ?? 0) <= throughRound) this.#byJob.delete(jobId);
+	}
+
+	has(jobId: string): boolean {
+		return this.#byJob.has(jobId);
+	}
+
+	/** Returns an error that will recur, once it is clear that the others cannot complete the round without this node. */
+	failure(
+		jobId: string,
+		aggregation: ResolvedSpecification["aggregation"],
+		nowMs: number,
+	): AlthingError | undefined {
+		const known = this.#byJob.get(jobId);
+		if (known === undefined || awaitsRemedy(known.error.code)) return undefined;
+
+		const roundMs = (PHASES - 1) * aggregation.phaseTimeoutMs + contributionMsOf(aggregation);
+		return known.failedAttempts >= ATTEMPTS || nowMs - known.sinceMs > roundMs ? known.error : undefined;
+	}
+}
