@@ -1,8 +1,11 @@
-/** Test projects for `npm test`, `npm run test:quick` (`--mode quick`) and `test:release` (`--mode release`). */
+/** Test projects. Vitest alone runs any test; scripts/suite selects those of `npm test` and of each shard. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { useInstalledPrograms } from "./scripts/suite/programs.ts";
+import { PART_NAMES } from "./scripts/suite/shards.ts";
 
+useInstalledPrograms();
 // ONNX Runtime reads this from the process environment, which a test's thread cannot change.
 process.env.ORT_DISABLE_TELEMETRY = "1";
 // Every worker thread and process that a test starts would otherwise strip types from the same sources again.
@@ -12,6 +15,7 @@ process.env.NODE_COMPILE_CACHE = join(import.meta.dirname, "reports/compiled");
 const DAEMON_TESTS = [
 	"test/daemon/**/!(helm).test.ts",
 	"test/released/store*.test.ts",
+	"test/journeys/**/*.test.ts",
 	"test/testnet/testnet.test.ts",
 ];
 
@@ -22,6 +26,7 @@ const PROCESS_TESTS = [
 	"test/testnet/**/*.test.ts",
 	"test/bench/**/*.test.ts",
 	"test/released/store*.test.ts",
+	"test/journeys/**/*.test.ts",
 	"test/replay/trainers.test.ts",
 ];
 
@@ -59,6 +64,7 @@ const COMPUTING = {
 const WITH_PROCESSES = {
 	...COMMON,
 	globalSetup: ["scripts/builtPackage.ts"],
+	alias: [{ find: /^.*\/builtScript\.ts$/, replacement: join(import.meta.dirname, "test/builtWorkers.ts") }],
 	pool: "forks" as const,
 	testTimeout: 120_000,
 	hookTimeout: 120_000,
@@ -74,15 +80,13 @@ export default defineConfig(({ mode }) => {
 	const isQuick = mode === "quick";
 	// Read by test/sampleSize.ts.
 	if (isQuick) process.env.ALTHING_TEST_QUICK = "1";
-	if (mode === "release") process.env.ALTHING_TEST_RELEASE = "1";
 	const leftOut = isQuick ? DAEMON_TESTS : [];
 	const tags = [
 		{ name: "slow", description: "Takes more than about half a second, so the quick run skips it." },
-		{
-			name: "release",
-			description: "Does not fit in CI's time limit, so only the release run has it.",
-			skip: mode !== "release",
-		},
+		...PART_NAMES.map((name) => ({
+			name,
+			description: `Runs in ${name}, wherever the rest of its file does.`,
+		})),
 	];
 	const computing = { ...COMPUTING, tags };
 	const withProcesses = { ...WITH_PROCESSES, tags };

@@ -2,19 +2,24 @@
  * Prints `N passed, N failed` (and `, N skipped`, if any) from Vitest's JSON report. A test file that fails
  * to load, or fails outside a test, counts as one failure. The reasons go to standard error, so that they
  * appear at the end of a long log.
- * Usage: `node scripts/test-summary.ts [REPORT]`. Exits with 1 if a test failed, no test ran, or the report
- * is missing.
+ * Usage: `node scripts/test-summary.ts [REPORT...]`, by default all in reports/tests. Exits with 1 if a test
+ * failed, no test ran, or a report is missing.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 
-interface Report {
+/** The folder with a report for each part of the suite that has run. */
+export const REPORTS = join(import.meta.dirname, "../reports/tests");
+
+export interface Report {
 	readonly testResults: readonly {
 		readonly name: string;
 		readonly status: string;
 		readonly message?: string;
 		readonly assertionResults: readonly {
 			readonly status: string;
+			readonly title?: string;
+			readonly tags?: readonly string[];
 			readonly failureMessages?: readonly string[] | null;
 		}[];
 	}[];
@@ -59,11 +64,20 @@ export function closingLine({ passed, failed, skipped }: Summary): string {
 	return `${passed} passed, ${failed} failed${skipped === 0 ? "" : `, ${skipped} skipped`}`;
 }
 
-if (process.argv[1] && resolve(process.argv[1]) === import.meta.filename) {
-	const path = resolve(process.argv[2] ?? join(import.meta.dirname, "../reports/tests.json"));
-	const report = JSON.parse(readFileSync(path, "utf8")) as Report;
+export function readReports(paths: readonly string[]): Report {
+	return { testResults: paths.flatMap((path) => JSON.parse(readFileSync(path, "utf8")).testResults) };
+}
+
+/** Prints the reasons of all failures and the closing line. @returns whether tests ran, and none failed */
+export function printSummary(report: Report): boolean {
 	const summary = summarize(report);
 	for (const reason of reasonsOf(report)) console.error(reason);
 	console.log(closingLine(summary));
-	process.exitCode = summary.failed === 0 && summary.passed > 0 ? 0 : 1;
+	return summary.failed === 0 && summary.passed > 0;
+}
+
+if (process.argv[1] && resolve(process.argv[1]) === import.meta.filename) {
+	const paths = process.argv.slice(2);
+	if (paths.length === 0) paths.push(...readdirSync(REPORTS).map((name) => join(REPORTS, name)));
+	process.exitCode = printSummary(readReports(paths)) ? 0 : 1;
 }

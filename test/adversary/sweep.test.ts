@@ -25,22 +25,26 @@ function firstTrafficOf(target: Target<unknown>) {
 	return playCase(target, first).adversary.traffic;
 }
 
-test.each(TARGET_NAMES)(
-	"%s keeps its invariants against cheating members",
-	{ tags: "slow", timeout: 300_000 },
-	async (name) => {
-		rewindSeededBytes();
-		const target = await loadTarget(name);
-		rewindSeededBytes();
-		const { gaps, findings } = sweep(target, {
-			sample: sampleSize(target.sampledRuns),
-			match: target.sampledCases,
-		});
-		expect([...gaps, ...findings.map((finding) => describeFinding(name, finding))]).toEqual([]);
-		const isRepeatable = isDeepStrictEqual(firstTrafficOf(target), firstTrafficOf(target));
-		expect(
-			isRepeatable,
-			"The target reads a clock, or randomness other than crypto/primitives/random.ts.",
-		).toBe(true);
-	},
-);
+async function expectInvariants(name: string): Promise<void> {
+	rewindSeededBytes();
+	const target = await loadTarget(name);
+	rewindSeededBytes();
+	const { gaps, findings } = sweep(target, {
+		sample: sampleSize(target.sampledRuns),
+		match: target.sampledCases,
+	});
+	expect([...gaps, ...findings.map((finding) => describeFinding(name, finding))]).toEqual([]);
+	const isRepeatable = isDeepStrictEqual(firstTrafficOf(target), firstTrafficOf(target));
+	expect(
+		isRepeatable,
+		"The target reads a clock, or randomness other than crypto/primitives/random.ts.",
+	).toBe(true);
+}
+
+/** The protocols of a training job with default settings, and of the federation that runs it. */
+const DEFAULT_TARGETS = ["fastRounds", "aggregation", "training", "agreement", "decision", "membership"];
+const OTHER_TARGETS = TARGET_NAMES.filter((name) => !DEFAULT_TARGETS.includes(name));
+const TITLE = "%s keeps its invariants against cheating members";
+
+test.each(DEFAULT_TARGETS)(TITLE, { tags: ["slow", "core"], timeout: 300_000 }, expectInvariants);
+test.each(OTHER_TARGETS)(TITLE, { tags: "slow", timeout: 300_000 }, expectInvariants);

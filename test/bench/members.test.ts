@@ -20,6 +20,6 @@ it("refuses a wrong sum", { tags: "slow" }, () => {
 	);
 });
 
-it("admits member 257", { tags: "release" }, () => {
+it("admits member 257", { tags: "slow" }, () => {
 	expect(runWhole(scenarioOf("join", 257))).toHaveLength(257);
 });

@@ -46,7 +46,7 @@ async function report(...args: string[]) {
 	return parsed;
 }
 
-describe("a benchmark", { tags: "release" }, () => {
+describe("a benchmark", { tags: "slow" }, () => {
 	test("heterogeneity compares common and personal models, mean and worst site", {
 		tags: "slow",
 	}, async () => {

@@ -45,7 +45,7 @@ export interface Cell {
 	readonly excusedBy?: string;
 	/** The code of the refusal that is expected in place of a result. */
 	readonly refusedWith?: string;
-	/** Too slow for `npm test`: only `npm run bench -- conformance` runs it. */
+	/** Too slow for the test suite: only `npm run bench -- conformance` runs it. */
 	readonly isSlow?: boolean;
 	run(): Promise<Outcome>;
 }

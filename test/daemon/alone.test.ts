@@ -112,7 +112,7 @@ function patients(count: number): string {
 }
 
 it("takes a file to a private model in one command, and says what it cost", {
-	tags: "release",
+	tags: "training",
 	timeout: TEST_MS,
 }, async () => {
 	const folder = await mkdtemp(join(tmpdir(), "althing-train-"));

@@ -1,7 +1,4 @@
-/**
- * Robustness in the clear, of whole nodes: one of them sends the opposite of its update, and is left out.
- * @module-tag release
- */
+/** Robustness in the clear, of whole nodes: one of them sends the opposite of its update, and is left out. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { attackingModule } from "../../testnet/attacks/nodeAttacks.ts";
 import { Fleet } from "./fleet.ts";

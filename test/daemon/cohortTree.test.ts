@@ -1,7 +1,4 @@
-/**
- * A job over a tree of cohorts, of whole nodes: eight in two cohorts of four, of which one each may be away.
- * @module-tag release
- */
+/** A job over a tree of cohorts, of whole nodes: eight in two cohorts of four, of which one each may be away. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { approveFromInbox, pageText } from "./asPeopleDo.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";

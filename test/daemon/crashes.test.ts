@@ -51,7 +51,6 @@ async function coordinatorOf(job: string): Promise<FleetNode> {
 
 describe("a node killed without warning", () => {
 	it("gets the rounds it missed from the others, though the job is over there and they have started again", {
-		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
 		const job = await submitted();
@@ -76,7 +75,6 @@ describe("a node killed without warning", () => {
 	});
 
 	it("is replaced by the next in line under a certified term when it coordinates", {
-		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
 		const job = await submitted();
@@ -217,7 +215,7 @@ it("gets models and history back that its disk has damaged", { timeout: TEST_MS 
 	await expectSameModel(running);
 });
 
-it("trains two jobs at once to the end", { tags: "release", timeout: TEST_MS }, async () => {
+it("trains two jobs at once to the end", { timeout: TEST_MS }, async () => {
 	const [first, second] = await Promise.all([submitted(3, "first"), submitted(3, "second")]);
 	await expectSameModel(first);
 	await expectSameModel(second);

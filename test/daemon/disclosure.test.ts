@@ -121,7 +121,7 @@ it("checks a job file without proposing it, and says why one would be refused", 
 	expect((await submitter.call("job.list", {})).jobs).toHaveLength(1);
 });
 
-it.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")(
+it.skipIf(CHROMIUM === undefined)(
 	"shows exact disclosures first on the approval page, accessibly at every width",
 	{ timeout: TEST_MS },
 	async () => {

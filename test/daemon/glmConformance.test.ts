@@ -6,6 +6,4 @@ import { GLM_CELLS } from "../conformance/rows/glm.ts";
 
 const HAS_R = spawnSync("Rscript", ["-e", "stopifnot(requireNamespace('openssl'))"]).status === 0;
 
-describe.skipIf(!HAS_R && process.env.ALTHING_TEST_ALL !== "1")("conformance", { timeout: 90_000 }, () =>
-	testCells(GLM_CELLS),
-);
+describe.skipIf(!HAS_R)("conformance", { timeout: 90_000 }, () => testCells(GLM_CELLS));

@@ -1,7 +1,4 @@
-/**
- * A job without a coordinator between whole nodes: private, killed and taken up again, paid for release by release.
- * @module-tag release
- */
+/** A job without a coordinator between whole nodes: private, killed and taken up again, paid for release by release. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Fleet, type FleetNode } from "./fleet.ts";
 

@@ -105,10 +105,7 @@ it("keeps the ledger of twelve monthly deliveries", { timeout: 300_000 }, async 
 	);
 });
 
-it("reads and charges only the deliveries that jobs were accepted for", {
-	tags: ["release"],
-	timeout: 900_000,
-}, async () => {
+it("reads and charges only the deliveries that jobs were accepted for", { timeout: 900_000 }, async () => {
 	fleet = await Fleet.start(3, (index) => ({
 		budgets: { epsilon: 10, delta: DELTA },
 		policy: { autoApproveJobs: index < 2, techniques: ["query", "federated_learning", "study", "psi"] },
@@ -185,10 +182,7 @@ it("reads and charges only the deliveries that jobs were accepted for", {
 	}
 });
 
-it("restores deliveries and their accounts from a backup", {
-	tags: ["release"],
-	timeout: 300_000,
-}, async () => {
+it("restores deliveries and their accounts from a backup", { timeout: 300_000 }, async () => {
 	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 3, delta: DELTA } }));
 	const node = fleet.node(0);
 	await node.call("data.add", { name, path: await arrive(node, 1), description: VISITS });

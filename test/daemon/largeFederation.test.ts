@@ -1,7 +1,4 @@
-/**
- * Three daemons make their federation large, admit a fourth and train without a key.
- * @module-tag release
- */
+/** Three daemons make their federation large, admit a fourth and train without a key. */
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";

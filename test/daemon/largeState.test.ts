@@ -1,7 +1,4 @@
-/**
- * A member that was away fetches a state that exceeds the payload limit.
- * @module-tag release
- */
+/** A member that was away fetches a state that exceeds the payload limit. */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";

@@ -1,7 +1,4 @@
-/**
- * An organization whose node is down while a job is submitted takes part in its later rounds.
- * @module-tag release
- */
+/** An organization whose node is down while a job is submitted takes part in its later rounds. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";

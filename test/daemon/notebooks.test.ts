@@ -6,7 +6,6 @@ import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { builtProgram } from "../../scripts/builtPackage.ts";
-import { IS_RELEASE_RUN } from "../sampleSize.ts";
 
 const SDK = join(import.meta.dirname, "../../sdk/python");
 const EXAMPLES = join(SDK, "examples");
@@ -58,16 +57,12 @@ describe("the notebook", () => {
 		expect(shown).toMatch(/budget\.frozen/);
 	});
 
-	it.runIf(IS_RELEASE_RUN && hasPackages("pandas", "sklearn"))(
-		"about risk scores runs",
-		{ timeout: TEST_MS },
-		async () => {
-			const [, score] = /together, epsilon 4 +([\d.]+)/.exec(await run("risk_scores.ipynb")) ?? [];
-			expect(Number(score)).toBeGreaterThan(0.85);
-		},
-	);
+	it.runIf(hasPackages("pandas", "sklearn"))("about risk scores runs", { timeout: TEST_MS }, async () => {
+		const [, score] = /together, epsilon 4 +([\d.]+)/.exec(await run("risk_scores.ipynb")) ?? [];
+		expect(Number(score)).toBeGreaterThan(0.85);
+	});
 
-	it.runIf(IS_RELEASE_RUN && hasPackages("pandas", "transformers", "peft"))(
+	it.runIf(hasPackages("pandas", "transformers", "peft"))(
 		"about LoRA runs",
 		{ timeout: TEST_MS },
 		async () => {

@@ -1,7 +1,4 @@
-/**
- * Jobs whose sites keep something for themselves, between whole nodes of which one is killed on the way.
- * @module-tag release
- */
+/** Jobs whose sites keep something for themselves, between whole nodes of which one is killed on the way. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

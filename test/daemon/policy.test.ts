@@ -159,7 +159,6 @@ describe("a person", () => {
 	});
 
 	it("stops another's job only here, and for good", {
-		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
 		const node = fleet.node(1);
@@ -242,7 +241,6 @@ describe("a budget", () => {
 	});
 
 	it("that runs out at too many makes the job wait, until it is raised and resumed", {
-		tags: "release",
 		timeout: TEST_MS,
 	}, async () => {
 		const [first, second] = [fleet.node(1), fleet.node(2)];

@@ -64,7 +64,7 @@ async function onRay<T>(work: () => Promise<T>, meanwhile?: () => Promise<unknow
 describe.skipIf(!canRunRay("grpc")).each([
 	["a machine of the cluster", false],
 	["Ray Client", true],
-])("a node that connects as %s", { tags: "release", timeout: TEST_MS }, (_, isClient) => {
+])("a node that connects as %s", { timeout: TEST_MS }, (_, isClient) => {
 	let model: string;
 
 	beforeAll(async () => {

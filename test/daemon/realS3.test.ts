@@ -101,7 +101,7 @@ async function expectRead(holder: number, ray?: RayConfig): Promise<void> {
 	expect(await readdir(join(directory, "copies"))).toEqual([]);
 }
 
-describe("a folder on a real S3 server", { tags: "release", timeout: 600_000 }, () => {
+describe("a folder on a real S3 server", { timeout: 600_000 }, () => {
 	const canServe = () => spawnSync("env", [...ISOLATED, "rclone", "serve", "s3", "--help"]).status === 0;
 
 	it("is read by the node", async ({ skip }) => {

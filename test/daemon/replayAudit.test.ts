@@ -18,7 +18,6 @@ const SAMPLED = new RegExp(
 		"study/counts",
 		"homomorphic/sum",
 		"evaluation",
-		"althing train/measured schema",
 		"person/(network, single site|evaluation|query, contingencyTable|two sites, study|psi, count)",
 	].join("|")})$`,
 );

@@ -1,7 +1,4 @@
-/**
- * Reputation, of whole nodes: one of them sends the opposite of its update, no longer than allowed, and is left out.
- * @module-tag release
- */
+/** Reputation, of whole nodes: one of them sends the opposite of its update, no longer than allowed, and is left out. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { attackingModule } from "../../testnet/attacks/nodeAttacks.ts";
 import { Fleet } from "./fleet.ts";

@@ -1,7 +1,4 @@
-/**
- * Adds the sample technique to a copy of the sources, as CONTRIBUTING.md describes, and runs it on three nodes.
- * @module-tag release
- */
+/** Adds the sample technique to a copy of the sources, as CONTRIBUTING.md describes, and runs it on three nodes. */
 import { execFile } from "node:child_process";
 import { appendFile, cp, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,7 +1,4 @@
-/**
- * Rounds that ask a selection, of whole nodes one of which attacks: under an enforced bound, and in the clear.
- * @module-tag release
- */
+/** Rounds that ask a selection, of whole nodes one of which attacks: under an enforced bound, and in the clear. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { attackingModule } from "../../testnet/attacks/nodeAttacks.ts";
 import { Fleet } from "./fleet.ts";

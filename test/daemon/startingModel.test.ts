@@ -1,7 +1,4 @@
-/**
- * Jobs that go on from a model somebody has, between whole nodes.
- * @module-tag release
- */
+/** Jobs that go on from a model somebody has, between whole nodes. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

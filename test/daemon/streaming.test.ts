@@ -1,7 +1,4 @@
-/**
- * Data sets that are read in passes, in whole nodes: trained on, asked, and refused what needs them in memory.
- * @module-tag release
- */
+/** Data sets that are read in passes, in whole nodes: trained on, asked, and refused what needs them in memory. */
 import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

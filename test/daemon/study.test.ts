@@ -189,7 +189,7 @@ describe("with a folder at one node", () => {
 		});
 	});
 
-	it("a private study in 64 bits counts every record once", { tags: "release" }, async () => {
+	it("a private study in 64 bits counts every record once", async () => {
 		const job = await submit({
 			data,
 			privacy: { mechanism: "distributed_gaussian", epsilon: 2 },

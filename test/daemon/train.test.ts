@@ -92,7 +92,7 @@ it("refuses before the first charge, and leaves no dataset", { timeout: TEST_MS 
 });
 
 it("writes a schema file for a small table, and the command that it prints trains", {
-	tags: "release",
+	tags: "training",
 	timeout: TEST_MS,
 }, async () => {
 	const { code, facts } = await train(await patients("small", 150, 20));
@@ -188,60 +188,62 @@ it("charges a measurement's delta, keeps the charge over a kill, and has no data
 	expect(budgets[0]!.epsilonSpent).toBeGreaterThan(0.3);
 });
 
-it("reads a file by its stated formats, in training and in predictions", {
-	tags: "release",
-	timeout: TEST_MS,
-}, async () => {
-	const cli = (...args: string[]) => althing(["--json", "--data-dir", node.directory, ...args]);
-	const written = async (name: string, text: string) => {
-		await writeFile(join(node.directory, name), text);
-		return join(node.directory, name);
-	};
-	const lines = Array.from({ length: 2000 }, (_, i) => {
-		const level = i % 50 === 0 ? "-99" : `${1 + (i % 7)},${100 + ((i * 37) % 900)}`;
-		return [`0${1 + (i % 9)}/0${1 + (i % 4)}/1980`, level, i % 7 > 3 ? "yes" : "no"].join(";");
-	});
-	const file = await written("lab.csv", `day;level;y\n${lines.join("\n")}\n`);
-	expect(await train(file)).toMatchObject({
-		code: "data.ambiguous_numbers",
-		facts: { epsilonSpent: 0 },
-		detail: expect.stringMatching(/"level".*lines 3, 4, 5.*--decimal/),
-	});
-	const flags = ["--decimal", "comma", "--date-format", "day=DD/MM/YYYY", "--missing-values", "-99"];
-	const { job, dataset } = await train(file, ...flags);
-	const shown = await cli("data", "show", dataset);
-	expect(shown.formats).toEqual([
-		{ column: "day", dateFormat: "dmy", missingValues: ["-99"] },
-		{ column: "level", decimal: "comma", missingValues: ["-99"] },
-		{ column: "y", missingValues: ["-99"] },
-	]);
-	expect(shown.records.features.columns[1].bounds[1]).toBeLessThan(100);
+it.skipIf(!HAS_RUNTIMES)(
+	"reads a file by its stated formats, in training and in predictions",
+	{ tags: "python", timeout: TEST_MS },
+	async () => {
+		const cli = (...args: string[]) => althing(["--json", "--data-dir", node.directory, ...args]);
+		const written = async (name: string, text: string) => {
+			await writeFile(join(node.directory, name), text);
+			return join(node.directory, name);
+		};
+		const lines = Array.from({ length: 2000 }, (_, i) => {
+			const level = i % 50 === 0 ? "-99" : `${1 + (i % 7)},${100 + ((i * 37) % 900)}`;
+			return [`0${1 + (i % 9)}/0${1 + (i % 4)}/1980`, level, i % 7 > 3 ? "yes" : "no"].join(";");
+		});
+		const file = await written("lab.csv", `day;level;y\n${lines.join("\n")}\n`);
+		expect(await train(file)).toMatchObject({
+			code: "data.ambiguous_numbers",
+			facts: { epsilonSpent: 0 },
+			detail: expect.stringMatching(/"level".*lines 3, 4, 5.*--decimal/),
+		});
+		const flags = ["--decimal", "comma", "--date-format", "day=DD/MM/YYYY", "--missing-values", "-99"];
+		const { job, dataset } = await train(file, ...flags);
+		const shown = await cli("data", "show", dataset);
+		expect(shown.formats).toEqual([
+			{ column: "day", dateFormat: "dmy", missingValues: ["-99"] },
+			{ column: "level", decimal: "comma", missingValues: ["-99"] },
+			{ column: "y", missingValues: ["-99"] },
+		]);
+		expect(shown.records.features.columns[1].bounds[1]).toBeLessThan(100);
 
-	const predicted = async (text: string, ...flags: string[]) =>
-		cli("model", "predict", job, await written("rows", text), ...flags);
-	const expected = await predicted('[["1980-04-03", 1.2], ["1980-04-03", null]]');
-	expect(expected.outputs).toHaveLength(2);
-	expect(await predicted("day;level\n03/04/1980;1,200\n03/04/1980;-99\n")).toEqual(expected);
-	expect(await predicted('[["03/04/1980", "1,200"], ["03/04/1980", -99]]')).toEqual(expected);
-	const american = "day,level\n04/03/1980,1.2\n04/03/1980,\n";
-	expect((await predicted(american)).detail).toMatch(/"level" is stated to have.*line 2/);
-	expect(await predicted(american, "--decimal", "point", "--date-format", "mdy")).toEqual(expected);
+		const predicted = async (text: string, ...flags: string[]) =>
+			cli("model", "predict", job, await written("rows", text), ...flags);
+		const expected = await predicted('[["1980-04-03", 1.2], ["1980-04-03", null]]');
+		expect(expected.outputs).toHaveLength(2);
+		expect(await predicted("day;level\n03/04/1980;1,200\n03/04/1980;-99\n")).toEqual(expected);
+		expect(await predicted('[["03/04/1980", "1,200"], ["03/04/1980", -99]]')).toEqual(expected);
+		const american = "day,level\n04/03/1980,1.2\n04/03/1980,\n";
+		expect((await predicted(american)).detail).toMatch(/"level" is stated to have.*line 2/);
+		expect(await predicted(american, "--decimal", "point", "--date-format", "mdy")).toEqual(expected);
 
-	const output = join(node.directory, "lab-model");
-	expect((await cli("model", "export", job, "--output", output)).warnings).toEqual([
-		expect.stringContaining("althing model inputs"),
-	]);
-	const inputs = await runCli(["--data-dir", node.directory, "model", "inputs", job, file]);
-	expect(inputs.stdout.split("\n", 2)).toEqual([
-		'{"day":"1980-01-01","level":""}',
-		'{"day":"1980-02-02","level":"2.137"}',
-	]);
-	if (!HAS_RUNTIMES) return;
-	await writeFile(join(output, "rows.jsonl"), inputs.stdout);
-	const manual = await readFile(new URL("../../docs/how-to/export-models.md", import.meta.url), "utf8");
-	const [example = "", fromJson = ""] = [...manual.matchAll(/```python\n(.*?)```/gs)].map(([, code]) => code);
-	const script = `${example.replace(/^rows = .*\n/m, fromJson)}print(answers[:, -1].tolist())`;
-	const exported: number[] = JSON.parse((await python(["-c", script], output)).trim().split("\n").at(-1)!);
-	const { outputs } = await cli("model", "predict", job, file);
-	expect(exported).toEqual(outputs.map(([, yes]: number[]) => expect.closeTo(yes!, 5)));
-});
+		const output = join(node.directory, "lab-model");
+		expect((await cli("model", "export", job, "--output", output)).warnings).toEqual([
+			expect.stringContaining("althing model inputs"),
+		]);
+		const inputs = await runCli(["--data-dir", node.directory, "model", "inputs", job, file]);
+		expect(inputs.stdout.split("\n", 2)).toEqual([
+			'{"day":"1980-01-01","level":""}',
+			'{"day":"1980-02-02","level":"2.137"}',
+		]);
+		await writeFile(join(output, "rows.jsonl"), inputs.stdout);
+		const manual = await readFile(new URL("../../docs/how-to/export-models.md", import.meta.url), "utf8");
+		const [example = "", fromJson = ""] = [...manual.matchAll(/```python\n(.*?)```/gs)].map(
+			([, code]) => code,
+		);
+		const script = `${example.replace(/^rows = .*\n/m, fromJson)}print(answers[:, -1].tolist())`;
+		const exported: number[] = JSON.parse((await python(["-c", script], output)).trim().split("\n").at(-1)!);
+		const { outputs } = await cli("model", "predict", job, file);
+		expect(exported).toEqual(outputs.map(([, yes]: number[]) => expect.closeTo(yes!, 5)));
+	},
+);

@@ -1,7 +1,4 @@
-/**
- * `althing train` with persons, cohorts and derived columns, against a running node.
- * @module-tag release
- */
+/** `althing train` with persons, cohorts and derived columns, against a running node. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";

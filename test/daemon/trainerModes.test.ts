@@ -1,7 +1,4 @@
-/**
- * Organizations' own trainers where the node takes the steps: with noise at the site, and with records that raise.
- * @module-tag release
- */
+/** Organizations' own trainers where the node takes the steps: with noise at the site, and with records that raise. */
 import { spawn, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";

@@ -97,32 +97,28 @@ async function expectTrained(set: string, launcher: string[], disturb?: (pid: nu
 	return JSON.stringify({ accuracies, epsilon: history.at(-1)?.epsilonSpent, influence: largest / norm });
 }
 
-describe.skipIf(!canRunIsolated(ENV, "torch"))(
-	"ranks without a node",
-	{ tags: "release", timeout: TEST_MS },
-	() => {
-		const TESTS = join(SDK, "../tests");
-		const run = (...args: string[]) =>
-			promisify(execFile)("env", [...ISOLATED, "python3", ...args], {
-				cwd: TESTS,
-				env: { ...ENV, ALTHING_DATA_DIR: TESTS },
-			});
-
-		it("pass the cases that are too slow for CI", async () => {
-			expect((await run("rank_cases.py", "Thorough", "Frozen")).stderr).not.toContain("FAILED");
+describe.skipIf(!canRunIsolated(ENV, "torch"))("ranks without a node", { timeout: TEST_MS }, () => {
+	const TESTS = join(SDK, "../tests");
+	const run = (...args: string[]) =>
+		promisify(execFile)("env", [...ISOLATED, "python3", ...args], {
+			cwd: TESTS,
+			env: { ...ENV, ALTHING_DATA_DIR: TESTS },
 		});
 
-		it("meet again after a restart, and let one rank train alone", async () => {
-			expect((await run(...TORCHRUN.split(" "), "rank_launches.py")).stderr).toContain(
-				"Rank 0 of 2 trains alone",
-			);
-		});
-	},
-);
+	it("pass the slow cases", async () => {
+		expect((await run("rank_cases.py", "Thorough", "Frozen")).stderr).not.toContain("FAILED");
+	});
+
+	it("meet again after a restart, and let one rank train alone", async () => {
+		expect((await run(...TORCHRUN.split(" "), "rank_launches.py")).stderr).toContain(
+			"Rank 0 of 2 trains alone",
+		);
+	});
+});
 
 describe.skipIf(!canRunIsolated(ENV, "torch", "pandas"))(
 	"a trainer of two ranks",
-	{ tags: "release", timeout: TEST_MS },
+	{ timeout: TEST_MS },
 	() => {
 		beforeAll(async () => {
 			scratch = await mkdtemp(join(tmpdir(), "ranks-"));

@@ -113,9 +113,7 @@ describe.skipIf(!HAS_NUMPY)("a trainer that is interrupted and started again", {
 		await Promise.all([...exits, startTrainer(fleet.node(0)), expectPaidInFull(id, 4)]);
 	});
 
-	it("rejoins a round under MPC, also after a start with the wrong records", {
-		tags: "release",
-	}, async () => {
+	it("rejoins a round under MPC, also after a start with the wrong records", {}, async () => {
 		const { id, exits } = await interruptedJob(fleet.nodes, {
 			training: { algorithm: "fedavg", rounds: ROUNDS, localBatch: 128, evaluateEveryRounds: 1 },
 			privacy: { mechanism: "site_gaussian", epsilon: 2, delta: 1e-6, samplingRate: 0.2 },

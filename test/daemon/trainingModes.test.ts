@@ -1,7 +1,4 @@
-/**
- * The privacy modes of training between whole nodes, and tuning at one of them.
- * @module-tag release
- */
+/** The privacy modes of training between whole nodes, and tuning at one of them. */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

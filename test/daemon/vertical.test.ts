@@ -163,10 +163,7 @@ describe("vertical learning among nodes", () => {
 		expect(JSON.stringify(refused.participants)).toMatch(/classes/);
 	});
 
-	it("trains between two of them under encryption, over a restart of one", {
-		tags: "release",
-		timeout: TEST_MS,
-	}, async () => {
+	it("trains between two of them under encryption, over a restart of one", { timeout: TEST_MS }, async () => {
 		const spec = {
 			name: "encrypted",
 			technique: "homomorphic_encryption",

@@ -15,10 +15,7 @@ async function answerOf(node: FleetNode, ...args: string[]) {
 	return JSON.parse(stdout);
 }
 
-it("queries, trees and evaluations take 64 bits without being told to", {
-	tags: "release",
-	timeout: 240_000,
-}, async () => {
+it("queries, trees and evaluations take 64 bits without being told to", { timeout: 240_000 }, async () => {
 	const fleet = await Fleet.start(3);
 	onTestFinished(() => fleet.end());
 	await fleet.found();

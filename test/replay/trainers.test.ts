@@ -6,7 +6,6 @@
 import { spawnSync } from "node:child_process";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { IS_RELEASE_RUN } from "../sampleSize.ts";
 import {
 	type Observation,
 	openBench,
@@ -23,7 +22,6 @@ const PYTHON_ENVIRONMENT = {
 	PYTHONDONTWRITEBYTECODE: "1",
 	OMP_NUM_THREADS: "1",
 };
-const ALL = process.env.ALTHING_TEST_ALL === "1";
 const FIND_PACKAGES =
 	"import importlib.util, sys; sys.exit(not all(map(importlib.util.find_spec, ['torch', 'sklearn', 'transformers'])))";
 const HAS_PYTHON =
@@ -64,22 +62,9 @@ const NEIGHBOURS: Readonly<Record<string, readonly TrainerRecord[]>> = {
 	"calls exit": withLate({ fault: "exit" }),
 };
 
-/** Each neighbor costs an attachment. In `npm test`, one case of each library gets them all, and the rest get these. */
-const SAMPLED_NEIGHBOURS = [
-	"first removed",
-	"extreme, first",
-	"extreme, late",
-	"near overflow",
-	"not a number",
-];
-const ON_ALL_NEIGHBOURS = /^(dense|generic|scikit-learn.*|R logistic)$/;
-
 function neighboursOf(name: string) {
 	if (name.endsWith("persons")) return Object.entries(PERSON_NEIGHBOURS);
-	const isComplete = IS_RELEASE_RUN || ON_ALL_NEIGHBOURS.test(name);
-	return Object.entries(NEIGHBOURS).filter(
-		([neighbour]) => isComplete || SAMPLED_NEIGHBOURS.includes(neighbour),
-	);
+	return Object.entries(NEIGHBOURS);
 }
 
 /** The scikit-learn adapter validates all records and refuses these before it attaches, so before any job. */
@@ -166,50 +151,43 @@ async function expectBounded(bench: TrainerBench, name: string, unattached: read
 	expect(maxDistance).toBeGreaterThan(0.99);
 }
 
-describe.skipIf(!HAS_PYTHON && !ALL)(
-	"a Python trainer on neighbouring datasets",
-	{ timeout: TEST_MS },
-	() => {
-		let bench: TrainerBench;
-		beforeAll(async () => {
-			bench = await openBench(["python3", join(CASES, "cases.py")], PYTHON_ENVIRONMENT);
-		});
-		afterAll(() => bench?.close());
+describe.skipIf(!HAS_PYTHON)("a Python trainer on neighbouring datasets", { timeout: TEST_MS }, () => {
+	let bench: TrainerBench;
+	beforeAll(async () => {
+		bench = await openBench(["python3", join(CASES, "cases.py")], PYTHON_ENVIRONMENT);
+	});
+	afterAll(() => bench?.close());
 
-		it.each([
-			"dense",
-			"convolution",
-			"tied embedding",
-			"attention",
-			"bfloat16",
-			"layer used twice",
-			"rescaled by an outlier",
-			"buffer set by an outlier",
-			"30 answers a record",
-			"answers by the batch median",
-			"Hugging Face",
-			"generic",
-			"dense with persons",
-			"scikit-learn with persons",
-		])("stays within the sensitivity: %s", (name) => expectBounded(bench, name));
+	it.each([
+		"dense",
+		"convolution",
+		"tied embedding",
+		"attention",
+		"bfloat16",
+		"layer used twice",
+		"rescaled by an outlier",
+		"buffer set by an outlier",
+		"30 answers a record",
+		"answers by the batch median",
+		"Hugging Face",
+		"generic",
+		"dense with persons",
+		"Hugging Face with persons",
+		"scikit-learn with persons",
+	])("stays within the sensitivity: %s", (name) => expectBounded(bench, name));
 
-		it("stays within the sensitivity: Hugging Face with persons", { tags: "release" }, () =>
-			expectBounded(bench, "Hugging Face with persons"),
-		);
+	it.each(["scikit-learn", "scikit-learn with groups"])("stays within the sensitivity: %s", (name) =>
+		expectBounded(bench, name, INVALID_FOR_SKLEARN),
+	);
 
-		it.each(["scikit-learn", "scikit-learn with groups"])("stays within the sensitivity: %s", (name) =>
-			expectBounded(bench, name, INVALID_FOR_SKLEARN),
-		);
+	it("is refused on every dataset if dropout hides a mean over the batch", async () => {
+		const { recorded, found } = await audit(bench, "batch mean under dropout");
+		expect(recorded.course).toContain("trainer.not_clipped");
+		expect(found).toEqual({ unattached: [], otherCourse: [], tooFar: [] });
+	});
+});
 
-		it("is refused on every dataset if dropout hides a mean over the batch", async () => {
-			const { recorded, found } = await audit(bench, "batch mean under dropout");
-			expect(recorded.course).toContain("trainer.not_clipped");
-			expect(found).toEqual({ unattached: [], otherCourse: [], tooFar: [] });
-		});
-	},
-);
-
-describe.skipIf(!HAS_R && !ALL)("an R trainer on neighbouring datasets", { timeout: TEST_MS }, () => {
+describe.skipIf(!HAS_R)("an R trainer on neighbouring datasets", { tags: "r", timeout: TEST_MS }, () => {
 	let bench: TrainerBench;
 	beforeAll(async () => {
 		bench = await openBench(["Rscript", join(CASES, "cases.R"), join(SDK, "r/R")]);

@@ -48,7 +48,7 @@ async function shipped(name: string) {
 describe("the sizes of a testnet", async () => {
 	const cheap = (await readdir(JOBS)).filter((name) => COSTLY.every(([costly]) => costly !== name));
 
-	it.each(COSTLY)("for configs/jobs/%s range from %i to 20", { tags: "release" }, async (name, fewest) => {
+	it.each(COSTLY)("for configs/jobs/%s range from %i to 20", { tags: "slow" }, async (name, fewest) => {
 		const { spec, job } = await shipped(name);
 		for (const nodes of [fewest, 20]) expect(() => requireSize(spec, job, nodes)).not.toThrow();
 	});
@@ -106,7 +106,7 @@ describe("the sizes of a testnet", async () => {
 		expect(text).toMatch(/^arm,age,months,outcome\n((control|treatment),\d+,[\d.]+,(alive|died)\n)+$/);
 	});
 
-	it("all get records of the smallest dataset", { tags: "release" }, async () => {
+	it("all get records of the smallest dataset", { tags: "slow" }, async () => {
 		const { spec } = await shipped("mpc-joined-correlation.yaml");
 		for (const nodes of from(2)) {
 			const { sites } = await sliceDataset("breast-cancer", nodes);

@@ -12,7 +12,6 @@ import { builtProgram } from "../../scripts/builtPackage.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 import { type Outcome, saySummary } from "../../testnet/summary.ts";
 import { missingLines, stepsOf } from "../daemon/tutorials/tutorial.ts";
-import { IS_RELEASE_RUN } from "../sampleSize.ts";
 
 const EXECUTABLE = builtProgram("testnet.mjs");
 const TIMEOUT_MS = 150_000;
@@ -128,7 +127,7 @@ describe("the testnet", () => {
 		TIMEOUT_MS,
 	);
 
-	test.runIf(IS_RELEASE_RUN && PYTHON !== undefined)(
+	test.runIf(PYTHON !== undefined)(
 		"trains a model of the user's own, by a script beside each node",
 		async () => {
 			const command = ["--", PYTHON!, "train.py", "digits-8x8.csv"];

@@ -57,7 +57,7 @@ export const target: Target<Viewed> = {
 		return statements[0]?.statement.kind ?? (certified === undefined ? "alone" : `certified-${certified}`);
 	},
 	deadlineMs: PHASE_MS,
-	sampledRuns: 4,
+	sampledRuns: 120,
 	sampledCases: /^(plain|scattered)/,
 	scenarios: [
 		// A second fast round lets cheaters replay the first.

@@ -128,10 +128,14 @@ test("libsodium gives a node's verdict on every case", () => {
 	expect(verdicts).toEqual(all.map(isAccepted));
 });
 
-test.runIf(hasPython)("the auditor's Python verifier gives a node's verdict on every case", () => {
-	const input = JSON.stringify(all.map((one) => one.map(toHex)));
-	const output = execFileSync("python3", ["-ISB", join(import.meta.dirname, "signatureVerdicts.py")], {
-		input,
-	});
-	expect(JSON.parse(output.toString())).toEqual(all.map(isAccepted));
-});
+test.runIf(hasPython)(
+	"the auditor's Python verifier gives a node's verdict on every case",
+	{ tags: "python" },
+	() => {
+		const input = JSON.stringify(all.map((one) => one.map(toHex)));
+		const output = execFileSync("python3", ["-ISB", join(import.meta.dirname, "signatureVerdicts.py")], {
+			input,
+		});
+		expect(JSON.parse(output.toString())).toEqual(all.map(isAccepted));
+	},
+);

@@ -11,7 +11,7 @@ import { scientistCases } from "./scientistCases.ts";
 import { signInCases } from "./signInCases.ts";
 import { Stage } from "./stage.ts";
 
-describe.skipIf(CHROMIUM === undefined && process.env.ALTHING_TEST_ALL !== "1")("the dashboard", () => {
+describe.skipIf(CHROMIUM === undefined)("the dashboard", () => {
 	const stage = new Stage();
 	beforeAll(() => stage.start());
 	afterAll(() => stage.end());

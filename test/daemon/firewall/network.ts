@@ -54,13 +54,17 @@ const PROGRAMS = ["ip", "nft", "nsenter", "openssl", "setpriv", "tinyproxy", "un
 const RESOLVER_FILES = ["hosts", "nsswitch.conf", "resolv.conf"];
 const FORWARD = "echo 1 > /proc/sys/net/ipv4/ip_forward";
 
-/** Returns why the network cannot be built here. With ALTHING_TEST_ALL=1, a missing program fails the test instead. */
+/** Returns why the network cannot be built here. */
 export function reasonToSkip(): string | undefined {
 	const works = (script: string) => spawnSync("sh", ["-c", script], { env: { PATH } }).status === 0;
 	const missing = PROGRAMS.filter((program) => !works(`command -v ${program}`));
-	if (missing.length > 0 && process.env.ALTHING_TEST_ALL !== "1") return `it needs ${missing.join(", ")}`;
-	const probes = ["mount --bind /etc/hosts /etc/hosts", FORWARD];
-	if (missing.length === 0) probes.push("ip link add type veth", "nft add table inet probe");
+	if (missing.length > 0) return `it needs ${missing.join(", ")}`;
+	const probes = [
+		"mount --bind /etc/hosts /etc/hosts",
+		FORWARD,
+		"ip link add type veth",
+		"nft add table inet probe",
+	];
 	if (works(`unshare --net --mount sh -c '${probes.join(" && ")}'`)) return undefined;
 	return "it needs the privilege to create network namespaces with veth links and nftables";
 }

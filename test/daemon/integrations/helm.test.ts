@@ -26,7 +26,7 @@ it("has the node's version, and the schema that `npm run docs` writes", () => {
 	expect(readFileSync(join(CHART, "values.schema.json"), "utf8")).toBe(chartSchema());
 });
 
-describe.runIf(process.env.ALTHING_TEST_ALL === "1" || isInstalled("helm"))("the chart", () => {
+describe.runIf(isInstalled("helm"))("the chart", () => {
 	it("passes a strict lint", async () => {
 		expect(await helm(["lint", "--strict"], MONITORED)).toContain("0 chart(s) failed");
 	});

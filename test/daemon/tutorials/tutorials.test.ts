@@ -30,7 +30,7 @@ describe("the tutorial", { timeout: TEST_MS }, () => {
 		expect(output).toMatch(/^cosigned by: +2 of 2$/m);
 	});
 
-	it.runIf(process.env.ALTHING_TEST_ALL === "1" || hasPyTorch())("federates a PyTorch model", async () => {
+	it.runIf(hasPyTorch())("federates a PyTorch model", async () => {
 		// The first step downloads PyTorch, which the test environment already has.
 		const [installation, ...steps] = stepsOf("pytorch-model");
 		expect(installation?.commands).toContain("pip install");

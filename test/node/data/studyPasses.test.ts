@@ -104,7 +104,7 @@ describe("a study of a folder", { tags: "slow" }, () => {
 		expect([curves, table]).toEqual(JSON.parse(JSON.stringify((await answersTo(spec)).slice(2)), nearly));
 	});
 
-	it("clusters errors by persons whose rows are in several files", { tags: "release" }, async () => {
+	it("clusters errors by persons whose rows are in several files", { tags: "slow" }, async () => {
 		const spec = jobOf([GLMS[2]!], {}, PERSON);
 		const set = await folderOf("persons", spec);
 		const [fit] = await answersTo(spec, (round) => streams.study("persons", set, round));

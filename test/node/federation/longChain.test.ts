@@ -1,6 +1,6 @@
 /**
  * Two of 1,024 members, over libp2p. The others have no address.
- * @module-tag release
+ * @module-tag slow
  */
 import { expect, it } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";

@@ -247,9 +247,8 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 		expect(node.fatal).toEqual([]);
 	});
 
-	it.runIf(option.startsWith("compression"))(
-		"is replaced when it is checked, planned or submitted, with a notice",
-		async () => {
+	if (option.startsWith("compression"))
+		it("is replaced when it is checked, planned or submitted, with a notice", async () => {
 			const job = digitsJob({ privacy: { mechanism: "none" }, training: { algorithm: "fedavg", rounds: 3 } });
 			const spec = JSON.parse(JSON.stringify({ ...job, ...keys }));
 			node.rules = { privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } };
@@ -265,8 +264,7 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 			expect((await node.jobs.show({ job: submitted.id })).spec).toMatchObject({
 				compression: { coordinates: "random" },
 			});
-		},
-	);
+		});
 
 	it("that is over is shown as it was", { tags: "slow" }, async () => {
 		const job = await reopenedAfter(3);

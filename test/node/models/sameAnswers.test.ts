@@ -101,7 +101,7 @@ describe("model predict", () => {
 
 test.skipIf(!HAS_RUNTIMES)(
 	"the docs' example and the MLflow loader agree with model predict",
-	{ tags: "slow" },
+	{ tags: ["slow", "python"] },
 	async () => {
 		const [file] = artifactsOf({ model, parameters }, "onnx", description, (files) => ({
 			job: { name: "stays", id: "ab" },

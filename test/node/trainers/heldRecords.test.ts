@@ -75,7 +75,7 @@ it("refuses one record more than the limit", async () => {
 });
 
 it("puts each of more than 2^24 records on exactly one side", {
-	tags: "release",
+	tags: "slow",
 	timeout: 120_000,
 }, async () => {
 	const count = 2 ** 24 + 1000;

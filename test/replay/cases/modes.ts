@@ -39,6 +39,17 @@ const localSteps = (name: string, changes: JobFile, options?: CaseOptions) =>
 	jobCase(`training/local steps, ${name}`, classes, merged(LOCAL_STEPS, changes), options);
 
 const training = [
+	// The fewest rounds with which the automatic optimizer is still the default.
+	jobCase(
+		"training/default settings",
+		classes,
+		job("federated_learning", {
+			model: { kind: "logistic_regression" },
+			training: { rounds: 36 },
+			privacy: shared,
+		}),
+		{ mustMove: true, only: /training record with extreme/ },
+	),
 	network("flat clipping", {}),
 	network("per-layer clipping", { privacy: { clipping: "per_layer" } }),
 	network("automatic clipping", { privacy: { clipping: "automatic" } }),

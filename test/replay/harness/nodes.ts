@@ -18,7 +18,8 @@ import { reseed } from "../process/randomness.ts";
 export const TABLE_FILE = "records.csv";
 const PASSPHRASE = "a passphrase for tests";
 const DEADLINE_MS = 240_000;
-const POLL_MS = 15;
+/** Each look costs the node CPU time, so the pauses grow during a long wait. */
+const POLL_MS = { first: 15, longest: 150 };
 
 export interface Node {
 	readonly peer: string;
@@ -37,10 +38,12 @@ export interface Membership {
 
 /** Resolves with the first answer that is neither undefined nor false. Not every awaited state has an event. */
 export async function until<T>(what: string, look: () => Promise<T | false | undefined>): Promise<T> {
+	let pauseMs = POLL_MS.first;
 	for (const deadline = performance.now() + DEADLINE_MS; performance.now() < deadline; ) {
 		const found = await look();
 		if (found !== undefined && found !== false) return found;
-		await setTimeout(POLL_MS);
+		await setTimeout(pauseMs);
+		pauseMs = Math.min(1.2 * pauseMs, POLL_MS.longest);
 	}
 	throw new Error(`not in time: ${what}`);
 }

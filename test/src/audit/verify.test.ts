@@ -166,7 +166,7 @@ test("a bundle is read in pieces, and no line may be endless", { tags: "slow" },
 
 test.runIf(hasPython)(
 	"both verifiers name the same flaw in 1,500 random mutations, and accept no changed file",
-	{ tags: "slow" },
+	{ tags: ["slow", "python"] },
 	async () => {
 		const random = seededRandomForTests(16);
 		const below = (end: number) => Math.floor(random() * end);

@@ -9,11 +9,9 @@ import { CERTIFICATE, KEY } from "../../../node/integrations/alerts/receivers.ts
 
 const env = { PATH: `${process.env.PATH}:/usr/sbin` };
 
-export const isSkipped =
-	process.env.ALTHING_TEST_ALL !== "1" &&
-	["rsyslogd", "prometheus-alertmanager"]
-		.map((program) => spawnSync(program, ["--help"], { env }))
-		.some(({ error }) => error);
+export const isSkipped = ["rsyslogd", "prometheus-alertmanager"]
+	.map((program) => spawnSync(program, ["--help"], { env }))
+	.some(({ error }) => error);
 
 async function serve(program: string, args: string[]): Promise<void> {
 	const child = spawn(program, args, { env, stdio: ["ignore", "ignore", "inherit"] });

@@ -12,7 +12,7 @@ const PROGRAM = (process.env.PATH ?? "")
 	.split(delimiter)
 	.map((folder) => join(folder, "mlflow"))
 	.find(existsSync);
-export const IS_SKIPPED = PROGRAM === undefined && process.env.ALTHING_TEST_ALL !== "1";
+export const IS_SKIPPED = PROGRAM === undefined;
 export const SECRET = "a-secret-for-tests";
 const ACCEPTED = [`Bearer ${SECRET}`, `Basic ${btoa(`node:${SECRET}`)}`];
 

@@ -16,9 +16,8 @@ const promtool = (args: string[], input = "") =>
 const isMissing = ["prometheus", "prometheus-alertmanager", "promtool"].some(
 	(program) => spawnSync(program, ["--version"]).error !== undefined,
 );
-const isSkipped = isMissing && process.env.ALTHING_TEST_ALL !== "1";
 
-describe.skipIf(isSkipped)("with Prometheus and Alertmanager", { timeout: 90_000 }, () => {
+describe.skipIf(isMissing)("with Prometheus and Alertmanager", { timeout: 90_000 }, () => {
 	let fleet: Fleet;
 	let node: FleetNode;
 	let servers: Servers;

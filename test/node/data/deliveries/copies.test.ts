@@ -12,7 +12,6 @@ beforeAll(() => site.start());
 afterAll(() => site.end());
 
 const slow = { tags: ["slow"], timeout: 300_000 };
-const release = { ...slow, tags: ["release"] };
 
 async function grow(name: string, [first, ...later]: string[], more = {}): Promise<void> {
 	await site.add(name, { path: await site.write(`${name}/first.csv`, first!), ...more });
@@ -42,14 +41,14 @@ it("recognizes records that are spread over many deliveries", slow, async () => 
 	expect(await accountFor("sample", visits(spread(0)))).toBe("a");
 });
 
-it("recognizes persons who are spread over many deliveries", release, async () => {
+it("recognizes persons who are spread over many deliveries", slow, async () => {
 	const description = { ...PLAIN, person: "id" };
 	await grow("p", months(2000), { description });
 	const labs = visits(numbers(4000, 300), (row) => spread(2000)[row - 4000]!);
 	expect(await accountFor("labs", labs, { description })).toBe("p");
 });
 
-it("gives an exact copy the same budget and split, whatever the operator says", release, async () => {
+it("gives an exact copy the same budget and split, whatever the operator says", slow, async () => {
 	await grow("c", months(6000));
 	const copy = visits(numbers(6000, 600));
 	await expect(grow("own", [copy], { budgetOf: "own", reason: "new" })).rejects.toMatchObject({
@@ -59,7 +58,7 @@ it("gives an exact copy the same budget and split, whatever the operator says", 
 	expect(site.datasets.require("copy").splitKey).toEqual(site.datasets.require("c").splitKey);
 });
 
-it("opens no account in a budget that was shared by hand, unless the operator vouches", release, async () => {
+it("opens no account in a budget that was shared by hand, unless the operator vouches", slow, async () => {
 	await grow("raw", [visits(numbers(8000))]);
 	await grow("coded", [visits(numbers(8100))], { budgetOf: "raw", reason: "the same visits, recoded" });
 	const deliver = async (name: string, row: number, reason?: string) =>
@@ -71,22 +70,18 @@ it("opens no account in a budget that was shared by hand, unless the operator vo
 	});
 });
 
-it(
-	"recognizes some columns of deliveries after a restore has dropped the sampled cells",
-	release,
-	async () => {
-		await grow("r", months(10_000));
-		const opened = vi.spyOn(site.store, "collection");
-		new SketchStore(site.store);
-		const details = site.store.collection(...opened.mock.calls.find(([name]) => name.endsWith("details"))!);
-		for (const key of await Array.fromAsync(details.keys("r/"))) await details.delete(key);
-		const withoutIds = (rows: number[]) => visits(rows).replace(/^\w+,/gm, "");
-		expect(await accountFor("month", withoutIds(numbers(10_700, 200)), { description: PLAIN })).toBe("r");
-		expect(await accountFor("some", withoutIds(spread(10_000)), { description: PLAIN })).toBe("r");
-	},
-);
+it("recognizes some columns of deliveries after a restore has dropped the sampled cells", slow, async () => {
+	await grow("r", months(10_000));
+	const opened = vi.spyOn(site.store, "collection");
+	new SketchStore(site.store);
+	const details = site.store.collection(...opened.mock.calls.find(([name]) => name.endsWith("details"))!);
+	for (const key of await Array.fromAsync(details.keys("r/"))) await details.delete(key);
+	const withoutIds = (rows: number[]) => visits(rows).replace(/^\w+,/gm, "");
+	expect(await accountFor("month", withoutIds(numbers(10_700, 200)), { description: PLAIN })).toBe("r");
+	expect(await accountFor("some", withoutIds(spread(10_000)), { description: PLAIN })).toBe("r");
+});
 
-it("does not erase a copy that has since taken other records", release, async () => {
+it("does not erase a copy that has since taken other records", slow, async () => {
 	await grow("e", [visits(numbers(12_000))]);
 	await grow("e2", [visits(numbers(12_000)), visits(numbers(12_100))]);
 	const erasures = new Erasures({ ...site, jobs: { using: () => [] } as never });

@@ -15,7 +15,6 @@ afterAll(() => site.end());
 
 const SPENT = "budget.exceeded";
 const slow = { tags: ["slow"], timeout: 120_000 };
-const release = { ...slow, tags: ["release"] };
 const one = (first: number) => ({ first, last: first });
 const codeOf = (attempt: Promise<unknown>) =>
 	attempt.then(
@@ -129,7 +128,7 @@ describe("budgets follow the person", slow, () => {
 		await site.datasets.parts("p");
 	});
 
-	it("remembers a person whom a correction removed, and notices one whom it adds", release, async () => {
+	it("remembers a person whom a correction removed, and notices one whom it adds", slow, async () => {
 		await site.write("p/3.csv", visits(numbers(3201, 99)));
 		expect((await site.extend("p", { replace: one(3) })).delivery.accounts).toEqual([2]);
 		await site.write(
@@ -172,7 +171,7 @@ describe("reading", slow, () => {
 
 	it(
 		"reads each delivery in its own notation, with the partition columns of the registered folder",
-		release,
+		slow,
 		async () => {
 			const columns = { ...VISITS.features.columns, month: { kind: "number", bounds: [1, 12] } };
 			await site.write("m/month=1/0.csv", visits(numbers(5000)));
@@ -192,25 +191,21 @@ describe("reading", slow, () => {
 		},
 	);
 
-	it(
-		"adds up capacities, carries a declared one over, and streams what outgrows memory",
-		release,
-		async () => {
-			await site.add("k", { path: await site.write("k1.csv", visits(numbers(6000))), capacity: 200 });
-			expect(await codeOf(site.extend("k"))).toBe("data.nothing_new");
-			const path = await site.write("k2.csv", visits(numbers(10_000, 2500)));
-			expect(await codeOf(site.extend("k", { path }))).toBe("data.over_capacity");
-			await site.extend("k", { path, capacity: 4_999_800 });
-			const whole = site.datasets.require("k");
-			expect(publicSizes(whole)).toEqual({ trainingRows: 4_000_000, heldOutRows: 1_000_000 });
-			expect([minPublicSize(whole), whole.streamed?.kind, await count(whole)]).toEqual([5e6, "folder", 2600]);
-			// The table of occurrences is full by now.
-			await site.extend("k", { path: await site.write("k3.csv", visits(Array(90).fill(6500))) });
-			expect([0, 90]).toContain(site.datasets.require("k").deliveries![2]!.heldOutRows);
-		},
-	);
+	it("adds up capacities, carries a declared one over, and streams what outgrows memory", slow, async () => {
+		await site.add("k", { path: await site.write("k1.csv", visits(numbers(6000))), capacity: 200 });
+		expect(await codeOf(site.extend("k"))).toBe("data.nothing_new");
+		const path = await site.write("k2.csv", visits(numbers(10_000, 2500)));
+		expect(await codeOf(site.extend("k", { path }))).toBe("data.over_capacity");
+		await site.extend("k", { path, capacity: 4_999_800 });
+		const whole = site.datasets.require("k");
+		expect(publicSizes(whole)).toEqual({ trainingRows: 4_000_000, heldOutRows: 1_000_000 });
+		expect([minPublicSize(whole), whole.streamed?.kind, await count(whole)]).toEqual([5e6, "folder", 2600]);
+		// The table of occurrences is full by now.
+		await site.extend("k", { path: await site.write("k3.csv", visits(Array(90).fill(6500))) });
+		expect([0, 90]).toContain(site.datasets.require("k").deliveries![2]!.heldOutRows);
+	});
 
-	it("adds one of two deliveries that are read at once", release, async () => {
+	it("adds one of two deliveries that are read at once", slow, async () => {
 		const path = await site.write("k4.csv", visits(numbers(6600)));
 		const codes = await Promise.all([0, 1].map(() => codeOf(site.extend("k", { path }))));
 		expect(codes.sort()).toEqual(["accepted", "data.changed"]);
@@ -245,7 +240,7 @@ it("pins a job's deliveries across an extension and a restart, until they are re
 	for (const job of ["before it grew", "late"]) expect(await codeOf(read(job))).toBe("data.changed");
 });
 
-it("takes new and rewritten objects of a folder on S3", release, async () => {
+it("takes new and rewritten objects of a folder on S3", slow, async () => {
 	const { objects, folder } = await mockBucket({ "visits/1.csv": visits(numbers(8000)) });
 	await site.add("lake", { path: folder.path, credentials: folder.credentialsFile });
 	objects["visits/2.csv"] = visits(numbers(8100));

@@ -165,32 +165,36 @@ test("an MLflow signature names the registered columns", async () => {
 	expect(names).toEqual(["age", "sex", "weight_kg", "height_m"]);
 });
 
-test.skipIf(!HAS_RUNTIMES)("Python applies the derivation of every format", { tags: "slow" }, async () => {
-	const base = await scratchFolder();
-	const jobs = [BMI_JOB, WIDE_JOB].map((schema, at) => {
-		const network = networkFor(schema);
-		const layers = exportLayersModel(network.trained, schema);
-		return { schema, network, layers, trees: treesFor(schema), folder: join(base, String(at)) };
-	});
-	for (const { schema, network, layers, trees, folder } of jobs)
-		await writeFiles(folder, {
-			"rows.csv": TABLE,
-			"network.onnx": exportOnnx(network.trained, schema),
-			"records.json": JSON.stringify(recordsJson(network.trained.model, schema)),
-			"model.json": layers.modelJson,
-			"trees.onnx": exportTreesOnnx(trees.model, schema),
-			"model.xgboost.json": exportXgboost(trees.model, schema),
+test.skipIf(!HAS_RUNTIMES)(
+	"Python applies the derivation of every format",
+	{ tags: ["slow", "python"] },
+	async () => {
+		const base = await scratchFolder();
+		const jobs = [BMI_JOB, WIDE_JOB].map((schema, at) => {
+			const network = networkFor(schema);
+			const layers = exportLayersModel(network.trained, schema);
+			return { schema, network, layers, trees: treesFor(schema), folder: join(base, String(at)) };
 		});
-	const programs = [join(import.meta.dirname, "answers.py"), resolve("configs/mlflow/althing_onnx_v2.py")];
-	const answers = JSON.parse(await python([...programs, ...jobs.map(({ folder }) => folder)]));
-	for (const [at, { network, trees }] of jobs.entries())
-		expect(answers[at]).toMatchObject({
-			networkInputs: [...network.features],
-			networkInMlflow: near(network.answers),
-			xgboost: near(trees.answers),
-			treesInMlflow: near(trees.answers),
-			warnings: at === 0 ? [expect.stringContaining("4 of 7 rows are outside")] : [],
-		});
-	// The other job has a timestamp, for which float32 is too coarse.
-	expect(await byTfjs(jobs[0]!.layers, answers[0].tfjsInputs)).toEqual(near(jobs[0]!.network.answers));
-});
+		for (const { schema, network, layers, trees, folder } of jobs)
+			await writeFiles(folder, {
+				"rows.csv": TABLE,
+				"network.onnx": exportOnnx(network.trained, schema),
+				"records.json": JSON.stringify(recordsJson(network.trained.model, schema)),
+				"model.json": layers.modelJson,
+				"trees.onnx": exportTreesOnnx(trees.model, schema),
+				"model.xgboost.json": exportXgboost(trees.model, schema),
+			});
+		const programs = [join(import.meta.dirname, "answers.py"), resolve("configs/mlflow/althing_onnx_v2.py")];
+		const answers = JSON.parse(await python([...programs, ...jobs.map(({ folder }) => folder)]));
+		for (const [at, { network, trees }] of jobs.entries())
+			expect(answers[at]).toMatchObject({
+				networkInputs: [...network.features],
+				networkInMlflow: near(network.answers),
+				xgboost: near(trees.answers),
+				treesInMlflow: near(trees.answers),
+				warnings: at === 0 ? [expect.stringContaining("4 of 7 rows are outside")] : [],
+			});
+		// The other job has a timestamp, for which float32 is too coarse.
+		expect(await byTfjs(jobs[0]!.layers, answers[0].tfjsInputs)).toEqual(near(jobs[0]!.network.answers));
+	},
+);

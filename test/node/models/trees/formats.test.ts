@@ -21,7 +21,7 @@ const records = describedFor("binary");
 
 test.skipIf(!HAS_RUNTIMES)(
 	"ONNX Runtime and XGBoost answer as the node does, for awkward cells too",
-	{ tags: "slow" },
+	{ tags: ["slow", "python"] },
 	async () => {
 		const base = await mkdtemp(join(tmpdir(), "althing-trees-"));
 		onTestFinished(() => rm(base, { recursive: true }));

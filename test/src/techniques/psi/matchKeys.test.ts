@@ -143,7 +143,7 @@ describe("the documented error rates", () => {
 		[9, true, 0.971, 2],
 	])(
 		"hold on FEBRL 4 with %i fields, half overlap %s",
-		{ tags: "slow", timeout: 60_000 },
+		{ tags: ["slow", "python"], timeout: 60_000 },
 		async (count, isPartial, recall, falseLinks) => {
 			const measured = await measureLinkage({ fields: [...Array(count).keys()], isPartial });
 			expect(measured).toMatchObject({ recall: expect.closeTo(recall, 3), falseLinks, oneSided: 0 });

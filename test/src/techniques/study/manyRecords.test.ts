@@ -92,7 +92,7 @@ describe("a private study", { tags: "slow" }, () => {
 		expect(() => planOf(spec, 2 ** 49 + 1)).toThrow(expect.objectContaining({ code: "privacy.no_headroom" }));
 	});
 
-	test("of 40 billion records is within its noise", { tags: "release" }, async () => {
+	test("of 40 billion records is within its noise", { tags: "slow" }, async () => {
 		// A saturated model is right, so the weights of unusual records do not change what it estimates.
 		const analyses = [
 			TABLE,

@@ -159,30 +159,40 @@ describe("an ONNX graph", () => {
 	});
 });
 
-test.skipIf(!HAS_RUNTIMES)("the Python package reads cells as the node does, or not at all", async () => {
-	const numbers = { kind: "number", bounds: [0, 9], missing: 1, missingValues: [-99], unreadable: "missing" };
-	const cases = [
-		...TEXT_CASES.toSpliced(1, 1),
-		["", numbers, ["1.5", "2e1", "-99.0", "?", "<0.5", "1_000"]] as const,
-	].map(([, column, cells]) => ({ ...modelOf(column), cells }));
-	const refused = [
-		{ ...modelOf(numbers), cells: ["1,5", "1 200", "1,200.5", "-99,000"] },
-		{ ...modelOf({ ...DATE, unreadable: "missing" }), cells: ["03/04/1980", "03apr1980"] },
-	];
-	const script = `import json, sys
+test.skipIf(!HAS_RUNTIMES)(
+	"the Python package reads cells as the node does, or not at all",
+	{ tags: "python" },
+	async () => {
+		const numbers = {
+			kind: "number",
+			bounds: [0, 9],
+			missing: 1,
+			missingValues: [-99],
+			unreadable: "missing",
+		};
+		const cases = [
+			...TEXT_CASES.toSpliced(1, 1),
+			["", numbers, ["1.5", "2e1", "-99.0", "?", "<0.5", "1_000"]] as const,
+		].map(([, column, cells]) => ({ ...modelOf(column), cells }));
+		const refused = [
+			{ ...modelOf(numbers), cells: ["1,5", "1 200", "1,200.5", "-99,000"] },
+			{ ...modelOf({ ...DATE, unreadable: "missing" }), cells: ["03/04/1980", "03apr1980"] },
+		];
+		const script = `import json, sys
 from althing_node.cells import cell_reader
 print(json.dumps([[str(cell_reader(one["column"])(cell)) for cell in one["cells"]] for one in json.loads(sys.argv[1])]))`;
-	const printed: string[][] = JSON.parse(
-		await python(["-c", script, JSON.stringify([...cases, ...refused])]),
-	);
-	const codes = printed.map((row) =>
-		row.map((code) => (code === "None" ? Number.POSITIVE_INFINITY : Number(code))),
-	);
-	for (const [i, { cells, read, column }] of cases.entries()) {
-		const expected = cells
-			.map(read)
-			.map((code) => (column.kind === "category" && code < 0 ? Number.NaN : code));
-		expect(rounded(cells, codes[i]!)).toEqual(rounded(cells, expected));
-	}
-	expect(new Set(printed.slice(cases.length).flat())).toEqual(new Set(["None"]));
-});
+		const printed: string[][] = JSON.parse(
+			await python(["-c", script, JSON.stringify([...cases, ...refused])]),
+		);
+		const codes = printed.map((row) =>
+			row.map((code) => (code === "None" ? Number.POSITIVE_INFINITY : Number(code))),
+		);
+		for (const [i, { cells, read, column }] of cases.entries()) {
+			const expected = cells
+				.map(read)
+				.map((code) => (column.kind === "category" && code < 0 ? Number.NaN : code));
+			expect(rounded(cells, codes[i]!)).toEqual(rounded(cells, expected));
+		}
+		expect(new Set(printed.slice(cases.length).flat())).toEqual(new Set(["None"]));
+	},
+);

@@ -79,7 +79,7 @@ test("ONNX Runtime does not simplify arithmetic, and logarithms of powers are wh
 
 test.skipIf(!HAS_RUNTIMES)(
 	"NumPy, in several blocks, and Python's ONNX Runtime give the shared vectors",
-	{ tags: "slow" },
+	{ tags: ["slow", "python"] },
 	async () => {
 		const folder = await mkdtemp(join(tmpdir(), "althing-expressions-"));
 		onTestFinished(() => rm(folder, { recursive: true }));

@@ -1,0 +1,197 @@
+/** The parts of the test suite: what `npm test` runs, and the shards that hold the rest. All paths are globs. */
+
+/** What `.ci/install` can install, with the minutes that it takes. */
+export const INSTALL_MINUTES = {
+	python: 2,
+	r: 0.7,
+	chromium: 0.7,
+	monitoring: 0.5,
+	mlflow: 1,
+	namespaces: 0.3,
+	ray: 0.7,
+	rclone: 0.3,
+	containers: 0.8,
+} as const;
+
+export type Need = keyof typeof INSTALL_MINUTES;
+
+export interface Shard {
+	readonly name: string;
+	/** Its duration on two idle cores. `npm run test:all` prints it. */
+	readonly minutes: number;
+	/** Its files below test/, without `.test.ts`. A file belongs to the first shard that matches. */
+	readonly tests: readonly string[];
+	/** The folders and files whose change makes CI run it, besides its tests. */
+	readonly sources: readonly string[];
+	readonly needs?: readonly Need[];
+	/** An npm script that runs after its tests. */
+	readonly script?: string;
+}
+
+/** What `npm test` runs. It needs no program but Node.js. */
+export const CORE = {
+	name: "core",
+	minutes: 9,
+	/** Files that it runs whole. Every test of a budget, erasure or admission guard is here, or is tagged `core`. */
+	tests: [
+		"journeys/**",
+		"generated/!(sweep)",
+		"daemon/{generatedJobs,jobFailures,replayDefaults}",
+		// Budgets, erasure and admission.
+		"limits/**",
+		"src/privacy/budget/**",
+		"src/techniques/training/evaluation/evaluationBudget",
+		"node/cli/budget",
+		"node/{budget,compliance,backup,inbox,schedules}/**",
+		"node/analysis/queries/**",
+		"node/data/{deliveries/*,overlap/budgets,sameTable}",
+		"node/federation/namedBudgets",
+		"node/jobs/{admission/*,containment,machineDriver}",
+		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
+		"daemon/{alone,budgets,growingData,policy,registry,train}",
+		// Those that bench/mutations relies on.
+		"protocols/decision/rules",
+		"src/catalog/specification",
+		"src/techniques/mpc/programs/{groups,regression/correlation}",
+		"src/techniques/training/selection/cohort",
+	],
+	/** Files of unit tests. It runs those that are not tagged `slow`. */
+	unitTests: ["{adversary,crypto,protocols,scripts,src,web}/**", "released/{surface,wire}", "replay/harness"],
+} as const;
+
+export const SHARDS: readonly Shard[] = [
+	{
+		name: "python",
+		minutes: 6,
+		tests: ["daemon/{notebooks,python}", "node/data/cluster/driver"],
+		sources: ["sdk/python", "examples", "node/models", "src/audit", "src/learning/formats"],
+		needs: ["python"],
+	},
+	{
+		name: "trainers",
+		minutes: 6,
+		tests: ["daemon/trainer{Modes,Records,Restart}", "node/trainers/**", "replay/trainers"],
+		sources: ["sdk/python", "node/trainers", "src/techniques/training/local", "test/replay/trainers"],
+		needs: ["python"],
+	},
+	{
+		name: "r",
+		minutes: 2,
+		tests: ["daemon/{r,glmConformance}"],
+		sources: ["sdk/r", "src/techniques/study/regression"],
+		needs: ["r"],
+	},
+	{
+		name: "cluster",
+		minutes: 8,
+		tests: ["daemon/{ray,realS3,trainerRanks}"],
+		sources: ["node/data/{cluster,passes,s3}", "sdk/python", "testnet/ray"],
+		needs: ["python", "namespaces", "ray", "rclone"],
+	},
+	{
+		name: "dashboard",
+		minutes: 3,
+		tests: ["daemon/{dashboard/*,disclosure}", "web/**"],
+		sources: ["web", "node/rpc/dashboard", "src/charts"],
+		needs: ["chromium"],
+	},
+	{
+		name: "package",
+		minutes: 5,
+		tests: ["daemon/{integrations/helm,sampleTechnique}", "scripts/**"],
+		sources: [
+			"bin",
+			"configs/{Dockerfile*,helm}",
+			"scripts/{build.ts,bundle.ts,containers,package}",
+			"package*.json",
+		],
+		needs: ["containers"],
+		script: "try:package",
+	},
+	{
+		name: "integrations",
+		minutes: 2,
+		tests: ["daemon/integrations/**", "node/{integrations,monitoring}/**"],
+		sources: ["node/{integrations,monitoring}", "configs/{mlflow,monitoring}"],
+		needs: ["python", "monitoring", "mlflow"],
+	},
+	{
+		name: "network",
+		minutes: 4,
+		tests: ["daemon/firewall/*", "node/{network,outbound,relay}/**"],
+		sources: ["node/{network,outbound,relay}"],
+		needs: ["namespaces"],
+	},
+	{
+		name: "tutorials",
+		minutes: 5,
+		tests: ["daemon/tutorials/*", "testnet/**"],
+		sources: ["docs/tutorials", "testnet", "configs/jobs"],
+		needs: ["python"],
+	},
+	{
+		name: "analyses",
+		minutes: 4,
+		tests: ["daemon/{persons,psi,query,study,trees,vertical,wideSums}"],
+		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting"],
+		needs: ["python"],
+	},
+	{
+		name: "compatibility",
+		minutes: 3,
+		tests: ["released/**", "daemon/{largeFederation,versions}"],
+		sources: ["node/{api,config,store}", "protocols/{version,wire}.ts", "test/released"],
+	},
+	{
+		name: "audits",
+		minutes: 3,
+		tests: ["{adversary,conformance,replay}/**", "daemon/replayAudit"],
+		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,replay}"],
+	},
+	{ name: "generated", minutes: 3, tests: ["generated/**"], sources: ["src", "node/jobs"] },
+	{
+		name: "robustness",
+		minutes: 4,
+		tests: ["daemon/{clear,cohortTree,normBound,reputation,selection*}"],
+		sources: ["protocols/aggregation", "src/techniques/training/{robustness,selection}"],
+	},
+	{
+		name: "training",
+		minutes: 4,
+		tests: ["daemon/{gossip,personalModels,schedules,startingModel,train*}", "node/{analysis,models}/**"],
+		sources: [
+			"node/{analysis,cli/train,models,schedules}",
+			"protocols/{gossip,training}",
+			"src/techniques/training",
+		],
+	},
+	{
+		name: "jobs",
+		minutes: 5,
+		tests: ["daemon/{crashes,drain,largeState,lateJoiners,manyJobs}", "node/{jobs,workers}/**"],
+		sources: [
+			"node/{budget,daemon,jobs,workers,machineDriver.ts}",
+			"protocols/{agreement,training}",
+			"src/jobs",
+		],
+	},
+	{
+		name: "data",
+		minutes: 4,
+		tests: ["daemon/{folders,streaming}", "{node,src}/data/**"],
+		sources: ["{node,src}/data", "src/csv.ts"],
+	},
+	{
+		name: "federation",
+		minutes: 3,
+		tests: ["daemon/{federation,keys}", "node/{audit,federation,threshold}/**"],
+		sources: ["{node,protocols}/{audit,federation,threshold}"],
+	},
+	{ name: "operations", minutes: 4, tests: ["{daemon,node}/**"], sources: ["node"] },
+	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
+	{ name: "techniques", minutes: 4, tests: ["src/**"], sources: ["crypto", "src"] },
+	{ name: "benchmarks", minutes: 5, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
+];
+
+/** The name of each part, which is also the tag that moves a test there. */
+export const PART_NAMES = [CORE.name, ...SHARDS.map(({ name }) => name)];
