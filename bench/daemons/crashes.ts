@@ -1,4 +1,5 @@
 /** Kills nodes at random while jobs run, and checks that every job completes and no node equivocates. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
@@ -9,6 +10,7 @@ import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
 import type { Bench } from "../bench.ts";
 import { withDaemons } from "./builtDaemons.ts";
 import { DATA, type FleetSetting, fleetJob, startFleet } from "./fleetOfJobs.ts";
+import { resumeHalted } from "./resumeHalted.ts";
 import { type SignedStatements, signedStatementsOf } from "./statementsInJournal.ts";
 
 interface Options {
@@ -115,6 +117,7 @@ class Campaign {
 			await Promise.all(victims.map((daemon) => daemon.kill()));
 			await this.#pause(AWAY_MS);
 			await Promise.all(victims.map((daemon) => daemon.start(this.#signal)));
+			await Promise.all(victims.map(({ client }) => resumeHalted(client)));
 		}
 		for (const job of this.#running) await this.#end(job);
 	}

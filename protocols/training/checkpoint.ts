@@ -313,6 +313,6 @@ export function blobsNeeded(promises: readonly Uint8Array[]): string[] {
 		else if (promise.kind === "sum" && promise.secrets !== undefined) need(promise.round, promise.secrets);
 	}
 	// The last result may be uncertified, and so may the one before it at a node that is a round behind.
-	const last = Math.max(...needed.keys());
+	const last = [...needed.keys()].reduce((latest, round) => Math.max(latest, round), -Infinity);
 	return [...new Set([last, last - 1, last - 2].flatMap((round) => needed.get(round) ?? []))];
 }

@@ -1,10 +1,12 @@
 /** Runs private training jobs one after another, and kills nodes while they are in fast sessions. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Daemon } from "../../../testnet/daemon.ts";
 import { until } from "../../../testnet/deadline.ts";
 import { linkedUp } from "../../../testnet/founding.ts";
 import { endOf } from "../crashes.ts";
 import { type FleetSetting, fleetJob } from "../fleetOfJobs.ts";
+import { resumeHalted } from "../resumeHalted.ts";
 
 const JOB_TIMEOUT_MS = 30 * 60_000;
 
@@ -33,6 +35,7 @@ export async function runCampaign(
 			await victim.kill();
 			console.error(`kill ${++killed} of ${kills}: ${victim.name}`);
 			await victim.start(signal);
+			await resumeHalted(victim.client);
 			await linkedUp(daemons, signal);
 		}
 		const details = await Promise.all(daemons.map((daemon) => untilEnded(daemon, job, signal)));
