@@ -10,18 +10,29 @@ import type { Command } from "commander";
 import { parseDocument, stringify } from "yaml";
 import { z } from "zod";
 import { toHex } from "../crypto/encoding/cbor.ts";
-import { AlthingError } from "../crypto/error.ts";
+import { AlthingError, hasCode } from "../crypto/error.ts";
 import { nodeEvent, problemDocument } from "../node/api/common.ts";
 import * as eventTypes from "../node/api/eventTypes.ts";
 import { exitCodeOf, exitCodes } from "../node/cli/common/exitCodes.ts";
 import { buildProgram } from "../node/cli/main.ts";
 import { nodeConfigSchema } from "../node/config/schema.ts";
+import { rulesFileSchema } from "../node/federation/rules/rulesFile.ts";
 import { EXIT } from "../node/lifecycle/exitCodes.ts";
 import { methods } from "../node/rpc/methods/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
+import {
+	centralTraining,
+	centralTrees,
+	secureMpc,
+	setIntersection,
+	studies,
+} from "../src/catalog/allTechniques.ts";
 import { parseAnyJob, resolveSpecification, specificationHash } from "../src/catalog/specification.ts";
+import { mappingShape } from "../src/data/mapping/keys.ts";
 import { registeredSchemaShape } from "../src/data/schema.ts";
 import { evaluationJobSchema } from "../src/techniques/evaluation/technique.ts";
+import { encryptedJobSchema } from "../src/techniques/homomorphic/regression/specification.ts";
+import { sumsJobSchema } from "../src/techniques/homomorphic/sums/specification.ts";
 import { queryJobSchema } from "../src/techniques/queries/queryJob.ts";
 import { queryReleaseSchema } from "../src/techniques/queries/release.ts";
 import { jobSpecSchema } from "../src/techniques/training/job/jobSchema.ts";
@@ -29,6 +40,7 @@ import { tuningSchema } from "../src/techniques/training/tuning.ts";
 import { treeJobSchema } from "../src/techniques/trees/job/treeJob.ts";
 import { verticalTreesSchema } from "../src/techniques/vertical/trees/specification.ts";
 import { verticalJobSchema } from "../src/techniques/vertical/verticalSpec.ts";
+import { sdkNames } from "./releases/sdkNames.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -45,6 +57,15 @@ export const writtenFiles = {
 	"federation rules": rulesSchema,
 	questions: queryReleaseSchema,
 	tuning: tuningSchema,
+	"study job": studies.schema,
+	"secure_mpc job": secureMpc.schema,
+	"psi job": setIntersection.schema,
+	"encrypted sums job": sumsJobSchema,
+	"encrypted regression job": encryptedJobSchema,
+	"differential_privacy job": centralTraining.schema,
+	"differential_privacy trees job": centralTrees.schema,
+	"rules file": rulesFileSchema,
+	mapping: mappingShape,
 } as const;
 
 interface CommandSurface {
@@ -78,6 +99,8 @@ export interface Surface {
 	readonly errors: Readonly<Record<string, number>>;
 	/** The names of environment variables, metrics, event types and files in the data directory. */
 	readonly names: readonly string[];
+	/** What the JavaScript, Python and R packages export. The first two releases did not record it. */
+	readonly sdkNames?: readonly string[];
 }
 
 /** Returns the public surface of the current code. */
@@ -105,6 +128,7 @@ export function surface(): Surface {
 		exitCodes: { althing: exitCodes, "althing start": EXIT },
 		errors: Object.fromEntries(errors.sort().map((code) => [code, exitCodeOf(new AlthingError(code, ""))])),
 		names: [...new Set([...marked, ...events, ...[...dotted].filter(isFile)])].sort(),
+		sdkNames: sdkNames(),
 	};
 }
 
@@ -206,12 +230,21 @@ function examples(): Example[] {
 	return [...configs, ...shown].flatMap(({ from, text }) => {
 		const value = parseDocument(text).toJS();
 		const kind = Object.entries(writtenFiles).find(([, schema]) => schema.safeParse(value).success)?.[0];
-		if (kind === undefined) return [];
-		const hash = kind.endsWith(" job")
-			? { specificationHash: toHex(specificationHash(resolveSpecification(parseAnyJob(text, from)))) }
-			: {};
+		// Any file of plain texts would pass for a mapping.
+		if (kind === undefined || (kind === "mapping" && !text.includes("column:"))) return [];
+		const hash = kind.endsWith(" job") ? hashOf(text, from) : {};
 		return [{ from, kind: kind as Example["kind"], ...hash, text }];
 	});
+}
+
+/** A job on a dataset that is not built in has no hash until a node adds its schema. */
+function hashOf(text: string, from: string): Pick<Example, "specificationHash"> {
+	try {
+		return { specificationHash: toHex(specificationHash(resolveSpecification(parseAnyJob(text, from)))) };
+	} catch (error) {
+		if (hasCode(error, "job.unknown_data")) return {};
+		throw error;
+	}
 }
 
 if (process.argv[1] && resolve(process.argv[1]) === import.meta.filename) {

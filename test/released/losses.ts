@@ -24,6 +24,9 @@ export function losses(before: Surface, now: Surface): string[] {
 		),
 		...each(before.errors, now.errors, sameCode, "error "),
 		...before.names.filter((name) => !now.names.includes(name)).map((name) => `${name} is gone`),
+		...(before.sdkNames ?? [])
+			.filter((name) => !now.sdkNames?.includes(name))
+			.map((name) => `${name} is gone`),
 	];
 }
 

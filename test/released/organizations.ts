@@ -16,12 +16,16 @@ import { freePort } from "../../testnet/freePort.ts";
 
 const DAEMONS = fileURLToPath(new URL("./daemons.ts", import.meta.url));
 const FENCE = new URL("./onlyPorts.mjs", import.meta.url);
+const CLOCK = new URL("./shiftedClock.mjs", import.meta.url);
+/** Just after the newest archive was made. The daemons start then, so that no token, share or schedule falls due. */
+const UNPACKED_AT = "2026-12-28T16:00:00Z";
 
 export class ReleasedOrganizations {
 	readonly #home: string;
 	/** Folders of the archive, one an organization. */
 	readonly slugs: readonly string[];
 	#process: ChildProcess | undefined;
+	#clockOffsetMs = Date.parse(UNPACKED_AT) - Date.now();
 
 	private constructor(home: string, slugs: readonly string[]) {
 		this.#home = home;
@@ -62,6 +66,8 @@ export class ReleasedOrganizations {
 			[
 				"--import",
 				`${FENCE}?ports=${reachable}`,
+				"--import",
+				`${CLOCK}?offsetMs=${this.#clockOffsetMs}`,
 				DAEMONS,
 				...this.slugs.map((slug) => this.path(slug, "node")),
 			],
@@ -72,14 +78,27 @@ export class ReleasedOrganizations {
 		if (first[0] !== "started") throw new Error(`they did not start:\n${await this.logTail()}`);
 	}
 
-	/** Registers each node's digits at their present path, as its operator would. @returns peer ids by slug */
-	async registerMovedDigits(): Promise<Record<string, string>> {
+	/** Sets the date that the daemons see from their next start on. */
+	setDate(date: string): void {
+		this.#clockOffsetMs = Date.parse(date) - Date.now();
+	}
+
+	/**
+	 * Registers each node's CSV file of a dataset at its present path, as its operator would.
+	 * @returns peer ids by slug
+	 */
+	async registerMoved(name: string): Promise<Record<string, string>> {
 		const peers: Record<string, string> = {};
 		for (const slug of this.slugs) {
 			const client = await this.client(slug);
-			const name = "digits-8x8";
+			const { description, records, mapping } = await client.call("data.show", { name });
 			await client.call("data.remove", { name });
-			await client.call("data.add", { name, path: this.path(slug, `${name}.csv`), description: name });
+			await client.call("data.add", {
+				name,
+				path: this.path(slug, `${name}.csv`),
+				description: description === "inline" ? records! : description,
+				...(mapping && { mapping }),
+			});
 			peers[slug] = (await client.call("node.status", {})).peer;
 		}
 		return peers;

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import answers from "./39eec549/answers.json" with { type: "json" };
-import { lasting, waitFor } from "./expectations.ts";
+import { expectAnswers, expectRenewal, expectReports, waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
 /** Stopped in round 5 of 40. */
@@ -25,27 +25,19 @@ beforeAll(async () => {
 afterAll(() => organizations?.end());
 
 it.each(slugs)("%s alone answers as it did, new fields aside", async (slug) => {
-	for (const [command, answer] of Object.entries(answers[slug]))
-		expect(await organizations.answer(slug, command), `althing ${command}`).toMatchObject(lasting(answer));
+	await expectAnswers(organizations, slug, answers[slug]);
 });
 
 it("reports the completed job of each technique", { timeout: TEST_MS }, async () => {
-	const north = await organizations.client(NORTH);
-	const completed = (await north.call("job.list", {})).jobs.filter(({ state }) => state === "completed");
-	expect(completed.length).toBeGreaterThan(4);
-	for (const { id: job, name } of completed) {
-		const { base64 } = await north.call("job.report", { job, format: "html" });
-		const html = Buffer.from(base64, "base64").toString();
-		expect(html, name).toContain("The following was revealed");
-		expect(html, name).not.toMatch(/undefined|NaN|\[object/);
+	const reports = await expectReports(organizations, NORTH);
+	expect(reports.length).toBeGreaterThan(4);
+	for (const { name, html } of reports)
 		if (name.includes("vertical")) expect(html, name).toMatch(/aligned record, compared with a blank record/);
-		await north.call("job.report", { job, format: "csv" });
-	}
 });
 
 describe("all four together", { timeout: TEST_MS }, () => {
 	beforeAll(async () => {
-		const peers = await organizations.registerMovedDigits();
+		const peers = await organizations.registerMoved("digits-8x8");
 		await organizations.stop();
 		await organizations.start(peers);
 	}, TEST_MS);
@@ -64,17 +56,7 @@ describe("all four together", { timeout: TEST_MS }, () => {
 	});
 
 	it("renew their shares of the same key, and decrypt what was encrypted to it", async () => {
-		const north = await organizations.client(NORTH);
-		await north.call("keys.refresh", {});
-		for (const slug of slugs) {
-			const client = await organizations.client(slug);
-			await waitFor(`${slug} to have a renewed share`, async () => {
-				const { key } = await client.call("keys.show", {});
-				return (key?.epoch ?? 0) > 2 && key?.holders.some(({ self, ready }) => self && ready) === true;
-			});
-			const { key } = await client.call("keys.show", {});
-			expect(key?.publicKeys).toEqual(answers[NORTH]["keys show"].key.publicKeys);
-		}
+		await expectRenewal(organizations, NORTH, answers[NORTH]["keys show"].key);
 		const output = organizations.path(NORTH, "opened");
 		await organizations.answer(NORTH, `model open ${SEALED} --output ${output}`);
 		expect(hash("sha256", await readFile(`${output}/model.onnx`))).toBe(SEALED_MODEL_SHA256);

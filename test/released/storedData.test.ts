@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { JobDetail, RoundView } from "../../node/api/jobs/jobs.ts";
 import answers from "./03bc768/answers.json" with { type: "json" };
-import { lasting, waitFor } from "./expectations.ts";
+import { expectAnswers, waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
 /** Stopped when 19 of its 100 rounds were certified. */
@@ -39,13 +39,8 @@ async function nameAuditorsToken(): Promise<void> {
 }
 
 describe("each organization alone", () => {
-	const commands = Object.keys(answers[NORTH]) as (keyof (typeof answers)[typeof NORTH])[];
-
 	it.each(slugs)("%s answers as it did, new fields aside", async (slug) => {
-		for (const command of commands) {
-			const answer = await organizations.answer(slug, command);
-			expect(answer, `althing ${command}`).toMatchObject(lasting(answers[slug][command]));
-		}
+		await expectAnswers(organizations, slug, answers[slug]);
 	});
 
 	it("tells of the interrupted job's rounds, also where only the journal is left of them", async () => {
@@ -83,7 +78,7 @@ describe("each organization alone", () => {
 describe("all five together", () => {
 	it("take the interrupted job up after its last certified round", { timeout: TEST_MS }, async () => {
 		const before = await show(NORTH);
-		const peers = await organizations.registerMovedDigits();
+		const peers = await organizations.registerMoved("digits-8x8");
 		await organizations.stop();
 		await organizations.start(peers);
 		const later = await Promise.all(slugs.map((slug) => reached(slug, CERTIFIED_ROUNDS + 2)));

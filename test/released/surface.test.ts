@@ -1,4 +1,4 @@
-/** Programs written for commits 03bc768 and 39eec549 find all that they use in the current version. */
+/** Programs written for a released commit find all that they use in the current version. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
@@ -13,9 +13,12 @@ import {
 import { planJob } from "../src/catalog/jobPlan.ts";
 import released from "./03bc768/surface.json" with { type: "json" };
 import second from "./39eec549/surface.json" with { type: "json" };
+import third from "./9350ca2f/surface.json" with { type: "json" };
 import { losses } from "./losses.ts";
 
 const before = released as unknown as Surface;
+const TWO_PARTIES = { participants: 2, corruption: 0, minimumSurvivors: 2 };
+const TEN_PARTIES = { participants: 10, corruption: 1, minimumSurvivors: 6 };
 
 describe("the surface of 03bc768", () => {
 	it("is all there, new things aside", () => {
@@ -78,14 +81,31 @@ describe("the surface of 39eec549", () => {
 	});
 });
 
-describe.each(["03bc768", "39eec549"])("the example files of %s", (commit) => {
+describe("the surface of 9350ca2f", () => {
+	const recorded = third as unknown as Surface;
+
+	it("is all there, new things aside", () => {
+		expect(losses(recorded, surface())).toEqual([]);
+	});
+
+	it.each(["JavaScript startDaemon", "Python althing_node.connect", "R export(study_coxph)"])(
+		"is not without %s",
+		(name) => {
+			const sdkNames = third.sdkNames.filter((other) => other !== name);
+			expect(losses(recorded, { ...recorded, sdkNames })).toEqual([`${name} is gone`]);
+		},
+	);
+});
+
+describe.each(["03bc768", "39eec549", "9350ca2f"])("the example files of %s", (commit) => {
 	const examples: Example[] = parse(
 		readFileSync(new URL(`./${commit}/examples.yaml`, import.meta.url), "utf8"),
 	);
 	const jobs = examples.filter(({ specificationHash }) => specificationHash !== undefined);
 
-	/** Adds the defaults that those releases wrote into the jobs they signed, and that have since been corrected. */
+	/** Adds the defaults that the first two releases wrote into the jobs they signed, and that have since been corrected. */
 	const asSigned = (job: { query?: object; keys?: { fields: object[] } }) => {
+		if (commit === "9350ca2f") return job;
 		if (job.query !== undefined) job.query = { maximumRecordsPerSite: 1_000_000, ...job.query };
 		if (job.keys !== undefined)
 			job.keys.fields = job.keys.fields.map((field) => ({
@@ -99,10 +119,11 @@ describe.each(["03bc768", "39eec549"])("the example files of %s", (commit) => {
 		expect(writtenFiles[kind].safeParse(parse(text)).error).toBeUndefined();
 	});
 
-	it.each(jobs)("$from is planned, and keeps its hash", ({ from, text, specificationHash: hash }) => {
+	it.each(jobs)("$from is planned, and keeps its hash", ({ from, kind, text, specificationHash: hash }) => {
 		expect(toHex(specificationHash(resolveSpecification(checkSignedJob(asSigned(parse(text))))))).toBe(hash);
 		const spec = resolveSpecification(parseAnyJob(text, from));
-		const plan = planJob(spec, { participants: 10, corruption: 1, minimumSurvivors: 6 });
+		const isForTwo = ["psi job", "encrypted regression job"].includes(kind) || /protocol: garbled/.test(text);
+		const plan = planJob(spec, isForTwo ? TWO_PARTIES : TEN_PARTIES);
 		expect(plan.rounds).toBeGreaterThan(0);
 	});
 });
