@@ -12,6 +12,7 @@ import { Attachments } from "../../../node/trainers/attachments.ts";
 import { requireClipping } from "../../../node/trainers/requirements.ts";
 import { TrainerServer } from "../../../node/trainers/trainerServer.ts";
 import { TRAINER_SOCKET } from "../../../node/trainers/trainers.ts";
+import type { Batch } from "../../../src/learning/batch.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { AttachedTrainer } from "../../../src/techniques/training/local/attachedTrainer.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
@@ -45,8 +46,9 @@ export interface TrainerBench {
 	/**
 	 * One round with all records in the batch and in the held-out part. Undefined if the process did not attach.
 	 * @param name of a case; one with "appended" in it runs with `training.optimizer: append`
+	 * @param batch the indices to ask about, instead of all
 	 */
-	observe(name: string, records: readonly TrainerRecord[]): Promise<Observation | undefined>;
+	observe(name: string, records: readonly TrainerRecord[], batch?: Batch): Promise<Observation | undefined>;
 	close(): Promise<void>;
 }
 
@@ -80,7 +82,7 @@ export async function openBench(
 		return value;
 	};
 	return {
-		async observe(name, records) {
+		async observe(name, records, batch) {
 			const attaching = new Promise<undefined>((resolve) => {
 				onAttached = () => resolve(undefined);
 			});
@@ -90,7 +92,13 @@ export async function openBench(
 			const { attached, start } = attachments.brought(NAME)!;
 			const parameters = attachments.parametersOf(NAME, attached);
 			const attachment = attachments.of(NAME);
-			const { sums, course } = await round(attachments, attached, parameters, name.includes("appended"));
+			const { sums, course } = await round(
+				attachments,
+				attached,
+				parameters,
+				name.includes("appended"),
+				batch,
+			);
 			if (attachment.attached !== undefined)
 				await attachment.ask({ facts: { kind: "finished" }, arrays: { parameters } });
 			return {
@@ -116,20 +124,23 @@ async function partsOf({ records }: Attached): Promise<string[][]> {
 	);
 }
 
+function batchOfAll(rows: number): Batch {
+	return {
+		features: Float32Array.from({ length: rows }, (_, record) => record),
+		labels: new Float32Array(rows),
+		rows,
+	};
+}
+
 async function round(
 	attachments: Attachments,
 	attached: Attached,
 	parameters: Float32Array,
 	appends: boolean,
+	batch = batchOfAll(attached.records.count),
 ): Promise<Omit<Observation, "parts">> {
 	const spec = jobFor(attached, appends);
 	const plan = planTraining(spec, { participants: 3, corruption: 0, minimumSurvivors: 3 });
-	const rows = attached.records.count;
-	const batch = {
-		features: Float32Array.from({ length: rows }, (_, record) => record),
-		labels: new Float32Array(rows),
-		rows,
-	};
 	const trainer = new AttachedTrainer(spec, plan, batch);
 	const course: unknown[] = [];
 	trainer.begin({
