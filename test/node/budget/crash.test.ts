@@ -5,14 +5,11 @@ import { copyFile, mkdtemp, readFile, rm, stat, truncate } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { auditLedger } from "../../../src/privacy/budget/audit.ts";
 import { executedBy, openSite, ROUNDS, runSite } from "./siteScript.ts";
 
 const SCRIPT = fileURLToPath(new URL("./dyingSite.ts", import.meta.url));
-/** Shared by all the processes: most of a short one's time is compiling. */
-const COMPILED = join(tmpdir(), `althing-compiled-${process.pid}`);
-afterAll(() => rm(COMPILED, { recursive: true, force: true }));
 
 interface Release {
 	readonly chargeId: string;
@@ -103,7 +100,6 @@ async function runUntilKilled(
 ): Promise<string | null> {
 	const child = spawn(process.execPath, [SCRIPT, path, releases, when, String(write)], {
 		stdio: ["ignore", "ignore", "inherit"],
-		env: { ...process.env, NODE_COMPILE_CACHE: COMPILED },
 	});
 	const [, signal] = (await once(child, "exit")) as [number | null, string | null];
 	return signal;

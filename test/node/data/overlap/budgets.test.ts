@@ -22,6 +22,9 @@ import { HeldRecords, type HeldSplit } from "../../../../node/trainers/heldRecor
 import type { Trainers } from "../../../../node/trainers/trainers.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { scriptedPostgres } from "../scriptedPostgres.ts";
+import { shareReaders } from "../sharedReaders.ts";
+
+shareReaders();
 
 type Row = Record<string, number | string | boolean>;
 
