@@ -41,14 +41,14 @@ export const CORE = {
 		"limits/**",
 		"src/privacy/budget/**",
 		"src/techniques/training/evaluation/evaluationBudget",
-		"node/cli/budget",
+		"node/cli/{budget,train/registered,train/trainingJob}",
 		"node/{budget,compliance,backup,inbox,schedules}/**",
-		"node/analysis/queries/**",
-		"node/data/{deliveries/*,overlap/budgets,sameTable}",
+		"node/analysis/{privacy,queries}/**",
+		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
 		"node/federation/namedBudgets",
-		"node/jobs/{admission/*,containment,machineDriver}",
+		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
-		"daemon/{alone,budgets,growingData,policy,registry,train}",
+		"daemon/{alone,budgets,growingData,policy,registry,startingModel,train}",
 		// Those that bench/mutations relies on.
 		"protocols/decision/rules",
 		"src/catalog/specification",
@@ -56,7 +56,13 @@ export const CORE = {
 		"src/techniques/training/selection/cohort",
 	],
 	/** Files of unit tests. It runs those that are not tagged `slow`. */
-	unitTests: ["{adversary,crypto,protocols,scripts,src,web}/**", "released/{surface,wire}", "replay/harness"],
+	unitTests: [
+		"{adversary,crypto,protocols,scripts,src,web}/**",
+		"node/{api,audit,config,jobs,keystore,logging,monitoring,rpc,store}/**",
+		"node/cli/{common/*,**/*Arguments,**/*Text}",
+		"released/{surface,wire}",
+		"replay/harness",
+	],
 } as const;
 
 export const SHARDS: readonly Shard[] = [
@@ -70,7 +76,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "trainers",
 		minutes: 6,
-		tests: ["daemon/trainer{Modes,Records,Restart}", "node/trainers/**", "replay/trainers"],
+		tests: ["daemon/trainer{Modes,Restart}", "node/trainers/**", "replay/trainers"],
 		sources: ["sdk/python", "node/trainers", "src/techniques/training/local", "test/replay/trainers"],
 		needs: ["python"],
 	},
@@ -158,7 +164,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "training",
 		minutes: 4,
-		tests: ["daemon/{gossip,personalModels,schedules,startingModel,train*}", "node/{analysis,models}/**"],
+		tests: ["daemon/{gossip,personalModels,schedules,train*}", "node/{analysis,models}/**"],
 		sources: [
 			"node/{analysis,cli/train,models,schedules}",
 			"protocols/{gossip,training}",

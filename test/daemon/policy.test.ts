@@ -158,9 +158,7 @@ describe("a person", () => {
 		await expect(fleet.node(0).call("job.resume", { job })).rejects.toMatchObject({ code: "job.ended" });
 	});
 
-	it("stops another's job only here, and for good", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("stops another's job only here, and for good", { tags: "jobs", timeout: TEST_MS }, async () => {
 		const node = fleet.node(1);
 		const job = await approved(await submit({ epsilon: 2, rounds: 24 }));
 		await node.untilJob(job, ({ history }) => history.length >= 1);

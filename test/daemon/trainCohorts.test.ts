@@ -124,7 +124,7 @@ it("trains a cohort on a derived label, and its model predicts from the file's c
 	expect((await althing("model", "predict", trained.job, asked)).classes).toEqual(["no", "yes"]);
 });
 
-it("refuses what does not fit a person before any charge", TEST, async () => {
+it("refuses what does not fit a person before any charge", { ...TEST, tags: "core" }, async () => {
 	const lines = visits("Q", 100);
 	const file = await written("few.csv", lines);
 	// One of a patient's 1,001 rows lacks its label, so a draw would almost never find it.

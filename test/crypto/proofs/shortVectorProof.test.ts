@@ -94,7 +94,7 @@ describe("the proof that a masked vector is short", () => {
 		expect(verified(within, proveShortVector(within, shifted))).toBe(false);
 	});
 
-	it("is refused with any byte changed", () => {
+	it("is refused with any byte changed", { tags: "slow" }, () => {
 		fc.assert(
 			fc.property(fc.nat(proof.length - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
 				expect(verified(statement, proof.with(at, (proof[at] as number) ^ by))).toBe(false);

@@ -159,7 +159,9 @@ it("deals records once: the same file, another name, another order, another desc
 	expect(new Set([one, two, three].map((account) => account!.records.dealing)).size).toBe(1);
 });
 
-it("gives records that a trainer holds one budget and one dealing, under whatever names", async () => {
+it("gives records that a trainer holds one budget and one dealing, under whatever names", {
+	tags: "core",
+}, async () => {
 	const held = { name: "held-v1", label: description.label, features: { heldBy: "trainer" } };
 	const path = "trainer://ward";
 	await datasets.add({ name: "first", path, description: held });

@@ -197,7 +197,7 @@ describe("a folder", { tags: "slow" }, () => {
 			);
 	});
 
-	it("shares the budget of one of its files", async () => {
+	it("shares the budget of one of its files", { tags: "core" }, async () => {
 		const rows = (from: number) =>
 			HEADER + Array.from({ length: 300 }, (_, i) => `v${from + i},${(from + i) / 7},no,2029\n`).join("");
 		await add("half", { path: join(await write("both", { "a.csv": rows(0), "b.csv": rows(300) }), "b.csv") });
@@ -205,7 +205,9 @@ describe("a folder", { tags: "slow" }, () => {
 		expect(accountOf(datasets.require("both"))).toBe(accountOf(datasets.require("half")));
 	});
 
-	it("shares its budget with a subfolder whose rows are too common to recognize", async () => {
+	it("shares its budget with a subfolder whose rows are too common to recognize", {
+		tags: "core",
+	}, async () => {
 		const rows = (length: number) =>
 			`age,ill,year\n${Array.from({ length }, (_, i) => `${i % 3},${i % 2 ? "yes" : "no"},2020\n`).join("")}`;
 		await write("common", { "a/0.csv": rows(60), "b/0.csv": rows(900) });

@@ -251,7 +251,9 @@ test("kill -9 loses nothing that was acknowledged", async () => {
 	await journal.close();
 });
 
-test("a write error makes the journal unusable and loses nothing acknowledged", async () => {
+test("a write error makes the journal unusable and loses nothing acknowledged", {
+	tags: "operations",
+}, async () => {
 	// A file size limit of 64 KiB stands in for a full disk.
 	const child = spawn(
 		"bash",

@@ -72,7 +72,7 @@ describe("the file of a node's shares", () => {
 		expect(await contentOf()).toEqual(second);
 	});
 
-	it("leaves nothing when it is erased", async () => {
+	it("leaves nothing when it is erased", { tags: "core" }, async () => {
 		const { file } = await open();
 		await file.write(first);
 		await file.erase();

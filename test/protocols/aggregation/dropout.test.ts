@@ -49,7 +49,9 @@ describe("members whose links are known to be gone", () => {
 	});
 });
 
-test("the sum is exact for random dropouts in every phase, the coordinator's too, with lost messages", () => {
+test("the sum is exact for random dropouts in every phase, the coordinator's too, with lost messages", {
+	tags: "slow",
+}, () => {
 	fc.assert(
 		fc.property(
 			fc.integer({ min: 1, max: 1e6 }),

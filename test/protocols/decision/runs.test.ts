@@ -20,7 +20,7 @@ describe("after a time under an adversary's hand", () => {
 		expect(early).toBeLessThan((17 / 18) * runs);
 	});
 
-	it("so does every run of cohorts of which most decide", () => {
+	it("so does every run of cohorts of which most decide", { tags: "slow" }, () => {
 		const endings = new Endings();
 		for (let seed = 1; seed <= sampleSize(15); seed++) {
 			const contest = randomCohorts(seed);

@@ -483,7 +483,9 @@ describe("a round on shares whose computation fails", () => {
 		});
 	});
 
-	it("is opened once and holds nobody up, whatever one party keeps back or says to some", () => {
+	it("is opened once and holds nobody up, whatever one party keeps back or says to some", {
+		tags: "slow",
+	}, () => {
 		const shapes = [
 			{ participants: 4 },
 			{ participants: 4, computing: 3 },

@@ -81,7 +81,7 @@ describe("a generation", () => {
 		expect(roundsOf(job, 4).at(-1)).toBe(5);
 	});
 
-	test("may follow another at once", () => {
+	test("may follow another at once", { tags: "slow" }, () => {
 		const job = new JobSimulation({ members: 6, corruption: 1, beginners: [0, 1, 2, 3], rounds: 8 });
 		runTo(job, 1);
 		job.join([4]);
@@ -111,7 +111,7 @@ describe("a generation", () => {
 		}
 	});
 
-	test("holds whatever is lost or killed on the way", () => {
+	test("holds whatever is lost or killed on the way", { tags: "slow" }, () => {
 		for (let seed = 1; seed <= sampleSize(8); seed++) {
 			const job = lateJob({ rounds: 6, seed, lossProbability: 0.05 });
 			runTo(job, 1);

@@ -68,7 +68,7 @@ test.each([
 	expect(job.waits).toBe(false);
 });
 
-test("also when a round in between is given up without a sum", () => {
+test("also when a round in between is given up without a sum", { tags: "slow" }, () => {
 	const job = new JobSimulation({
 		members: 6,
 		corruption: 1,

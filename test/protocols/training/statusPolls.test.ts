@@ -18,10 +18,14 @@ function messagesBesideSums(delayMs: number): Set<string> {
 	return kinds;
 }
 
-test("a job that certifies several rounds a second sends only the messages of its sums", () => {
+test("a job that certifies several rounds a second sends only the messages of its sums", {
+	tags: "slow",
+}, () => {
 	expect([...messagesBesideSums(40)]).toEqual([]);
 });
 
-test("a member asks for another's position after a second without a certified round", () => {
+test("a member asks for another's position after a second without a certified round", {
+	tags: "slow",
+}, () => {
 	expect(messagesBesideSums(400)).toContain("status");
 });

@@ -31,7 +31,7 @@ async function ran(notices: readonly string[], ...flags: string[]) {
 	return { outcome, isSubmitted: called.includes("job.submit") };
 }
 
-it("spends no budget on a fit that the check warns about, unless forced", async () => {
+it("spends no budget on a fit that the check warns about, unless forced", { tags: "core" }, async () => {
 	const notices = ["Too few records."];
 	expect(await ran(notices, "--epsilon", "1")).toMatchObject({
 		outcome: { code: "job.not_submitted", facts: { notices } },

@@ -59,7 +59,9 @@ const as = (role: "admin" | "data_scientist"): CallContext => ({
 	signal: new AbortController().signal,
 });
 
-it("keeps the budget and every record's side when the mapping changes", { tags: "slow" }, async () => {
+it("keeps the budget and every record's side when the mapping changes", {
+	tags: ["slow", "core"],
+}, async () => {
 	const path = visits(1);
 	const forgotten = { ...MAPPING, dose: "Dosis" };
 	await expect(

@@ -107,7 +107,7 @@ it("shows others nothing of a person with 1,000 rows", { tags: "slow" }, async (
 	expect(await heldOutOf("large")).toEqual(tested);
 });
 
-it("gives new rows of the same persons the same budget and split", { tags: "slow" }, async () => {
+it("gives new rows of the same persons the same budget and split", { tags: ["slow", "core"] }, async () => {
 	await add("january", visits(range(1000, 100)));
 	const february = await add("february", visits(range(1080, 100)));
 	expect(february.warnings?.join()).toContain("Its persons overlap those of dataset january");

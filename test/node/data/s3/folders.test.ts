@@ -177,7 +177,7 @@ describe("a local folder", { tags: "slow" }, () => {
 		});
 	});
 
-	it("lends no registered file to a forecast", async () => {
+	it("lends no registered file to a forecast", { tags: "core" }, async () => {
 		const root = await folderOf({ "visits/y=1/a.csv": "", "public/a.csv": "" });
 		const path = join(root, "visits");
 		const dataset = { name: "visits", path, streamed: { kind: "folder", files: await listFolder({ path }) } };

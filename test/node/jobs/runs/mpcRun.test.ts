@@ -102,7 +102,7 @@ it("takes the quickest protocol where the file leaves the choice, and signs its 
 	expect(plan.protocols.map(({ protocol }) => protocol)).toContain(shown.spec.protocol);
 });
 
-it("charges and adds noise for a promise", { tags: "slow" }, async () => {
+it("charges and adds noise for a promise", { tags: ["slow", "core"] }, async () => {
 	const answers = (await all.answersTo(
 		`${FILE}privacy: { mechanism: distributed_gaussian, epsilon: 1, delta: 1.0e-6 }\n`,
 	)) as { sum: { value: number; standardError: number } }[];

@@ -138,7 +138,7 @@ it.each([
 	},
 );
 
-it("tells a number with noise, which each organization pays for", { tags: "slow" }, async () => {
+it("tells a number with noise, which each organization pays for", { tags: ["slow", "core"] }, async () => {
 	const file = between.replace("mechanism: none", "mechanism: site_gaussian, epsilon: 8, delta: 1.0e-6");
 	const answers = await answersTo(`${file}results: { kind: count }\n`);
 	expect(answers[2]).toBeUndefined();

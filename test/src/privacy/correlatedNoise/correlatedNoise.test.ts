@@ -116,7 +116,7 @@ describe("correlated noise", () => {
 		}
 	});
 
-	it("combines fewer terms, never others, for a site that was away", () => {
+	it("combines fewer terms, never others, for a site that was away", { tags: "slow" }, () => {
 		fc.assert(
 			fc.property(
 				strategies,

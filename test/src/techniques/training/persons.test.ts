@@ -64,7 +64,7 @@ describe("the job", () => {
 	});
 });
 
-describe("accounting", { tags: ["slow"] }, () => {
+describe("accounting", { tags: ["core", "slow"] }, () => {
 	it("at one site is that of a record, however many rows are drawn", () => {
 		const [person, record] = [{ rowsPerPerson: 64 }, { unit: "record" }].map((unit) => {
 			const spec = visitsJob({ ...sampled, ...unit }, { training: steps });

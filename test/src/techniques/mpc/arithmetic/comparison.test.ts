@@ -46,7 +46,7 @@ describe("comparisons", () => {
 		);
 	});
 
-	it("compare a number with several thresholds at once", () => {
+	it("compare a number with several thresholds at once", { tags: "slow" }, () => {
 		fc.assert(
 			fc.property(
 				numbersOf(24),
@@ -82,7 +82,7 @@ describe("comparisons", () => {
 		);
 	});
 
-	it("compare two numbers, and choose between them", () => {
+	it("compare two numbers, and choose between them", { tags: "slow" }, () => {
 		const small = numbersOf(20);
 		fc.assert(
 			fc.property(small, fc.nat(), ({ values, range }, seed) => {

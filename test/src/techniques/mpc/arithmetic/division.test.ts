@@ -47,7 +47,7 @@ describe("division", () => {
 		);
 	});
 
-	it("divides by roots as correlations need it", () => {
+	it("divides by roots as correlations need it", { tags: "slow" }, () => {
 		fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 61 }).chain((bits) => fc.tuple(fc.constant(bits), sizes(bits))),

@@ -11,7 +11,7 @@ const sites = dealUnevenly(SITES, 0.3, SEED);
 const spec = (gossip: object) =>
 	digitsSpec(ROUNDS, { ...LOCAL, schedule: "gossip", gossip: { degree: 4, ...gossip } });
 
-describe("gossip on digits dealt by Dirichlet 0.3 to ten sites", () => {
+describe("gossip on digits dealt by Dirichlet 0.3 to ten sites", { tags: "slow" }, () => {
 	let fedavg: number;
 	let together: Gossiped;
 	beforeAll(async () => {
