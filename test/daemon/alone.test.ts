@@ -35,7 +35,7 @@ it("trains a private model over a kill, pays each round once, and keeps it for p
 	await node.untilJob(job, ({ history }) => history.length >= 3);
 	await node.kill();
 	await node.start();
-	const { history, forecast } = await node.untilJob(job, ({ state }) => state === "completed");
+	const { history, forecast } = await node.untilCompleted(job);
 	expect(planned.forecast?.value).toBeGreaterThan(0.6);
 	expect(forecast).toMatchObject({ ...planned.forecast, outcome: { releasedBy: job } });
 	expect(history.map(({ round }) => round)).toEqual(Array.from({ length: ROUNDS }, (_, round) => round));

@@ -41,13 +41,13 @@ describe("the ledgers of nodes", () => {
 		await fleet.node(0).untilJob(job, ({ history }) => history.length >= 4);
 		await fleet.node(1).kill();
 		await fleet.node(1).start();
-		await Promise.all(fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+		await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 		for (const node of fleet.nodes) await expectClean(node);
 	});
 
 	it("report what each job cost, and state it below what was promised", { timeout: TEST_MS }, async () => {
 		const job = await submitted(3);
-		await Promise.all(fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+		await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 		const node = fleet.node(0);
 		const { rows, totals } = await node.call("budget.report", { job });
 		expect(rows.map(({ partition }) => partition).sort()).toEqual(["heldOut", "train"]);
@@ -93,7 +93,7 @@ describe("the ledgers of nodes", () => {
 			code: "budget.frozen",
 			reason: expect.stringContaining("inquiry"),
 		});
-		await Promise.all(fleet.nodes.map((one) => one.untilJob(job, ({ state }) => state === "completed")));
+		await Promise.all(fleet.nodes.map((one) => one.untilCompleted(job)));
 		const { accounts } = await node.call("budget.tree", {});
 		expect(accounts.map(({ account }) => account)).toEqual(["clinic", SET]);
 		expect(accounts[0]?.epsilonSpent).toBeGreaterThan(0);

@@ -33,9 +33,7 @@ describe("a job in the clear", () => {
 		timeout: TEST_MS,
 	}, async () => {
 		const { id } = await fleet.node(0).call("job.submit", { spec: job() });
-		const details = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(id)))).size).toBe(1);
 		const attacker = fleet.node(ATTACKER).peer;
 		for (const { history } of details) {

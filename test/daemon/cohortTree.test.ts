@@ -80,7 +80,7 @@ describe("a job over a tree of cohorts", () => {
 		);
 		await reached(other, id, before + 2);
 		await latest.start();
-		await Promise.all(fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")));
+		await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(id)))).size).toBe(1);
 	});
 

@@ -132,7 +132,7 @@ describe("the command line", () => {
 		timeout: TEST_MS,
 	}, async () => {
 		const node = fleet.node(1);
-		await node.untilJob(job, ({ state }) => state === "completed");
+		await node.untilCompleted(job);
 		const { models } = await json(node, "model", "ls");
 		expect(models).toMatchObject([{ job, round: ROUNDS }]);
 		const read: Record<string, (directory: string, names: string[]) => Promise<unknown>> = {
@@ -169,7 +169,7 @@ describe("the command line", () => {
 
 	it("predicts far better than chance", { timeout: TEST_MS }, async () => {
 		const node = fleet.node(2);
-		await node.untilJob(job, ({ state }) => state === "completed");
+		await node.untilCompleted(job);
 		const lines = digitsSlice(0, 6).trim().split("\n").slice(1, 201);
 		const rows = lines.map((line) => line.split(",").slice(0, -1));
 		const truth = lines.map((line) => line.split(",").at(-1));

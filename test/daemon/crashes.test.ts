@@ -32,7 +32,7 @@ async function reached(node: FleetNode, job: string, rounds: number): Promise<vo
 
 /** All four finish with one and the same model. */
 async function expectSameModel(job: string, nodes: readonly FleetNode[] = fleet.nodes): Promise<void> {
-	await Promise.all(nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+	await Promise.all(nodes.map((node) => node.untilCompleted(job)));
 	const hashes = await Promise.all(nodes.map((node) => node.modelHash(job)));
 	expect(new Set(hashes).size).toBe(1);
 }
@@ -63,12 +63,12 @@ describe("a node killed without warning", () => {
 		const during = (await fleet.node(0).call("job.show", { job })).history.at(-1);
 		expect(during?.survivors).not.toContain(victim.peer);
 		expect(during?.survivors).toHaveLength(3);
-		await Promise.all(others.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+		await Promise.all(others.map((node) => node.untilCompleted(job)));
 		await Promise.all(others.map((node) => node.kill()));
 		await Promise.all(others.map((node) => node.start()));
 		await victim.start();
 		// Nobody else is asked about the job before: it is taken up there for this participant alone.
-		await victim.untilJob(job, ({ state }) => state === "completed");
+		await victim.untilCompleted(job);
 		await expectSameModel(job);
 		const finished = await Promise.all(others.map((node) => node.call("job.show", { job })));
 		expect(finished.map(({ history }) => history.length)).toEqual([ROUNDS, ROUNDS, ROUNDS]);

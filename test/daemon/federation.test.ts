@@ -236,7 +236,7 @@ describe("departure", () => {
 		expect((await d.health("/readyz")).status).toBe(503);
 		const rest = [a, b, c];
 		await fleet.connected(rest);
-		await Promise.all(rest.map((node) => node.untilJob(id, ({ state }) => state === "completed")));
+		await Promise.all(rest.map((node) => node.untilCompleted(id)));
 		await d.kill();
 		await d.start();
 		expect((await d.call("federation.show", {})).standing).toBe("former");

@@ -6,7 +6,7 @@
  * await fleet.found();                       // node 0 founds, the others join
  * await fleet.addDigits();                   // an interleaved third of the digits each
  * const job = await fleet.node(0).call("job.submit", { spec: digitsJob({ rounds: 4 }) });
- * await fleet.node(1).untilJob(job.id, ({ state }) => state === "completed");
+ * await fleet.node(1).untilCompleted(job.id);
  * await fleet.end();
  * ```
  *
@@ -24,6 +24,7 @@ import { fileURLToPath } from "node:url";
 import { stringify } from "yaml";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../crypto/primitives/passphraseEncryption.ts";
 import type { NodeEvent } from "../../node/api/call.ts";
+import { JOB_ROUND_EVENT, JOB_STAGE_EVENT } from "../../node/api/eventTypes.ts";
 import type { FederationView } from "../../node/api/federation/membership.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
@@ -76,6 +77,7 @@ export class FleetNode {
 	readonly passphraseFile: string;
 	readonly events: NodeEvent[] = [];
 	readonly #wake = new Set<() => void>();
+	readonly #wakeOnChange = new Set<() => void>();
 	readonly #wakeOnLog = new Set<() => void>();
 	readonly #log: LogLine[] = [];
 	#client: RpcClient | undefined;
@@ -284,20 +286,29 @@ export class FleetNode {
 	}
 
 	/** Waits until the job looks as wanted at this node; a job not known yet is waited for. */
-	async untilJob(job: string, wanted: (detail: JobDetail) => boolean): Promise<JobDetail> {
+	async untilJob(job: string, wanted: (detail: JobDetail) => boolean, on = this.#wake): Promise<JobDetail> {
 		let last: JobDetail | undefined;
 		try {
-			return await this.until("the job", async () => {
-				last = await this.call("job.show", { job }).catch((error: { code?: string }) => {
-					if (error.code === "job.not_found" || error.code === "federation.not_member") return undefined;
-					throw error;
-				});
-				return last !== undefined && wanted(last) ? last : undefined;
-			});
+			return await this.until(
+				"the job",
+				async () => {
+					last = await this.call("job.show", { job }).catch((error: { code?: string }) => {
+						if (error.code === "job.not_found" || error.code === "federation.not_member") return undefined;
+						throw error;
+					});
+					return last !== undefined && wanted(last) ? last : undefined;
+				},
+				on,
+			);
 		} catch (error) {
 			const seen = last && { state: last.state, reason: last.reason, round: last.round };
 			throw new Error(`${(error as Error).message}\njob here: ${JSON.stringify(seen)}`, { cause: error });
 		}
+	}
+
+	/** Does not look at each step of a round, which would add a third to the node's work. */
+	untilCompleted(job: string): Promise<JobDetail> {
+		return this.untilJob(job, ({ state }) => state === "completed", this.#wakeOnChange);
 	}
 
 	untilFederation(what: string, wanted: (view: FederationView) => boolean): Promise<FederationView> {
@@ -330,15 +341,16 @@ export class FleetNode {
 		try {
 			for await (const event of client.events({ after: 0, signal })) {
 				this.events.push(event);
-				this.#notify();
+				this.#notify(event);
 			}
 		} catch (error) {
 			if (!signal.aborted && this.#child?.exitCode === null) throw error;
 		}
 	}
 
-	#notify(): void {
+	#notify({ type }: NodeEvent): void {
 		for (const wake of this.#wake) wake();
+		if (type !== JOB_STAGE_EVENT && type !== JOB_ROUND_EVENT) for (const wake of this.#wakeOnChange) wake();
 	}
 }
 

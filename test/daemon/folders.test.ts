@@ -47,7 +47,7 @@ it("trains on and queries a streamed folder beside two in memory", { timeout: 12
 	};
 	for (const spec of [sampled, trees]) {
 		const { id } = await node.call("job.submit", { spec });
-		const { history } = await node.untilJob(id, ({ state }) => state === "completed");
+		const { history } = await node.untilCompleted(id);
 		expect(new Set(history.flatMap((round) => round.survivors)).size).toBe(3);
 	}
 	const { answer } = await althing(

@@ -45,9 +45,7 @@ describe("a gossip job", () => {
 		await third.untilEvent("job.round", ({ job, data }) => job === id && Number(data.round) >= 1);
 		await third.kill();
 		await third.start();
-		const details = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		for (const { neighbours, spectralGap, round, coordinator, history } of details) {
 			expect(neighbours?.length).toBe(2);
 			expect(spectralGap).toBeGreaterThan(0.3);
@@ -68,7 +66,7 @@ describe("a gossip job", () => {
 		}
 		await first.stop();
 		await first.start();
-		expect((await first.untilJob(id, ({ state }) => state === "completed")).round).toBe(ROUNDS);
+		expect((await first.untilCompleted(id)).round).toBe(ROUNDS);
 		expect(await first.modelHash(id)).toBe(hashes[0]);
 	});
 

@@ -162,7 +162,7 @@ it("reads and charges only the deliveries that jobs were accepted for", { timeou
 	for (const [i, job] of jobs.entries()) {
 		await deciding.call("job.approve", { job });
 		await deliver(grown, 5 + i);
-		const done = await grown.untilJob(job, ({ state }) => state === "completed");
+		const done = await grown.untilCompleted(job);
 		expect(done.deliveries).toEqual({ first: 2, last: 3 });
 		expect(done.notices?.join()).toContain("Too little budget is left to include delivery 1.");
 		if (i === 0) expect(Math.abs(countOf(done.answer) - 1600)).toBeLessThan(50);

@@ -47,6 +47,6 @@ it("a federation becomes large once every member has upgraded", { timeout: 600_0
 	const selecting = { ...spec, selection: { strategy: "uniform", size: 3 } };
 	await expect(north.call("job.submit", { spec: selecting })).rejects.toThrow("has no key");
 	const { id } = await north.call("job.submit", { spec });
-	for (const node of fleet.nodes) await node.untilJob(id, ({ state }) => state === "completed");
+	for (const node of fleet.nodes) await node.untilCompleted(id);
 	expect(await east.modelHash(id)).toBe(await north.modelHash(id));
 });

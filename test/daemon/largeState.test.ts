@@ -61,11 +61,11 @@ it("ends with the same model as the members that stayed", { timeout: TEST_MS }, 
 	const { coordinator } = await first.untilJob(job, ({ history }) => history.length >= 1);
 	const away = fleet.nodes.find((node) => node !== first && node.peer !== coordinator) as FleetNode;
 	await away.kill();
-	const { history } = await first.untilJob(job, ({ state }) => state === "completed");
+	const { history } = await first.untilCompleted(job);
 	expect(history.filter(({ survivors }) => !survivors.includes(away.peer)).length).toBeGreaterThan(1);
 	expect(await stateBytes(first, job)).toBeGreaterThan(PAYLOAD_MIB * 2 ** 20);
 
 	await away.start();
-	await away.untilJob(job, ({ state }) => state === "completed");
+	await away.untilCompleted(job);
 	expect(await away.modelHash(job)).toBe(await first.modelHash(job));
 });

@@ -50,9 +50,7 @@ it("joins when it is back, pays for its own rounds, and goes on after a restart 
 	// Any three would go on without the fourth, and the two whose rounds are compared below must miss none.
 	await Promise.all([first.start(), late.start()]);
 	await Promise.all([second.start(), needed.start()]);
-	const done = await Promise.all(
-		fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")),
-	);
+	const done = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 	expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(job)))).size).toBe(1);
 	const [shown] = done as [JobDetail];
 	expect(roundsWith(shown, late)).toContain(ROUNDS - 1);

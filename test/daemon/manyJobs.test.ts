@@ -34,8 +34,7 @@ describe("many jobs at once", () => {
 		await second.kill();
 		await second.start();
 		for (const node of fleet.nodes)
-			for (const id of ids)
-				expect((await node.untilJob(id, ({ state }) => state === "completed")).round).toBe(4);
+			for (const id of ids) expect((await node.untilCompleted(id)).round).toBe(4);
 		expect(await first.call("node.status", {})).toMatchObject({ runningJobs: 0, queuedJobs: [] });
 		const { body } = await first.health("/metrics");
 		expect(body).toMatch(/^althing_jobs_queued 0$/m);

@@ -32,9 +32,7 @@ const job = (robustness: object | undefined) => ({
 
 async function run(robustness: object | undefined) {
 	const { id } = await fleet.node(0).call("job.submit", { spec: job(robustness) });
-	const details = await Promise.all(
-		fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-	);
+	const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 	expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(id)))).size).toBe(1);
 	return details[0]!.history;
 }

@@ -70,7 +70,7 @@ describe("what an organization keeps for itself", () => {
 				await other.untilJob(id, () => true);
 				await other.call("job.approve", { job: id });
 			}
-			await node.untilJob(id, ({ state }) => state === "completed");
+			await node.untilCompleted(id);
 			const { outputs } = await node.call("model.predict", {
 				job: id,
 				rows: [new Array<number>(64).fill(4)],
@@ -96,9 +96,7 @@ describe("what an organization keeps for itself", () => {
 		await Promise.all(ids.map((id) => victim.untilJob(id, ({ history }) => history.length >= 3)));
 		await victim.kill();
 		await victim.start();
-		await Promise.all(
-			ids.flatMap((id) => fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed"))),
-		);
+		await Promise.all(ids.flatMap((id) => fleet.nodes.map((node) => node.untilCompleted(id))));
 		for (const id of ids) {
 			const shown = await Promise.all(
 				fleet.nodes.map((node) =>

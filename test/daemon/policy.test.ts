@@ -55,6 +55,7 @@ function responseOf(detail: JobDetail, node: FleetNode) {
 }
 
 async function everywhere(job: string, state: string, nodes: readonly FleetNode[] = fleet.nodes) {
+	if (state === "completed") return Promise.all(nodes.map((node) => node.untilCompleted(job)));
 	return Promise.all(nodes.map((node) => node.untilJob(job, (detail) => detail.state === state)));
 }
 
@@ -274,7 +275,7 @@ describe("a data file", () => {
 		const job = await approved(await submit({ epsilon: 2, rounds: 3 }));
 		const withdrawn = await node.untilEvent("job.withdrawn", (event) => event.job === job);
 		expect(withdrawn.data.reason).toContain(path);
-		await fleet.node(0).untilJob(job, ({ state }) => state === "completed");
+		await fleet.node(0).untilCompleted(job);
 		await rename(`${path}.away`, path);
 		await everywhere(job, "completed");
 	});

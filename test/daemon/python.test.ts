@@ -105,9 +105,7 @@ describe.skipIf(!HAS_PYTHON)("from Python", () => {
 		// Its trainer goes on training meanwhile, and attaches again by itself.
 		await fleet.node(0).kill();
 		await fleet.node(0).start();
-		const { history, finalEvaluation } = await fleet
-			.node(0)
-			.untilJob(id, ({ state }) => state === "completed");
+		const { history, finalEvaluation } = await fleet.node(0).untilCompleted(id);
 		expect(finalEvaluation?.accuracy).toBeGreaterThan(0.6);
 		expect(history.at(-1)?.epsilonSpent).toBeGreaterThan(1);
 		// Every process has the trained model, and ends.
@@ -125,7 +123,7 @@ describe.skipIf(!HAS_PYTHON)("from Python", () => {
 		});
 		const spec = { ...digitsJob({ rounds: 12 }), technique: "differential_privacy" };
 		const { id } = await node.call("job.submit", { spec });
-		await node.untilJob(id, ({ state }) => state === "completed");
+		await node.untilCompleted(id);
 		const { stderr } = await promisify(execFile)(
 			"python3",
 			["-m", "unittest", "discover", "--start-directory", join(SDK, "tests")],

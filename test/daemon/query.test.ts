@@ -120,7 +120,7 @@ describe("a query of the federation", () => {
 		expect(survivors).toBe(3);
 		expectNear(answer, trueCount("3", 0, 1));
 		for (const node of fleet.nodes) {
-			const detail = await node.untilJob(job, ({ state }) => state === "completed");
+			const detail = await node.untilCompleted(job);
 			expect(detail.answer).toEqual(answer);
 			expect(detail.technique).toBe("query");
 			expect(detail.model).toBeUndefined();
@@ -196,7 +196,7 @@ describe("a computation on shares", () => {
 		await asker.untilJob(id, ({ state }) => state === "running");
 		await lost.kill();
 		await lost.start();
-		for (const node of fleet.nodes) await node.untilJob(id, ({ state }) => state === "completed");
+		for (const node of fleet.nodes) await node.untilCompleted(id);
 		const shown = await runCli(["--data-dir", asker.directory, "job", "show", id]);
 		expect(shown.stdout).toMatch(/program: +histogram/);
 		const [, records] = /^7 +([\d.]+)/m.exec(shown.stdout) ?? [];

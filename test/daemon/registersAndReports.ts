@@ -34,7 +34,7 @@ export async function eraseAndRetrain(nodes: readonly FleetNode[], parent: strin
 	for (const one of nodes) await one.call("budget.set", { dataset, epsilon: 20, delta: 1e-6 });
 	const { id } = (await node.call("erasure.retrain", { job: parent })).job;
 	await refused(node.call("erasure.retrain", { job: parent }), "compliance.already_retrained");
-	await node.untilJob(id, ({ state }) => state === "completed");
+	await node.untilCompleted(id);
 	const next = (await node.call("erasure.retrain", { job: child })).job.id;
 	expect((await node.call("job.show", { job: next })).spec.model).toMatchObject({
 		start: await node.modelHash(id),

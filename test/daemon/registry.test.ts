@@ -85,7 +85,7 @@ it("retrains only after a second person's call", { timeout: TEST_MS }, async () 
 		privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6, samplingRate: 0.3 },
 	};
 	const { id: job } = await registry.call("job.submit", { spec });
-	await registry.untilJob(job, ({ state }) => state === "completed");
+	await registry.untilCompleted(job);
 	await registry.call("erasure.order", { dataset: "digits-8x8" });
 	await fleet.addDigits([fleet.node(0), registry]);
 	for (let call = 0; call < 2; call++)
@@ -95,5 +95,5 @@ it("retrains only after a second person's call", { timeout: TEST_MS }, async () 
 	const { token } = await registry.call("token.create", { name: "officer", role: "privacy_officer" });
 	const officer = createRpcClient({ endpoint: { socketPath: join(registry.directory, "rpc.sock") }, token });
 	const retrained = await officer.call("erasure.retrain", { job });
-	await registry.untilJob(retrained.job.id, ({ state }) => state === "completed");
+	await registry.untilCompleted(retrained.job.id);
 });

@@ -95,7 +95,7 @@ export async function rollingUpgrade(
 		await upgraded(index + 1, job);
 	}
 	await untilRound(fleet.node(0), job, rounds - 1);
-	await Promise.all(fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+	await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 	const hashes = await Promise.all(fleet.nodes.map((node) => node.modelHash(job)));
 	assert.equal(new Set(hashes).size, 1);
 	await completed?.(job);

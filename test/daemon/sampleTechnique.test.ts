@@ -55,7 +55,7 @@ it("a technique needs one folder and one catalog line", async () => {
 		"job.yaml",
 	);
 	const { id } = JSON.parse(submitted.stdout);
-	const job = await other.untilJob(id, ({ state }) => state === "completed");
+	const job = await other.untilCompleted(id);
 	expect(job).toMatchObject({ techniqueTitle: "Record tally", answer: { records: 1797, sites: 3 } });
 	expect(job.tracked).toBeUndefined();
 

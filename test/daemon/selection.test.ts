@@ -35,9 +35,7 @@ describe("a stratified job", () => {
 	}, async () => {
 		const spec = job({ strategy: "stratified", characteristic: "region", strata: { north: 1, south: 2 } });
 		const { id } = await fleet.node(0).call("job.submit", { spec });
-		const details = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(id)))).size).toBe(1);
 		const regionOf = new Map(fleet.nodes.map((node, index) => [node.peer, REGIONS[index]]));
 		const rounds = details[0]!.history;
@@ -74,9 +72,7 @@ describe("a job that selects by reported losses", () => {
 	}, async () => {
 		const spec = job({ strategy: "utility", size: 3, exploration: 0.34 });
 		const { id } = await fleet.node(0).call("job.submit", { spec });
-		const details = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(id)))).size).toBe(1);
 		const { history, finalEvaluation } = details[0]!;
 		for (const [index, node] of fleet.nodes.entries()) {
@@ -119,9 +115,7 @@ describe("a buffered job", () => {
 			training: { rounds: 5, expectedBatch: 345, schedule: "buffered", bufferSize: 3 },
 		};
 		const { id } = await fleet.node(0).call("job.submit", { spec: JSON.parse(JSON.stringify(spec)) });
-		const details = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(id)))).size).toBe(1);
 		for (const { survivors } of details[0]!.history) expect(survivors).toHaveLength(3);
 		for (const [index, node] of fleet.nodes.entries()) {

@@ -27,9 +27,7 @@ async function run(more: object) {
 		...more,
 	};
 	const { id } = await fleet.node(0).call("job.submit", { spec });
-	const details = await Promise.all(
-		fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-	);
+	const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 	expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(id)))).size).toBe(1);
 	return details;
 }

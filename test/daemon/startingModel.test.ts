@@ -66,9 +66,7 @@ describe("a job that goes on from a model", () => {
 		// The model has to be there again, from the node's own store.
 		await second.kill();
 		await second.start();
-		const ended = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const ended = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		// Random parameters are right for one digit in ten.
 		for (const { history } of ended) expect(history[0]?.accuracy).toBeGreaterThan(0.5);
 		const hashes = await Promise.all(fleet.nodes.map((node) => node.modelHash(id)));
@@ -91,9 +89,7 @@ describe("a job that goes on from a model", () => {
 			await node.untilEvent("job.approval_wanted", ({ job }) => job === id);
 			await node.call("job.approve", { job: id });
 		}
-		const ended = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const ended = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		expect(ended[1]?.history[0]?.accuracy).toBeGreaterThan(0.5);
 	});
 

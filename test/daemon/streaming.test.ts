@@ -81,9 +81,7 @@ describe("a streamed data set", () => {
 		};
 		for (const spec of [sampled, cycled, epochs, trees]) {
 			const { id } = await node!.call("job.submit", { spec });
-			const details = await Promise.all(
-				fleet.nodes.map((each) => each.untilJob(id, ({ state }) => state === "completed")),
-			);
+			const details = await Promise.all(fleet.nodes.map((each) => each.untilCompleted(id)));
 			const hashes = await Promise.all(fleet.nodes.map((each) => each.modelHash(id)));
 			expect(new Set(hashes).size).toBe(1);
 			// Each site was in sums that were released, and paid for it.

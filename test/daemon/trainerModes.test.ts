@@ -76,9 +76,7 @@ describe.skipIf(!HAS_NUMPY)("organizations' own trainers", () => {
 				aggregation: { phaseTimeoutMs: 5000, contributionTimeoutMs: 30_000 },
 			},
 		});
-		const seen = await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const seen = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 		const [first, , failing] = seen.map(({ history }) => history);
 		// Model and figure both have noise; guessing is right once in ten.
 		expect(first?.at(-1)?.accuracy).toBeGreaterThan(0.3);

@@ -87,7 +87,7 @@ async function expectTrained(set: string, launcher: string[], disturb?: (pid: nu
 	await disturb?.(trainers[0]!.pid);
 	const ended = await Promise.all(trainers.map((trainer) => trainer.ended));
 	expect(ended.map(([, [status]]) => status)).toEqual([0, 0, 0]);
-	const { history } = await node.untilJob(id, ({ state }) => state === "completed");
+	const { history } = await node.untilCompleted(id);
 	expect(history.map((round) => round.survivors.length)).toEqual(new Array(ROUNDS).fill(3));
 	expect(history.at(-1)?.epsilonSpent).toBeCloseTo(6, 1);
 	const accuracies = ended.map(([output]) => output.match(/[\d.]+(?=% accuracy)/g)?.map(Number) ?? []);

@@ -80,7 +80,7 @@ async function interruptedJob(nodes: readonly FleetNode[], keys: object) {
 }
 
 async function expectPaidInFull(id: string, survivors: number): Promise<void> {
-	const { history } = await fleet.node(0).untilJob(id, ({ state }) => state === "completed");
+	const { history } = await fleet.node(0).untilCompleted(id);
 	expect(history.map((round) => round.survivors.length)).toEqual(new Array(ROUNDS).fill(survivors));
 	expect(history.at(-1)?.epsilonSpent).toBeCloseTo(2, 1);
 }

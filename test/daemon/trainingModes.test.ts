@@ -93,9 +93,7 @@ describe.each(jobs)("the job $name", (job) => {
 	it("ends with one model everywhere, paid for within its epsilon", { timeout: TEST_MS }, async () => {
 		const [node] = fleet.nodes as [FleetNode, ...FleetNode[]];
 		const { id } = await node.call("job.submit", { spec: job });
-		const details = await Promise.all(
-			fleet.nodes.map((each) => each.untilJob(id, ({ state }) => state === "completed")),
-		);
+		const details = await Promise.all(fleet.nodes.map((each) => each.untilCompleted(id)));
 		const hashes = await Promise.all(fleet.nodes.map((each) => each.modelHash(id)));
 		expect(new Set(hashes).size).toBe(1);
 		const { history, finalEvaluation, round, rounds } = details[0]!;

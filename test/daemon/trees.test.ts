@@ -40,7 +40,7 @@ beforeAll(async () => {
 	await crashing.untilJob(job, ({ round }) => round >= 5);
 	await crashing.kill();
 	await crashing.start();
-	await Promise.all(fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+	await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 });
 
 afterAll(() => fleet?.end());
@@ -116,9 +116,7 @@ describe("explainable boosting, with a node killed on the way", () => {
 		expect(Math.abs(all.records - records)).toBeLessThan(8 * all.noiseRecords);
 		expect(Math.abs(all.measures.accuracy.value * records - right)).toBeLessThan(6 * all.noiseRecords);
 		expect(all.sites.gaps.accuracy).toBeDefined();
-		await Promise.all(
-			fleet.nodes.map((node) => node.untilJob(all.job, ({ state }) => state === "completed")),
-		);
+		await Promise.all(fleet.nodes.map((node) => node.untilCompleted(all.job)));
 		expect(await charges()).toEqual(before.map((released) => released + 1));
 
 		const { spec: asked } = await fleet.node(0).call("job.show", { job: all.job });

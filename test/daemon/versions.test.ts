@@ -79,7 +79,7 @@ it("a job survives an upgrade of one node at a time, and a study names who must 
 		upgraded: async (count) => await (steps[count] && south.frozenWhile(steps[count])),
 		async completed() {
 			expect(await versionChecks(north)).toEqual([]);
-			await north.untilJob(study, ({ state }) => state === "completed");
+			await north.untilCompleted(study);
 		},
 	});
 });

@@ -137,7 +137,7 @@ describe("vertical learning among nodes", () => {
 		await holder.untilJob(id, ({ round }) => (round ?? 0) >= 3);
 		await holder.kill();
 		await holder.start();
-		const { history, notices } = await holder.untilJob(id, ({ state }) => state === "completed");
+		const { history, notices } = await holder.untilCompleted(id);
 		expect(history.at(-1)?.epsilonSpent).toBeCloseTo(4, 1);
 		expect(history.at(-1)?.epsilonSpent).toBeLessThanOrEqual(4);
 		expect(notices ?? []).not.toContainEqual(expect.stringContaining("has cost epsilon"));

@@ -180,7 +180,7 @@ export function illnessJob(unit: keyof typeof EXPECTED_BATCH) {
 /** Runs a job to its end at all hospitals, and returns its id. */
 export async function completed(fleet: Fleet, spec: Record<string, unknown>): Promise<string> {
 	const { id } = await fleet.node(0).call("job.submit", { spec });
-	await Promise.all(fleet.nodes.map((node) => node.untilJob(id, ({ state }) => state === "completed")));
+	await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
 	return id;
 }
 

@@ -34,7 +34,7 @@ it("queries, trees and evaluations take 64 bits without being told to", { timeou
 	const train = async (submitter: FleetNode, keys: JsonObject) => {
 		const spec = { name: "wide", technique: "federated_learning", data: { set: SET }, ...keys };
 		const { id: job } = await submitter.call("job.submit", { spec });
-		await Promise.all(fleet.nodes.map((node) => node.untilJob(job, ({ state }) => state === "completed")));
+		await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(job)))).size).toBe(1);
 		return await small.call("job.show", { job });
 	};

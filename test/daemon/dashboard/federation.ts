@@ -39,6 +39,6 @@ export async function proposeJob(fleet: Fleet, options: JobOptions): Promise<str
 export async function completeJob(fleet: Fleet, options: JobOptions): Promise<string> {
 	const job = await proposeJob(fleet, options);
 	await fleet.node(0).call("job.approve", { job });
-	await fleet.node(0).untilJob(job, ({ state }) => state === "completed");
+	await fleet.node(0).untilCompleted(job);
 	return job;
 }

@@ -109,7 +109,7 @@ describe.skipIf(IS_SKIPPED)("a node with MLflow", () => {
 	it("trains while MLflow hangs, and catches up after a kill", async () => {
 		mlflow.gateway.fault = ({ path }) => (path.endsWith("log-batch") ? "hang" : undefined);
 		const job = await submit({}, { model: { kind: "multilayer_perceptron", hidden: [8] } });
-		const { history, finalEvaluation } = await node.untilJob(job, ({ state }) => state === "completed");
+		const { history, finalEvaluation } = await node.untilCompleted(job);
 		await expect.poll(() => mlflow.runs(job), PATIENCE).toHaveLength(1);
 		await untilStatus(job, { rounds: 0 });
 		await node.kill();
