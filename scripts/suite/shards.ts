@@ -2,6 +2,7 @@
 
 /** What `.ci/install` can install, with the minutes that it takes. */
 export const INSTALL_MINUTES = {
+	venv: 0.2,
 	python: 2,
 	r: 0.7,
 	chromium: 0.7,
@@ -59,6 +60,7 @@ export const CORE = {
 	unitTests: [
 		"{adversary,crypto,protocols,scripts,src,web}/**",
 		"node/{api,audit,config,jobs,keystore,logging,monitoring,rpc,store}/**",
+		"node/data/files/header",
 		"node/cli/{common/*,**/*Arguments,**/*Text}",
 		"released/{surface,wire}",
 		"replay/harness",

@@ -128,7 +128,7 @@ it("streams the persons of a cohort as they are in memory", { tags: "slow" }, as
 });
 
 it("applies the charter's minimum to a cohort's persons, unless the job has noise", {
-	tags: "slow",
+	tags: ["slow", "core"],
 }, async () => {
 	const data = { set: "persons", where: "a < 100", label: "b" };
 	const { train } = await datasets.parts("persons", schemaOf("persons", { where: data.where, label: "b" }));
