@@ -70,6 +70,8 @@ export class JobReports {
 		// A job that has ended meanwhile would be shown without its last round.
 		if (summary.state !== state) return this.show(job);
 
+		if (state === "completed" && job.lastError !== undefined)
+			notices.push(`The result may be incomplete. ${jobErrorOf(job.lastError).message}`);
 		let detail: ReturnType<typeof detailOf>;
 		try {
 			detail = detailWithResult(job, known);

@@ -40,6 +40,7 @@ import { type ProposedTraining, Protocols } from "./protocols.ts";
 import { restoreJobs } from "./restoreJobs.ts";
 import { RoundsInFlight } from "./roundsInFlight.ts";
 import { organizationOf } from "./runs/jobEvents.ts";
+import { channelOf } from "./runs/run.ts";
 import { Runs } from "./runs/runs.ts";
 import { type Absence, Absences } from "./runtime/absences.ts";
 import { AttendedClock } from "./runtime/attendedClock.ts";
@@ -55,6 +56,7 @@ import { JobStates } from "./state/jobStates.ts";
 import { MemberAnswers } from "./state/memberAnswers.ts";
 import { RecordKeeping } from "./state/recordKeeping.ts";
 import { RoundHistory } from "./state/roundHistory.ts";
+import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { judgeDraft } from "./status/jobCheck.ts";
@@ -69,6 +71,7 @@ const roundAnnouncementSchema = z.strictObject({ jobId: z.string().max(64), roun
 export class Jobs implements Omit<JobService, "check"> {
 	readonly #options: JobsOptions;
 	readonly #jobs = new Map<string, JobRuntime>();
+	readonly #resuming = new Map<JobRuntime, Promise<void>>();
 	#dropped: Promise<unknown> = Promise.resolve();
 	readonly #states: JobStates;
 	readonly #history: RoundHistory;
@@ -93,6 +96,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #reports: JobReports;
 	readonly #drafts: JobDrafts;
 	readonly #unread: UnreadJobs;
+	readonly #setAside: SetAsideJobs;
 	readonly #clock = new AttendedClock();
 	#stopping = false;
 	#inFlight: RoundsInFlight | undefined;
@@ -102,6 +106,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#states = states;
 		this.#history = history;
 		this.#unread = new UnreadJobs(options.log);
+		this.#setAside = new SetAsideJobs(options.store.audit, states);
 		this.#answers = new MemberAnswers(options.store);
 		const { running, taskSeconds } = options.limits;
 		this.#work = new LocalWork({ ...options, taskTimeoutMs: taskSeconds * 1000 });
@@ -175,7 +180,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			states: jobs.#states,
 			history: jobs.#history,
 			slots: jobs.#slots,
-			unread: jobs.#unread,
+			setAside: jobs.#setAside,
 			unrecovered,
 			take: (proposal, records) => jobs.#take(proposal, records),
 			listen: () => jobs.#listen(),
@@ -300,17 +305,31 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Returns the ids of the jobs that used a dataset. */
 	using(dataset: string): string[] {
-		return [...this.#jobs.values()].filter((job) => job.spec.data.set === dataset).map((job) => job.jobId);
+		const restored = [...this.#jobs.values()].map(({ jobId, spec }) => ({
+			id: jobId,
+			dataset: spec.data.set,
+		}));
+		return [...restored, ...this.#setAside.list()]
+			.filter((job) => job.dataset === dataset)
+			.map(({ id }) => id);
 	}
 
 	/** The dataset of each job that has started with this organization's records and has an exact disclosure. */
 	datasetsWithExactResults(): string[] {
-		return [...this.#jobs.values()].filter(hasExactResult).map((job) => job.spec.data.set);
+		const restored = [...this.#jobs.values()].filter(hasExactResult).map((job) => job.spec.data.set);
+		return [...restored, ...this.#setAside.withExactResults().map(({ dataset }) => dataset)];
 	}
 
 	/** Whether any job id starts with this prefix. */
 	has(prefix: string): boolean {
-		return [...this.#jobs.keys()].some((jobId) => jobId.startsWith(prefix)) || this.#unread.hasStored(prefix);
+		return this.#matching(prefix).length > 0;
+	}
+
+	#matching(prefix: string): string[] {
+		return [
+			...[...this.#jobs.keys()].filter((jobId) => jobId.startsWith(prefix)),
+			...this.#setAside.matching(prefix),
+		];
 	}
 
 	/**
@@ -322,7 +341,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (exact !== undefined) return exact;
 		const found = [...this.#jobs.values()].filter((job) => job.jobId.startsWith(prefix));
 		const [only] = found;
-		if (only === undefined) this.#unread.refuse(prefix);
+		if (only === undefined) {
+			this.#setAside.refuse(prefix);
+			this.#unread.refuse(prefix);
+		}
 		if (only === undefined || found.length > 1) {
 			const why =
 				found.length > 1
@@ -377,6 +399,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		return exactResultsBefore(job, [...this.#jobs.values()], {
 			self: this.#options.self.peer,
 			ledger: this.#options.budgets.ledger,
+			setAside: this.#setAside.withExactResults(),
 			knownSince: (jobId) => this.#states.knownSince(jobId),
 		});
 	}
@@ -408,7 +431,7 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	async list(): Promise<JobSummary[]> {
 		const summaries = await Promise.all([...this.#jobs.values()].map((job) => this.#reports.summary(job)));
-		return summaries.sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
+		return [...summaries, ...this.#setAside.list()].sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 	}
 
 	async show(params: { job: string }): Promise<JobDetail> {
@@ -448,9 +471,15 @@ export class Jobs implements Omit<JobService, "check"> {
 		params: { job: string; reason?: string | undefined },
 		context?: CallContext,
 	): Promise<JobSummary> {
-		const job = this.find(params.job);
 		const reason = params.reason ?? "aborted by its operator";
 		const caller = context?.caller;
+		const [only, ...others] = this.#matching(params.job);
+		if (only !== undefined && others.length === 0 && !this.#jobs.has(only)) {
+			this.#requireOpen({ jobId: only });
+			return this.#setAside.abort(only, reason, caller);
+		}
+
+		const job = this.find(params.job);
 		this.#requireOpen(job);
 
 		const endsForAll = job.agreement.mayAbort(job.self);
@@ -474,16 +503,28 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#reports.summary(job);
 	}
 
+	/** Restarts a waiting or failed job from its journal. Concurrent calls share one restart. */
 	async resume(params: { job: string }): Promise<JobSummary> {
 		this.#refuseWhileStopping();
 		const job = this.find(params.job);
+		if (!this.#resuming.has(job))
+			this.#resuming.set(
+				job,
+				this.#restart(job).finally(() => this.#resuming.delete(job)),
+			);
+		await this.#resuming.get(job);
+		return this.#reports.summary(job);
+	}
+
+	async #restart(job: JobRuntime): Promise<void> {
 		this.#requireResumable(job);
 		const state = this.#states.of(job.jobId);
-		if (state !== "waiting" && state !== "failed") return this.#reports.summary(job);
+		if (state !== "waiting" && state !== "failed") return;
 
 		await job.pause();
 		await job.settled();
-		// The job may have been aborted while it stopped.
+		if (this.#states.of(job.jobId) === "failed") await this.#reconcile(job);
+		// The job may have been aborted in the meantime.
 		this.#requireResumable(job);
 
 		const started = job.participates;
@@ -493,7 +534,15 @@ export class Jobs implements Omit<JobService, "check"> {
 			await this.#progress.setState(job, started ? "queued" : "proposed");
 			if (job.agreement.ownResponse === undefined) await job.guard(() => this.#decisions.decide(job));
 		}
-		return this.#reports.summary(job);
+	}
+
+	/** Completes the records of a round that was certified just before the job failed. */
+	async #reconcile(job: JobRuntime): Promise<void> {
+		const { jobId, spec } = job;
+		const kind = this.#runs.of(spec);
+		const written = await this.#recordsOf(channelOf(kind, jobId));
+		if (written.length > 0)
+			await this.#recovery.recoverJob(jobId, kind, written, traitsOf(spec).cohortSize !== undefined);
 	}
 
 	/** @throws AlthingError `job.ended` */
@@ -553,7 +602,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		);
 	}
 
-	#requireOpen(job: JobRuntime): void {
+	#requireOpen(job: Pick<JobRuntime, "jobId">): void {
 		const state = this.#states.of(job.jobId);
 		if (state === "completed" || state === "aborted" || state === "rejected") {
 			throw new AlthingError("job.ended", `job ${job.jobId} is already ${state}`, { job: job.jobId, state });
@@ -647,7 +696,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				return;
 			}
 			const jobId = jobIdOf(proposal);
-			if (this.#jobs.has(jobId) || this.#states.isForgotten(jobId) || this.#unread.hasStored(jobId)) return;
+			if (this.has(jobId) || this.#states.isForgotten(jobId)) return;
 			const charter = this.#options.charterByHash(proposal.charterHash);
 			if (charter !== undefined && charter.version < this.#options.charter().version - 1) {
 				log.warn({ peer: from }, "dropped a job proposal under a superseded charter");

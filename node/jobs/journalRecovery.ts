@@ -40,7 +40,8 @@ export class JournalRecovery {
 			const run = runs.writing(kind);
 			if (run === undefined) continue;
 			try {
-				await this.#recoverJob(run.jobId, run.kind, written);
+				const agreement = this.#options.records.get(`agreement/${run.jobId}`) ?? [];
+				await this.recoverJob(run.jobId, run.kind, written, hasCohorts(agreement));
 			} catch (error) {
 				if (isStoreFailure(error)) throw error;
 				this.#options.log.error({ job: run.jobId, err: error }, "could not reconcile a job with the journal");
@@ -52,10 +53,15 @@ export class JournalRecovery {
 		return errors;
 	}
 
-	async #recoverJob(jobId: string, kind: RunKind, written: readonly Uint8Array[]): Promise<void> {
+	/** Reconciles one job whose run is stopped. @param written its run's records, in order */
+	async recoverJob(
+		jobId: string,
+		kind: RunKind,
+		written: readonly Uint8Array[],
+		isCohortJob: boolean,
+	): Promise<void> {
 		const { keeping, states, entries, history } = this.#parts;
-		const agreement = this.#options.records.get(`agreement/${jobId}`) ?? [];
-		const recovered = await kind.recover(jobId, written, hasCohorts(agreement));
+		const recovered = await kind.recover(jobId, written, isCohortJob);
 
 		await keeping.recover(recovered);
 		// A job may have failed between a round's certificate and its audit entry.

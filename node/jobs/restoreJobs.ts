@@ -1,14 +1,15 @@
 /** Restores the journal's jobs at startup. A job that cannot or must not continue fails, and the node starts. */
 import { AlthingError } from "../../crypto/error.ts";
 import { type JobProposal, proposalAmong } from "../../protocols/agreement/index.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isStoreFailure } from "../store/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
-import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import { type JobRuntime, specOf } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
 import { CrashCounts, MAX_CRASHES } from "./state/crashCounts.ts";
 import type { JobStates } from "./state/jobStates.ts";
 import type { RoundHistory } from "./state/roundHistory.ts";
-import type { UnreadJobs } from "./state/unreadJobs.ts";
+import type { SetAsideJobs } from "./state/setAsideJobs.ts";
 
 const AGREEMENT = "agreement/";
 
@@ -16,7 +17,7 @@ interface Parts {
 	readonly states: JobStates;
 	readonly history: RoundHistory;
 	readonly slots: JobSlots;
-	readonly unread: UnreadJobs;
+	readonly setAside: SetAsideJobs;
 	/** The errors of the jobs whose charges and rounds could not be reconciled with the journal, by job id. */
 	readonly unrecovered: ReadonlyMap<string, unknown>;
 	/** Creates and opens a job's runtime. */
@@ -46,7 +47,8 @@ export async function restoreJobs(options: JobsOptions, parts: Parts): Promise<v
 	parts.listen();
 	await Promise.all(restored);
 
-	for (const { jobId, halt } of stored) if (halt !== undefined) await crashes.clear(jobId);
+	for (const { jobId, halt } of stored)
+		if (halt !== undefined && parts.states.isStopped(jobId)) await crashes.clear(jobId);
 }
 
 async function readJobs(options: JobsOptions, parts: Parts, crashes: CrashCounts): Promise<StoredJob[]> {
@@ -59,7 +61,12 @@ async function readJobs(options: JobsOptions, parts: Parts, crashes: CrashCounts
 			const proposal = proposalAmong(records);
 			// The journal may also hold single-organization jobs, and jobs of another federation.
 			if (proposal?.federationId !== options.federationId) continue;
-			stored.push({ jobId, proposal, records, halt: await decideHalt(jobId, options, parts, crashes) });
+			stored.push({
+				jobId,
+				proposal,
+				records,
+				halt: await decideHalt({ jobId, proposal }, options, parts, crashes),
+			});
 		} catch (error) {
 			await setAside(jobId, error, options, parts);
 		}
@@ -69,30 +76,36 @@ async function readJobs(options: JobsOptions, parts: Parts, crashes: CrashCounts
 
 /** Counts a crash during the job, and returns the reason to halt it, if there is one. */
 async function decideHalt(
-	jobId: string,
-	{ startup }: JobsOptions,
+	{ jobId, proposal }: Pick<StoredJob, "jobId" | "proposal">,
+	{ startup, siteStates }: JobsOptions,
 	{ states, history }: Parts,
 	crashes: CrashCounts,
 ): Promise<AlthingError | undefined> {
-	if (states.hasEnded(jobId)) return undefined;
-	if (startup?.haltsJobs) return halted("the node was started with --halt-jobs");
+	if (!startup?.isAfterCrash) await crashes.clear(jobId);
+	if (!startup?.isAfterCrash && !startup?.haltsJobs) return undefined;
 
-	if (!startup?.isAfterCrash || !states.isRunning(jobId)) {
-		await crashes.clear(jobId);
-		return undefined;
-	}
+	// Every start personalizes a completed job's model, until that has succeeded.
+	const isPersonalizing =
+		states.of(jobId) === "completed" &&
+		traitsOf(specOf(proposal)).personalizes &&
+		!(await siteStates.finished(jobId));
+	const remedy = isPersonalizing
+		? "stop and start the node to personalize the model"
+		: "run `althing job resume` or `althing job abort`";
+	const haltFor = (why: string) =>
+		new AlthingError(
+			"job.halted",
+			`The job was halted, because ${why}. Check the node's log, then ${remedy}.`,
+		);
+
+	if (states.hasEnded(jobId) && !isPersonalizing) return undefined;
+	if (startup.haltsJobs) return haltFor("the node was started with --halt-jobs");
+	if (!states.isRunning(jobId) && !isPersonalizing) return undefined;
 
 	const count = await crashes.count(jobId, await history.roundsOver(jobId));
 	return count < MAX_CRASHES
 		? undefined
-		: halted(`the node crashed ${count} times in a row while it was running`);
-}
-
-function halted(why: string): AlthingError {
-	return new AlthingError(
-		"job.halted",
-		`The job was halted, because ${why}. Check the node's log, then run \`althing job resume\` or \`althing job abort\`.`,
-	);
+		: haltFor(`the node crashed ${count} times in a row while it was running`);
 }
 
 async function restoreJob(
@@ -101,25 +114,18 @@ async function restoreJob(
 	{ take, unrecovered, states, slots }: Parts,
 ): Promise<void> {
 	const job = take(proposal, records);
+	// The abort may not have reached the agreement, which ignores a repetition.
+	if (states.of(jobId) === "aborted") job.abort(states.reasonOf(jobId) ?? "");
+
 	if (unrecovered.has(jobId)) await job.failUntilRestart(unrecovered.get(jobId));
-	else if (halt !== undefined) await job.fail(halt);
+	else if (halt !== undefined && (job.participates || job.agreement.isOpen)) await job.fail(halt);
 	// The other members keep their slots for the jobs that were running, so those come first.
 	else if (states.isRunning(jobId)) slots.enter(job, nowMs());
 }
 
-/** Fails a job that cannot be opened at all. Its records stay, so that a later build can read them. */
-async function setAside(
-	jobId: string,
-	error: unknown,
-	{ store }: JobsOptions,
-	{ states, unread }: Parts,
-): Promise<void> {
+async function setAside(jobId: string, error: unknown, { log }: JobsOptions, parts: Parts): Promise<void> {
 	if (isStoreFailure(error)) throw error;
 
-	const { code, message } = unread.noteStored(jobId, error);
-	if (states.hasEnded(jobId)) return;
-	await Promise.all([
-		store.audit.append({ type: "job.ended", job: jobId, facts: { state: "failed", code } }),
-		states.set({ jobId }, "failed", message),
-	]);
+	log.error({ job: jobId, err: error }, "could not restore a job from the journal");
+	await parts.setAside.add(jobId);
 }

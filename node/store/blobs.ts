@@ -16,6 +16,7 @@ import { hashOf, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { syncDirectory } from "./directorySync.ts";
 import { openDurable, writeDurably } from "./fileBytes.ts";
+import { StoreFailure } from "./storeFailure.ts";
 
 export interface Blobs {
 	/**
@@ -97,7 +98,7 @@ class FileBlobs implements Blobs {
 			await syncDirectory(dirname(path));
 		} catch (cause) {
 			await unlink(temporary).catch(() => undefined);
-			throw new AlthingError(
+			throw new StoreFailure(
 				"store.write_failed",
 				`Writing the blob ${hash} failed: ${cause instanceof Error ? cause.message : cause}. Nothing was stored; free disk space and try again.`,
 				{ hash },

@@ -3,6 +3,7 @@ import { Level } from "level";
 import { AlthingError } from "../../crypto/error.ts";
 import { openValue, sealValue, type Versioned } from "./encryptedValue.ts";
 import { levelFailure } from "./levelFailure.ts";
+import { StoreFailure } from "./storeFailure.ts";
 
 type Bytes = Uint8Array;
 type Operation = { type: "put"; key: Bytes; value: Bytes } | { type: "del"; key: Bytes };
@@ -198,7 +199,7 @@ export class SealedIndex {
 				`The store's index ${directory} is damaged: ${reason}. Restart the node to rebuild it from the journal.`,
 			] as const,
 		}[kind];
-		return new AlthingError(code, message, { directory }, { cause });
+		return new StoreFailure(code, message, { directory }, { cause });
 	}
 
 	#write(operations: readonly Operation[], sequence: number): Promise<void> {
@@ -229,7 +230,7 @@ export class SealedIndex {
 			await this.#database.batch<Bytes, Bytes>(operations, { keyEncoding: "view" });
 			this.#writtenHead = head;
 		} catch (cause) {
-			throw new AlthingError(
+			throw new StoreFailure(
 				"store.index_failed",
 				`Writing the store's index failed: ${cause instanceof Error ? cause.message : cause}. The node must be restarted. All acknowledged writes are safe in the journal.`,
 				{},

@@ -35,6 +35,7 @@ import {
 	stateAfter,
 	writeSummary,
 } from "./journalSummary.ts";
+import { StoreFailure } from "./storeFailure.ts";
 
 export interface JournalRecord {
 	/** The record's sequence number. Numbers are consecutive and start at 1. */
@@ -261,7 +262,7 @@ class ArchivingJournal implements Journal {
 		if (this.#failure) return Promise.reject(this.#failure);
 		if (this.#closed) {
 			return Promise.reject(
-				new AlthingError("store.closed", `The journal ${this.path} is closed.`, { file: this.path }),
+				new StoreFailure("store.closed", `The journal ${this.path} is closed.`, { file: this.path }),
 			);
 		}
 		const last = this.#pending.at(-1);
@@ -508,7 +509,7 @@ function olderCopy(path: string, { lastSequence }: JournalFile, expected: number
 }
 
 function writeFailure(path: string, cause: unknown): AlthingError {
-	return new AlthingError(
+	return new StoreFailure(
 		"store.journal_failed",
 		`Writing the journal ${path} failed: ${reason(cause)}. The node must stop, because it cannot persist its write-ahead records. ` +
 			"Free disk space or repair the disk, then start it again.",

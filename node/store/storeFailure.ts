@@ -1,16 +1,10 @@
 /** Tells a store that has failed from one that refused or lost a single record. */
 import { AlthingError } from "../../crypto/error.ts";
 
-const FAILURES: ReadonlySet<string> = new Set([
-	"store.closed",
-	"store.damaged_index",
-	"store.index_failed",
-	"store.journal_failed",
-	"store.write_failed",
-	"keystore.write_failed",
-]);
+/** The node can no longer make its records durable, and so must stop. */
+export class StoreFailure extends AlthingError {}
 
-/** Whether an error means that the node can no longer make its records durable, and so must stop. */
+/** Tests the class and not the code, because a peer or a trainer can report an error with any code. */
 export function isStoreFailure(error: unknown): boolean {
-	return error instanceof AlthingError && FAILURES.has(error.code);
+	return error instanceof StoreFailure;
 }

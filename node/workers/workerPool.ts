@@ -252,9 +252,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		worker.on("message", (reply: ReplyMessage) => this.#finish(thread, reply));
 		worker.on("error", (cause) => {
 			const outOfMemory = cause instanceof Error && "code" in cause && cause.code === OUT_OF_MEMORY;
-			const error = outOfMemory
-				? this.#tooMuchMemory(thread)
-				: crashed(`it threw outside a task: ${cause instanceof Error ? cause.message : cause}`, cause);
+			const error = outOfMemory ? this.#tooMuchMemory(thread) : crashed("it threw outside a task", cause);
 			this.#end(thread, error);
 		});
 		worker.on("messageerror", (cause) => {
@@ -276,7 +274,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 			job.reject(
 				new AlthingError(
 					"workers.not_transferable",
-					`The task cannot be sent to a worker: ${cause instanceof Error ? cause.message : cause}.`,
+					"The task cannot be sent to a worker. The node's log has the details.",
 					{},
 					{ cause },
 				),

@@ -88,7 +88,7 @@ function errorCodes(source: string): string[] {
 	const constants = new Map(
 		[...source.matchAll(/const ([A-Z_]+) = ("[^"]+")/g)].map(([, name, value = ""]) => [name, value]),
 	);
-	const firstArguments = [...source.matchAll(/new AlthingError\(\s*([^,]+),/g)].map(
+	const firstArguments = [...source.matchAll(/new (?:AlthingError|StoreFailure)\(\s*([^,]+),/g)].map(
 		([, argument = ""]) => constants.get(argument) ?? argument,
 	);
 	const mapped = source.match(/"[a-z_.]+": (exitCodes\.|EXIT\.|[45]\d\d,)/g) ?? [];

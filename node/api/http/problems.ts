@@ -70,7 +70,8 @@ function statusOfCode(code: string): number {
 
 /** Converts any thrown value to a problem document. */
 export function problemOf(error: unknown): ProblemDocument {
-	if (!(error instanceof AlthingError)) {
+	// The text of an unexpected error may quote a record, in a worker thread too.
+	if (!(error instanceof AlthingError) || error.code === "workers.task_failed") {
 		const detail = "The node failed to process the request. See its log for details.";
 		return document("rpc.internal", detail, {});
 	}

@@ -58,7 +58,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 			});
 		if (refusal) return refuse(refusal.code, refusal.reason);
 	} catch (error) {
-		return refuse("budget.no_account", error instanceof Error ? error.message : String(error));
+		return refuse("budget.no_account", refusalBy(error).reason);
 	}
 	return { decision: needsApproval(input) ? "ask" : "accept" };
 }

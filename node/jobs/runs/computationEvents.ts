@@ -4,6 +4,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import { organizationOf } from "./jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";
 import {
 	type FinishedRound,
@@ -29,7 +30,7 @@ type ComputationOutput =
  */
 export async function reportOutput(
 	output: ComputationOutput,
-	{ onEvent, onFailed, self }: Pick<RunSurroundings, "onEvent" | "onFailed" | "self">,
+	{ onEvent, onFailed, self, charter }: Pick<RunSurroundings, "onEvent" | "onFailed" | "self" | "charter">,
 	what: string,
 ): Promise<void> {
 	switch (output.kind) {
@@ -37,7 +38,7 @@ export async function reportOutput(
 			await onEvent({ kind: "retry" });
 			return;
 		case "waits": {
-			const reason = `no response from ${output.missing.join(", ")}; the job resumes automatically when they respond`;
+			const reason = `no response from ${output.missing.map((peer) => organizationOf(charter, peer)).join(", ")}; the job resumes automatically when they respond`;
 			await onEvent({ kind: "waits", reason });
 			return;
 		}
@@ -46,7 +47,7 @@ export async function reportOutput(
 			return;
 		case "ended": {
 			const { by, code, reason } = output;
-			const whose = by === self.peer ? "" : `${by} ended the ${what}: `;
+			const whose = by === self.peer ? "" : `${organizationOf(charter, by)} ended the ${what}: `;
 			onFailed(new AlthingError(code, `${whose}${reason}`, { by }));
 		}
 	}

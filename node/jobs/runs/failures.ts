@@ -29,7 +29,7 @@ export function jobErrorOf(error: unknown): AlthingError {
 export function endsJobHere(code: string, isNeeded: boolean): boolean {
 	if ([INTERNAL_ERROR, "workers.memory", "training.diverged", "trainer.keeps_failing"].includes(code))
 		return true;
-	// Another job may have caused these.
+	// The next attempt may succeed.
 	if (code === "workers.crashed" || code === "workers.queue_full") return false;
 	return isNeeded && !awaitsRemedy(code);
 }

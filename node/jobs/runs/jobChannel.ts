@@ -90,7 +90,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 				} catch (error) {
 					if (isStoreFailure(error)) onFailed(error);
 					const failure = jobErrorOf(error);
-					if (failure !== error && !this.#isStopped)
+					if (failure.cause !== undefined && !this.#isStopped)
 						log.error({ err: error, channel: name }, "a task failed");
 					throw failure;
 				}

@@ -19,24 +19,29 @@ export function exactResultsBefore(
 		self,
 		ledger,
 		knownSince,
+		setAside = [],
 	}: {
 		readonly self: PeerId;
 		readonly ledger: Pick<BudgetLedger, "account">;
 		/** Uses this node's clock, because a submitter can backdate its proposal. */
 		readonly knownSince: (jobId: string) => string | undefined;
+		/** Accepted jobs with exact results that have no runtime. */
+		readonly setAside?: readonly { readonly id: string; readonly dataset: string }[];
 	},
 ): number {
-	const accountOf = ({ spec }: typeof job) => ledger.account(spec.data.set)?.id ?? spec.data.set;
-	const own = accountOf(job);
+	const accountOf = (dataset: string) => ledger.account(dataset)?.id ?? dataset;
+	const own = accountOf(job.spec.data.set);
 	const since = Date.now() - YEAR_MS;
-	const isOld = ({ jobId }: JobRuntime) => Date.parse(knownSince(jobId) ?? "") < since;
-	return all.filter(
+	const counts = (jobId: string, dataset: string) =>
+		accountOf(dataset) === own && !(Date.parse(knownSince(jobId) ?? "") < since);
+
+	const restored = all.filter(
 		(other) =>
 			other !== job &&
 			answersExactly(other.spec, self) &&
 			other.agreement.ownResponse?.accept === true &&
 			(other.agreement.started !== undefined || other.agreement.isOpen) &&
-			!isOld(other) &&
-			accountOf(other) === own,
-	).length;
+			counts(other.jobId, other.spec.data.set),
+	);
+	return restored.length + setAside.filter(({ id, dataset }) => counts(id, dataset)).length;
 }

@@ -84,7 +84,7 @@ function agreementKind(jobId: string): string {
 }
 
 /** The resolved specification inside a proposal. @throws AlthingError `job.invalid`, `encoding.*` */
-function specOf(proposal: JobProposal): ResolvedSpecification {
+export function specOf(proposal: JobProposal): ResolvedSpecification {
 	return resolveSpecification(checkSignedJob(decodeCanonical(proposal.spec)));
 }
 
@@ -112,6 +112,7 @@ export class JobRuntime {
 	#paused = false;
 	#failing: Promise<void> | undefined;
 	#needsRestart = false;
+	#lastError: unknown;
 
 	constructor(
 		proposal: JobProposal,
@@ -216,6 +217,11 @@ export class JobRuntime {
 		return this.#needsRestart;
 	}
 
+	/** The error that last stopped the job, unless its run has opened since. */
+	get lastError(): unknown {
+		return this.#lastError;
+	}
+
 	/** The run, while the job is running or being served to others. */
 	get run(): Run | undefined {
 		return this.#run;
@@ -306,6 +312,7 @@ export class JobRuntime {
 			this.#waking = undefined;
 		});
 		await this.#waking;
+		await this.#failing;
 	}
 
 	/** Stops the run on this node, while the others continue. Never rejects. */
@@ -405,31 +412,36 @@ export class JobRuntime {
 		const later = await this.#plannedAsFarAsPossible(laterStarts);
 		this.#generations = [first, ...later];
 		await this.#stopped;
+		// An abort or a refusal must come before any record is read.
+		if (this.#turn !== turn) return;
 		if (!this.#around.isOver(this)) {
 			await this.#around.onEvent(this, { kind: "takenUp" });
+			if (this.#turn !== turn) return;
 			await this.#around.requireCohort(this);
 		}
+
 		const kind = runs.of(this.spec);
 		const { submitter, federationId } = this.proposal;
-		const run = await kind.open(
-			{
-				jobId: this.jobId,
-				federationId,
-				spec: this.spec,
-				submitter,
-				isOfOldRelease: this.agreement.startedByOldRelease,
-				...first,
-				later,
-				seed: await this.#around.startBeacon(start),
-				beaconKey: start.beaconKey,
-				startingParameters: await startingParameters(this),
-				records: this.#records ?? (await recordsOf(channelOf(kind, this.jobId))),
-			},
-			this.#runSurroundings(),
-		);
+		const started = {
+			jobId: this.jobId,
+			federationId,
+			spec: this.spec,
+			submitter,
+			isOfOldRelease: this.agreement.startedByOldRelease,
+			...first,
+			later,
+			seed: await this.#around.startBeacon(start),
+			beaconKey: start.beaconKey,
+			startingParameters: await startingParameters(this),
+			records: this.#records ?? (await recordsOf(channelOf(kind, this.jobId))),
+		};
+		if (this.#turn !== turn) return;
+
+		const run = await kind.open(started, this.#runSurroundings());
 		// The job was stopped, and perhaps resumed, in the meantime.
 		if (this.#turn !== turn) return;
 		this.#run = run;
+		this.#lastError = undefined;
 		this.#records = undefined;
 		await run.start();
 		await this.#admitJoined();
@@ -509,6 +521,7 @@ export class JobRuntime {
 		if (isStoreFailure(error)) return this.#around.onFatal(error);
 
 		// Later errors follow from the first.
+		if (this.#failing === undefined) this.#lastError = error;
 		this.#failing ??= stopped
 			.then(() => this.#around.onEvent(this, { kind: "failed", error }))
 			.catch((cause: unknown) => this.#report(cause, "could not record the job's failure"))

@@ -41,10 +41,13 @@ export function failureOf(
 			"job.sum_lost",
 			`The sum of round ${round} could not be unmasked. Its privacy budget is spent, and repeating it would exceed the job's epsilon. Submit the job again.`,
 		);
-	if (hasAnswer || lastRound?.finished) return undefined;
+	return hasAnswer || lastRound?.finished ? undefined : outOfRounds(round);
+}
+
+export function outOfRounds(rounds: number): AlthingError {
 	return new AlthingError(
 		"job.out_of_rounds",
-		`The job has no result after its ${round} rounds, because too many of them were void. Check the participants' disks and connections, and submit the job again.`,
+		`The job has no result after its ${rounds} rounds, because too many of them were void. Check the participants' disks and connections, and submit the job again.`,
 	);
 }
 

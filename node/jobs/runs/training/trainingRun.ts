@@ -1,6 +1,6 @@
 /** Runs a job whose rounds use secure aggregation and BFT consensus (protocols/training). */
 import type { ByteParts } from "../../../../crypto/encoding/byteParts.ts";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
@@ -44,7 +44,7 @@ import {
 	type StartedJob,
 	storedFor,
 } from "../run.ts";
-import { failureOf, waitReason } from "./fixedSet.ts";
+import { failureOf, outOfRounds, waitReason } from "./fixedSet.ts";
 import { lackedForCohorts, lackedForRounds, neededForRound } from "./roundMinimum.ts";
 import { roundOverlap } from "./roundOverlap.ts";
 import { decodeWithin, maximumStateBytes, StateSource } from "./stateSource.ts";
@@ -73,6 +73,7 @@ class TrainingRun implements Run {
 	readonly #node: RunSurroundings;
 	readonly #work: TrainingWork;
 	readonly #machine: TrainingJob;
+	readonly #initialHash: Uint8Array;
 	readonly #stopping = new AbortController();
 	#failedAggregations = { round: 0, iterations: new Set<number>() };
 	readonly #source = new StateSource({
@@ -122,6 +123,7 @@ class TrainingRun implements Run {
 		this.#generations = [job, ...job.later];
 		this.#node = node;
 		this.#work = work;
+		this.#initialHash = hashOfState(initialState);
 		this.#machine = machineOf(job, node, initialState, blobs);
 		// An unfinished job from an older version must not keep revealing updates. A finished one is still
 		// served.
@@ -231,10 +233,18 @@ class TrainingRun implements Run {
 		return state instanceof Uint8Array ? this.#started.plan.answer?.(state) : undefined;
 	}
 
-	/** Returns why a job that is done has no result. Only a fixed set cannot do without some of its rounds. */
+	/** Returns why a job that is done has no result. */
 	#failure(): AlthingError | undefined {
-		if (!traitsOf(this.#started.spec).fixedSet) return undefined;
-		return failureOf(this.#node.charter, this.#machine, this.#answer() !== undefined);
+		const { spec, plan } = this.#started;
+		const { lastRound } = this.#machine;
+		if (traitsOf(spec).fixedSet)
+			return failureOf(this.#node.charter, this.#machine, this.#answer() !== undefined);
+		if (lastRound?.outcome !== "void") return undefined;
+
+		// A model can do without some of its rounds, but not without all.
+		const isUnchanged = equalBytes(lastRound.stateHash, this.#initialHash);
+		const lacksAnswer = plan.answer !== undefined && this.#answer() === undefined;
+		return isUnchanged || lacksAnswer ? outOfRounds(this.round) : undefined;
 	}
 
 	async stop(): Promise<void> {

@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { CrashCounts } from "../../../../node/jobs/state/crashCounts.ts";
+import { StoreFailure } from "../../../../node/store/storeFailure.ts";
 import { faults } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
@@ -93,7 +94,7 @@ describe("an error", () => {
 		["store.write_failed", true],
 	])("%s in recording a round stops the node: %s", async (code, stops) => {
 		const [site] = await startMembers();
-		const error = new AlthingError(code, "not stored");
+		const error = new (stops ? StoreFailure : AlthingError)(code, "not stored");
 		const fatal = Promise.withResolvers();
 		await site.start({ onRound: () => Promise.reject(error), ...(stops && { onFatal: fatal.resolve }) });
 		const job = await site.submit();
