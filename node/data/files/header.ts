@@ -112,12 +112,26 @@ function hasMostlyNames(row: readonly string[], below: Rows, given: ReadonlySet<
 	if (count("quantity") > 0) return false;
 
 	const strong = count("above quantities") + count("given name");
-	const weak = count("given value") + (isRepeated ? 0 : count("above categories"));
-	const lead = strong + weak - count("value");
-	return lead > 0 || (lead === 0 && strong > 0);
+	const names = strong + (isRepeated ? 0 : count("above categories"));
+	const values = count("value");
+	const isGiven = count("given value") > 0;
+	if (isGiven && values === 0) return true;
+
+	// One odd cell, such as the code V08 among numbers, is common in a record.
+	if (names < 2 && !isGiven) return false;
+	// Free text may be a person's name, so it takes more to publish it.
+	if (count("free text") > 0) return names > values && (strong > 0 || names > 2);
+	return names > values || (names === values && (strong > 0 || isGiven));
 }
 
-type Sign = "given name" | "given value" | "above quantities" | "above categories" | "quantity" | "value";
+type Sign =
+	| "given name"
+	| "given value"
+	| "above quantities"
+	| "above categories"
+	| "quantity"
+	| "value"
+	| "free text";
 
 /** Returns what a cell suggests about its row, compared with the cells below it. */
 function signOf(cell: string, column: readonly string[], given: ReadonlySet<string>): Sign | undefined {
@@ -130,7 +144,7 @@ function signOf(cell: string, column: readonly string[], given: ReadonlySet<stri
 	if (knownNames([cell], given) > 0) return recurs ? "given value" : "given name";
 	if (recurs || isMissingWord(cell) || PLACEHOLDER.test(cell)) return "value";
 	if (holdsQuantities) return "above quantities";
-	return holdsCategories(present) ? "above categories" : undefined;
+	return holdsCategories(present) ? "above categories" : "free text";
 }
 
 /** Whether a cell has a digit before any letter, as numbers, dates, `<5` and `70 kg` do. */

@@ -33,18 +33,23 @@ function layout(text: string, given: string[] = [], schema?: DatasetSchema) {
 describe("a column that holds its own name", () => {
 	const [files, folder] = [scratch(), scratch()];
 
-	it.each(["age,weight,sex,dead", "age,weight,smoker,dead", "age,dead", "seen,dead", "sex,town,dead"])(
-		"keeps the header %s",
-		(columns) => {
-			const { names, records } = layout(table(columns));
-			expect([names.join(), records.length]).toEqual([columns, RECORDS]);
-			expect(layout(`Patients\n\n${table(columns)}`).headerRow).toBe(2);
-		},
-	);
+	it.each([
+		"age,weight,sex,dead",
+		"age,weight,smoker,dead",
+		"name,age,sex,dead",
+		"seen,sex,dead",
+		"sex,town,dead",
+	])("keeps the header %s", (columns) => {
+		const { names, records } = layout(table(columns));
+		expect([names.join(), records.length]).toEqual([columns, RECORDS]);
+		expect(layout(`Patients\n\n${table(columns)}`).headerRow).toBe(2);
+	});
 
 	it.each([
 		["sex,dead", "dead"],
 		["name,dead", "dead"],
+		["age,dead", "dead"],
+		["name,age,weight,smoker,dead", "dead"],
 		["age,smoker,dead", "dead"],
 		["sex,smoker,dead", "dead"],
 		["sex,smoker,dead", "sex"],
@@ -80,6 +85,8 @@ describe("the first record of a file without a header", () => {
 		["name,sex,dead", "Ann,female,dead", ["dead"]],
 		["name,town,dead", "Ann,Alta,dead", []],
 		["town,sex,dead", "Alta,other,dead\nAlta,other,dead", []],
+		["name,town,sex,dead", "Ann,Alta,other,alive", []],
+		["name,town,sex,dead", "Ann,Alta,female,dead", ["dead"]],
 		["name,age,dead", "Ann,NA,dead", []],
 		["name,dead", "V2,dead", ["V2"]],
 		["age,weight", "19,7", ["7"]],
@@ -90,6 +97,10 @@ describe("the first record of a file without a header", () => {
 	it.each([
 		["name,age,weight,dead", "Ann,old,70,dead"],
 		["name,age,sex,dead", "Ann,old,female,dead"],
+		["name,age,sex", "Ann,V08,female"],
+		["name,age,sex", "Ann,n.d.,female"],
+		["name,age,dead", "Ann,never,alive"],
+		["age,sex", "V08,female"],
 		["name,age,dead", "Ann,>89,dead"],
 		["name,age,dead", "Ann,unknown,dead"],
 	])("is refused unquoted if unclear in %s: %j", (columns, first) => {
