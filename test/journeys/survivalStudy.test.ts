@@ -12,7 +12,7 @@ const EXACT_CURVE_TOLERANCES = reference.days.map(() => 1e-9);
 /** At least six standard deviations of the noise, which grows as fewer patients are at risk. */
 const NOISED_CURVE_TOLERANCES = [0.01, 0.016, 0.025, 0.04, 0.07];
 /** These also allow for the private model's weights and parametric baseline. */
-const NOISED_COX_TOLERANCES: Record<string, number> = { age: 0.02, male: 0.25 };
+const NOISED_COX_TOLERANCES: Record<string, number> = { age: 0.012, male: 0.18 };
 
 const SCHEMA = `
 name: patients
