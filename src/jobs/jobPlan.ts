@@ -15,6 +15,8 @@ export interface JobPlan {
 	charges(facts: ContributionFacts): readonly RoundCharge[];
 	/** The charges of all rounds together, to decide whether the job fits a budget. */
 	readonly total: readonly TotalCharge[];
+	/** A bound on the `extraDelta` of all rounds, which admission compares with the job's delta. Absent if planning did. */
+	readonly slack?: number;
 	/** Returns an upper estimate of the memory that the job needs at one node. */
 	footprintBytes(facts: FootprintFacts): number;
 	/** The size of the largest message that every participant must accept: an update, or the model. */

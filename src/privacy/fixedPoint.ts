@@ -9,6 +9,7 @@ import {
 	MIN_MODULUS_BITS,
 	type ModulusBits,
 } from "../../crypto/masking/ringPacking.ts";
+import { MAX_SIGMA } from "./samplers/tableGaussian.ts";
 import { roundedReach } from "./stochasticRounding.ts";
 import type { Values } from "./values.ts";
 
@@ -42,7 +43,10 @@ export interface EncodingRequest {
 	readonly largestNoiseMultiplier?: number | undefined;
 	/** A fixed modulus. By default, the plan uses the smallest one that fits. */
 	readonly modulusBits?: ModulusBits | undefined;
-	/** Whether to use the finest scale that fits the largest allowed modulus. */
+	/**
+	 * Whether to use the finest scale that fits the largest allowed modulus. Otherwise the scale also keeps each
+	 * participant's noise share within the sampler's range.
+	 */
 	readonly finest?: boolean | undefined;
 }
 
@@ -146,6 +150,7 @@ function planAt(
 	const sensitivity =
 		(rounding === "random" ? roundedReach(reach, values) : reach + Math.sqrt(values)) * MARGIN;
 	const sigma = sensitivity * (request.largestNoiseMultiplier ?? 0) * MARGIN;
+	if (request.finest !== true && sigma / Math.sqrt(maximumContributors) > MAX_SIGMA) return undefined;
 	const room = 2 ** (modulusBits - 1) - 1 - maximumContributors * coordinateBound;
 	if (room < deviationsKeptFree(length) * sigma) return undefined;
 	const deviations = room / sigma;

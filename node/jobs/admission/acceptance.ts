@@ -15,7 +15,7 @@ import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
-import { refusalByMemory, requireMessageRoom } from "./resourceLimits.ts";
+import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
 
 /**
@@ -39,6 +39,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 		if (refusal !== undefined) return refusal;
 		plan = await input.plan(spec, who);
 		requireMessageRoom(plan, input.messageBytes);
+		requireDeltaRoom(spec, plan);
 		const oversized = dataset && oversizedTestSet(spec, plan, dataset);
 		if (oversized !== undefined) return refuse(oversized.code, oversized.reason);
 		const tooLarge = refusalByMemory(input, plan, who);

@@ -12,6 +12,7 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { requireFederationSize } from "./federationSize.ts";
+import { requireProposalRoom } from "./resourceLimits.ts";
 import { charterMinimumOf, organizationsOf, participationOf, requireSafeChoice } from "./selection.ts";
 
 const NOT_ALLOWED = "the federation's charter does not allow this job";
@@ -21,9 +22,10 @@ const NOT_ALLOWED = "the federation's charter does not allow this job";
  * submitter learns of it immediately.
  * @returns the participation to plan for, assuming that every member takes part
  * @throws AlthingError `job.below_privacy_floor`, `job.cohort_too_small`, `job.invalid`,
- *   `aggregation.no_parameters`
+ *   `job.too_large`, `aggregation.no_parameters`
  */
 export function requireCharter(spec: ResolvedSpecification, charter: Charter): Participation {
+	requireProposalRoom(spec);
 	const violation = floorViolation(spec, charter.rules.privacyFloor);
 	if (violation !== undefined) throw violation;
 	requireFederationSize(traitsOf(spec), charter);

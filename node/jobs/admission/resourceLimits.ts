@@ -1,14 +1,34 @@
-/** Checks that a planned job fits the node's limits on messages and memory. */
+/** Checks that a planned job fits its own delta, and the node's limits on messages and memory. */
 
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import { MAX_SPEC_BYTES } from "../../../protocols/agreement/messages.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
 import { isKeyedByPerson } from "../../../src/data/features/keyColumns.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
+import { requireSlackFits } from "../../../src/privacy/slack.ts";
 import { type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
+
+/**
+ * Rejects a job whose proposal no node could read, not even this one from its own journal.
+ * @throws AlthingError `job.too_large`
+ */
+export function requireProposalRoom(spec: Specification): void {
+	const sizeBytes = encodeCanonical(spec as Specification & Encodable).length;
+	if (sizeBytes <= MAX_SPEC_BYTES) return;
+	throw new AlthingError(
+		"job.too_large",
+		`The job and its schema take ${sizeBytes} bytes, and a job has at most ${MAX_SPEC_BYTES}. Use fewer columns, categories or edges.`,
+		{ sizeBytes, maxBytes: MAX_SPEC_BYTES },
+	);
+}
 
 /**
  * Rejects a job whose updates exceed the message limit. It would otherwise fail silently in every round.
@@ -23,6 +43,15 @@ export function requireMessageRoom(plan: Pick<JobPlan, "messageBytes">, messageB
 		`this job sends messages of ${MiB(plan.messageBytes)}, but this organization accepts at most ${MiB(messageBytes)} (network.limits.maximumPayloadMiB). Raise that limit, or use a smaller model or compressed updates`,
 		{ messageBytes: plan.messageBytes, allowedBytes: messageBytes },
 	);
+}
+
+/**
+ * Rejects a job whose rounds would charge more delta than it states.
+ * @throws AlthingError `job.invalid`
+ */
+export function requireDeltaRoom(spec: Specification, { slack = 0 }: Pick<JobPlan, "slack">): void {
+	const { promise } = traitsOf(spec);
+	if (promise !== undefined) requireSlackFits(promise, slack);
 }
 
 /** Up to this number of rows, the memory estimate for a dataset with persons does not depend on them. */

@@ -7,6 +7,7 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { MAXIMUM_ROOM } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { requireProposalRoom } from "./resourceLimits.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
 
 type Planned = Pick<JobPlan, "sumWidth" | "testRecordRoom">;
@@ -15,6 +16,7 @@ type Planned = Pick<JobPlan, "sumWidth" | "testRecordRoom">;
  * @param plan for all members, at the stated cap or the submitter's public size
  * @param own the submitter's dataset, with its public sizes
  * @returns undefined if the job needs no change
+ * @throws AlthingError `job.too_large`
  */
 export function widened(
 	spec: ResolvedSpecification,
@@ -28,9 +30,18 @@ export function widened(
 	return undefined;
 }
 
-function withDefault<Spec>(spec: Spec, section: string, key: string, value: unknown): Spec | undefined {
-	const keys = (spec as Record<string, Record<string, unknown>>)[section];
-	return keys?.[key] === undefined ? { ...spec, [section]: { ...keys, [key]: value } } : undefined;
+function withDefault(
+	spec: ResolvedSpecification,
+	section: string,
+	key: string,
+	value: unknown,
+): ResolvedSpecification | undefined {
+	const keys: Record<string, unknown> | undefined = Reflect.get(spec, section);
+	if (keys?.[key] !== undefined) return undefined;
+
+	const changed = { ...spec, [section]: { ...keys, [key]: value } };
+	requireProposalRoom(changed);
+	return changed;
 }
 
 /** Returns the notice for the submitter of a job that would be more precise with 64 bits. */

@@ -18,6 +18,7 @@ import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
+import { unfitColumns } from "./columnFit.ts";
 import { mpcDisclosure } from "./disclosure.ts";
 import { planMpc } from "./plan.ts";
 import { presentProgram } from "./presentation.ts";
@@ -86,7 +87,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 	},
 	unfit: (spec, own) =>
 		spec.data.records === undefined
-			? (schemaMismatch(spec, own) ?? aboveCaps(spec, own))
+			? (schemaMismatch(spec, own) ?? unfitColumns(spec) ?? aboveCaps(spec, own))
 			: otherRecords(spec, own),
 	workerTasks: async () => (await import("./workerTasks.ts")).mpcWorkerTasks,
 };
@@ -149,6 +150,7 @@ function jobPlan(spec: ResolvedMpcJob, who: Participation, plan: MpcPlan): JobPl
 		total: stages.flatMap(({ event }) =>
 			event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event })),
 		),
+		slack: stages.reduce((sum, { extraDelta = 0 }) => sum + extraDelta, 0),
 		footprintBytes: ({ rows, columns }) =>
 			rows * columns * Float64Array.BYTES_PER_ELEMENT +
 			largest +

@@ -6,6 +6,7 @@ import { labelNamesOf } from "../../data/schema.ts";
 import { exactSums } from "./localVector.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { layoutOf } from "./plan.ts";
+import type { QueryRecords } from "./records.ts";
 import type { QuerySpec } from "./spec.ts";
 
 /**
@@ -13,19 +14,20 @@ import type { QuerySpec } from "./spec.ts";
  * @throws AlthingError `query.unknown_column` if the schema names its columns, `query.unknown_category`,
  *   `query.not_numeric`, `query.not_categorical`
  */
-export function requireAnswerable(spec: QuerySpec, { features, label }: DatasetSchema): void {
+export function requireAnswerable(spec: QuerySpec, schema: DatasetSchema): void {
+	exactSums(emptyRecords(spec, schema), spec, layoutOf(spec).length);
+}
+
+/** Returns zero records of a schema, for a query or a program to be tried on. */
+export function emptyRecords(question: object, { features, label }: DatasetSchema): QueryRecords {
 	const isNamed = "columns" in features;
 	const dataset = {
 		features: new Float64Array(0),
 		labels: new Float64Array(0),
 		rows: 0,
 		// If the schema only counts its columns, only the participants know their names.
-		columns: isNamed ? features.columns.map(({ name }) => name) : namedColumns(spec),
+		columns: isNamed ? features.columns.map(({ name }) => name) : namedColumns(question),
 		labelNames: labelNamesOf(label),
 	};
-	exactSums(
-		{ dataset, label, features: isNamed ? columnsOf(features) : undefined },
-		spec,
-		layoutOf(spec).length,
-	);
+	return { dataset, label, features: isNamed ? columnsOf(features) : undefined };
 }

@@ -169,7 +169,7 @@ function finestPlan(
 		const sigmaOfAll = noise === undefined ? 0 : noise.sigmaLocal * Math.sqrt(who.participants);
 		const room = range - 1 - who.participants * coordinateBound;
 		if (noise === undefined || room < NOISE_TAIL * sigmaOfAll) continue;
-		if ((isWide || person !== undefined) && noise.sigmaLocal > MAX_SIGMA) continue;
+		if (noise.sigmaLocal > MAX_SIGMA) continue;
 		const deviations = room / sigmaOfAll;
 		return {
 			length,

@@ -23,6 +23,7 @@ import {
 	type VerticalPlan,
 	verticalCharges,
 	verticalPlanHash,
+	verticalSlack,
 } from "./verticalPlan.ts";
 import { requireConsistent, type VerticalJob, verticalJobHash, verticalJobSchema } from "./verticalSpec.ts";
 import { encodeVerticalState } from "./verticalState.ts";
@@ -73,6 +74,7 @@ function verticalJobPlan(spec: VerticalJob, who: Participation, plan: VerticalPl
 		charges: (facts) => verticalCharges(spec, plan, who, facts),
 		paidParticipations: (charges, holdsLabels) => paidEvents(plan.schedule, charges, holdsLabels),
 		total: totalVerticalCharges(spec, plan),
+		slack: verticalSlack(spec, plan, who),
 		footprintBytes: ({ rows, columns, participants }) =>
 			rows * columns * Float64Array.BYTES_PER_ELEMENT +
 			sumBytes({ length: plan.length, modulusBits }, participants) +

@@ -13,7 +13,8 @@ import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.t
 import { gaussian, type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
 import type { EncodingPlan } from "../../privacy/fixedPoint.ts";
 import { planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
-import { accountedDelta, slackEpsilon } from "../../privacy/slack.ts";
+import { MAX_SIGMA } from "../../privacy/samplers/tableGaussian.ts";
+import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { ALIGNMENT_LENGTH, MAX_FEDERATION } from "./alignment.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";
 import { cutWidth, type VerticalJob, verticalJobHash } from "./verticalSpec.ts";
@@ -133,7 +134,7 @@ function noisyEncoding(
 		});
 		const sigma = sigmaLocal * Math.sqrt(who.participants);
 		const room = MAX_INTEGER - who.participants * encoding.coordinateBound;
-		if (room < NOISE_TAIL * sigma) continue;
+		if (sigmaLocal > MAX_SIGMA || room < NOISE_TAIL * sigma) continue;
 		const deviations = room / sigma;
 		const wraps = 2 * cut * Math.exp(-(deviations * deviations) / 2);
 		return { encoding: { ...encoding, wrapProbability: Math.max(Number.MIN_VALUE, wraps) }, sigmaLocal };
@@ -202,6 +203,12 @@ export function totalVerticalCharges(
 ): Omit<RoundCharge, "extraDelta">[] {
 	if (spec.privacy.mechanism === "none") return [];
 	return bothParts(selfComposed(gaussian(plan.noiseMultiplier), MAX_EVENTS * spec.training.epochs));
+}
+
+/** Returns a bound on the delta that all rounds charge to a partition besides their events. */
+export function verticalSlack(spec: VerticalJob, plan: VerticalPlan, who: Participation): number {
+	const facts = { round: 0, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 1 };
+	return plan.schedule.rounds * (verticalCharges(spec, plan, who, facts)[0]?.extraDelta ?? 0);
 }
 
 function bothParts(event: PrivacyEvent) {

@@ -6,6 +6,7 @@
  * Reports and evaluations use the same test set. Gaussian mechanisms compose by 1 / z^2, so multiplying each
  * noise multiplier by sqrt(2) keeps both together within the job's epsilon.
  */
+import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { reportsLosses, type SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
@@ -18,7 +19,7 @@ import {
 	type SitesChoice,
 	sitesOf,
 } from "../../../privacy/planning/severalSites.ts";
-import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import { MAX_SIGMA, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { NO_IDEA } from "../selection/history.ts";
 
 interface ReportingJob {
@@ -53,12 +54,21 @@ const LARGEST = NO_IDEA - 1;
 /** Reports are noised as under this mechanism, whatever that of the job. */
 const NOISED_ALONE = { mechanism: "site_gaussian" };
 
-/** Plans at most one report per participant and round; undefined if the job has no reports. */
+/**
+ * Plans at most one report per participant and round; undefined if the job has no reports.
+ * @throws AlthingError `privacy.no_headroom`
+ */
 export function planReports({ selection, privacy, training }: ReportingJob): ReportPlan | undefined {
 	if (!reportsLosses(selection) || !("epsilon" in privacy)) return undefined;
 	const alone = calibrateEvaluations({ ...privacy, ...NOISED_ALONE }, training.rounds);
 	const noiseMultiplier = alone * SHARED_EVALUATION;
 	const sigma = sigmaFor({ noiseMultiplier, sensitivity: SENSITIVITY });
+	if (sigma > MAX_SIGMA)
+		throw new AlthingError(
+			"privacy.no_headroom",
+			"The noise of the loss reports is too large to sample. Raise privacy.epsilon, lower training.rounds, or choose a selection.strategy that needs no losses.",
+		);
+
 	const sitesPerPerson = sitesOf(privacy);
 	return { noiseMultiplier, sigma, ...(sitesPerPerson > 1 && { sitesPerPerson }) };
 }

@@ -3,6 +3,7 @@
  * enough for small updates.
  */
 
+import { AlthingError } from "../../../../../crypto/error.ts";
 import type { Participation } from "../../../../jobs/participation.ts";
 import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
 import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
@@ -72,6 +73,12 @@ export function withLocalEncoding(
 	const { updateNormBound } = aggregation;
 	const screened = validatesInputs(spec);
 	const quantized = planQuantization(compression, choice.bits, updateNormBound, participants, screened);
+	if (!Number.isFinite(quantized.scale))
+		throw new AlthingError(
+			"job.invalid",
+			`aggregation.updateNormBound: ${updateNormBound} is too small to quantize. Raise it.`,
+		);
+
 	const figures = planLimbs(fineGrid(METRICS + outline.whole.weights), quantized.modulusBits, participants);
 	const plan = laidOut(outline, figures);
 	return { ...plan, encoding: { ...quantized, length: plan.length } };
