@@ -1,0 +1,105 @@
+/** Runs the rounds of a job that adds one vector from each participant. Nothing is masked or sent. */
+
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { wordCount } from "../../../crypto/masking/wideRing.ts";
+import { maximumStateBytes } from "../../../node/jobs/runs/training/stateSource.ts";
+import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { JobCache } from "../../../src/jobs/jobCache.ts";
+import type { LocalJob } from "../../../src/jobs/localJob.ts";
+import type { StreamedPart } from "../../../src/jobs/passes.ts";
+import type { ContributeTask, LocalContribution, SumPlan, SumTasks } from "../../../src/jobs/sumRounds.ts";
+import { addInRing } from "../../src/techniques/study/harness.ts";
+import type { Planned } from "./plans.ts";
+
+const BEACON = new Uint8Array(32);
+
+export interface LocalPart {
+	readonly job: LocalJob;
+	readonly streamed?: StreamedPart;
+}
+
+interface Participant extends LocalPart {
+	readonly tasks: SumTasks;
+	readonly cache: JobCache;
+	/** What the last contribution left for the next. */
+	kept?: Pick<ContributeTask, "history" | "unsent" | "momentum" | "own">;
+}
+
+/** Returns the job's answer, if it has one. */
+export async function runSumRounds(
+	{ spec, who, plan }: Planned,
+	parts: readonly LocalPart[],
+): Promise<object | undefined> {
+	const participants: Participant[] = [];
+	for (const part of parts.slice(0, who.participants)) {
+		const cache = new JobCache(2 ** 30);
+		participants.push({ ...part, cache, tasks: (await techniqueOf(spec).workerTasks(cache)) as SumTasks });
+	}
+
+	try {
+		return await runRounds(plan as SumPlan, participants);
+	} finally {
+		for (const { cache, job } of participants) await cache.forget(job.jobId);
+	}
+}
+
+async function runRounds(plan: SumPlan, participants: readonly Participant[]): Promise<object | undefined> {
+	const first = participants[0]!;
+	const { answerFrom, personalizes, rounds } = traitsOf(first.job.spec);
+	let state = plan.initialState(first.job.jobId, BEACON);
+	const allowedBytes = maximumStateBytes(state.length, plan);
+	const history = [];
+
+	for (let round = 0; round < plan.rounds; round++) {
+		const contributions = [];
+		for (const participant of participants)
+			contributions.push(await contribute(participant, plan, round, state));
+
+		const ring = (round === plan.rounds - 1 && plan.evaluationRing) || plan;
+		const { result } = await first.tasks.apply(first.job, { round, state, ...add(contributions, ring) });
+		state = result.state;
+		if (state.length > allowedBytes) throw new Error("A state is too large for another node to fetch");
+		// The metrics are part of the round's signed result.
+		encodeCanonical(result.metrics);
+		history.push({ round, evaluationLoss: result.metrics.loss });
+		if (result.finished) break;
+	}
+
+	if (personalizes) await first.tasks.personalize!(first.job, { ...first.kept, rounds, state });
+	return plan.answer?.(state) ?? answerFrom?.(history);
+}
+
+async function contribute(
+	participant: Participant,
+	plan: SumPlan,
+	round: number,
+	state: Uint8Array,
+): Promise<LocalContribution> {
+	const { job, tasks, streamed, kept } = participant;
+	const { result } = await tasks.contribute(job, { ...kept, ...(streamed && { streamed }), round, state });
+	const { vector, level, samplerDistance, participations, publicPart: _, ...left } = result;
+	participant.kept = { ...kept, ...left };
+	plan.charges({ round, level, samplerDistance, newCycles: participations.length });
+
+	const { sums, rounds } = traitsOf(job.spec);
+	if (sums !== "buffered" || round >= rounds) return result;
+	return { ...result, ...(await tasks.weigh!(job, { prepared: vector, staleness: 0, state })).result };
+}
+
+function add(
+	contributions: readonly LocalContribution[],
+	{ length, modulusBits }: Pick<SumPlan, "length" | "modulusBits">,
+) {
+	const sum = new Uint32Array(wordCount(length, modulusBits));
+	for (const { vector } of contributions) {
+		if (vector.length !== sum.length) throw new Error(`A vector has ${vector.length} of ${sum.length} words`);
+		addInRing(sum, vector, modulusBits);
+	}
+
+	const parts = contributions.flatMap(({ publicPart }) => publicPart ?? []);
+	return {
+		sum: sum.map((word) => word % 2 ** modulusBits),
+		survivors: contributions.length,
+		shown: parts.length === 0 ? undefined : { parts, beacon: BEACON },
+	};
+}
