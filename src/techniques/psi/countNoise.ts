@@ -3,9 +3,10 @@
  * Both parties know a list of dummy keys. The recipient lists all of them, and the other party lists a
  * secret, random number of them, which count as matches.
  */
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { calibrate } from "../../privacy/accounting/calibration.ts";
+import { calibrate, calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
 import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
@@ -35,16 +36,34 @@ export function planCountNoise(
 	{ epsilon, delta }: { readonly epsilon: number; readonly delta: number },
 	change = 1,
 ): CountNoise {
-	const multiplier = calibrate({
-		epsilon,
-		delta: accountedDelta(delta),
-		eventOf: (sigma) => eventOf(sigma * change, change),
-	});
-	const sigma = multiplier * change;
+	const sigma = change * calibrateMultiplier({ epsilon, delta: accountedDelta(delta) }, change);
 	const extraDelta = delta * TAIL_SHARE;
 	// P[|X| >= r] <= 2 exp(-r^2 / (2 sigma^2)) (Canonne, Kamath, Steinke 2020, proposition 25).
 	const tail = extraDelta / (2 * (1 + Math.exp(slackEpsilon(epsilon))));
 	return { sigma, reach: Math.ceil(sigma * Math.sqrt(-2 * Math.log(tail))), extraDelta };
+}
+
+/**
+ * A search from 1 overshoots a large multiplier, to more outcomes than the accountant takes. It still comes first,
+ * because the last digits depend on the start, and nodes of all versions must agree on them.
+ */
+function calibrateMultiplier(
+	target: { readonly epsilon: number; readonly delta: number },
+	change: number,
+): number {
+	const continuous = calibrateNoiseMultiplier({ ...target, samplingProbability: 1, steps: 1 });
+	for (const guess of [1, continuous]) {
+		try {
+			return calibrate({ ...target, guess, eventOf: (multiplier) => eventOf(multiplier * change, change) });
+		} catch (error) {
+			if (!hasCode(error, "privacy.unsupported_event")) throw error;
+		}
+	}
+
+	throw new AlthingError(
+		"privacy.unreachable_target",
+		"This result needs more noise than the accountant can price. Raise privacy.epsilon, or lower results.value.steps.",
+	);
 }
 
 export function eventOf(sigma: number, sensitivity = 1): PrivacyEvent {

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { calibrateNoiseMultiplier } from "../../../../src/privacy/accounting/calibration.ts";
 import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";
 import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
 import {
@@ -42,4 +43,18 @@ it("leaves a budget of the default size room for thousands of numbers", () => {
 	const { extraDelta } = planCountNoise({ epsilon: 1, delta: 1e-6 });
 	const { slackLimit } = new RdpFilter({ epsilonLimit: 10, deltaLimit: 1e-5 });
 	expect(2000 * extraDelta).toBeLessThan(slackLimit);
+});
+
+it("calibrates a count at the smallest epsilon", () => {
+	const continuous = calibrateNoiseMultiplier({
+		epsilon: 0.01,
+		delta: 0.99e-6,
+		samplingProbability: 1,
+		steps: 1,
+	});
+	expect(planCountNoise({ epsilon: 0.01, delta: 1e-6 }).sigma / continuous).toBeCloseTo(1, 2);
+});
+
+it("refuses a sum with too much noise to account for", { tags: "slow" }, () => {
+	expect(() => planCountNoise({ epsilon: 0.01, delta: 1e-15 }, 100)).toThrow("lower results.value.steps");
 });
