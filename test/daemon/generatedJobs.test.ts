@@ -7,6 +7,7 @@ import { Daemons } from "../generated/runners/daemons.ts";
 // Registering a table costs as much as a job.
 const RECORDS: Table = { units: 150, label: "binary", hasPersons: false, cells: "gaps" };
 const PERSONS: Table = { units: 60, label: "number", hasPersons: true, cells: "extreme" };
+const STREAMED: Table = { units: 150, label: "classes", hasPersons: false, cells: "clean", isStreamed: true };
 
 function testOnDaemons(sample: Sample & { members: number }, formats: readonly JobReportFormat[]): void {
 	let daemons: Daemons;
@@ -29,5 +30,9 @@ describe("generated jobs on daemons", () => {
 });
 
 describe("sweep of generated jobs on daemons", { tags: "generated" }, () => {
-	testOnDaemons({ jobs: 2, offset: 3e6, members: 3, tables: [RECORDS, PERSONS] }, ["html", "csv", "pdf"]);
+	testOnDaemons({ jobs: 2, offset: 3e6, members: 3, tables: [RECORDS, PERSONS, STREAMED] }, [
+		"html",
+		"csv",
+		"pdf",
+	]);
 });

@@ -9,3 +9,9 @@ afterAll(() => sites.remove());
 describe("sweep of generated jobs", { tags: "slow" }, () => {
 	testGeneratedJobs({ jobs: 15, offset: 1e6, onlyPlanned: ONLY_PLANNED }, (job) => runInProcess(job, sites));
 });
+
+describe("generated jobs on 12,000 records", { tags: "slow" }, () => {
+	const tables = [{ units: 4000, label: "binary", hasPersons: false, cells: "gaps" }] as const;
+	const sample = { only: ["studies", "queries", "trees"], jobs: 8, offset: 4e6, members: 3, tables };
+	testGeneratedJobs(sample, (job) => runInProcess(job, sites));
+});

@@ -13,6 +13,8 @@ export interface Table {
 	readonly cells: "clean" | "gaps" | "constant" | "extreme";
 	/** Whether the organizations hold different columns of the same patients. */
 	readonly isVertical?: boolean;
+	/** Whether daemons read it in passes instead of loading it. */
+	readonly isStreamed?: boolean;
 }
 
 export type Column = { readonly name: string } & (
@@ -52,8 +54,9 @@ export function drawTable(dice: Dice): Table {
 	};
 }
 
-export function nameOf({ units, label, hasPersons, cells, isVertical }: Table): string {
-	return [cells, label, units, hasPersons ? "persons" : "records", isVertical ? "columns" : "rows"].join("-");
+export function nameOf({ units, label, hasPersons, cells, isVertical, isStreamed }: Table): string {
+	const shape = [hasPersons ? "persons" : "records", isVertical ? "columns" : "rows"];
+	return [cells, label, units, ...shape, ...(isStreamed ? ["streamed"] : [])].join("-");
 }
 
 export function unitsAt({ units }: Table, site: number): number {

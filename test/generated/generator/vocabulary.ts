@@ -26,9 +26,9 @@ export const COUNTRIES = ["de", "fr"];
 
 /** Never generated: the node fills in the schema, and the others need an imported model or an attached trainer. */
 export const LEFT_OUT = /^(data\.description|model\.(start|code|base|layout))$/;
-/** Always set, because their defaults take too long, or because they follow from another key. */
+/** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
-	/^(training\.rounds|model\.trees|program\.steps|data\.(maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
+	/^(training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
 /** Set more often than other optional keys. */
 export const OFTEN = /^data\.(where|derive)$/;
 
@@ -141,7 +141,12 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^(data\.(at\.\*\.)?features|analyses\.columns)$/, (place) => place.dice.some(columnNames(place))],
 	[/^data\.classes$/, ({ table }) => LABELS[table.label === "classes" ? "classes" : "binary"].values],
 
-	[/^(data\.from|results\.to|evaluation\.sites)$/, ({ dice, peers }) => dice.some(peers, 0.8)],
+	// Several protocols are for two parties, and only planning says so.
+	[
+		/^data\.from$/,
+		({ dice, peers }) => dice.pick([undefined, peers.slice(0, 2), peers.slice(0, 2), dice.some(peers, 0.8)]),
+	],
+	[/^(results\.to|evaluation\.sites)$/, ({ dice, peers }) => dice.some(peers, 0.8)],
 	[/^(data\.(at\.\*|publishedBy)|results\.value\.of)$/, ({ dice, peers }) => dice.pick(peers)],
 	[/^selection\.characteristic$/, oneOf("country")],
 	[/^selection\.(weights|strata)\.\*$/, oneOf(...COUNTRIES)],
@@ -199,6 +204,7 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 export const USUAL: readonly (readonly [RegExp, (place: Place) => unknown])[] = [
 	[/privacy\.epsilon$/, oneOf(0.01, 0.1, 1, 1, 3, 8, 8)],
 	[/privacy\.delta$/, oneOf(1e-6, 1e-6, 1e-9)],
+	[/\.attackers$/, oneOf(1)],
 	[/^data\.records$/, ({ dice, table }) => dice.pick([10, Math.min(table.units, 60)])],
 	[/(maximumRecords(PerSite)?|maximumKeysQueried|testRecordsPerSite)$/, oneOf(500, 2000)],
 	[/(\.batch|Batch)$/, oneOf(8, 32, 500)],

@@ -90,7 +90,13 @@ export class Daemons {
 		const adding = this.#fleet.nodes.map(async ({ directory, client }, site) => {
 			const path = join(directory, `${name}.csv`);
 			await writeFile(path, csvAt(table, site));
-			await addDataset(client, { name, path, description: schemaAt(table, site), accept: true });
+			await addDataset(client, {
+				name,
+				path,
+				description: schemaAt(table, site),
+				accept: true,
+				stream: table.isStreamed,
+			});
 		});
 		await Promise.all(adding);
 		this.#datasets.add(name);
@@ -122,6 +128,12 @@ export class Daemons {
 	}
 
 	async #report(job: string): Promise<void> {
+		// Not every job has a model, and not every model has this format.
+		await this.#fleet
+			.node(0)
+			.call("model.export", { job, format: "onnx" })
+			.catch((error) => endWith("refused", error));
+
 		for (const format of this.#formats) {
 			const text = atob((await this.#fleet.node(0).call("job.report", { job, format })).base64);
 			if (format === "pdf") assert.match(text, /^%PDF/);
