@@ -60,12 +60,12 @@ export class Daemons {
 	async run(job: GeneratedJob): Promise<Outcome> {
 		const submitter = this.#fleet.node(0);
 		await this.#register(job.table);
-		const {
-			problems: [problem],
-			spec,
-			cost,
-		} = await submitter.call("job.check", { file: await this.#fillIn(job) });
-		if (problem) return endWith("refused", new AlthingError(problem.code, problem.message));
+		const file = await this.#fillIn(job);
+		const checked = await submitter.call("job.check", { file }).catch((error) => endWith("refused", error));
+		if ("end" in checked) return checked;
+
+		const { problems, spec, cost } = checked;
+		if (problems[0]) return endWith("refused", new AlthingError(problems[0].code, problems[0].message));
 		if (!isAffordable(job, cost!, MAX_ROUNDS)) return { end: "planned", reason: "too costly" };
 
 		const { id, singleOrganization } = await submitter.call("job.submit", { spec: spec! });

@@ -7,9 +7,9 @@ export interface Outcome {
 	readonly reason?: string;
 }
 
-/** Codes that wrap an untyped error, or that say that a node cannot read what it wrote or run what it planned. */
+/** Codes that wrap an untyped error, or that say that a node cannot answer, read what it wrote, or run what it planned. */
 const FAULT_CODES =
-	/^(internal|job\.internal_error|rpc\.internal|workers\.(task_failed|crashed|protocol)|(encoding|store)\.\w+|\w+\.bad_(state|record|sigma))$/;
+	/^(internal|job\.internal_error|rpc\.(?!invalid_params)\w+|workers\.(task_failed|crashed|protocol)|(encoding|store)\.\w+|\w+\.bad_(state|record|sigma))$/;
 
 /** @throws the error, unless it is one that a job may end with */
 export function endWith(end: "refused" | "failed", error: unknown): Outcome {
