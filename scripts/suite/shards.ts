@@ -46,10 +46,12 @@ export const CORE = {
 		"node/{budget,compliance,backup,inbox,schedules}/**",
 		"node/analysis/{privacy,queries}/**",
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
-		"node/federation/namedBudgets",
+		"node/{federation/largeFederation,federation/namedBudgets,network/versions}",
 		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
 		"daemon/{alone,budgets,growingData,policy,registry,startingModel,train}",
+		// Those that alone notice a reverted fix.
+		"node/{lifecycle/startup,network/socketListener,data/s3/transfers,data/passes/threadPool}",
 		// Those that bench/mutations relies on.
 		"protocols/decision/rules",
 		"src/catalog/specification",
@@ -156,7 +158,7 @@ export const SHARDS: readonly Shard[] = [
 		tests: ["{adversary,conformance,replay}/**", "daemon/replayAudit"],
 		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,replay}"],
 	},
-	{ name: "generated", minutes: 3, tests: ["generated/**"], sources: ["src", "node/jobs"] },
+	{ name: "generated", minutes: 3, tests: ["generated/**"], sources: ["src", "node/jobs", "test/generated"] },
 	{
 		name: "robustness",
 		minutes: 4,

@@ -39,6 +39,7 @@ it.skipIf(!HAS_NUMPY)(
 		const examples = poissonSample(rows, RATE);
 		const records: Dataset = {
 			columns: ["index"],
+			labelNames: [],
 			rows,
 			features: new Float32Array(rows),
 			labels: new Float32Array(rows),

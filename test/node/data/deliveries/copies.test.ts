@@ -4,11 +4,8 @@ import { TrainAccounts } from "../../../../node/analysis/trainAccounts.ts";
 import { Erasures } from "../../../../node/compliance/registers/erasures.ts";
 import { SketchStore } from "../../../../node/data/accounts/sketchStore.ts";
 import { accountOf } from "../../../../node/data/registered.ts";
-import { shareReaders } from "../sharedReaders.ts";
 import { Site } from "./site.ts";
 import { numbers, PLAIN, visits } from "./visits.ts";
-
-shareReaders();
 
 const site = new Site();
 beforeAll(() => site.start());

@@ -6,11 +6,8 @@ import { joined } from "../../../../node/data/deliveries/joined.ts";
 import { minPublicSize, publicSizes } from "../../../../node/data/publicSize.ts";
 import { VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import { mockBucket } from "../s3/mockBucket.ts";
-import { shareReaders } from "../sharedReaders.ts";
 import { Site } from "./site.ts";
 import { numbers, PLAIN, VISITS, visits } from "./visits.ts";
-
-shareReaders();
 
 const site = new Site();
 beforeAll(() => site.start());
