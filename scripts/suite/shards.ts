@@ -18,7 +18,7 @@ export type Need = keyof typeof INSTALL_MINUTES;
 
 export interface Shard {
 	readonly name: string;
-	/** Its duration on two idle cores. `npm run test:all` prints it. */
+	/** Its estimated duration on two idle cores. `npm run test:all` prints the real one. */
 	readonly minutes: number;
 	/** Its files below test/, without `.test.ts`. A file belongs to the first shard that matches. */
 	readonly tests: readonly string[];
