@@ -29,7 +29,11 @@ export function partOf(file: string, tags: readonly string[]): string {
 /** Returns the parts that load a file, judging by the tags that are written in it. */
 export function partsLoading(file: string): Set<string> {
 	const source = readFileSync(join(ROOT, file), "utf8");
-	const written = (source.match(/\btags: (\[.*?\]|"\w+")|@module-tag \w+/g) ?? []).join().split(/\W+/);
+	const options = (source.match(/\btags: [^}]*/g) ?? []).join();
+	const written = [
+		...(options.match(/(?<=")\w+(?=")/g) ?? []),
+		...(source.match(/(?<=@module-tag )\w+/g) ?? []),
+	];
 	const tags = ["slow", ...PART_NAMES].filter((tag) => written.includes(tag));
 	return new Set([partOf(file, []), ...tags.map((tag) => partOf(file, [tag]))]);
 }

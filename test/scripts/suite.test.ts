@@ -33,6 +33,11 @@ describe("placement", () => {
 		expect(partOf(file, tags)).toBe(part);
 	});
 
+	it("finds a tag behind a condition", () => {
+		const file = "test/src/techniques/study/regression/glm.test.ts";
+		expect(partsLoading(file)).toEqual(new Set(["core", "techniques"]));
+	});
+
 	it("refuses a test with no place, or two", () => {
 		expect(() => partOf("test/new/a.test.ts", [])).toThrow("No shard runs");
 		expect(() => partOf(UNIT_FILE, ["core", "r"])).toThrow("Keep one tag");
