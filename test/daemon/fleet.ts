@@ -344,7 +344,13 @@ export class FleetNode {
 				this.#notify(event);
 			}
 		} catch (error) {
-			if (!signal.aborted && this.#child?.exitCode === null) throw error;
+			if (signal.aborted || this.#child?.exitCode !== null) return;
+
+			// The connection breaks before the process is known to have ended.
+			const ended = await Promise.race([this.#ended, once(AbortSignal.timeout(5000), "abort")]);
+			if (ended === undefined || Array.isArray(ended)) throw error;
+			const tail = ended.stderr.trimEnd().split("\n").slice(-20).join("\n");
+			throw new Error(`${this.organization} ended with ${ended.signal ?? ended.code}:\n${tail}`);
 		}
 	}
 
