@@ -10,7 +10,7 @@
  */
 import { type Transferable, Worker } from "node:worker_threads";
 import { AlthingError } from "../../crypto/error.ts";
-import { UninterruptedCalls } from "../../src/learning/engine/uninterrupted.ts";
+import { UninterruptedCalls } from "../../src/uninterrupted.ts";
 import { builtScript } from "./builtScript.ts";
 import { FairQueue, type Served } from "./fairQueue.ts";
 import { NOTICE, type ReplyMessage, restoreError, type TaskMessage } from "./messages.ts";

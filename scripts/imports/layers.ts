@@ -7,7 +7,18 @@
 export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = {
 	".": [["crypto"], ["src"], ["protocols"], ["node"]],
 	src: [
-		["yaml", "csv.ts", "charts", "documents", "statistics", "privacy", "data", "learning", "audit"],
+		[
+			"yaml",
+			"csv.ts",
+			"uninterrupted.ts",
+			"charts",
+			"documents",
+			"statistics",
+			"privacy",
+			"data",
+			"learning",
+			"audit",
+		],
 		["jobs"],
 		["techniques"],
 		["catalog"],

@@ -1,9 +1,9 @@
 /** Creates trainers, which compute the gradients, evaluation and predictions of one model. */
 import { AlthingError } from "../../crypto/error.ts";
+import { uninterrupted } from "../uninterrupted.ts";
 import { BatchedTrainer } from "./engine/batchedTrainer.ts";
 import type { EngineTrainer } from "./engine/contract.ts";
 import type { Backend } from "./engine/operations.ts";
-import { uninterrupted } from "./engine/uninterrupted.ts";
 import { type Model, parameterCount, parseModel } from "./model.ts";
 
 export type { Batch } from "./batch.ts";

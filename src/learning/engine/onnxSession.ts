@@ -1,7 +1,7 @@
 /** Creates ONNX Runtime sessions with the settings that the clipping bounds assume. */
 import { InferenceSession } from "onnxruntime-node";
+import { uninterrupted } from "../../uninterrupted.ts";
 import { disableTelemetry } from "./telemetry.ts";
-import { uninterrupted } from "./uninterrupted.ts";
 
 /** A compiled graph. */
 export interface Session {
