@@ -1,6 +1,7 @@
 /**
- * Protects native calls during which a worker thread must not be terminated. ONNX Runtime's add-on would
- * throw an uncaught C++ exception and abort the process.
+ * Protects the calls during which a worker thread must not be terminated, because that would abort the process.
+ * The add-ons of ONNX Runtime and DuckDB throw a C++ exception that nothing catches. V8 fails a check if the thread is
+ * importing a module that depends on a top-level await.
  *
  * A thread and its owner share one word, which holds the number of calls in progress and a termination flag.
  */
@@ -8,6 +9,7 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 
 const KEY = "althing/uninterrupted";
 const ENDING = 1 << 30;
+const LOOK_MS = 50;
 /** Undefined in a thread that is never terminated. */
 const own = getEnvironmentData(KEY) as Int32Array | undefined;
 
@@ -24,6 +26,19 @@ export async function uninterrupted<Result>(call: () => Promise<Result>): Promis
 		if (Atomics.sub(own, 0, 1) > ENDING) Atomics.notify(own, 0);
 	}
 	return await new Promise<never>(() => {});
+}
+
+/** Like {@link uninterrupted}, for a long call. Its signal aborts when the thread is to end. */
+export async function uninterruptedUntilEnding<Result>(
+	call: (ending: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+	const ending = new AbortController();
+	const look = own && setInterval(() => Atomics.load(own, 0) >= ENDING && ending.abort(), LOOK_MS);
+	try {
+		return await uninterrupted(() => call(ending.signal));
+	} finally {
+		clearInterval(look);
+	}
 }
 
 /** Tracks one thread's uninterrupted calls on behalf of the thread's owner. */

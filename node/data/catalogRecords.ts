@@ -5,6 +5,7 @@ import { catalog } from "../../src/data/catalog.ts";
 import { collectRecords } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { uninterruptedUntilEnding } from "../../src/uninterrupted.ts";
 import { openLocation } from "./sources/openLocation.ts";
 
 /** The package's data/ folder, relative to this file or to dist/. */
@@ -44,15 +45,19 @@ export async function loadCatalogDataset(
  * @throws AlthingError `data.*`
  */
 export async function loadRecords(path: string, description: DatasetSchema): Promise<Dataset> {
-	const source = await openLocation({ kind: "file", path }, description, LIMITS);
-	try {
-		const records = await collectRecords(source, description);
-		return {
-			...records,
-			features: new Float32Array(records.features),
-			labels: new Float32Array(records.labels),
-		};
-	} finally {
-		await source.close();
-	}
+	// A forecast's thread is terminated when its caller leaves, which DuckDB does not survive.
+	const records = await uninterruptedUntilEnding(async (ending) => {
+		const source = await openLocation({ kind: "file", path }, description, LIMITS);
+		try {
+			return await collectRecords(source, description, ending);
+		} finally {
+			await source.close();
+		}
+	});
+
+	return {
+		...records,
+		features: new Float32Array(records.features),
+		labels: new Float32Array(records.labels),
+	};
 }

@@ -48,6 +48,7 @@ export const CORE = {
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
 		"node/{federation/largeFederation,federation/namedBudgets,network/versions}",
 		"node/jobs/{admission/*,containment/*,machineDriver}",
+		"node/workers/ending",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
 		"daemon/{alone,budgets,growingData,policy,registry,startingModel,train}",
 		// Those that alone notice a reverted fix.

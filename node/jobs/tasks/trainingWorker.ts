@@ -1,6 +1,7 @@
 /**
  * The worker thread for training, masking and any other job work that takes more than a few milliseconds. It
- * loads neural network training at startup, and everything else on first use.
+ * loads neural network training at startup, and everything else on first use. A task may be aborted at any moment,
+ * so each of these imports is uninterrupted.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -13,6 +14,7 @@ import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { training } from "../../../src/techniques/training/technique.ts";
 import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
+import { uninterrupted } from "../../../src/uninterrupted.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
@@ -25,7 +27,7 @@ type WorkerTasks = Readonly<
 
 async function techniqueOf(spec: Specification): Promise<Technique> {
 	if (spec.technique === training.name && !isTreeJob(spec)) return training;
-	return (await import("../../../src/catalog/techniques.ts")).techniqueOf(spec);
+	return (await uninterrupted(() => import("../../../src/catalog/techniques.ts"))).techniqueOf(spec);
 }
 
 async function atSite({
@@ -34,7 +36,8 @@ async function atSite({
 	task,
 }: Extract<WorkerTask, { kind: "site" }>): Promise<TaskOutcome<WorkerResult>> {
 	const technique = await techniqueOf(job.spec);
-	const tasks = workerTasks.get(technique) ?? (technique.workerTasks(sites) as Promise<WorkerTasks>);
+	const tasks =
+		workerTasks.get(technique) ?? uninterrupted(() => technique.workerTasks(sites) as Promise<WorkerTasks>);
 	workerTasks.set(technique, tasks);
 	const perform = (await tasks)[name];
 	if (perform === undefined)
@@ -50,26 +53,32 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			return { result: { kind: "planned", plan: (await techniqueOf(spec)).plan(spec, participation) } };
 		}
 		case "compareProtocols": {
-			const { compareProtocols } = await import("../../../src/catalog/protocolChoice.ts");
+			const { compareProtocols } = await uninterrupted(
+				() => import("../../../src/catalog/protocolChoice.ts"),
+			);
 			return {
 				result: { kind: "protocols", estimates: await compareProtocols(task.job, task.circumstances) },
 			};
 		}
 		case "quickestProtocol": {
-			const { quickestProtocol } = await import("../../../src/catalog/protocolChoice.ts");
+			const { quickestProtocol } = await uninterrupted(
+				() => import("../../../src/catalog/protocolChoice.ts"),
+			);
 			return { result: { kind: "protocol", name: await quickestProtocol(task.job, task.circumstances) } };
 		}
 		case "site":
 			return atSite(task);
 		case "aggregate": {
-			const { buffersOf, runPiece } = await import("../../../protocols/aggregation/tasks/pieces.ts");
+			const { buffersOf, runPiece } = await uninterrupted(
+				() => import("../../../protocols/aggregation/tasks/pieces.ts"),
+			);
 			const result = runPiece(task.piece);
 			return { result: { kind: "aggregated", result }, transfer: buffersOf(result) };
 		}
 		case "account":
 			return { result: { kind: "accounted", stated: tightAnswer(task.question) } };
 		case "keys": {
-			const { performOnKeys } = await import("./keyTasks.ts");
+			const { performOnKeys } = await uninterrupted(() => import("./keyTasks.ts"));
 			return { result: { kind: "keys", result: performOnKeys(task.name, task.given) } };
 		}
 		case "predict": {
@@ -83,15 +92,15 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			}
 		}
 		case "trees": {
-			const { performOnTrees } = await import("../../models/trees/treeTasks.ts");
+			const { performOnTrees } = await uninterrupted(() => import("../../models/trees/treeTasks.ts"));
 			return { result: { kind: "trees", answer: performOnTrees(task.task) } };
 		}
 		case "costOfQuestion": {
-			const { costOfQuestion } = await import("./queryWork.ts");
+			const { costOfQuestion } = await uninterrupted(() => import("./queryWork.ts"));
 			return { result: { kind: "questionCost", cost: costOfQuestion(task.data, task.question) } };
 		}
 		case "answerQuestion": {
-			const { answerQuestion } = await import("./queryWork.ts");
+			const { answerQuestion } = await uninterrupted(() => import("./queryWork.ts"));
 			return {
 				result: { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) },
 			};

@@ -1,4 +1,5 @@
 /** Moments at which ending a thread would abort the whole process. */
+import { globSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createWorkerPool } from "../../../node/workers/workerPool.ts";
 
@@ -33,4 +34,30 @@ test("a pool has not stopped while the thread of an aborted task still loads", a
 	Atomics.notify(stage, 0);
 	await stopped;
 	expect(stage[0]).toBe(3);
+});
+
+test("survives an abort while DuckDB reads a file", async () => {
+	const { word: passes, pool, abort } = started("./readingWorker.ts", undefined);
+	await Atomics.waitAsync(passes, 0, 0).value;
+	await abort();
+	await expect(pool.stop()).resolves.toBeUndefined();
+});
+
+test("tells a long call that its thread is to end, and waits for it", async () => {
+	const { word: stage, pool, abort } = started("./patientWorker.ts", undefined);
+	await Atomics.waitAsync(stage, 0, 0).value;
+	await abort();
+	await pool.stop();
+	expect(stage[0]).toBe(2);
+});
+
+test("no script of a pool imports a module while it can be terminated", () => {
+	// A streaming thread is never terminated.
+	const files = globSync("node/**/*Worker.ts", { exclude: ["**/streamWorker.ts"] });
+	const scripts = files.map((file) => ({ file, code: readFileSync(file, "utf8") }));
+	const ofPools = scripts.filter(({ code }) => /^serveTasks\b/m.test(code));
+	expect(ofPools.length).toBeGreaterThan(8);
+
+	const unguarded = ofPools.filter(({ code }) => /(?<!uninterrupted\(\s*\(\) =>\s*)\bimport\(/.test(code));
+	expect(unguarded.map(({ file }) => file)).toEqual([]);
 });

@@ -8,6 +8,7 @@ import { partyHost } from "../../../../src/techniques/mpc/plan.ts";
 import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
 import type { SharedRounds } from "../../../../src/techniques/training/plan/sharedRounds.ts";
 import { SHARED_RULES } from "../../../../src/techniques/training/robustness/shares/allRules.ts";
+import { uninterrupted } from "../../../../src/uninterrupted.ts";
 import { serveTasks } from "../../../workers/serveTasks.ts";
 
 /** Describes the computation. Every task carries it, because a crashed thread's replacement has no state. */
@@ -77,7 +78,9 @@ async function hostOf(setting: PartySetting): Promise<ComputingHost> {
 	}
 	if ("threshold" in setting && setting.spec.technique === "secure_mpc") return partyHost(setting);
 	// Loaded lazily, because no other computation needs its library.
-	const { encryptingHost } = await import("../../../../src/techniques/homomorphic/host.ts");
+	const { encryptingHost } = await uninterrupted(
+		() => import("../../../../src/techniques/homomorphic/host.ts"),
+	);
 	return encryptingHost(setting);
 }
 
