@@ -39,7 +39,8 @@ export class StreamThread {
 		const exit = Promise.withResolvers<void>();
 		this.#exit = exit.promise;
 		this.#worker.on("message", (reply: ReplyMessage) => this.#reply(reply));
-		this.#worker.on("error", (cause) => this.#end(crashed(cause.message, cause)));
+		// The error's text may quote a record, and a job shows this message as its reason.
+		this.#worker.on("error", (cause) => this.#end(crashed("it threw outside a task", cause)));
 		this.#worker.on("exit", (code) => {
 			this.#end(crashed(`it exited with code ${code}`));
 			exit.resolve();
