@@ -104,7 +104,10 @@ function hasMostlyNames(row: readonly string[], below: Rows, given: ReadonlySet<
 	const isRepeated = others.length < below.filter((other) => !isBlank(other)).length;
 	const signs = row.map((cell, place) => {
 		const column = others.map((other) => other[place]?.trim() ?? "");
-		return signOf(cell.trim(), column, given);
+		const sign = signOf(cell.trim(), column, given);
+		// Names differ, so a text in two cells stands for a value that is missing in both.
+		const isTwice = row.indexOf(cell) !== row.lastIndexOf(cell);
+		return isTwice && sign?.startsWith("above") ? "value" : sign;
 	});
 	const count = (sign: Sign) => signs.filter((one) => one === sign).length;
 
@@ -140,16 +143,24 @@ function signOf(cell: string, column: readonly string[], given: ReadonlySet<stri
 	const holdsQuantities = present.filter(isQuantity).length * 2 > present.length;
 	const recurs = column.includes(cell);
 
-	if (holdsQuantities && isQuantity(cell)) return "quantity";
+	// A name such as `2h_glucose` cannot be told from `70 years`, so the other cells decide.
+	if (holdsQuantities && isQuantity(cell))
+		return /\p{L}{3}/u.test(cell) && present.every(isNumberLike) ? "value" : "quantity";
 	if (knownNames([cell], given) > 0) return recurs ? "given value" : "given name";
 	if (recurs || isMissingWord(cell) || PLACEHOLDER.test(cell)) return "value";
-	if (holdsQuantities) return "above quantities";
+	if (holdsQuantities) return isMarkOrCode(cell, present) ? "value" : "above quantities";
 	return holdsCategories(present) ? "above categories" : "free text";
 }
 
 /** Whether a cell has a digit before any letter, as numbers, dates, `<5` and `70 kg` do. */
 function isQuantity(cell: string): boolean {
 	return /^[^\p{L}\d]*\d/u.test(cell);
+}
+
+/** Whether a cell is a mark such as `*`, an Excel error value, or a code such as V08 above other such codes. */
+function isMarkOrCode(cell: string, column: readonly string[]): boolean {
+	const isCode = (text: string) => /^\p{L}\d[\d.]*$/u.test(text);
+	return /^[*?_.\s-]+$|^#[A-Z]+[/!?]/.test(cell) || (isCode(cell) && column.some(isCode));
 }
 
 function holdsCategories(cells: readonly string[]): boolean {

@@ -13,6 +13,7 @@ const CELLS: Record<string, (row: number) => string> = {
 	age: (row) => String(20 + row),
 	weight: (row) => `${50 + row}.5`,
 	seen: (row) => `${1950 + row}-03-01`,
+	diagnosis: (row) => (row % 9 ? String(250 + row) : `V${10 + row}`),
 	name: (row) => `person-${row}`,
 	sex: (row) => (row % 2 ? "male" : "female"),
 	town: (row) => (row % 7 ? "Oslo" : "Bergen"),
@@ -55,6 +56,11 @@ describe("a column that holds its own name", () => {
 		["sex,smoker,dead", "sex"],
 	])("keeps the header %s with the label %s", (columns, label) => {
 		expect(layout(table(columns), [label]).names.join()).toBe(columns);
+	});
+
+	it.each(["2h_glucose", "30d readmission", "1stFlrSF"])("keeps a header with %s above numbers", (name) => {
+		const header = `age,weight,${name},dead`;
+		expect(layout(table("age,weight,age,dead", header)).names.join()).toBe(header);
 	});
 
 	it.each([
@@ -101,6 +107,10 @@ describe("the first record of a file without a header", () => {
 		["name,age,sex", "Ann,n.d.,female"],
 		["name,age,dead", "Ann,never,alive"],
 		["age,sex", "V08,female"],
+		["name,age,weight,sex", "Ann,n.d.,n.d.,female"],
+		["name,age,weight,sex", "Ann,*,**,female"],
+		["name,age,weight,sex", "Ann,#VALUE!,#DIV/0!,female"],
+		["name,diagnosis,diagnosis,sex", "Ann,V08,E888,female"],
 		["name,age,dead", "Ann,>89,dead"],
 		["name,age,dead", "Ann,unknown,dead"],
 	])("is refused unquoted if unclear in %s: %j", (columns, first) => {
