@@ -151,6 +151,9 @@ class CentralRun implements Run {
 		const state = this.#state;
 		const task = { kind: "contribute", generation: 0, round, state } as const;
 		const contribution = await this.#work.execute(this.#job, progress, task);
+		// An abort must not be followed by a charge or a release.
+		if (this.#stopping) return;
+
 		// An attempt that a crash interrupted released nothing, so settling the round refunds it.
 		const attempt = this.#site.charges.attempts(jobId, round);
 		await this.#site.charges.charge(this.#job, round, attempt);
