@@ -173,7 +173,7 @@ export class JobDecisions {
 
 	/**
 	 * Records a person's approval, if the policy allows the job.
-	 * @throws AlthingError `job.decided`, `job.refused_by_policy`, `job.no_starting_model`
+	 * @throws AlthingError `job.decided`, `job.ended`, `job.refused_by_policy`, `job.no_starting_model`
 	 */
 	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
 		requireUndecided(job);
@@ -193,7 +193,7 @@ export class JobDecisions {
 
 	/**
 	 * Records a person's refusal.
-	 * @throws AlthingError `job.decided`
+	 * @throws AlthingError `job.decided`, `job.ended`
 	 */
 	async reject(job: JobRuntime, reason = "rejected by a person", caller?: Caller): Promise<void> {
 		requireUndecided(job);
@@ -355,11 +355,18 @@ function requireAllowed({ jobId }: JobRuntime, verdict: Acceptance): void {
 	});
 }
 
-function requireUndecided({ jobId, agreement }: JobRuntime): void {
-	if (agreement.ownResponse === undefined && agreement.isOpen) return;
-	throw new AlthingError(
-		"job.decided",
-		`this organization has already decided on job ${jobId}, or the job is closed to new participants`,
-		{ job: jobId },
-	);
+function requireUndecided({ jobId, agreement, needsRestart }: JobRuntime): void {
+	if (agreement.ownResponse !== undefined || !agreement.isOpen)
+		throw new AlthingError(
+			"job.decided",
+			`this organization has already decided on job ${jobId}, or the job is closed to new participants`,
+			{ job: jobId },
+		);
+	// The stopped agreement would neither store nor send the answer.
+	if (needsRestart)
+		throw new AlthingError(
+			"job.ended",
+			`job ${jobId} must be restored from the journal. Restart the node, then decide on it`,
+			{ job: jobId },
+		);
 }

@@ -166,7 +166,7 @@ export const jobMethods = [
 		roles: ["privacy_officer"],
 		params: one,
 		result: jobSummary,
-		errors: ["job.not_found", "job.decided", "job.refused_by_policy", "job.member_gone"],
+		errors: ["job.not_found", "job.decided", "job.ended", "job.refused_by_policy", "job.member_gone"],
 		handler: (context, params) => context.services.jobs.approve(params, context),
 	}),
 	defineMethod({
@@ -175,7 +175,7 @@ export const jobMethods = [
 		roles: ["privacy_officer"],
 		params: oneWithReason,
 		result: jobSummary,
-		errors: ["job.not_found", "job.decided"],
+		errors: ["job.not_found", "job.decided", "job.ended"],
 		handler: (context, params) => context.services.jobs.reject(params, context),
 	}),
 	defineMethod({

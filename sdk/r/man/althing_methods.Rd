@@ -220,12 +220,12 @@ error of the class that is named here.
   \item{\code{node$job$approve(job)}}{Accept a job on behalf of this organization.
     \code{job}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.refused_by_policy}, \code{job.member_gone}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}.}
   \item{\code{node$job$reject(job, reason = NULL)}}{Reject a job on behalf of this organization.
     \code{job}: text.
     \code{reason}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{job.not_found}, \code{job.decided}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}.}
   \item{\code{node$job$abort(job, reason = NULL)}}{Stop a job permanently.
     \code{job}: text.
     \code{reason}: text.

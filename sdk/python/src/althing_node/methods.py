@@ -2493,7 +2493,7 @@ class JobMethods(Group):
         """Accept a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: job.not_found, job.decided, job.refused_by_policy, job.member_gone.
+        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone.
         """
         return self._call("job.approve", {"job": job})
 
@@ -2501,7 +2501,7 @@ class JobMethods(Group):
         """Reject a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: job.not_found, job.decided.
+        Errors: job.not_found, job.decided, job.ended.
         """
         return self._call("job.reject", {"job": job, "reason": reason})
 

@@ -169,3 +169,22 @@ it("keeps a worker's untyped error out of the answer to a submission", async () 
 	await beforeTasks(site, () => Promise.reject(restoreError(describeError(BUG))));
 	expect(JSON.stringify(await site.submit().catch(problemOf))).not.toContain("Smith");
 });
+
+it.each(["approve", "reject"] as const)("does not %s a job whose agreement has failed", async (answer) => {
+	const [submitter, site] = await startMembers();
+	await site.start({ policy: { ...site.options.policy, autoApproveJobs: false } });
+	const job = await submitter.submit();
+	await site.until(job, "proposed");
+	const runtime = site.jobs.find(job);
+	vi.spyOn(runtime.agreement, "connectivity").mockImplementation(() => {
+		throw BUG;
+	});
+	runtime.connectivity(submitter.peer, true);
+	await site.until(job, "failed");
+
+	await expect.soft(site.jobs[answer]({ job })).rejects.toThrow("Restart the node");
+	await site.start();
+	expect(await site.jobs.status({ job })).toMatchObject({ state: "failed", decision: "pending" });
+	const types = ["job.accepted", "job.refused"] as const;
+	expect(await site.options.store.audit.latest(9, { job, types })).toEqual([]);
+});
