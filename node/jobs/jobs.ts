@@ -133,7 +133,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			runs: this.#runs,
 			withdrawals: this.#withdrawals,
 			requireResult: (job) => this.#reports.requireResult(job),
-			onProposed: (job) => this.#decisions.decide(job),
+			onProposed: (job) => this.#answer(job),
 			onEnded: (job) => this.#onEnded(job),
 		});
 		this.#decisions = new JobDecisions(options, {
@@ -446,10 +446,18 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#reports.rounds(this.find(params.job), params.first);
 	}
 
+	/** Answers by policy, or with the refusal that an abort could not send while the job was set aside or had failed. */
+	async #answer(job: JobRuntime): Promise<void> {
+		if (this.#states.of(job.jobId) !== "aborted") return this.#decisions.decide(job);
+		if (job.needsRestart) return;
+		await this.#decisions.respond(job, false, this.#states.reasonOf(job.jobId) ?? "", { by: "person" });
+	}
+
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
 		const job = this.find(params.job);
 		// An approval would use up quotas for nothing.
 		if (this.#states.of(job.jobId) === "failed") this.#departures.requireNone(job);
+		if (this.#states.of(job.jobId) === "aborted") await this.#answer(job);
 		await this.#decisions.approve(job, context?.caller);
 		return this.#reports.summary(job);
 	}

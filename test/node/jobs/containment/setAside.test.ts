@@ -1,0 +1,31 @@
+/** A job that was set aside still ends for the other members, and an abort of it is final. */
+import { expect, it, vi } from "vitest";
+import { faults } from "./faultyTechnique.ts";
+import { type Member, startMembers } from "./member.ts";
+
+vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+	...(await original<object>()),
+	tally: (await import("./faultyTechnique.ts")).tally,
+}));
+
+/** Restarts a member with a build that cannot read its jobs. */
+async function setAside(member: Member): Promise<void> {
+	faults.set("resolved", { error: new TypeError("unreadable") });
+	await member.start();
+	faults.delete("resolved");
+}
+
+it("refuses an unanswered job that was aborted while set aside", async () => {
+	const [submitter, site] = await startMembers();
+	const manual = { policy: { ...site.options.policy, autoApproveJobs: false } };
+	await site.start(manual);
+	const job = await submitter.submit();
+	await site.until(job, "proposed");
+	await setAside(site);
+	await site.jobs.abort({ job, reason: "consent withdrawn" });
+
+	await site.start(manual);
+	await expect(site.jobs.approve({ job })).rejects.toMatchObject({ code: "job.decided" });
+	expect((await submitter.until(job, "rejected")).reason).toContain("Site 1: consent withdrawn");
+	expect(await site.jobs.status({ job })).toMatchObject({ state: "aborted", decision: "rejected" });
+});
