@@ -238,7 +238,8 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	#ownAbsence(jobId: string, asker: PeerId): Absence | undefined {
-		if (!this.#jobs.get(jobId)?.participants?.includes(asker)) return undefined;
+		const participants = this.#jobs.get(jobId)?.participants ?? this.#setAside.participantsOf(jobId);
+		if (!participants?.includes(asker)) return undefined;
 
 		const state = this.#states.of(jobId);
 		if (state === "aborted" || state === "failed") return state;

@@ -3,6 +3,7 @@
  * stay in the journal, and every start tries them again.
  */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Entry } from "../../../src/audit/entry.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
@@ -19,6 +20,7 @@ interface Known {
 	proposed?: Entry<"job.proposed"> | undefined;
 	decision: JobSummary["decision"];
 	round: number;
+	participants: readonly PeerId[];
 }
 
 export class SetAsideJobs {
@@ -33,7 +35,7 @@ export class SetAsideJobs {
 
 	/** Sets a job aside at once, and fails it unless it has ended. */
 	async add(job: string): Promise<void> {
-		const known: Known = { decision: "pending", round: 0 };
+		const known: Known = { decision: "pending", round: 0, participants: [] };
 		this.#jobs.set(job, known);
 
 		[known.proposed] = await this.#audit.latest(1, { types: ["job.proposed"], job });
@@ -41,6 +43,8 @@ export class SetAsideJobs {
 		known.round = (release?.facts.round ?? -1) + 1;
 		const [answer] = await this.#audit.latest(1, { types: ["job.accepted", "job.refused"], job });
 		if (answer !== undefined) known.decision = answer.type === "job.accepted" ? "accepted" : "rejected";
+		const [started] = await this.#audit.latest(1, { types: ["job.started"], job });
+		known.participants = started?.facts.participants.map(({ peer }) => peer) ?? [];
 
 		if (!this.#states.hasEnded(job))
 			await this.#end(job, { state: "failed", code: "job.unreadable" }, REASON);
@@ -49,6 +53,10 @@ export class SetAsideJobs {
 	async abort(job: string, reason: string, caller: Caller | undefined): Promise<JobSummary> {
 		await this.#end(job, { state: "aborted" }, reason, caller);
 		return this.list().find(({ id }) => id === job) as JobSummary;
+	}
+
+	participantsOf(job: string): readonly PeerId[] | undefined {
+		return this.#jobs.get(job)?.participants;
 	}
 
 	/** Returns the ids that start with the prefix. */

@@ -1,5 +1,6 @@
 /** A job that was set aside still ends for the other members, and an abort of it is final. */
 import { expect, it, vi } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { faults } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
@@ -7,6 +8,8 @@ vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));
+
+const NO_BUDGET = new AlthingError("budget.exceeded", "the budget is spent");
 
 /** Restarts a member with a build that cannot read its jobs. */
 async function setAside(member: Member): Promise<void> {
@@ -28,4 +31,16 @@ it("refuses an unanswered job that was aborted while set aside", async () => {
 	await expect(site.jobs.approve({ job })).rejects.toMatchObject({ code: "job.decided" });
 	expect((await submitter.until(job, "rejected")).reason).toContain("Site 1: consent withdrawn");
 	expect(await site.jobs.status({ job })).toMatchObject({ state: "aborted", decision: "rejected" });
+});
+
+it("names a needed member that has set the job aside", async () => {
+	const [submitter, site] = await startMembers();
+	faults.set("contribute", { error: NO_BUDGET, peer: site.peer });
+	const job = await submitter.submit();
+	await site.until(job, "waiting");
+
+	await setAside(site);
+	await submitter.checkUntil(job, { state: "waiting", reason: expect.stringContaining("failed at Site 1") });
+	await site.jobs.abort({ job });
+	await submitter.checkUntil(job, { state: "failed", reason: expect.stringContaining("Site 1 aborted") });
 });
