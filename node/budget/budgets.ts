@@ -22,6 +22,7 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Journal } from "../store/index.ts";
 import { budgetEntry } from "./auditEntries.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
+import { Commitments } from "./commitments.ts";
 import { BUDGET_KIND, budgetsIn, isChange } from "./ledgerRecords.ts";
 
 /** The author of entries that no person made, such as charges, refunds and finalizations. */
@@ -87,6 +88,7 @@ const MAX_NAME_CHARACTERS = 63;
 
 export class Budgets {
 	readonly ledger: BudgetLedger;
+	readonly commitments: Commitments;
 	readonly #options: BudgetsOptions;
 	readonly #clock: BudgetClock;
 	#earlier: ReturnType<NonNullable<BudgetsOptions["earlierSplits"]>> | undefined;
@@ -98,6 +100,7 @@ export class Budgets {
 		this.#options = options;
 		const { ledger, changes } = budgetsIn(options.condensed, options.records);
 		this.ledger = ledger;
+		this.commitments = new Commitments(ledger);
 		const { nowMs = Date.now, monotonicMs = () => performance.now() } = options;
 		const { seenAt } = ledger;
 		this.#clock = new BudgetClock(seenAt === undefined ? undefined : Date.parse(seenAt), nowMs, monotonicMs);

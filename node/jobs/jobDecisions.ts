@@ -6,6 +6,7 @@ import { keysQueriedOf } from "../../src/catalog/keysQueried.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
+import type { PlannedJob } from "../../src/privacy/budget/ledger.ts";
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
@@ -17,7 +18,7 @@ import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { judgeJob } from "./admission/acceptance.ts";
-import { costsOf, outlookOf } from "./admission/budgetOutlook.ts";
+import { costsOf, outlookOf, refusalByCommitments } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
 import { affordableFor, pinnedIfPresent, WITHOUT_SPENT } from "./admission/deliveries.ts";
@@ -56,6 +57,8 @@ interface DecisionParts {
 	readonly entries: JobEntries;
 	/** See `Judgement` in admission/judgement.ts. */
 	readonly exactResults: (job: Judged) => number;
+	/** Whether this organization may still be charged for a job that it has accepted. */
+	readonly mayRun: (jobId: string) => boolean;
 }
 
 /** A proposed job or a draft. */
@@ -63,8 +66,11 @@ type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter" | "hasOldNoise"> & {
 	readonly proposal: { readonly submitter: PeerId };
 };
 
-/** A verdict, with the deliveries that it is about. */
-type Verdict = Acceptance & { readonly dataset?: RegisteredDataset | undefined };
+/** A verdict, with the deliveries that it is about, and what the job would cost them. */
+type Verdict = Acceptance & {
+	readonly dataset?: RegisteredDataset | undefined;
+	readonly planned?: PlannedJob | undefined;
+};
 
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
@@ -87,7 +93,8 @@ export class JobDecisions {
 		const verdict = this.#recounted(job, judged);
 		// A person decided, or the node began to stop, while the job was being planned.
 		if (job.agreement.ownResponse !== undefined || job.paused) return;
-		if (verdict.decision === "accept") await this.respond(job, true, "within our policy", { by: "policy" });
+		if (verdict.decision === "accept")
+			await this.#accept(job, verdict, "within our policy", { by: "policy" });
 		else if (verdict.decision === "refuse")
 			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
 		else if (job.agreement.isOpen) {
@@ -97,7 +104,7 @@ export class JobDecisions {
 		}
 	}
 
-	async #applyPolicy(job: JobRuntime): Promise<Acceptance> {
+	async #applyPolicy(job: JobRuntime): Promise<Verdict> {
 		const found = await this.judge(job);
 		await this.#pin(job, found);
 
@@ -156,12 +163,8 @@ export class JobDecisions {
 	 * nothing.
 	 */
 	costOf(spec: Judged["spec"], plan: JobPlan, dataset: Verdict["dataset"]): ReturnType<typeof outlookOf> {
-		const { self, budgets } = this.#options;
-		if (plan.total.length === 0 || traitsOf(spec).bringsRecords?.(self.peer) === false) return undefined;
-		return outlookOf(budgets.ledger, {
-			dataset: spec.data.set,
-			costs: chargedTo(dataset ?? {}, costsOf(plan, traitsOf(spec).promise)),
-		});
+		const costs = this.#costsOf(spec, plan, dataset);
+		return costs && outlookOf(this.#options.budgets.ledger, { dataset: spec.data.set, costs });
 	}
 
 	/** Returns the ledger's epsilon for a job alone, if it is finite. The job must have a {@link costOf}. */
@@ -187,7 +190,7 @@ export class JobDecisions {
 		// Nothing is awaited between the recount and the response, because another approval could intervene.
 		await Promise.all([
 			keys > 0 && this.#parts.work.keyQuota.approve(job, keys),
-			this.respond(job, true, "approved by a person", { by: "person", caller }),
+			this.#accept(job, verdict, "approved by a person", { by: "person", caller }),
 		]);
 	}
 
@@ -241,13 +244,53 @@ export class JobDecisions {
 	): Promise<JobPlan> {
 		const { policy, datasets, limits, self } = this.#options;
 		const plan = await this.#parts.work.plan(spec, who, submitter);
+		const pinned = pinnedIfPresent(datasets, { jobId, spec });
+		this.#commit(this.#plannedJob({ jobId, spec, proposal: { submitter } }, plan, pinned));
+
 		if (who.largestSize === undefined) return plan;
 		requireMessageRoom(plan, limits.messageBytes);
-		const dataset = (name: string) =>
-			datasets.forAdmission(pinnedIfPresent(datasets, { jobId, spec }) ?? name);
+		const dataset = (name: string) => datasets.forAdmission(pinned ?? name);
 		const refusal = refusalByMemory({ spec, policy, dataset, self: self.peer, submitter }, plan, who);
 		if (refusal !== undefined) throw new AlthingError(refusal.code, refusal.reason);
 		return plan;
+	}
+
+	#accept(job: JobRuntime, { planned }: Verdict, reason: string, decision: Decision): Promise<void> {
+		this.#commit(planned);
+		return this.respond(job, true, reason, decision);
+	}
+
+	/** Counts the costs of a job that was accepted before the node started. */
+	async restoreCommitment(job: JobRuntime): Promise<void> {
+		const { jobId, spec, charter, proposal } = job;
+		const dataset = pinnedIfPresent(this.#options.datasets, job);
+		const plan = await this.#parts.work.plan(spec, this.expected(spec, charter, dataset), proposal.submitter);
+		this.#commit(this.#plannedJob({ jobId, spec, proposal }, plan, dataset));
+	}
+
+	#commit(planned: PlannedJob | undefined): void {
+		if (planned !== undefined)
+			this.#options.budgets.commitments.add(planned, () => this.#parts.mayRun(planned.jobId));
+	}
+
+	/** Returns undefined if the job charges this organization nothing. */
+	#plannedJob(
+		{ jobId, spec, proposal }: Pick<Judged, "jobId" | "spec" | "proposal">,
+		plan: JobPlan,
+		dataset: Verdict["dataset"],
+	): PlannedJob | undefined {
+		const costs = this.#costsOf(spec, plan, dataset);
+		return costs && { jobId, dataset: spec.data.set, analyst: proposal.submitter, costs };
+	}
+
+	#costsOf(
+		spec: Judged["spec"],
+		plan: JobPlan,
+		dataset: Verdict["dataset"],
+	): PlannedJob["costs"] | undefined {
+		const { promise, bringsRecords } = traitsOf(spec);
+		if (plan.total.length === 0 || bringsRecords?.(this.#options.self.peer) === false) return undefined;
+		return chargedTo(dataset ?? {}, costsOf(plan, promise));
 	}
 
 	async #refuse(job: JobRuntime, reason: string, decision: Decision): Promise<void> {
@@ -289,12 +332,16 @@ export class JobDecisions {
 		}
 	}
 
-	/** Rechecks the limit on exact results, because other jobs may have been accepted during planning. */
-	#recounted(job: JobRuntime, verdict: Acceptance): Acceptance {
+	/** Rechecks the limits that jobs share, because other jobs may have been accepted during planning. */
+	#recounted(job: JobRuntime, verdict: Verdict): Verdict {
 		if (verdict.decision === "refuse") return verdict;
 		const { policy, self } = this.#options;
 		const exactResults = () => this.#parts.exactResults(job);
-		return refusalByExactResults({ spec: job.spec, policy, self: self.peer, exactResults }) ?? verdict;
+		return (
+			refusalByExactResults({ spec: job.spec, policy, self: self.peer, exactResults }) ??
+			refusalByCommitments(this.#options.budgets, verdict.planned) ??
+			verdict
+		);
 	}
 
 	/**
@@ -317,8 +364,13 @@ export class JobDecisions {
 		const asked = { spec, charter, policy, plan: planner, submitter, self: self.peer };
 		const whole = datasets.get(spec.data.set);
 		const dataset = whole && (await affordableFor(asked, whole, budgets));
+		let judgedPlan: JobPlan | undefined;
 		const verdict = await judgeJob({
 			...asked,
+			plan: async (...given) => {
+				judgedPlan = await planner(...given);
+				return judgedPlan;
+			},
 			currentCharter: this.#options.charter(),
 			messageBytes: limits.messageBytes,
 			ledger: budgets.ledger,
@@ -327,8 +379,11 @@ export class JobDecisions {
 			exactResults: () => this.#parts.exactResults(job),
 			at: new Date().toISOString(),
 		});
-		const refusal = verdict.decision === "refuse" ? verdict : await this.#refusalByModels(job);
-		return { ...(refusal ?? verdict), dataset };
+		if (verdict.decision === "refuse") return { ...verdict, dataset };
+
+		const planned = judgedPlan && this.#plannedJob(job, judgedPlan, dataset);
+		const refusal = (await this.#refusalByModels(job)) ?? refusalByCommitments(budgets, planned);
+		return { ...(refusal ?? verdict), dataset, planned };
 	}
 
 	/** Refuses to evaluate a model that this node does not have. */

@@ -59,7 +59,7 @@ import { RoundHistory } from "./state/roundHistory.ts";
 import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
-import { judgeDraft } from "./status/jobCheck.ts";
+import { judgeDraft, ownRefusalNotices } from "./status/jobCheck.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 import { LocalWork } from "./tasks/localWork.ts";
@@ -143,6 +143,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			progress: this.#progress,
 			entries: this.#entries,
 			exactResults: (job) => this.#exactResultsBefore(job),
+			mayRun: (jobId) => this.#mayRun(jobId),
 		});
 		this.#recovery = new JournalRecovery(options, {
 			history: this.#history,
@@ -185,7 +186,27 @@ export class Jobs implements Omit<JobService, "check"> {
 			take: (proposal, records) => jobs.#take(proposal, records),
 			listen: () => jobs.#listen(),
 		});
+		jobs.#restoreCommitments();
 		return jobs;
+	}
+
+	/** Counts the costs of accepted jobs that are not running. A running job's are counted when it is planned. */
+	#restoreCommitments(): void {
+		for (const job of this.#jobs.values()) {
+			const { jobId, agreement } = job;
+			if (!agreement.ownResponse?.accept || !this.#mayRun(jobId) || this.#states.isRunning(jobId)) continue;
+
+			// The job meets the same error when it starts.
+			this.#decisions.restoreCommitment(job).catch((error: unknown) => {
+				this.#options.log.debug({ job: jobId, err: error }, "could not plan an accepted job");
+			});
+		}
+	}
+
+	#mayRun(jobId: string): boolean {
+		const job = this.#jobs.get(jobId);
+		if (job === undefined || this.#stopping || this.#states.hasEnded(jobId)) return false;
+		return job.participates || job.agreement.isOpen;
 	}
 
 	#listen(): void {
@@ -363,7 +384,9 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#refuseWhileStopping();
 		const { self, federationId } = this.#options;
 		const charter = this.#options.charter();
-		const { spec: resolved, notices } = await this.#drafts.draft(params.spec, charter);
+		const draft = await this.#drafts.draft(params.spec, charter);
+		const { spec: resolved } = draft;
+		const notices = [...draft.notices, ...(await ownRefusalNotices(draft, this.#decisions))];
 		for (const notice of notices) this.#options.log.warn(notice);
 		const proposal = signProposal(self, {
 			federationId,

@@ -6,9 +6,11 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Account } from "../../../src/privacy/budget/account.ts";
 import type { Cost } from "../../../src/privacy/budget/balances.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import type { BudgetLedger, PlannedJob } from "../../../src/privacy/budget/ledger.ts";
 import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
 import { acceptsUnit, PERSONS_ONLY, type Protected, withUnit } from "../../../src/privacy/budget/units.ts";
+import type { Budgets } from "../../budget/budgets.ts";
+import { type Refusal, refuse } from "./judgement.ts";
 
 interface Asked {
 	readonly dataset: string;
@@ -80,6 +82,18 @@ export function refusalByBudget(
 		code: "budget.exceeded",
 		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}`,
 	};
+}
+
+/** Refuses a job that the budget cannot pay for beside the accepted ones. Other members read the reason, so it names none. */
+export function refusalByCommitments(
+	{ commitments }: Pick<Budgets, "commitments">,
+	job: PlannedJob | undefined,
+): Refusal | undefined {
+	if (job === undefined || commitments.leaveRoomFor(job)) return undefined;
+	return refuse(
+		"budget.exceeded",
+		`the privacy budget of dataset ${job.dataset} cannot pay for this job as well as the unfinished jobs that we have accepted. Abort one of them, or raise the limit`,
+	);
 }
 
 interface BudgetOutlook {

@@ -90,7 +90,8 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 				} catch (error) {
 					if (isStoreFailure(error)) onFailed(error);
 					const failure = jobErrorOf(error);
-					if (failure.cause !== undefined && !this.#isStopped)
+					// A spent budget is no fault, and the job's reason already says so.
+					if (failure.cause !== undefined && !failure.code.startsWith("budget.") && !this.#isStopped)
 						log.error({ err: error, channel: name }, "a task failed");
 					throw failure;
 				}

@@ -70,12 +70,28 @@ export async function checkJobFile(
 	return { ...found, problems: found.problems.map((problem) => withKey(problem, spec)) };
 }
 
+function judgedOf({ spec, charter, submitter }: Pick<Draft, "spec" | "charter" | "submitter">) {
+	return { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
+}
+
+/** Warns the submitter if its own organization will refuse the job. Other members may still run it. */
+export async function ownRefusalNotices(
+	draft: Draft,
+	decisions: Pick<JobDecisions, "judge">,
+): Promise<string[]> {
+	// The job's own decision reports an error.
+	const verdict = await decisions.judge(judgedOf(draft), draft.plan).catch(() => undefined);
+	// It is usual to submit a job for other members' records.
+	if (verdict?.decision !== "refuse" || verdict.code === "policy.no_data") return [];
+	return [`This organization will refuse the job: ${verdict.reason.replace(/\.$/, "")}.`];
+}
+
 /** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
 	{ spec, charter, submitter, who: drafted, plan, notices: ofDraft }: Draft,
 	decisions: Pick<JobDecisions, "judge" | "expected" | "costOf" | "ledgerEpsilonOf">,
 ): Promise<JobCheck> {
-	const job = { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
+	const job = judgedOf({ spec, charter, submitter });
 	const verdict = await decisions.judge(job, plan);
 	const { promise, rounds, finishesEarly, model } = traitsOf(spec);
 	const derivation = derivationOf(spec, (peer) => organizationOf(charter, peer));

@@ -99,15 +99,17 @@ export class Balances {
 		}
 	}
 
-	/** Runs `ask` with a charge removed, then restores the sums. */
-	without<T>(charge: Charge, ask: () => T): T {
-		const { record, place } = charge;
-		const putBack = [...this.#windowsOf(record, place)].map(({ window }) => window.remember(record.dataset));
-		this.count(charge, "remove");
+	/** Runs `ask` with these charges removed, then restores the sums. */
+	without<T>(charges: readonly Charge[], ask: () => T): T {
+		const putBack = [...Map.groupBy(charges, ({ record }) => record.dataset)].flatMap(([dataset, some]) => {
+			const found = some.flatMap(({ record, place }) => [...this.#windowsOf(record, place)]);
+			return [...new Set(found.map(({ window }) => window))].map((window) => window.remember(dataset));
+		});
 		try {
+			for (const charge of charges) this.count(charge, "remove");
 			return ask();
 		} finally {
-			for (const step of putBack) step();
+			for (const step of putBack.reverse()) step();
 		}
 	}
 

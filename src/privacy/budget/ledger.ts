@@ -55,6 +55,14 @@ export interface LedgerState {
 	readonly seenAt: string | undefined;
 }
 
+/** A job with the cost of all its rounds. */
+export interface PlannedJob {
+	readonly jobId: string;
+	readonly dataset: string;
+	readonly analyst: string;
+	readonly costs: readonly Cost[];
+}
+
 /** The ledger's state machine. It uses no clock, file or randomness. */
 export class BudgetLedger {
 	readonly #tree = new AccountTree();
@@ -373,6 +381,21 @@ export class BudgetLedger {
 	}
 
 	/**
+	 * Whether a plan still fits once other jobs have run to their end. Their whole costs stand in for what they have
+	 * been charged so far. Charges nothing.
+	 * @throws as {@link affords}
+	 */
+	affordsAfter(others: readonly PlannedJob[], { dataset, costs, ...who }: PlannedJob): boolean {
+		const charged = others.flatMap(({ jobId }) => [...this.#charges.ofJob(jobId)].filter(counts));
+		const supposed = others.flatMap(({ costs: whole, ...job }) =>
+			whole.map((cost) => this.#registered({ ...cost, ...job })),
+		);
+		return this.#balances.without(charged, () =>
+			this.#balances.supposing(supposed, () => this.affords(dataset, costs, who)),
+		);
+	}
+
+	/**
 	 * Returns what the deliveries of these costs would have spent after them. Charges nothing.
 	 * @throws as {@link affords}
 	 */
@@ -604,7 +627,7 @@ export class BudgetLedger {
 			const excess = this.#balances.exceeded(account, record);
 			if (excess === undefined) continue;
 			const { limit, epsilon: after, analyst } = excess;
-			const spent = this.#balances.without(this.#charges.require(record.chargeId), () =>
+			const spent = this.#balances.without([this.#charges.require(record.chargeId)], () =>
 				analyst === undefined
 					? this.spent(account.id, record.deliveries).epsilon
 					: this.analystEpsilon(account.id, analyst, record.deliveries),

@@ -109,6 +109,7 @@ export class OneNode {
 			} as never,
 			budgets: {
 				ledger: { affords: () => true, account: () => undefined, chargesOf: () => [], history: () => [] },
+				commitments: { add() {}, leaveRoomFor: () => true },
 			} as never,
 			siteStates: { settle: async () => {} } as never,
 			evaluatedModels: { withDerivation: async (spec: unknown) => spec } as never,

@@ -321,3 +321,31 @@ describe("rebuilding from the journal", () => {
 		);
 	});
 });
+
+describe("a plan beside unfinished jobs", () => {
+	const planned = (jobId: string, rounds: number) => ({
+		jobId,
+		dataset: "patients",
+		analyst: "ann",
+		costs: [{ partition: "train", event: selfComposed(event, rounds), extraDelta: 0 }] as const,
+	});
+
+	it("counts each of their rounds once, charged or not", () => {
+		let room = 1;
+		while (stated(selfComposed(event, room + 1)) <= limits.epsilonLimit) room++;
+		const running = [planned("job-1", 20)];
+
+		for (let round = 0; round < 10; round++) {
+			expect(ledger.affordsAfter(running, planned("job-2", room - 20))).toBe(true);
+			expect(ledger.affordsAfter(running, planned("job-2", room - 19))).toBe(false);
+			charge(request(round));
+		}
+		expect(ledger.spent("patients").epsilon).toBeCloseTo(stated(selfComposed(event, 10)), 9);
+	});
+
+	it("ignores a job on another budget", () => {
+		ledger.prepareChange({ ...open, account: "visits" }, stamp);
+		const elsewhere = { ...planned("job-1", 10_000), dataset: "visits" };
+		expect(ledger.affordsAfter([elsewhere], planned("job-2", 20))).toBe(true);
+	});
+});

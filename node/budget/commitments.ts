@@ -1,0 +1,35 @@
+/**
+ * What the jobs that this node has accepted will cost. Admission counts it, because two jobs that each fit a budget can
+ * spend it together before either has a result. Only the ledger enforces limits, so nothing here is stored.
+ */
+import type { BudgetLedger, PlannedJob } from "../../src/privacy/budget/ledger.ts";
+
+export class Commitments {
+	readonly #ledger: BudgetLedger;
+	readonly #byJob = new Map<string, { readonly job: PlannedJob; readonly mayRun: () => boolean }>();
+
+	constructor(ledger: BudgetLedger) {
+		this.#ledger = ledger;
+	}
+
+	/** Counts a job's costs, in place of any earlier ones, for as long as it may run. */
+	add(job: PlannedJob, mayRun: () => boolean): void {
+		this.#dropEnded();
+		this.#byJob.set(job.jobId, { job, mayRun });
+	}
+
+	/**
+	 * Whether the other accepted jobs leave enough for a job that fits the budget alone.
+	 * @throws AlthingError as `BudgetLedger.affords`
+	 */
+	leaveRoomFor(asked: PlannedJob): boolean {
+		this.#dropEnded();
+		const others = [...this.#byJob.values()].flatMap(({ job }) => (job.jobId === asked.jobId ? [] : job));
+		return others.length === 0 || this.#ledger.affordsAfter(others, asked);
+	}
+
+	#dropEnded(): void {
+		for (const [jobId, { job, mayRun }] of this.#byJob)
+			if (!mayRun() || this.#ledger.account(job.dataset) === undefined) this.#byJob.delete(jobId);
+	}
+}
