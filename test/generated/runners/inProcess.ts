@@ -10,7 +10,7 @@ import { gather } from "../../../src/data/dataset.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { StreamedPart } from "../../../src/jobs/passes.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
-import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
+import { isRoundPasses, networkJobOf } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import { PEERS } from "../generator/admission.ts";
 import type { GeneratedJob } from "../generator/jobs.ts";
@@ -61,9 +61,11 @@ export async function runInProcess(job: GeneratedJob, registry: Sites): Promise<
 }
 
 function needsDaemons({ spec }: Planned, { members }: GeneratedJob): boolean {
-	const { run, evaluates, choices } = traitsOf(spec);
+	const { run, evaluates, choices, model } = traitsOf(spec);
 	// Only PSI can align cohorts, and a large computation has members outside its committee.
 	if (evaluates || choices) return true;
+	// Reputations come from input validation, which is part of the protocol.
+	if (networkJobOf(model)?.robustness?.mode === "reputation") return true;
 	return run === "mpc" ? members > 5 : run !== "training" && run !== "alone";
 }
 
