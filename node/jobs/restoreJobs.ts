@@ -68,10 +68,25 @@ async function readJobs(options: JobsOptions, parts: Parts, crashes: CrashCounts
 				halt: await decideHalt({ jobId, proposal }, options, parts, crashes),
 			});
 		} catch (error) {
-			await setAside(jobId, error, options, parts);
+			if (isStoreFailure(error) || (await belongsHere(jobId, records, options)))
+				await setAside(jobId, error, options, parts);
 		}
 	}
 	return stored;
+}
+
+/** Whether a job belongs to this runner. If its proposal is unreadable, the audit log tells. */
+async function belongsHere(
+	job: string,
+	records: readonly Uint8Array[],
+	{ store, of, federationId }: JobsOptions,
+): Promise<boolean> {
+	try {
+		return proposalAmong(records)?.federationId === federationId;
+	} catch {
+		const [proposed] = await store.audit.latest(1, { types: ["job.proposed"], job });
+		return proposed?.facts.federationId === (of === "federation" ? federationId : undefined);
+	}
 }
 
 /** Counts a crash during the job, and returns the reason to halt it, if there is one. */

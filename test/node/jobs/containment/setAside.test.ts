@@ -1,6 +1,9 @@
 /** A job that was set aside still ends for the other members, and an abort of it is final. */
 import { expect, it, vi } from "vitest";
+import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { Jobs } from "../../../../node/jobs/jobs.ts";
+import { nobodyElse } from "../../../../node/jobs/singleOrganization.ts";
 import { faults } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
@@ -43,4 +46,23 @@ it("names a needed member that has set the job aside", async () => {
 	await submitter.checkUntil(job, { state: "waiting", reason: expect.stringContaining("failed at Site 1") });
 	await site.jobs.abort({ job });
 	await submitter.checkUntil(job, { state: "failed", reason: expect.stringContaining("Site 1 aborted") });
+});
+
+it("lists a federation's job with an unreadable proposal only there", async () => {
+	const [site] = await startMembers();
+	const job = await site.submit();
+	await site.until(job, "completed");
+	const records = new Map([[`agreement/${job}`, [encodeCanonical("nonsense")]]]);
+
+	const own = await Jobs.open({
+		...site.options,
+		of: "organization",
+		network: nobodyElse(site.peer),
+		federationId: "cd".repeat(32),
+		records,
+	});
+	await own.stop();
+	await site.start({ records });
+	expect(await own.list()).toEqual([]);
+	expect(await site.jobs.list()).toMatchObject([{ id: job }]);
 });
