@@ -29,6 +29,7 @@ import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { chargedTo, withoutSpent } from "../../data/deliveries/selection.ts";
 import { rangeField } from "../../data/delivery.ts";
 import { publicSizes } from "../../data/publicSize.ts";
+import { jobErrorOf } from "../../jobs/runs/failures.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
@@ -158,8 +159,9 @@ export class Tunings implements TuningService {
 		const { log } = this.#options;
 		try {
 			const toldAt = await this.#trials(data, plan, tuning, record).catch(async (error: unknown) => {
-				const reason = error instanceof Error ? error.message : String(error);
-				await record({ state: "failed", reason });
+				const failure = jobErrorOf(error);
+				if (failure !== error) log.error({ err: error }, "a tuning run failed");
+				await record({ state: "failed", reason: failure.message });
 			});
 			if (toldAt === undefined) return;
 			await setTimeout(toldAt.ms - Date.now(), undefined, { signal: this.#stopping.signal });

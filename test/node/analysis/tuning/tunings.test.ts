@@ -19,7 +19,7 @@ const tuning = { candidates: [{}, { momentum: 0.5 }], epsilon: 8, delta: 1e-6, m
 let kept: Map<string, MechanismExecution>;
 let tunings: Tunings;
 
-function opened(): Tunings {
+function opened(changes: object = {}): Tunings {
 	const [records] = digitsSites(1);
 	const data = { name: "digits-8x8", description: job.data.description, trainingRows: 1400 };
 	return new Tunings({
@@ -34,6 +34,7 @@ function opened(): Tunings {
 		budgets: { chargeForGood: async () => undefined } as unknown as Budgets,
 		backend: "onnx",
 		log: { error: (facts: unknown) => expect.fail(String(facts)) } as unknown as Logger,
+		...changes,
 	});
 }
 
@@ -85,4 +86,16 @@ it("tells an outcome that was found before a restart by its time", { tags: "slow
 	expect(await tunings.show({ tuning: id })).toMatchObject({ state: "running" });
 	vi.setSystemTime(hiddenUntil);
 	expect(await tunings.show({ tuning: id })).toMatchObject({ state: "done", chosen: {} });
+});
+
+it("keeps an unexpected error's text out of the reason", { tags: "core" }, async () => {
+	const data = { name: "digits-8x8", description: job.data.description, trainingRows: 1400 };
+	const parts = () => Promise.reject(new TypeError("cannot read Mrs Smith's glucose"));
+	await tunings.stop();
+	tunings = opened({ datasets: { requireInMemory: () => data, parts }, log: { error() {} } });
+
+	const { id } = await start();
+	await expect
+		.poll(() => tunings.show({ tuning: id }))
+		.toMatchObject({ state: "failed", reason: expect.stringMatching(/^The job met an internal error/) });
 });
