@@ -91,10 +91,10 @@ const EDGES: Record<string, Edge[]> = {
 		["the width of bounds", 1e-300, 0, /must be below/, (bound) => boundsSchema.parse([0, bound])],
 		[
 			"bands of correlated noise",
-			8,
-			9,
+			32,
+			33,
 			/privacy.bands/,
-			(bands) => job("digits-correlated-noise", { privacy: { bands } }),
+			(bands) => job("digits-correlated-noise", { privacy: { bands, minimumSeparation: 32 } }),
 		],
 		[
 			"the adaptive noise ratio",
@@ -139,6 +139,13 @@ const EDGES: Record<string, Edge[]> = {
 			(survivors) => requireReputable(job("digits-reputation") as never, among(40, survivors)),
 		],
 		["two-party PSI", 2, 3, /at most 2 organizations/, (n) => traitsOf(job("psi", {})).requireSafe?.(n)],
+		[
+			"multi-party PSI",
+			100,
+			101,
+			/at most 100 organizations/,
+			(n) => traitsOf({ ...job("psi"), protocol: "shares_of_zero" } as never).requireSafe?.(n),
+		],
 		["a homomorphic sum, at least", 2, 1, /need 2 to 128/, (n) => planJob(job("encrypted-mean"), among(n))],
 		[
 			"a homomorphic sum, at most",

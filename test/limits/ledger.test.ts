@@ -110,6 +110,19 @@ describe("an account's epsilon", () => {
 		expect(ledger.spent("hearts")).toMatchObject({ epsilon, method: "rdp" });
 	});
 
+	it("of a planned account takes one partition by the Renyi bound and the other by the tight one", () => {
+		open("hearts", "dataset", { composition: "planned" });
+		const cost = { partition: "heldOut", event, extraDelta: 0 } as const;
+		const { epsilon } = ledger.spentAfter("hearts", [cost]);
+		limit("hearts", below(epsilon));
+		const [question] = ledger.tightQueries([{ ...cost, dataset: "hearts", jobId: "job" }]);
+		ledger.learn(question!, { epsilon: 2 * epsilon, method: "pld" });
+		limit("hearts", epsilon);
+		charge(cost);
+		charge({ event: gaussian(3.9) });
+		expect(ledger.spent("hearts").epsilon).toBe(epsilon);
+	});
+
 	it("is the larger of the training and the held-out records' epsilon, however close they are", () => {
 		open("hearts", "dataset", { composition: "planned" });
 		charge();

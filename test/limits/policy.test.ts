@@ -1,8 +1,10 @@
 /** Each limit of the charter and of an organization's policy, exactly at its edge and just beyond. */
 
 import { expect, it } from "vitest";
-import { requireCharter } from "../../node/jobs/admission/charterFloor.ts";
+import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { requireCharter, withCohortRule } from "../../node/jobs/admission/charterFloor.ts";
 import { hasRoom } from "../../node/jobs/admission/proposalLimits.ts";
+import { requireProposalRoom } from "../../node/jobs/admission/resourceLimits.ts";
 import { checkAnyJob } from "../../src/catalog/specification.ts";
 import { inputCount } from "../../src/data/features/featureEncoder.ts";
 import { charter, judge, organizations, spec } from "../node/jobs/judging.ts";
@@ -119,6 +121,34 @@ it("takes from the charter's fraction of survivors up to all members", () => {
 	expect(asking(32)().minimumSurvivors).toBe(32);
 	expect(asking(40)().minimumSurvivors).toBe(40);
 	expect(asking(41)).toThrow(/41 survivors of 40/);
+});
+
+/** 30 of 100 members may be corrupt, so a sum needs 60 survivors and a quorum is 66. */
+const ofHundred = (rules: object) => charter({ assumedCorruptFraction: 0.3, ...rules }, organizations(100));
+
+it.each([
+	[0.6, "assumedCorruptFraction"],
+	[0.61, "minimumSurvivorFraction"],
+])("with a fraction of %d survivors, names %s as the rule that asks for more", (fraction, rule) => {
+	const few = spec({ aggregation: { minimumSurvivors: 59 } });
+	expect(() => requireCharter(few, ofHundred({ minimumSurvivorFraction: fraction }))).toThrow(
+		expect.objectContaining({ facts: expect.objectContaining({ rule }) }),
+	);
+});
+
+it("names the minimum cohort only if it is above a quorum and the job needs no more", () => {
+	const reason = (minimumCohort: number, acceptancesNeeded: number) =>
+		withCohortRule("Too few accepted.", ofHundred({ minimumCohort }), acceptancesNeeded);
+	expect(reason(66, 66)).toBe("Too few accepted.");
+	expect(reason(67, 67)).toContain("The charter requires 67 participants.");
+	expect(reason(67, 68)).toBe("Too few accepted.");
+});
+
+it("takes a job of 64 KiB, and not one byte more", () => {
+	const named = (length: number) => ({ ...job, name: "x".repeat(length) });
+	const otherBytes = encodeCanonical(named(1000) as never).length - 1000;
+	expect(() => requireProposalRoom(named(65_536 - otherBytes))).not.toThrow();
+	expect(() => requireProposalRoom(named(65_537 - otherBytes))).toThrow(/take 65537 bytes/);
 });
 
 it("holds 32 proposals of one member, counting those that ended within the hour", () => {

@@ -75,6 +75,13 @@ describe("secure aggregation", () => {
 		expect(cohort(40, 39)).toThrow(/at least 40 have to survive/);
 	});
 
+	it("suggests assuming fewer corrupt members only if any are assumed", () => {
+		const alone = (corruption: number) => () =>
+			requireSafeCohort({ contributors: 1, minimumSurvivors: 1, corruption });
+		expect(alone(0)).toThrow(/or add participants\.$/);
+		expect(alone(1)).toThrow(/assumedCorruptFraction/);
+	});
+
 	const request = { noiseMultiplier: 1, minimumSurvivors: 40, knownShares: 39, maximumContributors: 40 };
 
 	it("needs one share of the noise that nobody else knows", () => {
