@@ -187,8 +187,9 @@ test("a field that a value's hash leaves out cannot be added to a round that is 
 	expect(job.check().map(({ outcome, generation }) => [outcome, generation])).toEqual([["void", undefined]]);
 });
 
-test("no round is given up while too few sites are there for any sum", { tags: "slow" }, () => {
-	const job = screenedJob({ rounds: 2, minimumSurvivors: 6 });
+test("no round is given up while too few sites are there for any sum", { tags: ["slow", "core"] }, () => {
+	// Only a round whose screenings reveal something is ever given up.
+	const job = screenedJob({ rounds: 2, minimumSurvivors: 6 }, TELLING);
 	job.simulation.at(1, () => job.crash(5));
 	job.run(3_600_000, () => false);
 	expect(job.results()).toEqual([]);

@@ -96,9 +96,10 @@ describe("a plan for computing on shares", () => {
 		expect(largestTurn(17)).toBeGreaterThan((17 / 9) * 2 ** 24);
 	});
 
-	it("schedules as many instructions as a long training has", () => {
+	it("schedules as many instructions as a long training has", { tags: ["slow", "core"] }, () => {
 		const circuit = new CircuitBuilder("p127", 3);
-		for (let i = 0; i < 200_000; i++) circuit.random(1);
+		// A test's thread has a stack of 4 MiB, which holds half a million arguments.
+		for (let i = 0; i < 600_000; i++) circuit.random(1);
 		expect(scheduleOf(circuit.build()).layers).toHaveLength(1);
 	});
 
