@@ -155,7 +155,9 @@ async function refusal(
 	);
 }
 
-test("an export has the federation's signature, though the last one came before it", async () => {
+test("an export has the federation's signature, though the last one came before it", {
+	tags: "core",
+}, async () => {
 	const signatures: { statement: string; signature: string; publicKey: string }[] = [];
 	models = new Models({ ...noTrees, store, predict, own, signature: async () => signatures[0] });
 	await finish(19);

@@ -3,7 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { openIdx } from "../../../node/data/sources/idxSource.ts";
+import { collectRecords } from "../../../src/data/collect.ts";
 import { readIdx } from "../../../src/data/idx.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 
 let folder: string;
 beforeAll(() => {
@@ -68,4 +71,16 @@ describe("readIdx", () => {
 			expect(error.message).toContain(first);
 		}
 	});
+});
+
+it("takes a numeric label by its value, not by its place among the values in use", async () => {
+	const description = datasetSchemaShape.parse({
+		name: "scores",
+		label: { kind: "number", column: "score", bounds: [0, 9] },
+		features: { count: 1, bounds: [0, 255], scale: "unit" },
+	});
+	const images = file("scores-images-idx3-ubyte", idx([2, 1, 1], [1, 2]));
+	file("scores-labels-idx1-ubyte", idx([2], [7, 3]));
+	const { labels } = await collectRecords(openIdx(images, description), description);
+	expect([...labels]).toEqual([7, 3]);
 });

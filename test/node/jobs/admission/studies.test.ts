@@ -75,6 +75,21 @@ it("a node treats an exact study like any other exact job", async () => {
 	expect(await answerTo(EXACT, store, { exactDisclosures: "require_approval" })).toBe("ask");
 });
 
+it("counts rounds from 1 when it says that the budget does not allow one", async () => {
+	const store = await startedStore();
+	const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 500 };
+	const job = { jobId: "job", spec: PRIVATE, submitter: "us", plan: planJob(PRIVATE, who) };
+	const budgets = await budgetsOf(store, 0.01);
+	const charges = new RoundCharges({
+		self: { peer: "us" },
+		budgets,
+		siteStates: new LocalStates(store, "us"),
+	});
+	await expect(charges.charge(job, 0, 0)).rejects.toThrow("round 1 has no contribution");
+	charges.hold(job, 0, { samplerDistance: 0 });
+	await expect(charges.charge(job, 0, 0)).rejects.toThrow("does not allow round 1 of job");
+});
+
 it("restarts in every round cost a private study nothing more", { tags: "slow" }, async () => {
 	const store = await startedStore();
 	const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 500 };

@@ -114,6 +114,18 @@ describe("epsilon by the best accountant", () => {
 		expect(both).toBeLessThan(upper + 1);
 	});
 
+	it("uses the distribution alone where no Renyi bound is known", () => {
+		const sampled = poissonSampled(0.1, gaussian(2));
+		const both = composed(sampled, { kind: "boundedRange", epsilon: 0.25 });
+		expect(() => rdpOf(both, "replaceOne")).toThrow(
+			expect.objectContaining({ code: "privacy.unsupported_event" }),
+		);
+		const alone = epsilonBounds(sampled, DELTA, "replaceOne").upper;
+		const { upper } = epsilonBounds(both, DELTA, "replaceOne");
+		expect(upper).toBeGreaterThan(alone);
+		expect(upper).toBeLessThan(alone + 0.51);
+	});
+
 	it("is nothing for nothing, and refuses what has no bound or no meaning", () => {
 		expect(epsilonBounds(composed(), DELTA)).toMatchObject({ lower: 0, upper: 0 });
 		expect(epsilonBounds(selfComposed({ kind: "zeroConcentrated", rho: 1 }, 0), DELTA).upper).toBe(0);

@@ -80,6 +80,13 @@ describe("RDP of the Poisson-subsampled Gaussian", () => {
 		}
 	});
 
+	it("is bounded between the integer orders with hardly any noise, or hardly any chance of being sampled", () => {
+		const bare = poissonSampled(0.01, gaussian(1e-6));
+		expect(rdpAt(bare, 2.5)).toBeGreaterThanOrEqual(rdpAt(bare, 2));
+		expect(rdpAt(bare, 2.5)).toBeLessThanOrEqual(rdpAt(bare, 3));
+		expect(rdpAt(poissonSampled(1e-200, gaussian(1)), 2.5)).toBeCloseTo(0, 12);
+	});
+
 	it("is convex as a log-moment and does not decrease with the order, integer and real orders alike", () => {
 		fc.assert(
 			fc.property(

@@ -20,8 +20,11 @@ const { inputs, cases }: { inputs: Record<string, Codes>; cases: Case[] } = JSON
 	await readFile(VECTORS, "utf8"),
 );
 
-function graphOf(expressions: readonly Expression[], columns: readonly string[]): Uint8Array {
-	const writer = new OnnxWriter(OPERATOR_SET);
+function graphOf(
+	expressions: readonly Expression[],
+	columns: readonly string[],
+	writer = new OnnxWriter(OPERATOR_SET),
+): Uint8Array {
 	const steps = new ExpressionWriter(writer, columns[0]!);
 	const codes = new Map(columns.map((name) => [name, name]));
 	const results = expressions.map((expression) => steps.write(expression.steps, codes));
@@ -36,8 +39,12 @@ function graphOf(expressions: readonly Expression[], columns: readonly string[])
 }
 
 /** @returns the codes of each expression */
-async function byOnnx(expressions: readonly Expression[], table: Record<string, Codes>): Promise<Codes[]> {
-	const graph = graphOf(expressions, Object.keys(table));
+async function byOnnx(
+	expressions: readonly Expression[],
+	table: Record<string, Codes>,
+	writer?: OnnxWriter,
+): Promise<Codes[]> {
+	const graph = graphOf(expressions, Object.keys(table), writer);
 	const session = await InferenceSession.create(graph, { intraOpNumThreads: 1 });
 	const feeds = Object.entries(table).map(([name, codes]) => {
 		const values = Float64Array.from(codes, (code) => code ?? Number.NaN);
@@ -75,6 +82,23 @@ test("ONNX Runtime does not simplify arithmetic, and logarithms of powers are wh
 		),
 	);
 	expect(await byOnnx(expressions, { x })).toEqual(expected);
+});
+
+/** Imitates ONNX Runtime 1.19, whose `Log` first raises a subnormal number to the least normal one. */
+class ClampingWriter extends OnnxWriter {
+	override emit(...[operator, operands, ...rest]: Parameters<OnnxWriter["emit"]>): string {
+		if (operator !== "Log") return super.emit(operator, operands, ...rest);
+		return super.emit("Log", [super.emit("Max", [...operands, this.doubles([2 ** -1022])])], ...rest);
+	}
+}
+
+test("logarithms of subnormal numbers are right in a runtime that clamps them", async () => {
+	const types = new Map([["x", { kind: "number" } as const]]);
+	const expressions = ["ln(x)", "log10(x)"].map((text) => checkExpression(text, types));
+	const x = [5e-324, 1e-310, 2];
+	expect(await byOnnx(expressions, { x }, new ClampingWriter(OPERATOR_SET))).toEqual(
+		[Math.log, Math.log10].map((logarithm) => x.map((value) => expect.closeTo(logarithm(value), 9))),
+	);
 });
 
 test.skipIf(!HAS_RUNTIMES)(

@@ -105,7 +105,9 @@ describe("logistic regression by Newton's method", () => {
 		});
 	});
 
-	it("neither warns nor drops the baseline for a derived column that is never null", { tags: "slow" }, () => {
+	it("neither warns nor drops the baseline for a derived column that is never null", {
+		tags: ["slow", "core"],
+	}, () => {
 		const features = { scale: "unit", columns: { dose: { kind: "number", bounds: [0, 9] } } };
 		const from = registeredSchemaShape.parse({ name: "trial", features });
 		const keys = { derive: [{ name: "a", expression: "dose > 0" }], features: ["a"] };
