@@ -47,7 +47,8 @@ export function mutated(source: string, { start, end, replacement }: Mutant): st
 }
 
 function replacementsOf(node: SyntaxNode, text: (node: SyntaxNode) => string): string[] {
-	const minimum = node.type === "CallExpression" ? /^BigInt\((minimum\w+)\)$/.exec(text(node)) : null;
+	const minimum =
+		node.type === "CallExpression" ? /^BigInt\(((?:\w+\.)?minimum\w+)\)$/.exec(text(node)) : null;
 	if (minimum !== null) return [`BigInt(${minimum[1]} - 1)`, `BigInt(${minimum[1]} + 1)`];
 	if (node.type !== "BinaryExpression") return [];
 	const operator = node.operator as string;

@@ -82,6 +82,8 @@ class MutantRunner {
 			// The cache is keyed by the file on disk, and would hide the mutant.
 			fsModuleCache: false,
 			pool: "threads",
+			// Tags only place a test in the suite.
+			strictTags: false,
 			reporters: [{}],
 			setupFiles: ["test/seededProperties.ts"],
 			testTimeout: 120_000,
