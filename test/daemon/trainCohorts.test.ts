@@ -124,6 +124,26 @@ it("trains a cohort on a derived label, and its model predicts from the file's c
 	expect((await althing("model", "predict", trained.job, asked)).classes).toEqual(["no", "yes"]);
 });
 
+it("trains on the labelled rows, and charges one budget whichever label is chosen", TEST, async () => {
+	const rows = Array.from({ length: 3000 }, (_, i) => {
+		const depth = 100 + i / 7;
+		return [depth, i % 3 === 0 ? "" : depth / 10, i % 5 === 0 ? "NA" : depth > 300 ? "YES" : "NO"].join();
+	});
+	const file = await written("wells.csv", ["depth,heat,dry", ...rows]);
+	const heat = await train(file, "--label", "heat");
+	expect(heat.warnings).toContainEqual(
+		expect.stringContaining("missing in 1000 of 3000 records, which are left out"),
+	);
+	expect(Math.abs(heat.cohort.size - 2000)).toBeLessThan(120);
+	const card = await readFile(join(`${file}.model`, "model-card.md"), "utf8");
+	expect(card).toContain("Not protected: whether any label is missing");
+	expect(card).not.toContain("1000 of");
+	const dry = await train(file, "--label", "dry", "--categories", "dry=NO,YES");
+	expect(Math.abs(dry.cohort.size - 2400)).toBeLessThan(120);
+	expect(dry.accuracy).toBeGreaterThan(0.75);
+	expect(dry.budget.spent).toBeGreaterThan(heat.budget.spent + 1);
+});
+
 it("refuses what does not fit a person before any charge", { ...TEST, tags: "core" }, async () => {
 	const lines = visits("Q", 100);
 	const file = await written("few.csv", lines);
@@ -136,9 +156,10 @@ it("refuses what does not fit a person before any charge", { ...TEST, tags: "cor
 		["usage.invalid", file, ...person, "--mapping", "mapping.yaml"],
 		["data.no_person", file, "--label", "trend", "--person", "nobody"],
 		["train.bad_declaration", file, ...person, "--categories", "patient_id=Q1,Q2"],
-		["data.missing_label", unlabeled, ...person],
 	])
 		expect(await train(path!, ...flags)).toMatchObject({ code, facts: { epsilonSpent: 0 } });
+	const { schemaFile } = (await train(unlabeled, ...person, "--epsilon", "0.5")).facts;
+	expect(await readFile(schemaFile, "utf8")).not.toMatch(/^label/m);
 	const { code, facts } = await train(
 		file,
 		"--person",

@@ -2,22 +2,27 @@
 
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { privacyUnitOf } from "../../../src/data/schema.ts";
+import { excludesNullLabel, fileLabel } from "./cohort.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
 
 /** The job's description. The card continues the last sentence with the schema's name. */
 export function cardText(
 	dataset: string,
-	{ label, person }: DatasetSchema,
-	{ epsilon, delta }: TrainOptions,
+	{ label, person, derivation }: DatasetSchema,
+	options: TrainOptions,
 	shares: Shares,
 ): string {
+	const { epsilon, delta } = options;
 	const figure = (value: number): number => Number(value.toPrecision(3));
 	const schema =
 		shares.schema.epsilon > 0
 			? `Kinds, bounds, categories and classes were measured with differential privacy for epsilon ${figure(shares.schema.epsilon)}, except those that the operator declared as public.`
 			: "The schema (kinds, bounds, categories and classes) was declared as public or registered earlier, and this epsilon does not cover it.";
 	const unit = privacyUnitOf({ person });
+	// The cohort on the card shows that the label was registered as a feature.
+	const showsGaps =
+		derivation?.from.label.kind === "none" && fileLabel(options) !== undefined && !excludesNullLabel(options);
 	return [
 		`Trained by althing train for epsilon ${epsilon}${unit === "person" ? " per person" : ""} at delta ${delta} in all; the table below has the training's part.`,
 		schema,
@@ -28,7 +33,7 @@ export function cardText(
 		...(label.kind === "class" && label.otherwise !== undefined
 			? [`Labels outside the listed classes, if any, were counted as "${label.otherwise}".`]
 			: []),
-		`Not protected: ${notProtected(unit)}.`,
+		`Not protected: ${showsGaps ? "whether any label is missing, " : ""}${notProtected(unit)}.`,
 		`Dataset "${dataset}"`,
 	].join(" ");
 }

@@ -4,9 +4,9 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../../data/measuring/findings.ts";
-import { schemaOf } from "../../data/measuring/measuredSchema.ts";
+import { schemaOf, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { type Declaration, type MeasuringPlan, planMeasuring } from "../../data/measuring/measuringPlan.ts";
-import { fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
+import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
 import { badDeclaration, declarationsOf, noColumn, type TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
 import { askDeclarations, CAUTION_SIGMAS, openColumns, tooFewRecords } from "./smallTable.ts";
@@ -18,15 +18,21 @@ import { sharesOf } from "./trainingJob.ts";
  */
 export const LUCKY_SIGMAS = 3;
 
+interface Planned {
+	readonly plan: MeasuringPlan;
+	readonly tallies: FileTallies;
+	/**
+	 * Whether the label is registered as a feature, which may be missing. Unless `--where` decides this, it tells
+	 * whether any label is missing, which the model card lists as not protected.
+	 */
+	readonly isLabelOptional: boolean;
+}
+
 /**
  * Returns the measuring plan, asking the operator if the file is too small. Charges nothing.
  * @throws AlthingError `train.*`, `data.*`, `expression.*`
  */
-export async function planned(
-	{ options, out }: Run,
-	name: string,
-	file: UndescribedFile,
-): Promise<{ readonly plan: MeasuringPlan; readonly tallies: FileTallies }> {
+export async function planned({ options, out }: Run, name: string, file: UndescribedFile): Promise<Planned> {
 	const { header, publicRows } = file;
 	const { person, output } = options;
 	const label = fileLabel(options);
@@ -51,15 +57,17 @@ export async function planned(
 		const plan = planMeasuring(request);
 		const tallies = await file.tally(plan);
 		requireUsable(plan, tallies);
+		const isLabelOptional = tallies.missingLabels > 0 || excludesNullLabel(options);
 		const open = openColumns(plan, tallies, named);
 		if (open.length === 0) {
 			if (schemaOf(name, plan, rehearseColumns(plan, tallies, LUCKY_SIGMAS)) === undefined)
 				throw noFeatures();
-			requireCohort(schemaOf(name, plan, rehearseColumns(plan, tallies, CAUTION_SIGMAS)), options);
-			return { plan, tallies };
+			const expected = schemaOf(name, plan, rehearseColumns(plan, tallies, CAUTION_SIGMAS));
+			requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
+			return { plan, tallies, isLabelOptional };
 		}
 		const isTerminal = process.stdin.isTTY === true && process.stderr.isTTY === true && !out.json;
-		if (!isTerminal) throw await tooFewRecords(name, plan, tallies, { open, output });
+		if (!isTerminal) throw await tooFewRecords(name, plan, tallies, { open, output, isLabelOptional });
 		for (const [column, declaration] of await askDeclarations(label, open)) declared.set(column, declaration);
 	}
 }
@@ -111,26 +119,27 @@ function noFeatures(): AlthingError {
  */
 function requireUsable(plan: MeasuringPlan, tallies: FileTallies): void {
 	const { label } = plan;
-	const { allRows: rows, readable, labelKinds: kinds } = tallies;
+	const { allRows, missingLabels, readable, labelKinds: kinds } = tallies;
+	const rows = allRows - missingLabels;
+	if (label !== undefined && rows === 0)
+		throw new AlthingError(
+			"data.missing_label",
+			`Label "${label}" is missing in every record. Choose another --label. If a word such as NA is a class, list all classes with --categories.`,
+			{ column: label },
+		);
 	for (const [column, count] of readable) {
 		if (count === 0) throw badDeclaration(column, "no cell of the column holds such a value");
 		if (column === label && count < rows)
 			throw badDeclaration(
 				column,
-				`${rows - count} of ${rows} labels are missing or do not fit it. Complete it, or remove these records`,
+				`${rows - count} of ${rows} labels do not fit it. Complete it, or remove these records`,
 			);
 	}
 	if (label === undefined || kinds === undefined) return;
-	if (kinds.missing > 0)
-		throw new AlthingError(
-			"data.missing_label",
-			`Label "${label}" is missing in ${kinds.missing} of ${rows} records. Label or remove them. If a word such as NA is a class, list all classes with --categories.`,
-			{ column: label },
-		);
 	if (kinds.number < rows && rehearseColumns(plan, tallies, -LUCKY_SIGMAS).get(label)?.kind === "number")
 		throw new AlthingError(
 			"data.not_numeric",
-			`Label "${label}" is not a number in ${rows - kinds.number} of ${rows} records. Correct or remove them, or list all classes with --categories.`,
+			`Label "${label}" is not a number in ${rows - kinds.number} of ${allRows} records. Correct or remove them, or list all classes with --categories.`,
 			{ column: label },
 		);
 }

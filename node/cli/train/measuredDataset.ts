@@ -8,7 +8,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
-import { MAX_CATEGORIES, schemaOf } from "../../data/measuring/measuredSchema.ts";
+import { MAX_CATEGORIES, schemaOf, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset } from "../data/addDataset.ts";
@@ -39,7 +39,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 	const { client, out, path, options } = run;
 	const { person, decimal, sheet } = options;
 	const givenColumns = [fileLabel(options), person].filter((column) => column !== undefined);
-	const { plan, tallies } = await withUndescribedFile(
+	const { plan, tallies, isLabelOptional } = await withUndescribedFile(
 		{ path, sheet, person, givenColumns },
 		options,
 		(file) => planned(run, name, file),
@@ -72,12 +72,14 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 	const fitted = async (findings: Findings, before: Pick<ParamsOf<"train.check">, "measurement">) => {
 		let refusal: unknown;
 		for (const limit of CATEGORY_LIMITS) {
-			const registered = schemaOf(name, plan, findings, limit);
-			if (registered === undefined)
+			const measured = schemaOf(name, plan, findings, limit);
+			if (measured === undefined)
 				throw await tooFewRecords(name, plan, tallies, {
 					open: undeclaredColumns(plan, tallies),
 					output: options.output,
+					isLabelOptional,
 				});
+			const registered = isLabelOptional ? withLabelAsFeature(measured) : measured;
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
 			countQuery(schema, shares.sizeEpsilon);
@@ -86,7 +88,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 			for (const stream of options.stream ? [true] : [false, true]) {
 				try {
 					await check(run, sized, { ...request, stream, ...before });
-					return { registered, prepared: { ...sized, stream }, limit };
+					return { measured, registered, prepared: { ...sized, stream }, limit };
 				} catch (error) {
 					if (!isBySize(error)) throw error;
 					if (!stream || options.stream) refusal = error;
@@ -109,7 +111,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		);
 		findings = measureColumns(plan, tallies);
 	}
-	const { registered: schema, prepared, limit } = await fitted(findings, {});
+	const { measured, registered: schema, prepared, limit } = await fitted(findings, {});
 	const description = schema as unknown as JsonObject;
 	const added = await addDataset(client, {
 		name,
@@ -122,7 +124,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		formats: formatsFor(schema, tallies),
 	});
 	if (!isMeasured) await beforeUse();
-	run.warnings.push(...repeatedIdWarnings(added), ...omissions(plan, tallies, schema));
+	run.warnings.push(...repeatedIdWarnings(added), ...omissions(plan, tallies, measured, isLabelOptional));
 	if (
 		[...findings].some(
 			([column, found]) => column !== label && found.kind === "category" && found.values.length > limit,
@@ -190,6 +192,7 @@ function omissions(
 	plan: MeasuringPlan,
 	tallies: FileTallies,
 	{ label, features, ignore = [] }: DatasetSchema,
+	isLabelOptional: boolean,
 ): string[] {
 	const left = ignore.filter((name) => !plan.declared.has(name));
 	// Of a person, the tallies hold one row.
@@ -207,13 +210,18 @@ function omissions(
 		if (unreadable > 0)
 			warnings.push(`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing.`);
 	}
+	if (tallies.missingLabels > 0)
+		warnings.push(
+			`Label "${plan.label}" is missing in ${tallies.missingLabels} of ${tallies.allRows} records, which are left out. The model card shows that labels may be missing, but not how many.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
+		);
 	if (label.kind !== "class") return warnings;
 	const tally = tallies.columns.get(label.column);
 	if (tally === undefined) return warnings;
-	const unselected = tallies.rows - tally.countOf(label.classes);
+	const unselected = tallies.rows - tally.kinds.missing - tally.countOf(label.classes);
+	const fate = isLabelOptional ? "are left out" : `count as "${label.otherwise}"`;
 	if (unselected > 0)
 		warnings.push(
-			`${atLeast && "At least "}${unselected} records have a class that is too rare to be named, and count as "${label.otherwise}". To keep such classes, list all of them with --categories.`,
+			`${atLeast && "At least "}${unselected} records have a class that is too rare to be named, and ${fate}. To keep such classes, list all of them with --categories.`,
 		);
 	return warnings;
 }

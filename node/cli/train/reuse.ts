@@ -13,7 +13,7 @@ import type { JsonObject } from "../../api/common.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import { findSheet } from "../../data/files/workbook/sheetText.ts";
-import { featureOf, labelOf } from "../../data/measuring/measuredSchema.ts";
+import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "./cohort.ts";
 import { declarationsOf, type TrainOptions } from "./options.ts";
@@ -112,28 +112,32 @@ export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean
 		...(schema.ignore ?? []),
 		...keyColumnsOf(schema),
 	].filter((name) => name !== undefined);
-	const isDeclared = ([name, declaration]: [string, Declaration]) =>
-		name === label
-			? isDeepStrictEqual(schema.label, labelOf(name, declaration))
-			: isDeepStrictEqual(
-					columns.find((column) => column.name === name),
-					featureOf(name, declaration),
-				);
+	const isDeclared = ([name, declaration]: [string, Declaration]) => {
+		const asLabel = labelOf(name, declaration);
+		if (name === label) return isDeepStrictEqual(schema.label, asLabel);
+		const feature = columns.find((column) => column.name === name);
+		if (isDeepStrictEqual(feature, featureOf(name, declaration))) return true;
+		return (
+			asLabel !== undefined && asLabel.kind !== "none" && isDeepStrictEqual(feature, labelFeatureOf(asLabel))
+		);
+	};
 	if (![...declarationsOf(options, header)].every(isDeclared)) return false;
 	try {
 		trainedSchema(schema, options);
 		return true;
 	} catch (error) {
 		// A schema that the operator wrote is never replaced by a measured one because of a typing error.
-		if (isCohortError(error) && columns.every((column) => column.kind === "category" || isLenient(column)))
-			return false;
+		const isReplaceable =
+			looksMeasured(schema) || columns.every((column) => column.kind === "category" || isLenient(column));
+		if (isCohortError(error) && isReplaceable) return false;
 		throw error;
 	}
 }
 
 /**
- * Whether the command can take its label from a registered schema. A feature can serve, unless it is a measured
- * number, which may really hold classes. A plain command gets a schema of its own, in which the other label is a feature.
+ * Whether the command can take its label from a registered schema. A feature can serve, unless it is a number that
+ * was measured as a feature, which may really hold classes. A plain command gets a schema of its own, in which the
+ * other label is a feature.
  */
 function offersLabel(schema: DatasetSchema, options: TrainOptions): boolean {
 	const label = fileLabel(options);

@@ -74,7 +74,9 @@ function isLabelFound(
 	if (name === undefined) return true;
 	const label = labelOf(name, declared.get(name), expected.get(name));
 	if (label?.kind !== "class" || declared.has(name)) return label !== undefined;
-	return rows - columns.get(name)!.countOf(label.classes) <= MAX_UNSELECTED_LABELS * rows;
+	const tally = columns.get(name)!;
+	const labelled = rows - tally.kinds.missing;
+	return labelled - tally.countOf(label.classes) <= MAX_UNSELECTED_LABELS * labelled;
 }
 
 /** Returns the undeclared columns, excluding identifiers and row numbers. */
@@ -166,9 +168,14 @@ export async function tooFewRecords(
 	name: string,
 	plan: MeasuringPlan,
 	tallies: FileTallies,
-	{ open, output }: { readonly open: readonly OpenColumn[]; readonly output: string },
+	{
+		open,
+		output,
+		isLabelOptional,
+	}: { readonly open: readonly OpenColumn[]; readonly output: string; readonly isLabelOptional: boolean },
 ): Promise<AlthingError> {
-	const schemaFile = await writeOnce(join(dirname(resolve(output)), name), templateOf(name, plan, tallies));
+	const template = templateOf(name, plan, tallies, isLabelOptional);
+	const schemaFile = await writeOnce(join(dirname(resolve(output)), name), template);
 	const command = commandWith(process.argv.slice(2), schemaFile);
 	const flags = open.map(({ name: column, kind }) =>
 		kind === "number" || kind === "date"
@@ -194,8 +201,14 @@ export async function tooFewRecords(
 /**
  * Builds a schema template from the header, declarations and suggested kinds. It contains no value, bound or
  * count from the records.
+ * @param isLabelOptional lists the label among the features, where it may be missing
  */
-function templateOf(name: string, plan: MeasuringPlan, tallies: FileTallies): string {
+function templateOf(
+	name: string,
+	plan: MeasuringPlan,
+	tallies: FileTallies,
+	isLabelOptional: boolean,
+): string {
 	const kinds = new Map(undeclaredColumns(plan, tallies).map((column) => [column.name, column.kind]));
 	const columns = [...new Set(plan.header)].map((column): ColumnChoice => {
 		const { kind = kinds.get(column) ?? "ignored", ...given } = plan.declared.get(column) ?? {};
@@ -209,7 +222,9 @@ function templateOf(name: string, plan: MeasuringPlan, tallies: FileTallies): st
 			...given,
 		};
 	});
-	const label = labelChoice(columns.find((column) => column.name === plan.label));
+	const label = labelChoice(
+		isLabelOptional ? undefined : columns.find((column) => column.name === plan.label),
+	);
 	const note =
 		"# Check each kind, and the list under `ignore`: they are suggested by what most cells of a column hold.\n";
 	return `${note}${proposalText({ name, label, person: plan.person, columns })}`;

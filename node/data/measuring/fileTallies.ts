@@ -20,10 +20,12 @@ export interface FileTallies {
 	readonly rows: number;
 	/** The histogram of each undeclared column. */
 	readonly columns: ReadonlyMap<string, ColumnTally>;
-	/** The number of rows in the file. Registration validates them all, and so do `readable` and `labelKinds`. */
+	/** The number of rows in the file. Registration validates them all, and so do the next three. */
 	readonly allRows: number;
 	/** The cells of an undeclared label, by kind. */
 	readonly labelKinds: ColumnTally["kinds"] | undefined;
+	/** The number of rows whose label is missing. */
+	readonly missingLabels: number;
 	/** For each column with declared bounds or values, the number of cells that hold such a value. */
 	readonly readable: ReadonlyMap<string, number>;
 	/** The formats that registration needs to read the cells the same way. */
@@ -97,6 +99,7 @@ export async function withUndescribedFile<T>(
 			const readable = new Map<string, number>();
 			const readers = new Map<string, CellReader>();
 			let everyLabel: ColumnTally | undefined;
+			let missingLabels = 0;
 			for (const name of header) {
 				const declared = plan.declared.get(name);
 				if (declared === undefined) {
@@ -118,6 +121,7 @@ export async function withUndescribedFile<T>(
 						const code = codeOfCell(cell);
 						const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
 						if (isReadable) readable.set(name, readable.get(name)! + 1);
+						if (name === plan.label && Number.isNaN(code)) missingLabels++;
 					});
 				}
 			}
@@ -133,6 +137,7 @@ export async function withUndescribedFile<T>(
 				columns,
 				allRows,
 				labelKinds: everyLabel?.kinds,
+				missingLabels: everyLabel?.kinds.missing ?? missingLabels,
 				readable,
 				formats: toRestate,
 				warnings: [...(table.warnings ?? []), ...ofColumns, ...warnings],

@@ -3,7 +3,7 @@
  * record.
  */
 
-import { type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { middleOf } from "../describing/proposal.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
@@ -49,12 +49,39 @@ export function schemaOf(
 	};
 }
 
-/** Whether a schema has the form that {@link schemaOf} gives it. Measured schemas carry no marker, and can be copied. */
-export function looksMeasured({ key, features }: DatasetSchema): boolean {
-	const hasForm = (column: FeatureColumn) =>
+/**
+ * Moves a schema's label to the end of its features. Unlike a registered label, a feature may be missing, and a job
+ * that chooses it as its label leaves those rows out.
+ */
+export function withLabelAsFeature(schema: DatasetSchema): DatasetSchema {
+	const { label, features } = schema;
+	if (label.kind === "none") return schema;
+	const columns = [...columnsOf(features), labelFeatureOf(label)];
+	return { ...schema, label: { kind: "none" }, features: { scale: features.scale, columns } };
+}
+
+/** Classes keep their names even if they are yes and no. A number refuses texts, as it does as a label. */
+export function labelFeatureOf(label: Exclude<DatasetSchema["label"], { kind: "none" }>): FeatureColumn {
+	const name = label.column;
+	if (label.kind === "class") return { name, kind: "category", values: label.classes };
+	return { name, kind: "number", bounds: label.bounds, missing: Number(middleOf(label.bounds)) };
+}
+
+/**
+ * Whether a schema has the form that {@link schemaOf} gives it, with or without {@link withLabelAsFeature}. Measured
+ * schemas carry no marker, and can be copied.
+ */
+export function looksMeasured({ key, label, features }: DatasetSchema): boolean {
+	const mayBeLabel = (column: FeatureColumn, place: number) =>
+		label.kind === "none" &&
+		column.kind === "number" &&
+		place > 0 &&
+		place === columnsOf(features).length - 1;
+	const hasForm = (column: FeatureColumn, place: number) =>
 		column.kind === "category"
 			? column.values.every((value, i) => i === 0 || column.values[i - 1]! <= value)
-			: isLenient(column) && column.missing === (column.kind === "yes-no" ? "no" : middleOf(column.bounds));
+			: (isLenient(column) || mayBeLabel(column, place)) &&
+				column.missing === (column.kind === "yes-no" ? "no" : middleOf(column.bounds));
 	return (
 		key === undefined &&
 		features.scale === "symmetric" &&

@@ -92,6 +92,13 @@ function labelProblemOf(
 	return {
 		code: unreadable > 0 ? "data.not_numeric" : "data.missing_label",
 		what: `Label "${name}": ${[...(missing > 0 ? [`${missing} of ${rows} are missing (${where.missing})`] : []), ...(unreadable > 0 ? [`${unreadable} of ${rows} are not numbers (${where.unreadable})`] : [])].join(", ")}`,
-		advice: ["Label these records or remove them."],
+		advice: [
+			"Label these records or remove them.",
+			...(missing > 0
+				? [
+						"To have jobs leave them out, move the label to the schema's features, and choose it with --label or data.label.",
+					]
+				: []),
+		],
 	};
 }

@@ -7,7 +7,9 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Session } from "../../../../node/cli/common/session.ts";
 import type { TrainOptions } from "../../../../node/cli/train/options.ts";
 import { train } from "../../../../node/cli/train/train.ts";
+import { looksMeasured } from "../../../../node/data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { runCli } from "../cli.ts";
 
 const TEST = { timeout: 60_000 };
@@ -29,7 +31,12 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 type Answers = Record<string, (params: Record<string, unknown>) => unknown>;
 
-function trainWith(answers: Answers, description?: string, flags: Partial<TrainOptions> = {}) {
+function trainWith(
+	answers: Answers,
+	description?: string,
+	flags: Partial<TrainOptions> = {},
+	path = join(folder, "table.csv"),
+) {
 	const node: Answers = {
 		"data.list": () => ({ datasets: [] }),
 		"data.add": () => ({ records: SCHEMA }),
@@ -47,7 +54,7 @@ function trainWith(answers: Answers, description?: string, flags: Partial<TrainO
 		output: folder,
 		force: true,
 	} as const;
-	return train(session, { call } as unknown as RpcClient, join(folder, "table.csv"), {
+	return train(session, { call } as unknown as RpcClient, path, {
 		...options,
 		description,
 		...flags,
@@ -146,4 +153,64 @@ it("states that nothing was spent when the node does not start", TEST, async () 
 		...["--passphrase-file", join(folder, "absent")],
 	]);
 	expect(JSON.parse(stdout)).toMatchObject({ facts: { epsilonSpent: 0 } });
+});
+
+/** Runs the command on a table up to its job, and returns the error with what the node was sent. */
+async function attempt(lines: readonly string[], flags: Partial<TrainOptions> = {}, registered?: unknown) {
+	const path = join(folder, "other.csv");
+	await writeFile(path, `${lines.join("\n")}\n`);
+	const sent: { schema?: DatasetSchema; spec?: unknown } = {};
+	const answers: Answers = {
+		"data.list": () => ({ datasets: registered === undefined ? [] : [{ name: "other", path }] }),
+		"data.show": () => ({ name: "other", records: registered }),
+		"data.add": ({ description }) => {
+			sent.schema = description as DatasetSchema;
+			return { records: description };
+		},
+		"job.submit": ({ spec }) => {
+			sent.spec = spec;
+			return failing("job.reached")();
+		},
+	};
+	const options = { epsilon: 8, output: join(folder, "model"), ...flags };
+	const error = await trainWith(answers, undefined, options, path).catch((thrown: unknown) => thrown);
+	return { ...sent, error: error as AlthingError };
+}
+
+const labelled = (label: (i: number) => string | number, rows = 1500) => [
+	"age,y",
+	...Array.from({ length: rows }, (_, i) => `${20 + (i % 40)},${label(i)}`),
+];
+const classes = (i: number) => (i % 2 ? "YES" : "NO");
+const amounts = (i: number) => 40 + (i % 800) / 10;
+
+it.each<[string, typeof classes | typeof amounts, Partial<TrainOptions>]>([
+	["measured classes", classes, {}],
+	["declared classes", classes, { categories: ["y=NO,YES"] }],
+	["a measured number", amounts, {}],
+	["a declared number", amounts, { bounds: ["y=0,200"], where: ["y is not null"] }],
+])("leaves out the rows that lack %s, and uses that schema again", TEST, async (_, label, flags) => {
+	const lines = labelled((i) => (i % 5 === 0 ? "" : label(i)));
+	const { schema, spec } = await attempt(lines, flags);
+	expect(schema!.label).toEqual({ kind: "none" });
+	expect(looksMeasured(schema!)).toBe(true);
+	const kind = label === classes ? { classes: expect.arrayContaining(["NO", "YES"]) } : { kind: "number" };
+	expect(spec).toMatchObject({ data: { label: "y", features: ["age"], description: { label: kind } } });
+	const again = await attempt(lines, flags, schema);
+	expect([again.schema, again.error.code]).toEqual([undefined, "job.reached"]);
+});
+
+it("lets --where, and not the records, decide whether the label may be missing", TEST, async () => {
+	const labelKind = async (where: string) =>
+		(await attempt(labelled(classes), { where: [where] })).schema?.label.kind;
+	expect(await labelKind('age > 1 and "y" IS NOT NULL')).toBe("none");
+	expect(await labelKind("age is not null")).toBe("class");
+});
+
+it.each<[string, (i: number) => string | number, Partial<TrainOptions>]>([
+	["data.missing_label", () => "NA", {}],
+	["data.not_numeric", (i) => ["", "high"][i] ?? amounts(i), {}],
+	["train.bad_declaration", (i) => ["", "MAYBE"][i] ?? classes(i), { categories: ["y=NO,YES"] }],
+])("refuses labels that are all missing or do not fit, with %s", TEST, async (code, label, flags) => {
+	expect((await attempt(labelled(label), flags)).error).toMatchObject({ code, facts: { epsilonSpent: 0 } });
 });
