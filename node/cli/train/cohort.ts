@@ -1,15 +1,16 @@
 /** Applies `--where`, `--derive`, `--label` and `--features` to a registered schema. It reads no record. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { compileDerivation, readableColumns } from "../../../src/data/derivation/compile.ts";
+import { compileDerivation, readableColumns, withSources } from "../../../src/data/derivation/compile.ts";
 import { derivedFeature } from "../../../src/data/derivation/derivedFeature.ts";
 import { effectiveSchema, labelName } from "../../../src/data/derivation/effectiveSchema.ts";
 import { quotedName, quotedText } from "../../../src/data/expressions/syntax.ts";
 import { tokensOf } from "../../../src/data/expressions/tokens.ts";
 import { type DerivationKeys, derivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import { caseless, normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { checkValue } from "../../../src/yaml/issues.ts";
+import { looksMeasured, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { shortConditionOf } from "../jobs/columnArguments.ts";
 import { cohortKeysOf, derivedColumnOf } from "../jobs/derivationArguments.ts";
 import { badDeclaration, type TrainOptions } from "./options.ts";
@@ -61,6 +62,47 @@ export function trainedSchema(registered: DatasetSchema, flags: CohortFlags): Da
 			.replace(/\bdata\.(?=where|derive|label|features)/g, "--");
 		throw new AlthingError(error.code, message, error.facts);
 	}
+}
+
+/**
+ * Like {@link trainedSchema}, for a file's earlier registration. The label of a measured schema is only the column
+ * that an earlier command predicted, so under another label it is a feature like the others.
+ */
+export function reusedSchema(
+	registered: DatasetSchema,
+	flags: CohortFlags & Pick<TrainOptions, "description">,
+): DatasetSchema {
+	const schema = trainedSchema(registered, flags);
+	if (
+		flags.description !== undefined ||
+		!looksMeasured(registered) ||
+		omittedLabel(schema, flags) === undefined
+	)
+		return schema;
+	const { features } = trainedSchema(withLabelAsFeature(registered), flags);
+	return trainedSchema(registered, { ...flags, features: columnsOf(features).map(({ name }) => name) });
+}
+
+/** Returns a warning if the default features lack the registered label, because another label is predicted. */
+export function omittedLabelWarnings(schema: DatasetSchema, flags: Pick<CohortFlags, "features">): string[] {
+	const name = omittedLabel(schema, flags);
+	if (name === undefined) return [];
+	return [
+		`Left out as the label of the dataset's schema: ${name}. To use it, list it with the others in --features.`,
+	];
+}
+
+/** Returns the registered label, unless it is used, is a source of the label, or `--features` leaves it out. */
+function omittedLabel(
+	schema: DatasetSchema,
+	{ features }: Pick<CohortFlags, "features">,
+): string | undefined {
+	const { derivation } = schema;
+	const name = derivation && labelName(derivation.from);
+	if (derivation === undefined || name === undefined || features !== undefined) return undefined;
+	const isFeature = columnsOf(schema.features).some((column) => column.name === name);
+	const isSource = withSources(compileDerivation(derivation), [labelName(schema) ?? ""]).has(name);
+	return isFeature || isSource ? undefined : name;
 }
 
 function checked(keys: object): DerivationKeys {

@@ -14,7 +14,7 @@ import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset, namedSchema } from "../data/addDataset.ts";
 import { mappingParam } from "../data/mappingFile.ts";
 import { completeGrounds, givenGrounds } from "../data/statement/completion.ts";
-import { fileLabel, trainedSchema } from "./cohort.ts";
+import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import { allowanceOf } from "./ledgerFit.ts";
 import { addMeasured } from "./measuredDataset.ts";
@@ -142,7 +142,8 @@ async function opened(
 ): Promise<Prepared> {
 	const { client, options } = run;
 	const { publicTrainingRows, filter } = await client.call("train.open", { dataset });
-	const schema = trainedSchema(registered, options);
+	const schema = reusedSchema(registered, options);
+	run.warnings.push(...omittedLabelWarnings(schema, options));
 	const shares = sharesOf(options, false, schema.person === undefined ? 0 : publicTrainingRows);
 	countQuery(schema, shares.sizeEpsilon);
 	const allowance = allowanceOf(options.epsilon, filter, shares);

@@ -8,7 +8,7 @@ import type { RpcClient } from "../../../rpc/client.ts";
 import type { Session } from "../../common/session.ts";
 import { printable, quoted, shortId } from "../../common/text.ts";
 import { constantWarning } from "../baseline.ts";
-import { trainedSchema } from "../cohort.ts";
+import { omittedLabelWarnings, trainedSchema } from "../cohort.ts";
 import { linearModel, statedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 import { requireOutputFolder } from "../outputFolder.ts";
@@ -166,6 +166,7 @@ async function resultOf(
 		epsilon: spent,
 		delta,
 		warnings: [
+			...omittedLabelWarnings(schema, options),
 			...refusalsIn(detail),
 			...(detail.notices ?? []),
 			...(useless === undefined ? [] : [useless]),

@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Session } from "../../../../node/cli/common/session.ts";
+import { omittedLabelWarnings, reusedSchema } from "../../../../node/cli/train/cohort.ts";
 import type { TrainOptions } from "../../../../node/cli/train/options.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import { looksMeasured } from "../../../../node/data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { runCli } from "../cli.ts";
 
 const TEST = { timeout: 60_000 };
@@ -213,4 +214,27 @@ it.each<[string, (i: number) => string | number, Partial<TrainOptions>]>([
 	["train.bad_declaration", (i) => ["", "MAYBE"][i] ?? classes(i), { categories: ["y=NO,YES"] }],
 ])("refuses labels that are all missing or do not fit, with %s", TEST, async (code, label, flags) => {
 	expect((await attempt(labelled(label), flags)).error).toMatchObject({ code, facts: { epsilonSpent: 0 } });
+});
+
+it("keeps an earlier run's label as a feature, unless the new label is computed from it", TEST, async () => {
+	const lines = labelled((i) => `${classes(i)},${i % 3 ? "east" : "west"}`).with(0, "age,y,ward");
+	const { schema } = await attempt(lines);
+	const featuresWith = async (flags: Partial<TrainOptions>) => {
+		const { spec } = await attempt(lines, flags, schema);
+		return (spec as { data: { features: string[] } }).data.features;
+	};
+	expect(await featuresWith({ label: "ward", where: ["age > 1"] })).toEqual(["age", "y"]);
+	expect(await featuresWith({ label: "old", derive: ["old=age > 40"] })).toEqual(["ward", "y"]);
+	expect(await featuresWith({ label: "ill", derive: ["ill=y = 'YES'"] })).toEqual(["age", "ward"]);
+	expect(await featuresWith({ label: "ward", features: ["age"] })).toEqual(["age"]);
+});
+
+it("names the label of a written schema if another label leaves it out", () => {
+	const columns = { ...SCHEMA.features.columns, weight: SCHEMA.features.columns.age };
+	const written = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
+	const warningsWith = (flags: Pick<TrainOptions, "label" | "features" | "where">) =>
+		omittedLabelWarnings(reusedSchema(written, flags), flags);
+	expect(warningsWith({ label: "age" })).toEqual([expect.stringContaining("schema: y.")]);
+	expect(warningsWith({ label: "age", features: ["weight"] })).toEqual([]);
+	expect(warningsWith({ label: "y", where: ["age > 1"] })).toEqual([]);
 });
