@@ -35,6 +35,8 @@ export const CAUTION_SIGMAS = -2;
 /** Share of the records whose class may be too rare to be selected. */
 const MAX_UNSELECTED_LABELS = 0.01;
 const MAX_NUMERIC_CLASSES = 20;
+/** A label with a larger share of numbers that are not integers is suggested as a quantity. */
+const MAX_FRACTIONS = 0.01;
 const MIN_ROWS_OF_ROW_NUMBERS = 20;
 
 /**
@@ -99,16 +101,15 @@ function isBinary(tally: ColumnTally): boolean {
 	return tally.countOf(["0", "1"]) === tally.kinds.number;
 }
 
-/** Whether most records hold a number outside a small set of integers. */
+/** Whether most records hold a number, and the numbers are not a small set of integers. */
 function isQuantity(tally: ColumnTally): boolean {
 	const whole = ["0", "1", ...tally.values.keys.keys()]
-		.filter((value) => /^-?\d+$/.test(value))
+		.filter((value) => /^[+-]?\d+$/.test(value))
 		.map((value) => tally.countOf([value]));
-	const inClasses = whole
-		.sort((a, b) => b - a)
-		.slice(0, MAX_NUMERIC_CLASSES)
-		.reduce((sum, count) => sum + count, 0);
-	return tally.kinds.number > tally.kinds.text && inClasses < 0.9 * tally.kinds.number;
+	const total = (counts: readonly number[]) => counts.reduce((sum, count) => sum + count, 0);
+	const inClasses = total(whole.sort((a, b) => b - a).slice(0, MAX_NUMERIC_CLASSES));
+	const { number, text } = tally.kinds;
+	return number > text && (inClasses < 0.9 * number || number - total(whole) > MAX_FRACTIONS * number);
 }
 
 const QUESTIONS = {
@@ -130,7 +131,7 @@ export async function askDeclarations(
 	const lines = terminal[Symbol.asyncIterator]();
 	const declared = new Map<string, Declaration>();
 	process.stderr.write(
-		"The file has too few records to measure these columns privately. Answer from public knowledge, not from the\nrecords: the answers become part of the model. An empty answer leaves a feature out.\n",
+		"Too few records share the values of these columns to measure them privately. Answer from public knowledge, not\nfrom the records: the answers become part of the model. An empty answer leaves a feature out.\n",
 	);
 	try {
 		for (const { name, kind } of open) {
@@ -182,10 +183,21 @@ export async function tooFewRecords(
 			? `--bounds ${quoted(`${column}=MIN,MAX`)}`
 			: `--categories ${quoted(`${column}=${kind === "yes-no" ? "yes,no" : "A,B"}`)}`,
 	);
+	const units = plan.person === undefined ? "records" : "persons";
+	const cause = plan.isSmall
+		? `The file has too few ${units}`
+		: `Too few ${units} share the values of ${open.map((column) => `"${column.name}"`).join(", ")}`;
+	const label = open.find((column) => column.name === plan.label && column.kind === "category");
+	const asQuantity =
+		label === undefined
+			? []
+			: [
+					`If the label is a quantity, pass --bounds ${quoted(`${label.name}=MIN,MAX`)} instead of its classes.`,
+				];
 	return new AlthingError(
 		"train.too_few_records",
 		[
-			`The file has too few ${plan.person === undefined ? "records" : "persons"} to find bounds, categories or classes privately at this epsilon. Replace each ${FILL} in ${schemaFile} from public knowledge, then run:`,
+			`${cause} to find bounds, categories or classes privately at this epsilon. Replace each ${FILL} in ${schemaFile} from public knowledge, then run:`,
 			"",
 			`  ${command}`,
 			"",
@@ -193,6 +205,7 @@ export async function tooFewRecords(
 			"",
 			`  ${flags.join(" ")}`,
 			"",
+			...asQuantity,
 		].join("\n"),
 		{ columns: open.map((column) => column.name), schemaFile, command },
 	);

@@ -112,8 +112,20 @@ function labelFinding(
 	const isQuantity =
 		numeric.length > MAX_NUMERIC_CLASSES ||
 		numeric.some(([value]) => !/^[+-]?\d+$/.test(value)) ||
+		(numeric.length > 2 && hasFractions(cells, selection.sigma)) ||
 		total(numeric) < MIN_CLASS_COVERAGE * numbers.count;
 	return isQuantity ? { kind: "number", bounds: numbers.bounds } : categories(values);
+}
+
+/**
+ * Whether a range cell without any integer stands out from the noise. It gathers fractions that are each too rare to
+ * be selected. Noise alone does this to one label in 30,000, so it does not overrule two classes.
+ */
+function hasFractions(cells: readonly number[], sigma: number): boolean {
+	return cells.some((count, cell) => {
+		const [from, to] = [NUMBER_EDGES[cell]!, NUMBER_EDGES[cell + 1]!];
+		return count > CLEARLY_FILLED * sigma && from > -1 && to < 1 && from !== 0;
+	});
 }
 
 type Counted = readonly (readonly [value: string, count: number])[];

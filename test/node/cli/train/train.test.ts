@@ -238,3 +238,18 @@ it("names the label of a written schema if another label leaves it out", () => {
 	expect(warningsWith({ label: "age", features: ["weight"] })).toEqual([]);
 	expect(warningsWith({ label: "y", where: ["age > 1"] })).toEqual([]);
 });
+
+it("takes a label for a quantity if it has fractions that are each rare", TEST, async () => {
+	const miles = (i: number) => (i % 10 === 0 ? 0.26 + i / 10_000 : 8 + (i % 3));
+	expect((await attempt(labelled(miles, 2000))).schema?.label.kind).toBe("number");
+	expect((await attempt(labelled((i) => i % 3, 2000))).schema?.label.kind).toBe("class");
+});
+
+it.each<[string, (i: number) => number]>([
+	["  --bounds y=MIN,MAX", (i) => 8 + i / 10_000],
+	["  --categories y=A,B\n\nIf the label is a quantity, pass --bounds y=MIN,MAX", (i) => 20 + i],
+])("blames a large file's rare labels, not its size, and suggests %j", TEST, async (flag, rare) => {
+	const { error } = await attempt(labelled((i) => (i < 60 ? rare(i) : 8 + (i % 3))));
+	expect(error.message).toMatch(/^Too few records share the values of "y" /);
+	expect(error.message).toContain(flag);
+});
