@@ -37,6 +37,8 @@ const MAX_UNSELECTED_LABELS = 0.01;
 const MAX_NUMERIC_CLASSES = 20;
 /** A label with a larger share of numbers that are not integers is suggested as a quantity. */
 const MAX_FRACTIONS = 0.01;
+/** A column with a larger share of other values is suggested as a category, because yes-no would lose them. */
+const MAX_OTHER_ANSWERS = 0.01;
 const MIN_ROWS_OF_ROW_NUMBERS = 20;
 
 /**
@@ -93,7 +95,9 @@ export function undeclaredColumns({ label }: MeasuringPlan, { columns }: FileTal
 		}
 		if (date > text) return [{ name, kind: "date" }];
 		const answers = tally.countOf(PUBLIC_WORDS.filter(isYesOrNo));
-		return [{ name, kind: 2 * answers > text ? "yes-no" : "category" }];
+		const filled = number + date + text;
+		const isYesNo = answers > 0 && filled - answers <= MAX_OTHER_ANSWERS * filled;
+		return [{ name, kind: isYesNo ? "yes-no" : "category" }];
 	});
 }
 

@@ -253,3 +253,12 @@ it.each<[string, (i: number) => number]>([
 	expect(error.message).toMatch(/^Too few records share the values of "y" /);
 	expect(error.message).toContain(flag);
 });
+
+it.each([
+	["yes,no", ["No", "Yes", "", "No"]],
+	["A,B", ["No", "No", "No", "Partly"]],
+	["A,B", ["No", "No", "Yes", "3"]],
+])("suggests the categories %s for a small table's %j", TEST, async (values, cells) => {
+	const lines = labelled((i) => `${classes(i)},${cells[i % 4]}`, 20).with(0, "age,y,view");
+	expect((await attempt(lines)).error.message).toContain(`--categories view=${values}`);
+});
