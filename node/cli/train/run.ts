@@ -70,7 +70,10 @@ export async function charging<Answer>(
 	});
 }
 
-/** Adds the privacy budget spent so far to an error's message. */
+/**
+ * Adds the privacy budget spent so far to an error's message. For a job that ended early, it states the fact
+ * `ledgerRise` instead of the whole job's epsilon. The fact `epsilonSpent` stays an upper bound for the command.
+ */
 export function withCost(
 	error: unknown,
 	spent: Run["spent"] = { description: 0, size: 0, training: 0 },
@@ -81,15 +84,20 @@ export function withCost(
 			: { code: "cli.failed", message: error instanceof Error ? error.message : String(error), facts: {} };
 	const epsilonSpent = spent.description + spent.size + spent.training;
 	const figure = (epsilon: number): number => Number(epsilon.toPrecision(3));
+	const { ledgerRise } = facts as { ledgerRise?: number };
+	const training = ledgerRise === undefined ? spent.training : 0;
 	const parts = Object.entries({
 		"the schema": spent.description,
 		"counting records": spent.size,
-		training: spent.training,
+		training,
 	}).flatMap(([step, epsilon]) => (epsilon === 0 ? [] : `${figure(epsilon)} on ${step}`));
+	const bound = `epsilon ${figure(spent.description + spent.size + training)} at most: ${parts.join(", ")}.`;
+	const earlier = parts.length === 0 ? "" : ` Before it, this run spent ${bound}`;
+	const whole = epsilonSpent === 0 ? "No privacy budget was spent." : `This run spent ${bound}`;
 	const cost =
-		epsilonSpent === 0
-			? "No privacy budget was spent."
-			: `This run spent epsilon ${figure(epsilonSpent)} at most: ${parts.join(", ")}.`;
+		ledgerRise === undefined
+			? whole
+			: `The dataset's ledger rose by epsilon ${figure(ledgerRise)} during the training.${earlier}`;
 	return new AlthingError(code, `${message}\n${cost}`, { ...facts, epsilonSpent }, { cause: error });
 }
 

@@ -14,7 +14,7 @@ import { againstMajority, constantWarning } from "./baseline.ts";
 import { medianRows, noisyCounts } from "./countQuery.ts";
 import type { TrainOptions } from "./options.ts";
 import { prepare } from "./registration.ts";
-import { completed } from "./result/following.ts";
+import { balanceOf, completed } from "./result/following.ts";
 import { exported, type Trained } from "./result/trainedModel.ts";
 import { charging, check, jobFor, type Prepared, READING, type Run, withCost } from "./run.ts";
 import { type Size, sizeFrom } from "./trainingJob.ts";
@@ -49,10 +49,11 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	if (schema.derivation !== undefined && size.rows < (3 * Math.sqrt(2 * counts.length)) / shares.sizeEpsilon)
 		warnings.push("Within the noise of its count, the cohort is empty. Check --where and the label.");
 	const spec = await sizedJob(run, prepared, size);
+	const before = await balanceOf(client, dataset);
 	const { id: job } = await charging(run, "training", shares.training.epsilon, () =>
 		client.call("job.submit", { spec }, READING),
 	);
-	await completed(run, job);
+	await completed(run, job, before);
 	const model = await exported(client, { job, dataset }, options);
 	const { accuracy, accuracyInterval, tooNoisy } = model;
 	const compared =

@@ -12,7 +12,7 @@ import { omittedLabelWarnings, trainedSchema } from "../cohort.ts";
 import { linearModel, statedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 import { requireOutputFolder } from "../outputFolder.ts";
-import { completed, refusalsIn } from "../result/following.ts";
+import { balanceOf, completed, refusalsIn } from "../result/following.ts";
 import { exported, type Trained } from "../result/trainedModel.ts";
 import { charging, READING, type Run, withCost } from "../run.ts";
 import { type CheckedJob, checked, fitted, RefusedJob, registeredJob } from "./checkedJob.ts";
@@ -98,6 +98,7 @@ async function chosenJob({ client, options }: DatasetRun, schema: DatasetSchema)
 async function trainedJob(run: DatasetRun, chosen: Chosen): Promise<string> {
 	const { client, out, options } = run;
 	out.note(choiceText(chosen, options));
+	const before = await balanceOf(client, options.data);
 	const interrupted = new AbortController();
 	const interrupt = () => interrupted.abort();
 	process.once("SIGINT", interrupt);
@@ -107,7 +108,7 @@ async function trainedJob(run: DatasetRun, chosen: Chosen): Promise<string> {
 		);
 		for (const notice of notices) out.note(`warning: ${printable(notice)}`);
 		out.note(`Submitted job ${shortId(job)}. \`althing job show ${shortId(job)}\` shows what it reveals.`);
-		await completed(run, job, interrupted.signal).catch((error: unknown) => {
+		await completed(run, job, before, interrupted.signal).catch((error: unknown) => {
 			throw interrupted.signal.aborted ? interruption(job, options) : error;
 		});
 		return job;

@@ -1,8 +1,9 @@
 /** Follows the job of `althing train` to its end, and reports whom it waits for. */
 import { setTimeout } from "node:timers/promises";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import type { JobStatus } from "../../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../../api/jobs/jobs.ts";
+import type { RpcClient } from "../../../rpc/client.ts";
 import { printable } from "../../common/text.ts";
 import { isPassing } from "../../jobs/watch.ts";
 import type { Run } from "../run.ts";
@@ -13,11 +14,31 @@ const LONG_STEPS = ["approval", "queue", "quorum"];
 
 type Follower = Pick<Run, "client" | "out" | "spent">;
 
+/** The ledger's total epsilon for a dataset. */
+interface Balance {
+	readonly dataset: string;
+	readonly epsilon: number;
+}
+
+/** Read it before the job is submitted, because its first round may be charged at once. */
+export async function balanceOf(client: RpcClient, dataset: string): Promise<Balance> {
+	const { budgets } = await client.call("budget.show", { dataset }).catch((error: unknown) => {
+		if (hasCode(error, "budget.not_found")) return { budgets: [] };
+		throw error;
+	});
+	return { dataset, epsilon: budgets[0]?.epsilonSpent ?? 0 };
+}
+
 /**
  * Resolves when the job has completed. Only a federation's job outlasts a wait or a restart of the node.
  * @throws AlthingError `train.failed` or `train.rejected` with the reasons; an `AbortError` once `signal` aborts
  */
-export async function completed(run: Follower, job: string, signal?: AbortSignal): Promise<void> {
+export async function completed(
+	run: Follower,
+	job: string,
+	before: Balance,
+	signal?: AbortSignal,
+): Promise<void> {
 	const { client, out } = run;
 	let [reported, said, isShared] = [0, "", false];
 	const say = (text = said) => {
@@ -38,7 +59,7 @@ export async function completed(run: Follower, job: string, signal?: AbortSignal
 		}
 		if (state === "completed") return;
 		if (["failed", "aborted", "rejected"].includes(state) || (state === "waiting" && !isShared))
-			throw await failure(run, job, status);
+			throw await failure(run, job, status, before);
 		say(waitOf(status));
 	}
 }
@@ -48,14 +69,32 @@ function waitOf({ state, reason, now }: JobStatus): string | undefined {
 	return state === "waiting" ? `The job is waiting: ${reason}` : undefined;
 }
 
-async function failure({ client, spent }: Follower, job: string, status: JobStatus): Promise<AlthingError> {
-	const { state, reason = "see the node's log", singleOrganization } = status;
+async function failure(
+	{ client, spent }: Follower,
+	job: string,
+	status: JobStatus,
+	before: Balance,
+): Promise<AlthingError> {
+	const { state, singleOrganization } = status;
 	const { rows } = await client.call("budget.report", { job });
 	if (rows.length === 0) spent.training = 0;
-	const summary = `The training is ${state}: ${reason.replace(/\.$/, "")}.`;
-	if (singleOrganization || state !== "rejected") return new AlthingError("train.failed", summary, { job });
+	const summary = summaryOf(status);
+	// A waiting job may still be charged for its other rounds.
+	const isSettled = rows.length > 0 && state !== "waiting";
+	const ledgerRise = isSettled ? (await balanceOf(client, before.dataset)).epsilon - before.epsilon : 0;
+	if (singleOrganization || state !== "rejected")
+		return new AlthingError("train.failed", summary, { job, ...(ledgerRise > 0 && { ledgerRise }) });
 	const refusals = refusalsIn(await client.call("job.show", { job }));
 	return new AlthingError("train.rejected", [summary, ...refusals].join("\n"), { job });
+}
+
+function summaryOf({ state, reason = "see the node's log", round, rounds }: JobStatus): string {
+	const verb = state === "failed" ? state : `${state === "waiting" ? "is" : "was"} ${state}`;
+	const when = round > 0 ? ` after ${round} of ${rounds} rounds` : "";
+	const why = reason.replace(/\.$/, "");
+	// Such as "aborted by its operator".
+	if (why.startsWith(`${state} by `)) return `The training was ${why}${when}.`;
+	return `The training ${verb}${when}: ${why}.`;
 }
 
 /** Returns a sentence for each member that refused a job. */

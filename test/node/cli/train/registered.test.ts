@@ -37,6 +37,7 @@ async function outcome(flags: Partial<DatasetOptions>, node: Scripted = {}) {
 	const answers: Record<string, (params: { file: string; spec: unknown }) => unknown> = {
 		"node.status": () => ({ federation }),
 		"data.show": () => ({ records: { ...SCHEMA, ...node.schema } }),
+		"budget.show": () => ({ budgets: [] }),
 		"job.check": ({ file }) => {
 			const job: RegisteredJob = JSON.parse(file);
 			const code = node.problemOf?.(job);

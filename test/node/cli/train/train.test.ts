@@ -42,6 +42,7 @@ function trainWith(
 		"data.list": () => ({ datasets: [] }),
 		"data.add": () => ({ records: SCHEMA }),
 		"train.open": () => ({ publicTrainingRows: 2400, filter: FILTER, warnings: [] }),
+		"budget.show": () => ({ budgets: [] }),
 		"query.ask": () => ({ answer: { counts: [1500, 1500] } }),
 		...answers,
 	};
@@ -77,6 +78,28 @@ it.each([
 	await expect(trainWith({ [method]: failing(code) })).rejects.toMatchObject({
 		code,
 		facts: { epsilonSpent: expect.closeTo(epsilon) },
+	});
+});
+
+it.each([
+	["aborted", "aborted by its operator", "was aborted by its operator after 15 of 100 rounds."],
+	["aborted", "consent withdrawn", "was aborted after 15 of 100 rounds: consent withdrawn."],
+	["failed", "The disk is full.", "failed after 15 of 100 rounds: The disk is full."],
+	["waiting", "no memory", "is waiting after 15 of 100 rounds: no memory."],
+])("states what a job cost that is %s: %s", TEST, async (state, reason, summary) => {
+	const totals = [4, 4.03];
+	const answers: Answers = {
+		"budget.show": () => ({ budgets: [{ epsilonSpent: totals.shift() }] }),
+		"job.status": () => ({ state, reason, round: 15, rounds: 100, singleOrganization: true }),
+		"budget.report": () => ({ rows: [{}] }),
+	};
+	const cost =
+		state === "waiting"
+			? "This run spent epsilon 2 at most: 0.1 on counting records, 1.9 on training."
+			: "The dataset's ledger rose by epsilon 0.03 during the training. Before it, this run spent epsilon 0.1 at most: 0.1 on counting records.";
+	await expect(trainWith(answers, join(folder, "schema.json"))).rejects.toMatchObject({
+		message: `The training ${summary}\n${cost}`,
+		facts: { epsilonSpent: 2 },
 	});
 });
 
