@@ -4,9 +4,16 @@
  */
 import type { BudgetLedger, PlannedJob } from "../../src/privacy/budget/ledger.ts";
 
+interface Commitment {
+	readonly job: PlannedJob;
+	/** The account that the dataset's name referred to. The job's delivery numbers mean nothing in another. */
+	readonly account: string;
+	readonly mayRun: () => boolean;
+}
+
 export class Commitments {
 	readonly #ledger: BudgetLedger;
-	readonly #byJob = new Map<string, { readonly job: PlannedJob; readonly mayRun: () => boolean }>();
+	readonly #byJob = new Map<string, Commitment>();
 
 	constructor(ledger: BudgetLedger) {
 		this.#ledger = ledger;
@@ -15,7 +22,8 @@ export class Commitments {
 	/** Counts a job's costs, in place of any earlier ones, for as long as it may run. */
 	add(job: PlannedJob, mayRun: () => boolean): void {
 		this.#dropEnded();
-		this.#byJob.set(job.jobId, { job, mayRun });
+		const account = this.#ledger.account(job.dataset)?.id;
+		if (account !== undefined) this.#byJob.set(job.jobId, { job, account, mayRun });
 	}
 
 	/**
@@ -29,7 +37,7 @@ export class Commitments {
 	}
 
 	#dropEnded(): void {
-		for (const [jobId, { job, mayRun }] of this.#byJob)
-			if (!mayRun() || this.#ledger.account(job.dataset) === undefined) this.#byJob.delete(jobId);
+		for (const [jobId, { job, account, mayRun }] of this.#byJob)
+			if (!mayRun() || this.#ledger.account(job.dataset)?.id !== account) this.#byJob.delete(jobId);
 	}
 }
