@@ -33,7 +33,7 @@ import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
 import { streamNeeds } from "../data/streaming/needs.ts";
 import { judgeJob } from "../jobs/admission/acceptance.ts";
-import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
+import { costsOf, refusalByBudget, refusalByCommitments } from "../jobs/admission/budgetOutlook.ts";
 import { requireCharter } from "../jobs/admission/charterFloor.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
 import { ownCharter } from "../jobs/singleOrganization.ts";
@@ -155,13 +155,16 @@ export class TrainAccounts implements TrainService {
 		const costs = costsOf(await plan(spec, participation), traitsOf(spec).promise);
 		const job = costs.map((cost) => ({ ...cost, extraDelta }));
 		const asked = { dataset, jobId: DRAFT, at };
+		const whole = {
+			dataset,
+			jobId: DRAFT,
+			costs: chargedTo(opened, [...before, ...job]),
+			analyst: self.peer,
+		};
 		const refusal =
 			refusalByBudget(ledger, { ...asked, costs: chargedTo(opened, before), analyst: caller as PeerId }) ??
-			refusalByBudget(ledger, {
-				...asked,
-				costs: chargedTo(opened, [...before, ...job]),
-				analyst: self.peer,
-			});
+			refusalByBudget(ledger, { ...whole, at }) ??
+			refusalByCommitments(budgets, whole);
 		if (refusal !== undefined) throw refused(refusal);
 	}
 

@@ -1,0 +1,44 @@
+/** The check of `althing train` before its first charge. */
+import { expect, it, onTestFinished } from "vitest";
+import { TrainAccounts } from "../../../node/analysis/trainAccounts.ts";
+import { allowanceOf } from "../../../node/cli/train/ledgerFit.ts";
+import { publicSize, trainingJob } from "../../../node/cli/train/trainingJob.ts";
+import { nodeConfigSchema } from "../../../node/config/schema.ts";
+import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
+import { Site } from "../data/deliveries/site.ts";
+import { numbers, visits } from "../data/deliveries/visits.ts";
+import { onThisThread } from "../jobs/jobsOptions.ts";
+
+it("refuses a run that an accepted job leaves no room for", { timeout: 120_000 }, async () => {
+	const site = new Site();
+	await site.start();
+	onTestFinished(() => site.end());
+	await site.add("visits", { path: await site.write("visits.csv", visits(numbers(0, 300))) });
+	const config = nodeConfigSchema.parse({ organization: { name: "Clinic" } });
+	const node = { ...site, config, self: keysForTests(1)[0], pool: { run: onThisThread } };
+	const accounts = new TrainAccounts(node as never);
+
+	const { filter, publicTrainingRows } = await accounts.open({ dataset: "visits" });
+	const terms = {
+		privacy: { epsilon: 0.2, delta: 1e-6 },
+		size: publicSize(publicTrainingRows),
+		allowance: allowanceOf(1.2, filter, { sizeEpsilon: 0.01 }),
+	};
+	const spec = trainingJob("visits", site.datasets.require("visits").description, {}, terms);
+	const check = (noiseMultiplier: number) =>
+		accounts.check(
+			{ dataset: "visits", spec, stream: false, measurement: { noiseMultiplier, selectionDelta: 1e-12 } },
+			"ann",
+		);
+	await check(5.5);
+
+	// The accepted job and the first measurement each cost about 0.9 of a budget of 1.2.
+	const costs = [{ partition: "train", event: gaussian(5.5), extraDelta: 0 }] as const;
+	site.budgets.commitments.add({ jobId: "accepted", dataset: "visits", analyst: "bob", costs }, () => true);
+	await expect(check(5.5)).rejects.toMatchObject({
+		code: "budget.exceeded",
+		message: expect.stringContaining("unfinished jobs"),
+	});
+	await check(100);
+});
