@@ -2,27 +2,26 @@
 
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { privacyUnitOf } from "../../../src/data/schema.ts";
-import { excludesNullLabel, fileLabel } from "./cohort.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
 
-/** The job's description. The card continues the last sentence with the schema's name. */
+/**
+ * The job's description. The card continues the last sentence with the schema's name.
+ * @param showsGaps whether the schema's form may tell if any label is missing
+ */
 export function cardText(
 	dataset: string,
-	{ label, person, derivation }: DatasetSchema,
-	options: TrainOptions,
+	{ label, person }: DatasetSchema,
+	{ epsilon, delta }: TrainOptions,
 	shares: Shares,
+	showsGaps: boolean,
 ): string {
-	const { epsilon, delta } = options;
 	const figure = (value: number): number => Number(value.toPrecision(3));
 	const schema =
 		shares.schema.epsilon > 0
 			? `Kinds, bounds, categories and classes were measured with differential privacy for epsilon ${figure(shares.schema.epsilon)}, except those that the operator declared as public.`
 			: "The schema (kinds, bounds, categories and classes) was declared as public or registered earlier, and this epsilon does not cover it.";
 	const unit = privacyUnitOf({ person });
-	// The cohort on the card shows that the label was registered as a feature.
-	const showsGaps =
-		derivation?.from.label.kind === "none" && fileLabel(options) !== undefined && !excludesNullLabel(options);
 	return [
 		`Trained by althing train for epsilon ${epsilon}${unit === "person" ? " per person" : ""} at delta ${delta} in all; the table below has the training's part.`,
 		schema,
