@@ -44,7 +44,7 @@ export const CORE = {
 		"src/techniques/training/evaluation/evaluationBudget",
 		"node/cli/{budget,train/registered,train/trainingJob}",
 		"node/{budget,compliance,backup,inbox,schedules}/**",
-		"node/analysis/{privacy,queries}/**",
+		"node/analysis/{privacy/**,queries/**,trainAccounts}",
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
 		"node/{federation/largeFederation,federation/namedBudgets,network/versions}",
 		"node/jobs/{admission/*,containment/*,machineDriver}",

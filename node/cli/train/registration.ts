@@ -22,6 +22,7 @@ import type { TrainOptions } from "./options.ts";
 import {
 	fitsFlags,
 	formatOptionsOf,
+	measuredClassWarnings,
 	personColumnFor,
 	registrationsOf,
 	requireSamePersons,
@@ -59,7 +60,11 @@ export async function prepare(asked: Run): Promise<Prepared> {
 				? fitsFlags(schema, options)
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
 		if (!fits) continue;
-		run.warnings.push(...reuseWarnings(detail, schema, options), ...repeatedIdWarnings(detail));
+		run.warnings.push(
+			...reuseWarnings(detail, schema, options),
+			...measuredClassWarnings(schema, options),
+			...repeatedIdWarnings(detail),
+		);
 		const reused = await opened(run, detail, schema);
 		await stateGrounds(reused.dataset);
 		return reused;

@@ -171,6 +171,18 @@ export function reuseWarnings(
 	];
 }
 
+/** Warns if the label is a feature whose categories were measured, because nothing has checked for a missed class. */
+export function measuredClassWarnings(schema: DatasetSchema, options: TrainOptions): string[] {
+	const label = fileLabel(options);
+	const feature = columnsOf(schema.features).find(({ name }) => name === label);
+	if (feature?.kind !== "category" || options.description !== undefined || !looksMeasured(schema)) return [];
+	if (options.categories?.some((text) => text.startsWith(`${label}=`))) return [];
+
+	return [
+		`Label "${label}" has the ${feature.values.length} classes of the file's earlier schema. Records with a rarer class or none are left out. To keep every class, list all of them with --categories.`,
+	];
+}
+
 /** Returns only the format options. */
 export function formatOptionsOf(options: TrainOptions): StatedFormats {
 	return overriding({}, options);

@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Session } from "../../../../node/cli/common/session.ts";
 import { omittedLabelWarnings, reusedSchema } from "../../../../node/cli/train/cohort.ts";
 import type { TrainOptions } from "../../../../node/cli/train/options.ts";
+import { measuredClassWarnings } from "../../../../node/cli/train/reuse.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import { looksMeasured } from "../../../../node/data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
@@ -260,6 +261,16 @@ it("names the label of a written schema if another label leaves it out", () => {
 	expect(warningsWith({ label: "age" })).toEqual([expect.stringContaining("schema: y.")]);
 	expect(warningsWith({ label: "age", features: ["weight"] })).toEqual([]);
 	expect(warningsWith({ label: "y", where: ["age > 1"] })).toEqual([]);
+});
+
+it("warns that a label from a measured feature may lack classes", () => {
+	const columns = { ward: { kind: "category", values: ["east", "west"] } };
+	const measured = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
+	const warningsWith = (flags: Partial<TrainOptions>) =>
+		measuredClassWarnings(measured, flags as TrainOptions);
+	expect(warningsWith({ label: "ward" })).toEqual([expect.stringContaining("has the 2 classes")]);
+	expect(warningsWith({ label: "ward", categories: ["ward=east,west"] })).toEqual([]);
+	expect(warningsWith({ label: "y" })).toEqual([]);
 });
 
 it("takes a label for a quantity if it has fractions that are each rare", TEST, async () => {
