@@ -5,16 +5,12 @@ import { privacyUnitOf } from "../../../src/data/schema.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Shares } from "./trainingJob.ts";
 
-/**
- * The job's description. The card continues the last sentence with the schema's name.
- * @param showsGaps whether the schema's form may tell if any label is missing
- */
+/** The job's description. The card continues the last sentence with the schema's name. */
 export function cardText(
 	dataset: string,
 	{ label, person }: DatasetSchema,
 	{ epsilon, delta }: TrainOptions,
 	shares: Shares,
-	showsGaps: boolean,
 ): string {
 	const figure = (value: number): number => Number(value.toPrecision(3));
 	const schema =
@@ -32,12 +28,12 @@ export function cardText(
 		...(label.kind === "class" && label.otherwise !== undefined
 			? [`Labels outside the listed classes, if any, were counted as "${label.otherwise}".`]
 			: []),
-		`Not protected: ${showsGaps ? "whether any label is missing, " : ""}${notProtected(unit)}.`,
+		`Not protected: ${notProtected(unit)}.`,
 		`Dataset "${dataset}"`,
 	].join(" ");
 }
 
 /** Lists the facts about the file that are released without noise. */
 export function notProtected(unit: "record" | "person"): string {
-	return `the column names, the file's format (separator, encoding, decimal mark, order of day and month), its number of ${unit}s rounded to two digits, the kinds of column that the command suggested for declarations, and that the command accepted the file`;
+	return `whether any label is missing, the column names, the file's format (separator, encoding, decimal mark, order of day and month), its number of ${unit}s rounded to two digits, the kinds of column that the command suggested for declarations, and that the command accepted the file`;
 }

@@ -23,7 +23,7 @@ interface Planned {
 	readonly tallies: FileTallies;
 	/**
 	 * Whether the label is registered as a feature, which may be missing. Unless `--where` decides this, it tells
-	 * whether any label is missing, which the model card lists as not protected.
+	 * whether any label is missing, which every model card lists as not protected.
 	 */
 	readonly isLabelOptional: boolean;
 }

@@ -12,7 +12,7 @@ import { MAX_CATEGORIES, schemaOf, withLabelAsFeature } from "../../data/measuri
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset } from "../data/addDataset.ts";
-import { excludesNullLabel, fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
+import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import { LUCKY_SIGMAS, planned } from "./filePlan.ts";
 import { allowanceOf } from "./ledgerFit.ts";
@@ -68,7 +68,6 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		...shares,
 		measured: isMeasured ? plan.noiseMultiplier : undefined,
 	});
-	const hidesGaps = label === undefined || excludesNullLabel(options);
 	/** @param before the measurement, if it is not charged yet and `findings` are only rehearsed */
 	const fitted = async (findings: Findings, before: Pick<ParamsOf<"train.check">, "measurement">) => {
 		let refusal: unknown;
@@ -84,7 +83,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymous(trained);
 			countQuery(schema, shares.sizeEpsilon);
-			const sized = { dataset: name, schema, publicTrainingRows, shares, allowance, hidesGaps };
+			const sized = { dataset: name, schema, publicTrainingRows, shares, allowance };
 			const request = checkRequest(run, { ...sized, stream: false });
 			for (const stream of options.stream ? [true] : [false, true]) {
 				try {

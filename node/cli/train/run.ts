@@ -39,8 +39,6 @@ export interface Prepared {
 	readonly allowance: Allowance;
 	/** Whether the dataset is streamed, or will be once it is registered. */
 	readonly stream: boolean;
-	/** Set if this run registers the schema, and its flags alone decide whether the label may be missing. */
-	readonly hidesGaps?: boolean;
 }
 
 /** A long timeout for calls that read the whole file. */
@@ -140,10 +138,10 @@ export async function check(
 /** Returns the job for a size, by default the dataset's public one. */
 export function jobFor(
 	options: TrainOptions,
-	{ dataset, schema, publicTrainingRows, shares, allowance, hidesGaps }: Prepared,
+	{ dataset, schema, publicTrainingRows, shares, allowance }: Prepared,
 	size: Size = publicSize(publicTrainingRows),
 ) {
-	const about = cardText(dataset, schema, options, shares, !hidesGaps);
+	const about = cardText(dataset, schema, options, shares);
 	return trainingJob(dataset, schema, options, { privacy: shares.training, about, allowance, size });
 }
 

@@ -296,16 +296,3 @@ it.each([
 	const lines = labelled((i) => `${classes(i)},${cells[i % 4]}`, 20).with(0, "age,y,view");
 	expect((await attempt(lines)).error.message).toContain(`--categories view=${values}`);
 });
-
-it("lists the missing labels' bit on the card, unless this run's flags decided it", TEST, async () => {
-	const isListed = ({ spec }: { spec?: unknown }) =>
-		(spec as { description: string }).description.includes("whether any label is missing");
-	const where = ["y is not null"];
-
-	for (const lines of [labelled(classes), labelled((i) => (i === 0 ? "" : classes(i)))]) {
-		const first = await attempt(lines);
-		expect(isListed(first)).toBe(true);
-		expect(isListed(await attempt(lines, { where }, first.schema))).toBe(true);
-		expect(isListed(await attempt(lines, { where }))).toBe(false);
-	}
-});
