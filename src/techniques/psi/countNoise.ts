@@ -26,6 +26,7 @@ export interface CountNoise {
  * accountant.
  */
 const TAIL_SHARE = 2 ** -30;
+const MIN_NORMAL_DOUBLE = 2 ** -1022;
 
 /**
  * Calibrates the noise of a count or sum.
@@ -40,6 +41,11 @@ export function planCountNoise(
 	const extraDelta = delta * TAIL_SHARE;
 	// P[|X| >= r] <= 2 exp(-r^2 / (2 sigma^2)) (Canonne, Kamath, Steinke 2020, proposition 25).
 	const tail = extraDelta / (2 * (1 + Math.exp(slackEpsilon(epsilon))));
+	if (tail < MIN_NORMAL_DOUBLE)
+		throw new AlthingError(
+			"privacy.unreachable_target",
+			`At epsilon ${epsilon}, a delta of ${delta} is too small to compute with. Raise privacy.delta.`,
+		);
 	return { sigma, reach: Math.ceil(sigma * Math.sqrt(-2 * Math.log(tail))), extraDelta };
 }
 

@@ -58,3 +58,8 @@ it("calibrates a count at the smallest epsilon", () => {
 it("refuses a sum with too much noise to account for", { tags: "slow" }, () => {
 	expect(() => planCountNoise({ epsilon: 0.01, delta: 1e-15 }, 100)).toThrow("lower results.value.steps");
 });
+
+it("refuses a delta whose tail underflows", () => {
+	expect(planCountNoise({ epsilon: 100, delta: 1e-250 }).reach).toBeLessThan(100);
+	expect(() => planCountNoise({ epsilon: 100, delta: 1e-300 })).toThrow("Raise privacy.delta");
+});
