@@ -142,14 +142,23 @@ export class Daemons {
 	}
 }
 
-/** Approves the job if the node asks for it. All members are up, so the job has no cause to wait. */
+/**
+ * Approves the job if the node asks for it. All members are up, so the job's only cause to wait is that it has failed
+ * at another, whose error is checked there.
+ */
 async function followToEnd(node: FleetNode, job: string): Promise<void> {
 	const findEnd = () => node.eventsOf("job.state", job).find(({ data }) => isEnd(data.state as JobState));
+	const findLack = () =>
+		node.eventsOf("job.state", job).find(({ data }) => /The job has failed at/.test(`${data.reason}`));
 	try {
-		await node.until("the job's end", () => findEnd() ?? node.eventsOf("job.approval_wanted", job)[0]);
+		await node.until(
+			"the job's end",
+			() => findEnd() ?? findLack() ?? node.eventsOf("job.approval_wanted", job)[0],
+		);
 		// Another member's refusal may have ended the job.
 		if (!findEnd()) await node.call("job.approve", { job }).catch((error) => endWith("refused", error));
-		await node.until("the job's end", findEnd);
+		await node.until("the job's end", () => findEnd() ?? findLack());
+		if (!findEnd()) await node.call("job.abort", { job }).catch((error) => endWith("refused", error));
 	} catch (cause) {
 		const { state, round, reason, now } = await node.call("job.status", { job });
 		await node.call("job.abort", { job });
