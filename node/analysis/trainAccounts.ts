@@ -33,7 +33,7 @@ import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
 import { streamNeeds } from "../data/streaming/needs.ts";
 import { judgeJob } from "../jobs/admission/acceptance.ts";
-import { costsOf, refusalByBudget, refusalByCommitments } from "../jobs/admission/budgetOutlook.ts";
+import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
 import { requireCharter } from "../jobs/admission/charterFloor.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
 import { ownCharter } from "../jobs/singleOrganization.ts";
@@ -162,9 +162,8 @@ export class TrainAccounts implements TrainService {
 			analyst: self.peer,
 		};
 		const refusal =
-			refusalByBudget(ledger, { ...asked, costs: chargedTo(opened, before), analyst: caller as PeerId }) ??
-			refusalByBudget(ledger, { ...whole, at }) ??
-			refusalByCommitments(budgets, whole);
+			refusalByBudget(ledger, { ...asked, costs: chargedTo(opened, before), analyst: caller }) ??
+			refusalByBudget(ledger, { ...whole, at, accepted: budgets.commitments.besides(DRAFT) });
 		if (refusal !== undefined) throw refused(refusal);
 	}
 

@@ -26,14 +26,10 @@ export class Commitments {
 		if (account !== undefined) this.#byJob.set(job.jobId, { job, account, mayRun });
 	}
 
-	/**
-	 * Whether the other accepted jobs leave enough for a job that fits the budget alone.
-	 * @throws AlthingError as `BudgetLedger.affords`
-	 */
-	leaveRoomFor(asked: PlannedJob): boolean {
+	/** Returns the accepted jobs that may still run, except one. */
+	besides(jobId: string): PlannedJob[] {
 		this.#dropEnded();
-		const others = [...this.#byJob.values()].flatMap(({ job }) => (job.jobId === asked.jobId ? [] : job));
-		return others.length === 0 || this.#ledger.affordsAfter(others, asked);
+		return [...this.#byJob.values()].flatMap(({ job }) => (job.jobId === jobId ? [] : job));
 	}
 
 	#dropEnded(): void {

@@ -12,18 +12,17 @@ import type { JsonObject } from "../api/common.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
-import { chargedTo } from "../data/deliveries/selection.ts";
 import { rangeField } from "../data/delivery.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { judgeJob } from "./admission/acceptance.ts";
-import { costsOf, outlookOf, refusalByCommitments } from "./admission/budgetOutlook.ts";
+import { costsOf, outlookOf, plannedJob, refusalByAccepted } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
 import { affordableFor, pinnedIfPresent, WITHOUT_SPENT } from "./admission/deliveries.ts";
 import { foreseen } from "./admission/foresight.ts";
-import type { Acceptance, JobPolicy, Planner } from "./admission/judgement.ts";
+import { type Acceptance, type JobPolicy, type Planner, refuse } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
 import { refusalByExactResults } from "./admission/policyChecks.ts";
@@ -66,11 +65,8 @@ type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter" | "hasOldNoise"> & {
 	readonly proposal: { readonly submitter: PeerId };
 };
 
-/** A verdict, with the deliveries that it is about, and what the job would cost them. */
-type Verdict = Acceptance & {
-	readonly dataset?: RegisteredDataset | undefined;
-	readonly planned?: PlannedJob | undefined;
-};
+/** A verdict, with the deliveries that it is about. */
+type Verdict = Acceptance & { readonly dataset?: RegisteredDataset | undefined };
 
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
@@ -163,8 +159,9 @@ export class JobDecisions {
 	 * nothing.
 	 */
 	costOf(spec: Judged["spec"], plan: JobPlan, dataset: Verdict["dataset"]): ReturnType<typeof outlookOf> {
-		const costs = this.#costsOf(spec, plan, dataset);
-		return costs && outlookOf(this.#options.budgets.ledger, { dataset: spec.data.set, costs });
+		const { budgets, self } = this.#options;
+		const planned = plannedJob({ jobId: "", spec, submitter: self.peer, self: self.peer }, plan, dataset);
+		return planned && outlookOf(budgets.ledger, planned);
 	}
 
 	/** Returns the ledger's epsilon for a job alone, if it is finite. The job must have a {@link costOf}. */
@@ -245,7 +242,7 @@ export class JobDecisions {
 		const { policy, datasets, limits, self } = this.#options;
 		const plan = await this.#parts.work.plan(spec, who, submitter);
 		const pinned = pinnedIfPresent(datasets, { jobId, spec });
-		this.#commit(this.#plannedJob({ jobId, spec, proposal: { submitter } }, plan, pinned));
+		this.#commit(plannedJob({ jobId, spec, submitter, self: self.peer }, plan, pinned));
 
 		if (who.largestSize === undefined) return plan;
 		requireMessageRoom(plan, limits.messageBytes);
@@ -255,42 +252,24 @@ export class JobDecisions {
 		return plan;
 	}
 
-	#accept(job: JobRuntime, { planned }: Verdict, reason: string, decision: Decision): Promise<void> {
-		this.#commit(planned);
+	#accept(job: JobRuntime, verdict: Acceptance, reason: string, decision: Decision): Promise<void> {
+		if (verdict.decision !== "refuse") this.#commit(verdict.planned);
 		return this.respond(job, true, reason, decision);
 	}
 
 	/** Counts the costs of a job that was accepted before the node started. */
 	async restoreCommitment(job: JobRuntime): Promise<void> {
 		const { jobId, spec, charter, proposal } = job;
-		const dataset = pinnedIfPresent(this.#options.datasets, job);
-		const plan = await this.#parts.work.plan(spec, this.expected(spec, charter, dataset), proposal.submitter);
-		this.#commit(this.#plannedJob({ jobId, spec, proposal }, plan, dataset));
+		const { datasets, self } = this.#options;
+		const { submitter } = proposal;
+		const dataset = pinnedIfPresent(datasets, job);
+		const plan = await this.#parts.work.plan(spec, this.expected(spec, charter, dataset), submitter);
+		this.#commit(plannedJob({ jobId, spec, submitter, self: self.peer }, plan, dataset));
 	}
 
 	#commit(planned: PlannedJob | undefined): void {
 		if (planned !== undefined)
 			this.#options.budgets.commitments.add(planned, () => this.#parts.mayRun(planned.jobId));
-	}
-
-	/** Returns undefined if the job charges this organization nothing. */
-	#plannedJob(
-		{ jobId, spec, proposal }: Pick<Judged, "jobId" | "spec" | "proposal">,
-		plan: JobPlan,
-		dataset: Verdict["dataset"],
-	): PlannedJob | undefined {
-		const costs = this.#costsOf(spec, plan, dataset);
-		return costs && { jobId, dataset: spec.data.set, analyst: proposal.submitter, costs };
-	}
-
-	#costsOf(
-		spec: Judged["spec"],
-		plan: JobPlan,
-		dataset: Verdict["dataset"],
-	): PlannedJob["costs"] | undefined {
-		const { promise, bringsRecords } = traitsOf(spec);
-		if (plan.total.length === 0 || bringsRecords?.(this.#options.self.peer) === false) return undefined;
-		return chargedTo(dataset ?? {}, costsOf(plan, promise));
 	}
 
 	async #refuse(job: JobRuntime, reason: string, decision: Decision): Promise<void> {
@@ -335,13 +314,13 @@ export class JobDecisions {
 	/** Rechecks the limits that jobs share, because other jobs may have been accepted during planning. */
 	#recounted(job: JobRuntime, verdict: Verdict): Verdict {
 		if (verdict.decision === "refuse") return verdict;
-		const { policy, self } = this.#options;
+		const { policy, self, budgets } = this.#options;
 		const exactResults = () => this.#parts.exactResults(job);
-		return (
+		const { planned } = verdict;
+		const refusal =
 			refusalByExactResults({ spec: job.spec, policy, self: self.peer, exactResults }) ??
-			refusalByCommitments(this.#options.budgets, verdict.planned) ??
-			verdict
-		);
+			(planned && refusalByAccepted(budgets.ledger, budgets.commitments.besides(job.jobId), planned));
+		return refusal === undefined ? verdict : refuse(refusal.code, refusal.reason);
 	}
 
 	/**
@@ -361,16 +340,12 @@ export class JobDecisions {
 			};
 		}
 		const planner: Planner = async (planned, who) => plan ?? this.#parts.work.plan(planned, who, submitter);
-		const asked = { spec, charter, policy, plan: planner, submitter, self: self.peer };
+		const accepted = () => budgets.commitments.besides(jobId);
+		const asked = { spec, charter, policy, plan: planner, submitter, self: self.peer, accepted };
 		const whole = datasets.get(spec.data.set);
 		const dataset = whole && (await affordableFor(asked, whole, budgets));
-		let judgedPlan: JobPlan | undefined;
 		const verdict = await judgeJob({
 			...asked,
-			plan: async (...given) => {
-				judgedPlan = await planner(...given);
-				return judgedPlan;
-			},
 			currentCharter: this.#options.charter(),
 			messageBytes: limits.messageBytes,
 			ledger: budgets.ledger,
@@ -379,11 +354,8 @@ export class JobDecisions {
 			exactResults: () => this.#parts.exactResults(job),
 			at: new Date().toISOString(),
 		});
-		if (verdict.decision === "refuse") return { ...verdict, dataset };
-
-		const planned = judgedPlan && this.#plannedJob(job, judgedPlan, dataset);
-		const refusal = (await this.#refusalByModels(job)) ?? refusalByCommitments(budgets, planned);
-		return { ...(refusal ?? verdict), dataset, planned };
+		const refusal = verdict.decision === "refuse" ? undefined : await this.#refusalByModels(job);
+		return { ...(refusal ?? verdict), dataset };
 	}
 
 	/** Refuses to evaluate a model that this node does not have. */

@@ -1,9 +1,10 @@
 /**
- * Chooses the deliveries that a release reads. The choice depends on the ledger and the operator's declarations alone,
- * so it reveals nothing about a record.
+ * Chooses the deliveries that a release reads. The choice depends on the ledger, the accepted jobs and the operator's
+ * declarations alone, so it reveals nothing about a record.
  */
 import type { Cost } from "../../../src/privacy/budget/balances.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
+import type { PlannedJob } from "../../../src/privacy/budget/ledger.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { accountsOfAll, type DeliveryRange } from "../delivery.ts";
@@ -18,6 +19,13 @@ export function chargedTo<Charge extends Cost>(
 	return costs.map((cost) => ({ ...cost, deliveries: deliveryAccounts }));
 }
 
+interface Spender {
+	readonly budgets: Budgets;
+	readonly analyst: string;
+	/** Unfinished jobs whose remaining costs count as spent. */
+	readonly accepted?: readonly PlannedJob[];
+}
+
 /**
  * Leaves out the oldest deliveries until the accounts of the others can pay. If even the newest cannot, it is kept and
  * the charge will be refused. Accounts above the dataset never shorten it.
@@ -25,10 +33,11 @@ export function chargedTo<Charge extends Cost>(
  */
 export async function withoutSpent(
 	whole: RegisteredDataset,
-	{ budgets, analyst }: { readonly budgets: Budgets; readonly analyst: string },
+	spender: Spender,
 	costsOn: (dataset: RegisteredDataset) => Promise<readonly Cost[]>,
 ): Promise<RegisteredDataset> {
 	const { name, deliveries = [], persons } = whole;
+	const { budgets, analyst, accepted = [] } = spender;
 	// A returning person's delivery is charged to all earlier accounts, so leaving those out would save nothing.
 	const returning = persons ? deliveries.findLastIndex(({ isDisjoint }) => !isDisjoint) : -1;
 	const starts = [...deliveries.keys()].filter((start) => start === 0 || start > returning);
@@ -37,7 +46,11 @@ export async function withoutSpent(
 	const costs = await costsOn(whole);
 	const fitsFrom = (start: number) => {
 		const charges = chargedTo({ deliveryAccounts: accountsOfAll(deliveries.slice(start)) }, costs);
-		return budgets.ledger.affords(name, charges, { analyst }, "dataset");
+		return budgets.ledger.affordsAfter(
+			accepted,
+			{ jobId: "", dataset: name, analyst, costs: charges },
+			"dataset",
+		);
 	};
 	if (costs.length === 0 || fitsFrom(0)) return whole;
 	let [refused, kept] = [0, starts.length - 1];
@@ -46,7 +59,7 @@ export async function withoutSpent(
 		if (fitsFrom(starts[middle]!)) kept = middle;
 		else refused = middle;
 	}
-	return withoutSpent(joined(whole, deliveries.slice(starts[kept])), { budgets, analyst }, costsOn);
+	return withoutSpent(joined(whole, deliveries.slice(starts[kept])), spender, costsOn);
 }
 
 /** Returns a sentence about the deliveries before a range, if there are any. */

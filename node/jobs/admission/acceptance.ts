@@ -8,9 +8,8 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
-import { chargedTo } from "../../data/deliveries/selection.ts";
 import { requireAmendedRules } from "./amendedRules.ts";
-import { costsOf, refusalByBudget } from "./budgetOutlook.ts";
+import { plannedJob, refusalByBudget } from "./budgetOutlook.ts";
 import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
@@ -47,21 +46,23 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	} catch (error) {
 		return refusalBy(error);
 	}
+
+	const planned = plannedJob(input, plan, input.dataset(spec.data.set));
 	try {
+		// A frozen or expired budget also refuses a job that costs nothing.
+		const job = planned ?? {
+			jobId: input.jobId,
+			dataset: spec.data.set,
+			analyst: input.submitter,
+			costs: [],
+		};
 		const refusal =
-			bringsRecords &&
-			refusalByBudget(ledger, {
-				dataset: spec.data.set,
-				costs: chargedTo(input.dataset(spec.data.set) ?? {}, costsOf(plan, traitsOf(spec).promise)),
-				jobId: input.jobId,
-				analyst: input.submitter,
-				at: input.at,
-			});
+			bringsRecords && refusalByBudget(ledger, { ...job, at: input.at, accepted: input.accepted?.() });
 		if (refusal) return refuse(refusal.code, refusal.reason);
 	} catch (error) {
 		return refuse("budget.no_account", refusalBy(error).reason);
 	}
-	return { decision: needsApproval(input) ? "ask" : "accept" };
+	return { decision: needsApproval(input) ? "ask" : "accept", planned };
 }
 
 /** Whether a privacy officer must decide on a job that passed every check. */

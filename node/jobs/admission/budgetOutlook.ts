@@ -2,29 +2,42 @@
  * Estimates, before a job starts, what it would cost its dataset's privacy budget and which limit would block
  * it.
  */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Account } from "../../../src/privacy/budget/account.ts";
 import type { Cost } from "../../../src/privacy/budget/balances.ts";
 import type { BudgetLedger, PlannedJob } from "../../../src/privacy/budget/ledger.ts";
 import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
 import { acceptsUnit, PERSONS_ONLY, type Protected, withUnit } from "../../../src/privacy/budget/units.ts";
-import type { Budgets } from "../../budget/budgets.ts";
-import { type Refusal, refuse } from "./judgement.ts";
+import { chargedTo } from "../../data/deliveries/selection.ts";
+import type { Judgement } from "./judgement.ts";
 
-interface Asked {
-	readonly dataset: string;
-	readonly costs: readonly Cost[];
-	readonly jobId: string;
-	/** The submitter that would spend the budget. */
-	readonly analyst: PeerId;
+interface Asked extends PlannedJob {
 	/** ISO time. */
 	readonly at: string;
+	/** The other unfinished jobs that this organization has accepted. */
+	readonly accepted?: readonly PlannedJob[] | undefined;
 }
 
 /** Returns the total cost of all rounds of a plan, in the unit of the job's guarantee. */
 export function costsOf({ total }: Pick<JobPlan, "total">, protects: Protected | undefined): Cost[] {
 	return withUnit(total, protects).map((cost) => ({ ...cost, extraDelta: cost.extraDelta ?? 0 }));
+}
+
+/** Returns what a job charges this organization, or undefined if nothing. */
+export function plannedJob(
+	{ jobId, spec, submitter, self }: Pick<Judgement, "jobId" | "spec" | "submitter" | "self">,
+	plan: JobPlan,
+	dataset: Parameters<typeof chargedTo>[0] = {},
+): PlannedJob | undefined {
+	const { promise, bringsRecords } = traitsOf(spec);
+	if (plan.total.length === 0 || bringsRecords?.(self) === false) return undefined;
+	return {
+		jobId,
+		dataset: spec.data.set,
+		analyst: submitter,
+		costs: chargedTo(dataset, costsOf(plan, promise)),
+	};
 }
 
 interface BudgetRefusal {
@@ -39,8 +52,9 @@ interface BudgetRefusal {
  */
 export function refusalByBudget(
 	ledger: BudgetLedger,
-	{ dataset, costs, jobId, analyst, at }: Asked,
+	{ at, accepted = [], ...job }: Asked,
 ): BudgetRefusal | undefined {
+	const { dataset, costs, jobId, analyst } = job;
 	const path = accountsAbove(ledger, dataset);
 	for (const account of path) {
 		const { frozen, expiresAt } = account;
@@ -52,7 +66,9 @@ export function refusalByBudget(
 		if (!costs.every((cost) => acceptsUnit(account, cost)))
 			return { code: "budget.unit", reason: `${name} ${PERSONS_ONLY}` };
 	}
-	if (costs.length === 0 || ledger.affords(dataset, costs, { jobId, analyst })) return undefined;
+	if (costs.length === 0) return undefined;
+	if (ledger.affords(dataset, costs, { jobId, analyst })) return refusalByAccepted(ledger, accepted, job);
+
 	const withoutSlack = costs.map((cost) => ({ ...cost, extraDelta: 0 }));
 	if (
 		costs.some(({ extraDelta }) => extraDelta > 0) &&
@@ -85,15 +101,16 @@ export function refusalByBudget(
 }
 
 /** Refuses a job that the budget cannot pay for beside the accepted ones. Other members read the reason, so it names none. */
-export function refusalByCommitments(
-	{ commitments }: Pick<Budgets, "commitments">,
-	job: PlannedJob | undefined,
-): Refusal | undefined {
-	if (job === undefined || commitments.leaveRoomFor(job)) return undefined;
-	return refuse(
-		"budget.exceeded",
-		`the privacy budget of dataset ${job.dataset} cannot pay for this job as well as the unfinished jobs that we have accepted. Abort one of them, or raise the limit`,
-	);
+export function refusalByAccepted(
+	ledger: BudgetLedger,
+	accepted: readonly PlannedJob[],
+	job: PlannedJob,
+): BudgetRefusal | undefined {
+	if (accepted.length === 0 || ledger.affordsAfter(accepted, job)) return undefined;
+	return {
+		code: "budget.exceeded",
+		reason: `the privacy budget of dataset ${job.dataset} cannot pay for this job as well as the unfinished jobs that we have accepted. Abort one of them, or raise the limit`,
+	};
 }
 
 interface BudgetOutlook {

@@ -23,7 +23,8 @@ export async function affordableFor(
 		plan,
 		self,
 		submitter,
-	}: Pick<Judgement, "spec" | "charter" | "policy" | "plan" | "self" | "submitter">,
+		accepted,
+	}: Pick<Judgement, "spec" | "charter" | "policy" | "plan" | "self" | "submitter" | "accepted">,
 	whole: RegisteredDataset,
 	budgets: Budgets,
 ): Promise<RegisteredDataset> {
@@ -36,7 +37,7 @@ export async function affordableFor(
 	try {
 		// Otherwise a spent period would refuse the job whose first charge begins the next.
 		await budgets.renewDue(whole.name);
-		return await withoutSpent(whole, { budgets, analyst: submitter }, costsOn);
+		return await withoutSpent(whole, { budgets, analyst: submitter, accepted: accepted?.() ?? [] }, costsOn);
 	} catch {
 		// The job's other checks or its first charge meet the same error.
 		return whole;

@@ -9,7 +9,7 @@ import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { UnitRule } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Passes } from "../../../src/jobs/passes.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import type { BudgetLedger, PlannedJob } from "../../../src/privacy/budget/ledger.ts";
 
 /** The organization's limits on jobs, from node.yaml. */
 export interface JobPolicy extends UnitRule {
@@ -49,6 +49,8 @@ export interface Judgement {
 	/** The largest message that this organization accepts. */
 	readonly messageBytes: number;
 	readonly ledger: BudgetLedger;
+	/** Returns the other unfinished jobs that this organization has accepted. Default: none. */
+	readonly accepted?: () => readonly PlannedJob[];
 	readonly plan: Planner;
 	/** Looks up a registered dataset by name. */
 	readonly dataset: (name: string) =>
@@ -79,7 +81,7 @@ export interface Judgement {
 }
 
 export type Acceptance =
-	| { readonly decision: "accept" | "ask" }
+	| { readonly decision: "accept" | "ask"; readonly planned?: PlannedJob | undefined }
 	| { readonly decision: "refuse"; readonly reason: string; readonly code: string };
 
 export type Refusal = Extract<Acceptance, { decision: "refuse" }>;

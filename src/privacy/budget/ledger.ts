@@ -24,6 +24,7 @@ import {
 	viewOf,
 } from "./charges.ts";
 import { deliveriesOf, isChargedTo } from "./deliveries.ts";
+import { outstanding } from "./outstanding.ts";
 import {
 	type AccountUnit,
 	type ChargeRecord,
@@ -381,17 +382,24 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Whether a plan still fits once other jobs have run to their end. Their whole costs stand in for what they have
-	 * been charged so far. Charges nothing.
+	 * Whether a plan still fits once other jobs have run to their end. Charges nothing.
 	 * @throws as {@link affords}
 	 */
-	affordsAfter(others: readonly PlannedJob[], { dataset, costs, ...who }: PlannedJob): boolean {
-		const charged = others.flatMap(({ jobId }) => [...this.#charges.ofJob(jobId)].filter(counts));
-		const supposed = others.flatMap(({ costs: whole, ...job }) =>
-			whole.map((cost) => this.#registered({ ...cost, ...job })),
+	affordsAfter(
+		others: readonly PlannedJob[],
+		{ dataset, costs, ...who }: PlannedJob,
+		within: "all" | "dataset" = "all",
+	): boolean {
+		const rests = others.map(({ costs: whole, ...job }) => ({
+			job,
+			...outstanding(whole, [...this.#charges.ofJob(job.jobId)].filter(counts)),
+		}));
+		const supposed = rests.flatMap((rest) =>
+			rest.costs.map((cost) => this.#registered({ ...cost, ...rest.job })),
 		);
-		return this.#balances.without(charged, () =>
-			this.#balances.supposing(supposed, () => this.affords(dataset, costs, who)),
+		return this.#balances.without(
+			rests.flatMap(({ unplanned }) => unplanned),
+			() => this.#balances.supposing(supposed, () => this.affords(dataset, costs, who, within)),
 		);
 	}
 

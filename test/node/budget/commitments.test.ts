@@ -25,9 +25,8 @@ it("drops a job whose dataset's name now has another budget", () => {
 	change({ type: "register", dataset: "copy", account: "visits", dealing: "first" });
 	const commitments = new Commitments(ledger);
 	commitments.add(planned("waiting", "copy", [1, 2]), () => true);
-	expect(commitments.leaveRoomFor(planned("next", "visits", [2]))).toBe(false);
+	expect(ledger.affordsAfter(commitments.besides("next"), planned("next", "visits", [2]))).toBe(false);
 
 	change({ type: "register", dataset: "copy", account: "labs", dealing: "second" });
-	for (const dataset of ["wards", "labs", "visits"])
-		expect(commitments.leaveRoomFor(planned("next", dataset, [1]))).toBe(true);
+	expect(commitments.besides("next")).toEqual([]);
 });

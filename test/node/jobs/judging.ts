@@ -61,7 +61,7 @@ export function spec(
 	);
 }
 
-export function judge(
+export async function judge(
 	overrides: {
 		spec?: ReturnType<typeof spec>;
 		rules?: object;
@@ -89,7 +89,7 @@ export function judge(
 		},
 		{ at: new Date(0).toISOString(), by: "test" },
 	);
-	return judgeJob({
+	const verdict = await judgeJob({
 		spec: overrides.spec ?? spec(),
 		charter: charter(overrides.rules),
 		currentCharter: charter(overrides.amended ?? overrides.rules),
@@ -110,4 +110,5 @@ export function judge(
 		at: "2026-01-02T03:04:05.000Z",
 		self: "us",
 	});
+	return verdict.decision === "refuse" ? verdict : { decision: verdict.decision };
 }

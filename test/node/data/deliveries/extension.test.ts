@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { RegisteredDataset } from "../../../../node/data/datasets.ts";
 import { joined } from "../../../../node/data/deliveries/joined.ts";
 import { minPublicSize, publicSizes } from "../../../../node/data/publicSize.ts";
+import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import { mockBucket } from "../s3/mockBucket.ts";
 import { Site } from "./site.ts";
@@ -42,6 +43,18 @@ describe("budgets follow the records", slow, () => {
 		await grown("a", 0);
 		expect(await codeOf(site.extend("a"))).toBe("data.nothing_new");
 		expect([await site.spend("a"), await site.spend("a")]).toEqual([[2, 2], SPENT]);
+	});
+
+	it("leaves out a delivery whose budget an accepted job needs", async () => {
+		await site.write("held/1.csv", visits(numbers(5000)));
+		await site.add("held");
+		await site.write("held/2.csv", visits(numbers(5100)));
+		await site.extend("held");
+		const costs = [{ partition: "train", event: gaussian(4.5), extraDelta: 0, deliveries: [1] }] as const;
+
+		expect(await site.spend("held", [{ jobId: "job", dataset: "held", analyst: "ann", costs }])).toEqual([
+			2, 2,
+		]);
 	});
 
 	it("refuses known records, and lets the operator overrule only an estimate", async () => {

@@ -11,6 +11,7 @@ import { chargedTo, withoutSpent } from "../../../../node/data/deliveries/select
 import { rangeField } from "../../../../node/data/delivery.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import type { PlannedJob } from "../../../../src/privacy/budget/ledger.ts";
 import { withUnit } from "../../../../src/privacy/budget/units.ts";
 import { SETTINGS } from "../reading.ts";
 import { VISITS } from "./visits.ts";
@@ -84,11 +85,15 @@ export class Site {
 	}
 
 	/** Makes a release that a delivery can pay for once. Returns the deliveries that it read, or the refusal's code. */
-	async spend(name: string): Promise<unknown> {
+	async spend(name: string, accepted: PlannedJob[] = []): Promise<unknown> {
 		const whole = this.datasets.require(name);
 		const protects = { person: whole.persons && { sitesPerPerson: 1 } };
 		const costs = withUnit([{ partition: "train" as const, event: gaussian(4.5), extraDelta: 0 }], protects);
-		const chosen = await withoutSpent(whole, { budgets: this.budgets, analyst: "test" }, async () => costs);
+		const chosen = await withoutSpent(
+			whole,
+			{ budgets: this.budgets, analyst: "test", accepted },
+			async () => costs,
+		);
 		return this.budgets
 			.chargeForGood(name, `release-${this.#releases++}`, "test", chargedTo(chosen, costs), protects)
 			.then(

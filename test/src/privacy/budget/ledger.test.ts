@@ -343,6 +343,28 @@ describe("a plan beside unfinished jobs", () => {
 		expect(ledger.spent("patients").epsilon).toBeCloseTo(stated(selfComposed(event, 10)), 9);
 	});
 
+	it("counts only the rounds that remain after a renewal", () => {
+		let room = 1;
+		while (stated(selfComposed(event, room + 1)) <= limits.epsilonLimit) room++;
+		const running = [planned("job-1", 20)];
+		for (let round = 0; round < 17; round++) charge(request(round));
+
+		ledger.prepareChange({ type: "renew", account: "patients" }, stamp);
+
+		expect(ledger.affordsAfter(running, planned("job-2", room - 3))).toBe(true);
+		expect(ledger.affordsAfter(running, planned("job-2", room - 2))).toBe(false);
+	});
+
+	it("lets the plan stand in for rounds at another noise level", () => {
+		let room = 1;
+		while (stated(selfComposed(event, room + 1)) <= limits.epsilonLimit) room++;
+		const running = [planned("job-1", 20)];
+		for (let round = 0; round < 5; round++) charge({ ...request(round), event: gaussian(50) });
+
+		expect(ledger.affordsAfter(running, planned("job-2", room - 20))).toBe(true);
+		expect(ledger.affordsAfter(running, planned("job-2", room - 19))).toBe(false);
+	});
+
 	it("ignores a job on another budget", () => {
 		ledger.prepareChange({ ...open, account: "visits" }, stamp);
 		const elsewhere = { ...planned("job-1", 10_000), dataset: "visits" };
