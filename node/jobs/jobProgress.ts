@@ -277,6 +277,11 @@ export class JobProgress {
 		return departures.notice(job) ?? (hasOwnCause ? undefined : departures.absenceNotice(job));
 	}
 
+	/** Returns why this organization does not contribute to the job's round, such as a spent budget. */
+	ownHindrance({ jobId }: JobRuntime): string | undefined {
+		return this.#parts.withdrawals.reasonOf(jobId);
+	}
+
 	/** Lets a job continue without absent members, makes it wait for them, or fails it if they are gone for good. */
 	async applyDepartures(job: JobRuntime): Promise<void> {
 		const { states, departures } = this.#parts;

@@ -29,7 +29,7 @@ interface Parts {
 	readonly answers: MemberAnswers;
 	readonly decisions: JobDecisions;
 	readonly waits: CoordinatorWaits;
-	readonly progress: Pick<JobProgress, "shortfall">;
+	readonly progress: Pick<JobProgress, "shortfall" | "ownHindrance">;
 	readonly slots: JobSlots;
 	readonly clock: AttendedClock;
 }
@@ -137,7 +137,7 @@ export class JobReports {
 			answers,
 			wait,
 			queue: this.#parts.slots.queue,
-			shortfall: this.#parts.progress.shortfall(job),
+			shortfall: this.#parts.progress.shortfall(job) ?? this.#parts.progress.ownHindrance(job),
 			nowMs: this.#parts.clock.nowMs(),
 		};
 		const now = jobNow(job, known);

@@ -46,6 +46,10 @@ export class Withdrawals {
 		return this.#byJob.has(jobId);
 	}
 
+	reasonOf(jobId: string): string | undefined {
+		return this.#byJob.get(jobId)?.error.message;
+	}
+
 	/** Returns an error that will recur, once it is clear that the others cannot complete the round without this node. */
 	failure(
 		jobId: string,

@@ -14,7 +14,7 @@ interface Known {
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	/** Jobs that wait for a slot here, in order. */
 	readonly queue: readonly string[];
-	/** Set if the job needs an absent or former member: see runtime/departures.ts. */
+	/** Set if the job needs an absent or former member (runtime/departures.ts), or this one cannot contribute. */
 	readonly shortfall?: string | undefined;
 	/** The run's current wait, if its protocol reports one. */
 	readonly wait: Wait | undefined;

@@ -129,7 +129,8 @@ describe("a needed member", () => {
 		const { submitter, site, job } = await stalledJob(name);
 		const told = containing("Site 1 declined or failed to contribute");
 		await submitter.checkUntil(job, { state: "waiting", reason: told, now: { message: told } });
-		await site.checkUntil(job, { state: "waiting", reason: NO_BUDGET.message });
+		const own = NO_BUDGET.message;
+		await site.checkUntil(job, { state: "waiting", reason: own, now: { message: own } });
 		expect(JSON.stringify(await submitter.jobs.show({ job }))).not.toContain(NO_BUDGET.message);
 	});
 
