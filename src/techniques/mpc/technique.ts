@@ -15,6 +15,7 @@ import { hashedParticipation, type Participation } from "../../jobs/participatio
 import type { Technique } from "../../jobs/technique.ts";
 import { type Alignment, guaranteeOf, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
+import { uninterrupted } from "../../uninterrupted.ts";
 import { alignmentOf as alignmentFor } from "../psi/alignment.ts";
 import { comparisonBytes } from "../psi/keyRecords.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
@@ -83,7 +84,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 	protocols: {
 		names: ["secret_sharing", "garbled_circuits"],
 		whenAbsent: "automatic",
-		effort: async (spec, who) => (await import("./effort.ts")).mpcEffort(spec, who),
+		effort: async (spec, who) => (await uninterrupted(() => import("./effort.ts"))).mpcEffort(spec, who),
 	},
 	unfit: (spec, own) =>
 		spec.data.records === undefined

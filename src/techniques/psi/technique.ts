@@ -18,6 +18,7 @@ import { hashedParticipation, type Participation } from "../../jobs/participatio
 import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
+import { uninterrupted } from "../../uninterrupted.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
 import { eventOf, type PsiPlan, planCountNoise } from "./countNoise.ts";
 import { keysQueried, psiDisclosure } from "./disclosure.ts";
@@ -65,7 +66,11 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 				? "It is meant for more than two organizations. The two-party protocols can resume after a crash or detect cheating."
 				: undefined,
 		effort: async (spec, { participants }, records) =>
-			(await import("./effort.ts")).psiEffort(spec, spec.data.from?.length ?? participants, records),
+			(await uninterrupted(() => import("./effort.ts"))).psiEffort(
+				spec,
+				spec.data.from?.length ?? participants,
+				records,
+			),
 	},
 	unfit,
 	workerTasks: async () => ({
