@@ -28,10 +28,12 @@ function read(text: string, schema: DatasetSchema, options = {}) {
 	}));
 }
 
+let jobState = "completed";
 const node = {
 	call: async (method: string, { rows = [] }: { rows?: unknown[] }) =>
 		({
-			"model.show": { id: "model", job: "job", records: BMI_JOB },
+			"model.show": { id: "model", job: "job", round: 3, records: BMI_JOB },
+			"job.list": { jobs: [{ id: "job", state: jobState, rounds: 20 }] },
 			"job.show": { spec: { data: {} } },
 			"model.predict": { outputs: rows.map(() => [1]) },
 		})[method],
@@ -128,4 +130,11 @@ test("an export names its cohort, and warns if its format cannot compute the fea
 			cohort,
 			expect.stringContaining("--derived"),
 		]);
+});
+
+test("an export warns if its job did not complete", async () => {
+	jobState = "aborted";
+	const warnings = await exportWarnings(node, "job", "onnx", []);
+	jobState = "completed";
+	expect(warnings).toContain("The job is aborted, so this is its model after 3 of 20 rounds.");
 });
