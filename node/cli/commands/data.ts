@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
-import { parseInteger, sheetOption } from "../common/arguments.ts";
+import { headerLineOption, parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";
@@ -116,6 +116,7 @@ export function registerData(program: Command, bind: Bind): void {
 		output?: string;
 		decimal?: "point" | "comma";
 		sheet?: string;
+		headerLine?: number;
 		force?: true;
 	}>(
 		data
@@ -131,7 +132,8 @@ export function registerData(program: Command, bind: Bind): void {
 			)
 			.option("--force", "overwrite an existing file")
 			.addOption(new Option("--decimal <mark>", "decimal mark of all columns").choices(["point", "comma"]))
-			.addOption(sheetOption()),
+			.addOption(sheetOption())
+			.addOption(headerLineOption()),
 		async ({ out }, [file = ""], options) => {
 			const { describeFile } = await import("../data/describeFile.ts");
 			const { text, isComplete, addFlags } = await describeFile(file, options, out);

@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
-import { repeated, sheetOption } from "../common/arguments.ts";
+import { headerLineOption, repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
@@ -23,7 +23,7 @@ interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force"> {
 /** The flags that describe a file or start a node. A registered dataset has its schema, and its node is running. */
 const OF_A_FILE = [
 	...["person", "description", "mapping", "bounds", "categories", "ignore"],
-	...["decimal", "dateFormat", "missingValues", "sheet", "stream", "passphraseFile"],
+	...["decimal", "dateFormat", "missingValues", "sheet", "headerLine", "stream", "passphraseFile"],
 	...GROUNDS,
 ];
 
@@ -82,6 +82,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
 			.addOption(sheetOption())
+			.addOption(headerLineOption().conflicts("description"))
 			.option(
 				"--stream",
 				"stream the file instead of loading it into memory; required for large files of persons",

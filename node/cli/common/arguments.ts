@@ -51,6 +51,14 @@ export function sheetOption(): Option {
 	);
 }
 
+/** Returns the `--header-line` option, shared by the commands that read a file without a schema. */
+export function headerLineOption(): Option {
+	return new Option(
+		"--header-line <number>",
+		"line of a CSV file, or row of a sheet, that holds the column names (default: detected)",
+	).argParser(parseInteger);
+}
+
 /** Returns the `--sites-per-person` option, shared by queries, evaluations and planning. */
 export function sitesPerPersonOption(): Option {
 	return new Option(

@@ -13,6 +13,7 @@ import {
 	unitIn,
 } from "../../data/describing/proposal.ts";
 import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
+import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
 import { locate } from "../../data/sources/locate.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
@@ -28,6 +29,7 @@ export interface DescribeOptions {
 	readonly output?: string;
 	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
+	readonly headerLine?: number;
 	readonly credentials?: string;
 	readonly force?: true;
 }
@@ -51,7 +53,7 @@ export async function describeFile(
 	if (absent !== undefined)
 		throw new AlthingError(
 			"usage.no_such_column",
-			`${path} has no column "${absent}". It has: ${looks.map(({ name }) => name).join(", ")}.`,
+			`${path} has no column "${absent}". It has: ${looks.map(({ name }) => name).join(", ")}.${hasHeader ? "" : ` ${NAME_THE_HEADER}`}`,
 			{ path, column: absent },
 		);
 	if (person !== undefined && person === label)
@@ -96,7 +98,7 @@ export async function describeFile(
 
 function lookAt(
 	path: string,
-	{ sheet, credentials, decimal, label, person }: DescribeOptions,
+	{ sheet, credentials, decimal, label, person, headerLine }: DescribeOptions,
 ): Promise<FileLook> {
 	const file = locate({ path, sheet, credentials });
 	if (file.kind !== "file")
@@ -104,9 +106,9 @@ function lookAt(
 			"data.bad_address",
 			"This command reads a local file or folder, or a folder on S3.",
 		);
-	const givenColumns = [label, person].filter((column) => column !== undefined);
+	const columns = [label, person].filter((column) => column !== undefined);
 	// No node takes part: the user's own process reads, with the user's own credentials.
-	return lookInto({ ...file, givenColumns }, decimal, { remote: {} });
+	return lookInto({ ...file, given: { columns, line: headerLine } }, decimal, { remote: {} });
 }
 
 /** Derives a valid schema name from a file name. */

@@ -37,10 +37,10 @@ const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
  */
 export async function addMeasured(run: Run, name: string, beforeUse: () => Promise<void>): Promise<Prepared> {
 	const { client, out, path, options } = run;
-	const { person, decimal, sheet } = options;
-	const givenColumns = [fileLabel(options), person].filter((column) => column !== undefined);
+	const { person, decimal, sheet, headerLine } = options;
+	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
 	const { plan, tallies, isLabelOptional } = await withUndescribedFile(
-		{ path, sheet, person, givenColumns },
+		{ path, sheet, person, given: { columns, line: headerLine } },
 		options,
 		(file) => planned(run, name, file),
 	);

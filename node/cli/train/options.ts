@@ -1,11 +1,13 @@
 /** The options of `althing train`, and the columns that its flags declare. */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import { isPositionalName } from "../../../src/data/columnOrder.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { featuresSchema } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import { rowsOf } from "../../data/files/separator.ts";
+import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 import type { Grounds } from "../data/statement/flags.ts";
 import type { CohortOptions } from "../jobs/derivationArguments.ts";
@@ -56,6 +58,8 @@ export interface TrainOptions extends CommonOptions, StatedFormats, Grounds {
 	readonly categories?: readonly string[] | undefined;
 	readonly ignore?: readonly string[] | undefined;
 	readonly sheet?: string | undefined;
+	/** The line that holds the column names, counted from 1. */
+	readonly headerLine?: number | undefined;
 }
 
 const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
@@ -135,7 +139,7 @@ export function parseCategories(column: string, text: string, isLabel: boolean):
 export function noColumn(column: string, header: readonly string[]): AlthingError {
 	return new AlthingError(
 		"train.no_column",
-		`The file has no column "${column}". Its columns: ${header.join(", ")}.`,
+		`The file has no column "${column}". Its columns: ${header.join(", ")}.${header.every(isPositionalName) ? ` ${NAME_THE_HEADER}` : ""}`,
 		{
 			column,
 		},

@@ -100,18 +100,21 @@ export function requireSamePersons(
 	);
 }
 
+function headerOf(schema: DatasetSchema): string[] {
+	return [
+		schema.label.kind === "none" ? undefined : schema.label.column,
+		schema.person,
+		...columnsOf(schema.features).map(({ name }) => name),
+		...(schema.ignore ?? []),
+		...keyColumnsOf(schema),
+	].filter((name) => name !== undefined);
+}
+
 /** Whether a registered schema has the person, the label, and everything that the flags declare or name. */
 export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean {
 	if (schema.person !== options.person || !offersLabel(schema, options)) return false;
 	const label = schema.label.kind === "none" ? undefined : schema.label.column;
 	const columns = columnsOf(schema.features);
-	const header = [
-		label,
-		schema.person,
-		...columns.map(({ name }) => name),
-		...(schema.ignore ?? []),
-		...keyColumnsOf(schema),
-	].filter((name) => name !== undefined);
 	const isDeclared = ([name, declaration]: [string, Declaration]) => {
 		const asLabel = labelOf(name, declaration);
 		if (name === label) return isDeepStrictEqual(schema.label, asLabel);
@@ -121,7 +124,7 @@ export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean
 			asLabel !== undefined && asLabel.kind !== "none" && isDeepStrictEqual(feature, labelFeatureOf(asLabel))
 		);
 	};
-	if (![...declarationsOf(options, header)].every(isDeclared)) return false;
+	if (![...declarationsOf(options, headerOf(schema))].every(isDeclared)) return false;
 	try {
 		trainedSchema(schema, options);
 		return true;
@@ -176,7 +179,7 @@ export function measuredClassWarnings(schema: DatasetSchema, options: TrainOptio
 	const label = fileLabel(options);
 	const feature = columnsOf(schema.features).find(({ name }) => name === label);
 	if (feature?.kind !== "category" || options.description !== undefined || !looksMeasured(schema)) return [];
-	if (options.categories?.some((text) => text.startsWith(`${label}=`))) return [];
+	if (declarationsOf(options, headerOf(schema)).has(feature.name)) return [];
 
 	return [
 		`Label "${label}" has the ${feature.values.length} classes of the file's earlier schema. Records with a rarer class or none are left out. To keep every class, list all of them with --categories.`,

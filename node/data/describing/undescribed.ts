@@ -15,7 +15,7 @@ import type { FileAccess } from "../sources/remoteSettings.ts";
 import { partitionOf, withPartition } from "../sources/tables/partitions.ts";
 
 export type NamedFile = Pick<UnreadFile, "path" | "sheet" | "credentialsFile"> &
-	Pick<TextExpectation, "givenColumns">;
+	Pick<TextExpectation, "given">;
 
 export interface OpenedTable {
 	readonly table: Table;
@@ -39,10 +39,10 @@ const LIMITS = { threads: 1, memoryMiB: 256 };
  * @throws AlthingError `data.*` if the file cannot be read, `data.no_columns` for images
  */
 export async function openUndescribed(
-	{ path, sheet, givenColumns }: NamedFile,
+	{ path, sheet, given }: NamedFile,
 	limits = LIMITS,
 ): Promise<OpenedTable> {
-	const location = await recognized({ path, sheet, givenColumns });
+	const location = await recognized({ path, sheet, given });
 	const { kind, format } = location;
 	if (kind === "idx")
 		throw new AlthingError(
@@ -59,7 +59,7 @@ export async function openUndescribed(
  * @throws AlthingError `data.bad_folder`, `data.empty`, and as {@link openUndescribed}
  */
 export async function visitFolder<T extends object>(
-	{ path: folder, sheet, givenColumns }: NamedFile,
+	{ path: folder, sheet, given }: NamedFile,
 	groups: readonly (readonly ListedFile[])[],
 	access: FileAccess,
 	visit: (opened: OpenedTable, file: ListedFile & { readonly records: number }) => Promise<T>,
@@ -67,7 +67,7 @@ export async function visitFolder<T extends object>(
 	const results: T[] = [];
 	let shared: unknown;
 	const read = async (file: ListedFile, path: string) => {
-		const opened = await openUndescribed({ path, sheet, givenColumns });
+		const opened = await openUndescribed({ path, sheet, given });
 		try {
 			const { kind, format, engine } = opened;
 			if (kind === "json" || format?.sheet !== undefined || format?.header === "none")

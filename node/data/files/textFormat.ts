@@ -12,7 +12,7 @@ import { MAX_LINE_BYTES } from "./limits.ts";
 import { notationOf } from "./notation.ts";
 import { rowsOf } from "./separator.ts";
 import { type PackedText, unpacked } from "./textBytes.ts";
-import { layoutOf, type TextLayout } from "./textLayout.ts";
+import { type GivenHeader, layoutOf, type TextLayout } from "./textLayout.ts";
 import { checkText } from "./textStructure.ts";
 import { sheetSchema } from "./workbook/sheet.ts";
 
@@ -54,8 +54,8 @@ export type TextFormat = z.infer<typeof textFormatSchema>;
 export interface TextExpectation {
 	/** The schema. Its column names identify the header, or name the columns of a headerless file. */
 	readonly description?: DatasetSchema | undefined;
-	/** The columns that the user named. Without a schema, they help to identify the header. */
-	readonly givenColumns?: readonly string[] | undefined;
+	/** Identifies the header of a file without a schema. */
+	readonly given?: GivenHeader | undefined;
 	/** The decimal mark declared by the operator. */
 	readonly decimal?: "." | "," | undefined;
 }
@@ -72,11 +72,11 @@ const NAMED_LINES = 5;
  */
 export async function textFormat(
 	file: PackedText,
-	{ description, givenColumns, decimal }: TextExpectation = {},
+	{ description, given, decimal }: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { guessed, ...sample } = await sampleOf(file);
-	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description, givenColumns);
+	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description, given);
 	const { separator, blankSeparated, headerRow, header, cells, names } = layout;
 	const hasQuotedCells = /^\ufeff?"/.test(sample.text.split(/\r\n?|\n/, headerRow + 1)[headerRow] ?? "");
 	const checked = await checkText({ ...file, blankSeparated }, guessed, layout, hasQuotedCells);

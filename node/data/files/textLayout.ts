@@ -22,6 +22,7 @@ import {
 	lastFilled,
 	likelyHeader,
 	looksLikeRecord,
+	MAX_ROWS_ABOVE,
 	namedHeader,
 } from "./header.ts";
 import { lineTooLong, MAX_COLUMNS, tooManyColumns } from "./limits.ts";
@@ -37,14 +38,23 @@ export interface TextLayout extends ScannedLayout {
 	readonly fullRowsAbove: SeparatedSample["rows"];
 }
 
+/** What the user has said about the header of a file without a schema. */
+export interface GivenHeader {
+	/** Some of its names. */
+	readonly columns?: readonly string[];
+	/** Its line, counted from 1. It overrules the heuristics. */
+	readonly line?: number | undefined;
+}
+
+export const NAME_THE_HEADER = "If the first line holds the column names, pass --header-line 1.";
+
 /**
- * @param givenColumns the columns that the user named, for a file without a schema
  * @throws AlthingError `data.empty`, `data.no_header`, `data.past_limit`
  */
 export function layoutOf(
 	sample: TextSample,
 	description: DatasetSchema | undefined,
-	givenColumns: readonly string[] = [],
+	{ columns = [], line }: GivenHeader = {},
 ): TextLayout {
 	const { path, text, isWhole } = sample;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
@@ -53,7 +63,10 @@ export function layoutOf(
 	if (rows.every(isBlank)) throw isWhole ? empty(path) : lineTooLong(path, rows.length + 1);
 	if (commonWidth(rows).width > MAX_COLUMNS) throw tooManyColumns(path);
 	const isOrdered = description?.columnOrder !== undefined;
-	const headerRow = namedHeader(rows, names, isOrdered) ?? unnamedHeader(rows, description, givenColumns);
+	const headerRow =
+		line === undefined
+			? (namedHeader(rows, names, isOrdered) ?? unnamedHeader(rows, description, columns))
+			: givenHeader(path, rows, line);
 	const found = { separator, ...(blankSeparated ? { blankSeparated } : {}) };
 	if (headerRow === undefined) return { ...found, ...withoutHeader(path, rows, description) };
 	const records = rows.slice(headerRow + 1).filter((row) => !isBlank(row));
@@ -83,6 +96,17 @@ function requireFirstLineEnd({ path, text, isWhole }: TextSample): void {
 	if (SEPARATORS.some((separator) => unquoted.split(separator, MAX_COLUMNS + 1).length > MAX_COLUMNS))
 		throw tooManyColumns(path);
 	if (end < 0 && !isWhole) throw lineTooLong(path, 1);
+}
+
+/** Returns the row of a header that the user has located. */
+function givenHeader(path: string, rows: SeparatedSample["rows"], line: number): number {
+	const row = line <= MAX_ROWS_ABOVE ? rows[line - 1] : undefined;
+	if (row !== undefined && !isBlank(row)) return line - 1;
+	throw new AlthingError(
+		"data.no_header",
+		`Data file ${path} has no header in line ${line}. Give --header-line a line that is not empty, from 1 to ${MAX_ROWS_ABOVE}.`,
+		{ path },
+	);
 }
 
 /**
@@ -175,7 +199,7 @@ function unclearHeader(path: string, description: DatasetSchema | undefined): Al
 		);
 	return new AlthingError(
 		"data.no_header",
-		`Data file ${path} has no clear header: ${doubt}. If it is a header, name the label's column with --label, or rename the columns whose names look like their values. If it is a record, add a header line.`,
+		`Data file ${path} has no clear header: ${doubt}. ${NAME_THE_HEADER} If it is a record, add a header line.`,
 		{ path },
 	);
 }

@@ -23,5 +23,5 @@ export function textWarnings(format: TextFormat): string[] {
 
 export function headerlessWarning({ columns, headerRow }: TextFormat): string {
 	const order = columns.slice(0, NAMED_COLUMNS).join(", ") + (columns.length > NAMED_COLUMNS ? ", ..." : "");
-	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${order}. To change that, add a header line or list them under \`columnOrder\` in the schema.`;
+	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${order}. If it holds the column names, pass --header-line ${headerRow + 1} or use them in the schema. To change the order, list the columns under \`columnOrder\` in the schema.`;
 }

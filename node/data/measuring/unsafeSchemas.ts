@@ -163,7 +163,7 @@ async function valuesInFile(
 ): Promise<(readonly [string, number])[][]> {
 	const { openUndescribed } = await import("../describing/undescribed.ts");
 	const { cellCounts } = await import("../describing/fileLook.ts");
-	const opened = await openUndescribed({ path, givenColumns: columns.map(({ name }) => name) });
+	const opened = await openUndescribed({ path, given: { columns: columns.map(({ name }) => name) } });
 	try {
 		const lists = [];
 		for (const { name } of columns) {

@@ -156,13 +156,7 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, textFormat and countJsonRecords
  */
 export async function recognized(
-	{
-		path,
-		decimal,
-		sheet: name,
-		mapping,
-		givenColumns,
-	}: Omit<UnreadFile, "kind"> & Pick<TextExpectation, "givenColumns">,
+	{ path, decimal, sheet: name, mapping, given }: Omit<UnreadFile, "kind"> & Pick<TextExpectation, "given">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { kind, gzip } = await fileKind(path);
@@ -184,7 +178,7 @@ export async function recognized(
 		kind === "zip"
 			? await (await import("../files/workbook/sheetText.ts")).findSheet(path, name, description)
 			: undefined;
-	const format = await textFormat({ path, gzip, sheet }, { description, givenColumns, decimal });
+	const format = await textFormat({ path, gzip, sheet }, { description, given, decimal });
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(
 			"data.no_header",

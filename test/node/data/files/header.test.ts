@@ -28,7 +28,7 @@ function table(columns: string, firstLine = columns): string {
 }
 
 function layout(text: string, given: string[] = [], schema?: DatasetSchema) {
-	return layoutOf({ path: "table.csv", text, isWhole: true }, schema, given);
+	return layoutOf({ path: "table.csv", text, isWhole: true }, schema, { columns: given });
 }
 
 describe("a column that holds its own name", () => {
@@ -75,8 +75,41 @@ describe("a column that holds its own name", () => {
 
 	it("is measured in a folder", async () => {
 		const path = dirname(folder.saved(table("sex,dead")));
-		const file = await withUndescribedFile({ path, givenColumns: ["dead"] }, {}, async (opened) => opened);
+		const file = await withUndescribedFile(
+			{ path, given: { columns: ["dead"] } },
+			{},
+			async (opened) => opened,
+		);
 		expect(file).toMatchObject({ header: ["sex", "dead"], publicRows: RECORDS });
+	});
+});
+
+describe("a header that the user has located", () => {
+	const files = scratch();
+	const at = (line: number, text: string) =>
+		layoutOf({ path: "table.csv", text, isWhole: true }, undefined, { line });
+
+	it.each([
+		["name,sex,smoker,dead", "id,sex,smoker,dead"],
+		["age,weight,age,dead", "age,weight,2019,dead"],
+		["name,dead", "text,dead"],
+	])("is taken above %s as %s", (columns, header) => {
+		expect(at(1, table(columns, header)).names.join()).toBe(header);
+		expect(at(3, `Patients\n\n${table(columns, header)}`).records).toHaveLength(RECORDS);
+	});
+
+	it.each([0, 2, 51])("is refused in line %i", (line) => {
+		expect(() => at(line, `Patients\n\n${table("age,dead")}`)).toThrow(
+			expect.objectContaining(refusal("data.no_header", /from 1 to 50/)),
+		);
+	});
+
+	it("is asked for if the label is not found", async () => {
+		const path = files.saved(table("name,sex,smoker,dead"));
+		const out = createOutput(true, process);
+
+		await expect(describeFile(path, { label: "dead" }, out)).rejects.toThrow(/--header-line 1/);
+		expect((await describeFile(path, { label: "dead", headerLine: 1 }, out)).text).toMatch(/smoker/);
 	});
 });
 
@@ -115,7 +148,9 @@ describe("the first record of a file without a header", () => {
 		["name,age,dead", "Ann,unknown,dead"],
 	])("is refused unquoted if unclear in %s: %j", (columns, first) => {
 		const read = () => layout(table(columns, first));
-		expect(read).toThrow(expect.objectContaining(refusal("data.no_header", /--label.*add a header line/)));
+		expect(read).toThrow(
+			expect.objectContaining(refusal("data.no_header", /--header-line 1.*add a header line/)),
+		);
 		expect(read).not.toThrow(/Ann|schema/);
 	});
 
