@@ -47,11 +47,17 @@ export function clippingGroups(model: Model, mode: Clipping["mode"]): number[][]
 const ROUNDING = 2 ** -24;
 
 /**
+ * The smallest norm that float32 can clip to. A subnormal product is off by up to 2^-150 however small it is. An input
+ * below 2^64 and 2^20 outputs make that 2^-76, which is within one rounding of this norm. The clipping factor stays normal.
+ */
+const MIN_NORM = 2 ** -50;
+
+/**
  * Returns each group's target norm, slightly below the clipping norm, so that float32 rounding cannot push an
  * example above the bound that privacy accounting assumes. A sum of n squares in any order is off by at most
  * about n roundings (Higham 2002, section 4.2), and a few more follow. Squares are summed over a gradient's
  * last axis first, then over the others.
- * @throws AlthingError `learning.invalid_argument` if a norm is not positive or there is not one per layer
+ * @throws AlthingError `learning.invalid_argument` if a norm is below 2^-50 or there is not one per layer
  */
 export function clippingTargets(model: Model, clipping: Clipping): Float32Array {
 	const norms = clipping.mode === "perLayer" ? clipping.norms : [clipping.norm];
@@ -73,10 +79,10 @@ export function clippingTargets(model: Model, clipping: Clipping): Float32Array 
 	}
 	const margin = 1 - (widest + layerCount(model) + 16) * ROUNDING;
 	return Float32Array.from(norms, (norm) => {
-		if (!(Number.isFinite(norm) && norm > 0)) {
+		if (!(Number.isFinite(norm) && norm >= MIN_NORM)) {
 			throw new AlthingError(
 				"learning.invalid_argument",
-				`The clipping norm must be a positive number, not ${norm}.`,
+				`The clipping norm must be a finite number of at least 2^-50, not ${norm}.`,
 				{ norm },
 			);
 		}

@@ -25,7 +25,13 @@ import {
 	verticalPlanHash,
 	verticalSlack,
 } from "./verticalPlan.ts";
-import { requireConsistent, type VerticalJob, verticalJobHash, verticalJobSchema } from "./verticalSpec.ts";
+import {
+	requireConsistent,
+	requireMeasurableNorms,
+	type VerticalJob,
+	verticalJobHash,
+	verticalJobSchema,
+} from "./verticalSpec.ts";
 import { encodeVerticalState } from "./verticalState.ts";
 
 export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan> = {
@@ -46,6 +52,7 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 			// The intersection is revealed exactly.
 			isExact: true,
 			comparesKeys: true,
+			requireSafe: () => requireMeasurableNorms(spec),
 			answerFrom: (rounds) => splitModelAnswer(spec, rounds),
 			// A participant's part never leaves the node, and is updated once per batch.
 			siteState: "standing",

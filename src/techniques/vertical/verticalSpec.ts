@@ -12,6 +12,7 @@ import { modelColumnKeys, requireValidChoices } from "../../jobs/keys/columnChoi
 import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
 import { alignedKeys, maximumRecords, oneRowPerPerson } from "../psi/alignment.ts";
 
+const MIN_NORM = 1e-100;
 const norm = z.number().positive().max(1e3);
 const rate = z.number().positive().max(100);
 const hidden = z.array(z.int().min(1).max(1024)).max(4);
@@ -124,6 +125,13 @@ export function requireConsistentData({ name, data }: Pick<VerticalJob, "name" |
 	if (new Set(classes).size !== classes.length) refuse(name, "data.classes names a class twice");
 	if (maximumRecords < records) refuse(name, "data.maximumRecords is below data.records");
 	requireValidChoices(data);
+}
+
+/** Refuses a norm so small that the squares of longer vectors underflow, which would escape clipping. */
+export function requireMeasurableNorms({ name, privacy }: VerticalJob): void {
+	if (privacy.mechanism === "none") return;
+	for (const key of ["activationNorm", "errorNorm", "gradientNorm"] as const)
+		if (privacy[key] < MIN_NORM) refuse(name, `privacy.${key} must be at least ${MIN_NORM}`);
 }
 
 function refuse(job: string, message: string): never {

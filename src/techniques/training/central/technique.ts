@@ -69,6 +69,11 @@ export function centralForm<Submitted extends Federated, Resolved extends Submit
 			together.validated(federated(spec), where);
 			return spec;
 		},
+		replaced: (spec, where, own) => {
+			// Every option that has a replacement needs other participants, so this can only refuse.
+			together.replaced?.(federated(spec), where, own);
+			return undefined;
+		},
 		proposed: (spec) => ({ ...(together.proposed?.(federated(spec)) ?? spec), technique: NAME }),
 		resolved: (spec, own) => ({ ...together.resolved(federated(spec), own), technique: NAME }),
 		hash: (spec) => hashFields("althing/alone-job/1", encodeCanonical(spec as never)),

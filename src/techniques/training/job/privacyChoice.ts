@@ -24,6 +24,9 @@ const delta = z
 const norm = z.number().positive().max(1e6);
 const samplingRate = z.number().positive().max(1);
 
+/** For gradients of examples. Adaptive clipping can divide it by 2^20, and stay above the limit of learning/clipping.ts. */
+export const MIN_CLIPPING_NORM = 1e-9;
+
 /**
  * More rows cost no privacy and steady a person's mean gradient, but with diminishing returns, while time and memory
  * grow in proportion. A power of two needs no padding.
@@ -65,7 +68,7 @@ const distributedGaussianSchema = z.strictObject({
 	clippingNorm: norm
 		.default(1)
 		.describe(
-			"The L2 bound on one record's gradient, one person's mean gradient or, with `unit: client`, one organization's update.",
+			"The L2 bound on one record's gradient, one person's mean gradient or, with `unit: client`, one organization's update. For gradients, at least 1e-9.",
 		),
 	clipping: z
 		.enum(["flat", "per_layer", "automatic", "adaptive"])
@@ -149,7 +152,7 @@ const siteGaussianSchema = z.strictObject({
 	...personKeys,
 	clippingNorm: norm
 		.default(1)
-		.describe("The L2 bound on one record's gradient, or on one person's mean gradient."),
+		.describe("The L2 bound on one record's gradient, or on one person's mean gradient. At least 1e-9."),
 	clipping: z
 		.enum(["flat", "per_layer", "automatic"])
 		.default("flat")

@@ -1,6 +1,6 @@
 /**
- * Options that earlier versions ran: `robustness.mode` `bucketed` and `strict`, `compression.sketch`, and
- * `compression.coordinates: informed`. A new job that asks for one gets the nearest option that reveals no more, with
+ * Options that earlier versions ran: `robustness.mode` `bucketed` and `strict`, `compression.sketch`,
+ * `compression.coordinates: informed`, and tiny clipping norms. A new job that asks for one gets the nearest option that reveals no more, with
  * a notice. A signed job keeps its keys and its hash, so it can be loaded and shown, but it never runs another round.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -12,7 +12,7 @@ import type { BucketedChoice, RobustnessChoice, StrictChoice } from "../robustne
 import type { CompressionChoice } from "./compressionChoice.ts";
 import { type ModelChoice, modelFor } from "./modelChoice.ts";
 import type { Personalization } from "./personalizationChoice.ts";
-import type { PrivacyChoice } from "./privacyChoice.ts";
+import { clipsExamples, MIN_CLIPPING_NORM, type PrivacyChoice } from "./privacyChoice.ts";
 import { sharedParametersOf } from "./sharedParameters.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
@@ -36,6 +36,13 @@ interface Replacement {
 	/** The difference that the submitter will notice. */
 	readonly effect: string;
 }
+
+const TINY_NORM: Replacement = {
+	retired: `privacy.clippingNorm below ${MIN_CLIPPING_NORM}`,
+	keys: undefined,
+	written: "a larger norm, and a lower learning rate for smaller steps",
+	effect: "Float32 rounding could exceed such a bound, and epsilon would not hold.",
+};
 
 /**
  * Returns the job with its retired option replaced, and a notice for the submitter; undefined if it has none.
@@ -73,7 +80,9 @@ export function requireNoRetiredOptions(spec: JobKeys): void {
 }
 
 function replacementOf(spec: JobKeys, own?: DatasetSchema): Replacement | undefined {
-	const { robustness, compression } = spec;
+	const { robustness, compression, privacy } = spec;
+	if (privacy.mechanism !== "none" && clipsExamples(privacy) && privacy.clippingNorm < MIN_CLIPPING_NORM)
+		return TINY_NORM;
 	if (robustness?.mode === "bucketed") return forBucketed(robustness);
 	if (robustness?.mode === "strict") return forStrict(robustness, spec, own);
 	if (compression?.coordinates === "informed") return forInformed(compression);

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from "vitest";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
+import { asProposed, traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { Dataset } from "../../../../src/data/dataset.ts";
 import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
 import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
@@ -228,4 +228,13 @@ describe("the privacy of vertical learning", () => {
 			expect.objectContaining({ code: "job.invalid" }),
 		);
 	});
+});
+
+it.each(["activationNorm", "errorNorm", "gradientNorm"])("refuses %s below 1e-100", (key) => {
+	const admit = (norm: number) => {
+		const privacy = { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, [key]: norm };
+		traitsOf(verticalJobSchema.parse(job({ privacy }))).requireSafe?.(3);
+	};
+	expect(() => admit(1e-100)).not.toThrow();
+	expect(() => admit(0.9e-100)).toThrow(`privacy.${key} must be at least 1e-100`);
 });
