@@ -16,6 +16,7 @@ import {
 	type EngineTrainer,
 	type Evaluation,
 } from "../../../src/learning/trainer.ts";
+import { unlessFailed } from "../../../src/privacy/kernel/failures.ts";
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -163,7 +164,7 @@ export class JobStream {
 
 	/**
 	 * Runs local epochs, one pass each. The first pass also serves `others`, and is completed even if training
-	 * diverges. The caller decides how divergence affects the round.
+	 * fails. Any failure counts as divergence, and the caller decides how that affects the round.
 	 */
 	async #epochs(
 		round: number,
@@ -182,13 +183,9 @@ export class JobStream {
 		let finite = true;
 		const unlessDiverged = async <T>(train: () => Promise<T>): Promise<T | undefined> => {
 			if (!finite) return undefined;
-			try {
-				return await train();
-			} catch (error) {
-				if (!(error instanceof AlthingError && error.code === "learning.not_finite")) throw error;
-				finite = false;
-				return undefined;
-			}
+			const outcome = await unlessFailed(async () => ({ result: await train() }));
+			finite &&= outcome !== undefined;
+			return outcome?.result;
 		};
 		const trained = await unlessDiverged(() =>
 			trainOverEpochs(trainer, start, rule, async (epoch, take) => {

@@ -1,17 +1,22 @@
 /** Sums a model's gradients or losses over the blocks of a pass. */
+
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
 import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
 import { createTrainer, type EngineTrainer } from "../../../src/learning/trainer.ts";
+import { unlessFailed } from "../../../src/privacy/kernel/failures.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob } from "./jobRecords.ts";
 import type { MapTask } from "./streamTasks.ts";
 
-/** Returns a consumer of the training set, and the total that it adds to. */
+/**
+ * Returns a consumer of the training set, and the total that it adds to. A failure makes the total NaN and does not end
+ * the pass, because the round decides whether it may show.
+ */
 export function gradientSums(trainer: EngineTrainer, parameters: Float32Array) {
 	const total = { sum: new Float64Array(trainer.parameterCount), examples: 0 };
 	const take: EveryRecord["take"] = async (block) => {
-		const { sum, examples } = await trainer.gradientSum(parameters, block);
-		for (let i = 0; i < sum.length; i++) total.sum[i]! += sum[i]!;
-		total.examples += examples;
+		const { sum } = (await unlessFailed(() => trainer.gradientSum(parameters, block))) ?? {};
+		for (let i = 0; i < total.sum.length; i++) total.sum[i]! += sum?.[i] ?? Number.NaN;
+		total.examples += block.rows;
 	};
 	return { total, every: { part: "train", rows: BLOCK_ROWS, take } as const };
 }

@@ -187,6 +187,11 @@ export function clipsExamples(privacy: PrivacyChoice): boolean {
 	return privacy.mechanism !== "none" && privacy.unit !== "client";
 }
 
+/** Whether the unit of privacy is an organization's whole contribution. */
+export function isClientLevel({ privacy }: { readonly privacy: PrivacyChoice }): boolean {
+	return privacy.mechanism === "distributed_gaussian" && privacy.unit === "client";
+}
+
 /** A larger ratio would leave the adaptive schedule no real choice. */
 const MAX_ADAPTIVE_RATIO = 0.9;
 const MIN_ADAPTIVE_EVALUATIONS = 4;

@@ -3,6 +3,7 @@
  * the resulting integer vector leaves the node, masked. The sum without noise exists only here and, with
  * correlated noise, in an in-memory history.
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { participationSlots } from "../../../data/split/participation.ts";
@@ -10,6 +11,7 @@ import type { StreamedRound } from "../../../jobs/passes.ts";
 import type { Evaluation, Trainer } from "../../../learning/trainer.ts";
 import { type CorrelationHistory, combine } from "../../../privacy/correlatedNoise/encoder.ts";
 import { cycleOf } from "../../../privacy/correlatedNoise/strategy.ts";
+import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
 import { type FillWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
@@ -17,6 +19,7 @@ import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
 import { forEachBlock, valuesOf, whole } from "../../../privacy/values.ts";
 import { isMeasuring } from "../automatic/automaticState.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { isClientLevel } from "../job/privacyChoice.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { localStepNoise } from "../plan/noise/localNoisePlan.ts";
 import { evaluatesCurve, noiseLevelOf } from "../plan/plan.ts";
@@ -208,8 +211,14 @@ export class LocalTrainer {
 		streamed?: StreamedRound,
 	): Promise<Evaluation> {
 		if (streamed?.evaluation !== undefined) return streamed.evaluation;
-		const { parameters } = await modelHere(this.#site, round, state, own);
-		return await this.#site.trainer.evaluate(parameters, this.#data.heldOut, this.#plan.lossBound);
+
+		const evaluate = async () => {
+			const { parameters } = await modelHere(this.#site, round, state, own);
+			return await this.#site.trainer.evaluate(parameters, this.#data.heldOut, this.#plan.lossBound);
+		};
+		// Only then can records make the model unusable, through personal layers that are trained without noise.
+		if (!isClientLevel(this.#spec)) return await evaluate();
+		return (await unlessFailed(evaluate)) ?? { lossSum: 0, correct: 0, examples: 0 };
 	}
 
 	/**
@@ -327,9 +336,7 @@ export class LocalTrainer {
 	 */
 	#metrics({ lossSum, correct, examples }: Evaluation, { metricUnit }: RoundNoise): Float64Array {
 		const { lossBound } = this.#plan;
-		const { privacy } = this.#spec;
-		const perSite = "unit" in privacy && privacy.unit === "client";
-		const unit = perSite ? metricUnit / Math.max(1, examples) : metricUnit;
+		const unit = isClientLevel(this.#spec) ? metricUnit / Math.max(1, examples) : metricUnit;
 		const figures = Float64Array.of((lossSum / lossBound) * unit, correct * unit, examples * unit);
 		return withinRoom(this.#plan, figures);
 	}

@@ -6,6 +6,7 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
+import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import { keepsOwnLayers, type Personalization } from "../job/personalizationChoice.ts";
 import { type SharedParameters, withOwn } from "../job/sharedParameters.ts";
 import type { GlobalState } from "../release/globalState.ts";
@@ -34,11 +35,23 @@ export async function personalRound(
 ): Promise<LocalState> {
 	const { personalization } = site.spec;
 	if (personalization === undefined || personalization.method === "fine_tuning") return own;
-	const after =
-		personalization.method === "ditto"
-			? await trained(site, state.parameters, own.parameters ?? state.parameters, personalization, own)
-			: own;
-	return evaluates ? await evaluated(site, heldOut, round, state, after) : after;
+
+	return await contained(site, own, async () => {
+		const after =
+			personalization.method === "ditto"
+				? await trained(site, state.parameters, own.parameters ?? state.parameters, personalization, own)
+				: own;
+		return evaluates ? await evaluated(site, heldOut, round, state, after) : after;
+	});
+}
+
+/** In a private job, an error keeps the local state as it was. Missing a round would show that the cohort has a record. */
+async function contained(
+	{ spec }: LocalContext,
+	own: LocalState,
+	update: () => Promise<LocalState>,
+): Promise<LocalState> {
+	return spec.privacy.mechanism === "none" ? await update() : ((await unlessFailed(update)) ?? own);
 }
 
 /**
@@ -54,8 +67,10 @@ export async function finishedPersonal(
 ): Promise<LocalState> {
 	const { personalization } = site.spec;
 	if (personalization === undefined) return own;
-	const after = await lastSteps(site, personalization, rounds, state, own);
-	return { ...(await evaluated(site, heldOut, rounds, state, after)), final: true };
+
+	const finish = async () =>
+		evaluated(site, heldOut, rounds, state, await lastSteps(site, personalization, rounds, state, own));
+	return { ...(await contained(site, own, finish)), final: true };
 }
 
 async function lastSteps(

@@ -1,4 +1,5 @@
 /** Computes a participant's update for each privacy mechanism, before encoding and distributed noise. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { batchOfExamples, sampleExamples } from "../../../data/batches/exampleBatches.ts";
 import { personCount } from "../../../data/persons/drawRows.ts";
@@ -8,6 +9,7 @@ import { type Clipping, equalLayerNorms } from "../../../learning/clipping.ts";
 import { trainLocallyInPrivate } from "../../../learning/localTraining.ts";
 import type { Model } from "../../../learning/model.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
+import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import { addGaussianOnGrid } from "../../../privacy/mechanisms/gaussian.ts";
 import type { GaussianSampler } from "../../../privacy/samplers/tableGaussian.ts";
 import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
@@ -129,11 +131,13 @@ export async function clientUpdate(
 ): Promise<LocalUpdate> {
 	const { plan, own } = site;
 	const norm = state.clippingNorm ?? privacy.clippingNorm;
-	const steps =
-		trainingExamples(site) === 0
-			? undefined
-			: await undefinedIfDiverged(() => runLocalSteps(site, round, state, own, plainSteps(site)));
-	const { sent, ...rest } = split(site, steps?.direction ?? zeros(plan.whole.length));
+	const train = async () => {
+		const steps = await runLocalSteps(site, round, state, own, plainSteps(site));
+		const parts = split(site, steps.direction);
+		return Number.isFinite(normOf(parts.sent)) ? { steps, ...parts } : undefined;
+	};
+	const trained = trainingExamples(site) === 0 ? undefined : await unlessFailed(train);
+	const { steps, sent, ...rest } = trained ?? { steps: undefined, ...split(site, zeros(plan.whole.length)) };
 	const factor = shrinkage(sent, norm);
 	const update = scaled(sent, factor);
 	// An organization without records must count as zero, because it is the neighboring input in the guarantee.

@@ -16,7 +16,7 @@ import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { finalCharges } from "../evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { levelOf } from "../job/noiseSchedule.ts";
-import { recordRate } from "../job/privacyChoice.ts";
+import { isClientLevel, recordRate } from "../job/privacyChoice.ts";
 import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { REPORTED_INTEGERS, type ReportPlan, reportEvent } from "./lossReports.ts";
@@ -239,8 +239,4 @@ function evaluationEvent({ privacy }: ResolvedJobSpec, plan: TrainingPlan, level
 /** Whether a round releases an evaluation. In gossip, evaluations stay at each node. */
 function evaluates(spec: ResolvedJobSpec, plan: TrainingPlan, round: number): boolean {
 	return spec.training.schedule !== "gossip" && evaluatesCurve(spec, plan, round);
-}
-
-function isClientLevel({ privacy }: ResolvedJobSpec): boolean {
-	return privacy.mechanism === "distributed_gaussian" && privacy.unit === "client";
 }

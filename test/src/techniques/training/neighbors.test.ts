@@ -23,13 +23,14 @@ const description = {
 	features: { scale: "symmetric", columns: { a: unit, b: unit } },
 };
 
-const jobFile = (training: object, privacy: object) => ({
+const jobFile = (training: object, privacy: object, others: object = {}) => ({
 	name: "job",
 	technique: "federated_learning",
 	data: { set: "table", description },
 	model: { kind: "logistic_regression" },
 	training,
 	privacy: { mechanism: "distributed_gaussian", epsilon: 2, delta: 1e-6, ...privacy },
+	...others,
 });
 
 const table = (rows: number[][]) => ({
@@ -84,5 +85,33 @@ describe("a tiny clipping norm", () => {
 		const { model } = planTraining(resolveJobSpec(checkJobSpec(file(1))), ALONE);
 		expect(clippingTargets(model, { mode: "flat", norm: 1e-9 / 2 ** 20 })[0]).toBeGreaterThan(0);
 		expect(() => clippingTargets(model, { mode: "flat", norm: 2 ** -51 })).toThrow(/at least 2\^-50/);
+	});
+});
+
+describe("an error while reading records", () => {
+	const vanishing = { rounds: 2, localLearningRate: 5e-324, localLearningRateDecay: 0.5 };
+	const jobOf = (...keys: Parameters<typeof jobFile>) => resolveJobSpec(checkJobSpec(jobFile(...keys)));
+
+	it.each(["fedavg", "scaffold", "fednova"])(
+		"gives an organization a zero update with %s",
+		async (algorithm) => {
+			const spec = jobOf({ algorithm, ...vanishing }, { unit: "client" });
+			expect([await updateNorm(spec, [], 1), await updateNorm(spec, [[1, -1, 1]], 1)]).toEqual([0, 0]);
+		},
+	);
+
+	it("does not keep a round from completing in personal training", async () => {
+		const training = { optimizer: "sgd", rounds: 2, expectedBatch: 10 };
+		const spec = jobOf(training, { samplingRate: 1 }, { personalization: { method: "ditto" } });
+		const failing = { ...spec, personalization: { ...spec.personalization!, learningRate: 0 } };
+		expect(await updateNorm(failing, [[1, -1, 1]])).toBe(await updateNorm(spec, [[1, -1, 1]]));
+	});
+
+	it("still shows in a job without differential privacy", async () => {
+		const file = { ...jobFile({ algorithm: "fedavg", ...vanishing }, {}), privacy: { mechanism: "none" } };
+		const spec = resolveJobSpec(checkJobSpec(file));
+		await expect(updateNorm(spec, [[1, -1, 1]], 1)).rejects.toMatchObject({
+			code: "learning.invalid_argument",
+		});
 	});
 });
