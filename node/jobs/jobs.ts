@@ -192,15 +192,17 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Counts the costs of accepted jobs that are not running. A running job's are counted when it is planned. */
 	#restoreCommitments(): void {
-		for (const job of this.#jobs.values()) {
-			const { jobId, agreement } = job;
-			if (!agreement.ownResponse?.accept || !this.#mayRun(jobId) || this.#states.isRunning(jobId)) continue;
+		for (const job of this.#jobs.values()) void this.#restoreCommitment(job);
+	}
 
-			// The job meets the same error when it starts.
-			this.#decisions.restoreCommitment(job).catch((error: unknown) => {
-				this.#options.log.debug({ job: jobId, err: error }, "could not plan an accepted job");
-			});
-		}
+	/** Never rejects, because the job meets the same error when it starts. */
+	async #restoreCommitment(job: JobRuntime): Promise<void> {
+		const { jobId, agreement } = job;
+		if (!agreement.ownResponse?.accept || !this.#mayRun(jobId) || this.#states.isRunning(jobId)) return;
+
+		await this.#decisions.restoreCommitment(job).catch((error: unknown) => {
+			this.#options.log.debug({ job: jobId, err: error }, "could not plan an accepted job");
+		});
 	}
 
 	#mayRun(jobId: string): boolean {
@@ -556,6 +558,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		await job.pause();
 		await job.settled();
 		if (this.#states.of(job.jobId) === "failed") await this.#reconcile(job);
+		// The job may have started while it was halted.
+		if (job.participates) await this.#entries.started(job);
 		// The job may have been aborted in the meantime.
 		this.#requireResumable(job);
 
@@ -564,6 +568,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		else {
 			job.unpause();
 			await this.#progress.setState(job, started ? "queued" : "proposed");
+			await this.#restoreCommitment(job);
 			if (job.agreement.ownResponse === undefined) await job.guard(() => this.#decisions.decide(job));
 		}
 	}

@@ -165,6 +165,7 @@ export function reuseWarnings(
 		...(Object.keys(formatOptionsOf(options)).length === 0
 			? []
 			: ["it keeps the formats that it was registered with"]),
+		...(options.headerLine === undefined ? [] : ["its header is the line with the registered names"]),
 		...(mapped && options.mapping === undefined ? ["it is read through its mapping"] : []),
 		...(options.stream && !streamed ? ["it is not streamed"] : []),
 	];

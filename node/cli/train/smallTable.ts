@@ -279,7 +279,8 @@ async function writeOnce(stem: string, text: string): Promise<string> {
 
 /** Returns the POSIX shell command for `args`, with a schema file instead of the column declarations. */
 export function commandWith(args: readonly string[], schemaFile: string): string {
-	const isFlag = (arg: string | undefined): boolean => /^--(?:bounds|categories|ignore)$/.test(arg ?? "");
+	const isFlag = (arg: string | undefined): boolean =>
+		/^--(?:bounds|categories|ignore|header-line)$/.test(arg ?? "");
 	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));
 	const end = kept.includes("--") ? kept.indexOf("--") : kept.length;
 	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";

@@ -83,7 +83,8 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 	if (full < 0) return undefined;
 	const isHeader = (place: number) => {
 		const [row, below] = [rows[place]!, rows.slice(place + 1)];
-		return isNumbered(row) || !looksLikeRecord(row, below) || hasMostlyNames(row, below, given);
+		const isUnlikeRecord = !looksLikeRecord(row, below) && !hasOnlyValuesAboveQuantities(row, below);
+		return isNumbered(row) || isUnlikeRecord || hasMostlyNames(row, below, given);
 	};
 	if (isHeader(full)) return full;
 	// Records with gaps may come between the header and the first full row.
@@ -92,6 +93,20 @@ export function likelyHeader(rows: Rows, given: ReadonlySet<string>): number | u
 		above.findLast(isHeader) ??
 		above.findLast((place) => hasTextAboveNumbers(first[place]!, rows.slice(place + 1)))
 	);
+}
+
+/** Whether the columns of quantities all continue in a row, as with `Ann,1950-03-01` or `Ann,NA`. */
+function hasOnlyValuesAboveQuantities(row: readonly string[], below: Rows): boolean {
+	const others = otherRows(row, below);
+	const cells = row.filter(
+		(cell, place) => cell.trim() !== "" && holdsQuantities(others.map((other) => other[place]?.trim() ?? "")),
+	);
+	return cells.length > 0 && cells.every((cell) => isQuantity(cell.trim()) || isMissingWord(cell.trim()));
+}
+
+function holdsQuantities(column: readonly string[]): boolean {
+	const present = column.filter((cell) => !isMissingWord(cell));
+	return present.filter(isQuantity).length * 2 > present.length;
 }
 
 /**
@@ -140,15 +155,15 @@ type Sign =
 function signOf(cell: string, column: readonly string[], given: ReadonlySet<string>): Sign | undefined {
 	if (cell === "") return undefined;
 	const present = column.filter((other) => !isMissingWord(other));
-	const holdsQuantities = present.filter(isQuantity).length * 2 > present.length;
+	const isAboveQuantities = holdsQuantities(column);
 	const recurs = column.includes(cell);
 
 	// A name such as `2h_glucose` cannot be told from `70 years`, so the other cells decide.
-	if (holdsQuantities && isQuantity(cell))
+	if (isAboveQuantities && isQuantity(cell))
 		return /\p{L}{3}/u.test(cell) && present.every(isNumberLike) ? "value" : "quantity";
 	if (knownNames([cell], given) > 0) return recurs ? "given value" : "given name";
 	if (recurs || isMissingWord(cell) || PLACEHOLDER.test(cell)) return "value";
-	if (holdsQuantities) return isMarkOrCode(cell, present) ? "value" : "above quantities";
+	if (isAboveQuantities) return isMarkOrCode(cell, present) ? "value" : "above quantities";
 	return holdsCategories(present) ? "above categories" : "free text";
 }
 

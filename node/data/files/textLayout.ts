@@ -101,11 +101,17 @@ function requireFirstLineEnd({ path, text, isWhole }: TextSample): void {
 /** Returns the row of a header that the user has located. */
 function givenHeader(path: string, rows: SeparatedSample["rows"], line: number): number {
 	const row = line <= MAX_ROWS_ABOVE ? rows[line - 1] : undefined;
-	if (row !== undefined && !isBlank(row)) return line - 1;
-	throw new AlthingError(
-		"data.no_header",
-		`Data file ${path} has no header in line ${line}. Give --header-line a line that is not empty, from 1 to ${MAX_ROWS_ABOVE}.`,
-		{ path },
+	const refusal = (why: string) => new AlthingError("data.no_header", `Data file ${path} ${why}.`, { path });
+	if (row === undefined || isBlank(row))
+		throw refusal(
+			`has no header in line ${line}. Give --header-line a line that is not empty, from 1 to ${MAX_ROWS_ABOVE}`,
+		);
+
+	// Once there is a schema, the header is found by its names.
+	const names = new Set(row.map((cell) => caseless(columnName(cell))).filter((name) => name !== ""));
+	if (namedHeader(rows, names, false) === line - 1) return line - 1;
+	throw refusal(
+		`has lines above --header-line ${line} that would be taken for its header or records. Remove them`,
 	);
 }
 

@@ -164,6 +164,10 @@ export async function recognized(
 		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
 			path,
 		});
+	if (given?.line !== undefined && (kind === "json" || kind === "parquet" || kind === "idx"))
+		throw new AlthingError("data.no_header", `Data file ${path} has no header line. Omit --header-line.`, {
+			path,
+		});
 	if (mapping !== undefined && kind === "idx")
 		throw new AlthingError(
 			"data.bad_mapping",

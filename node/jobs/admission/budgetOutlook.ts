@@ -36,6 +36,7 @@ export function plannedJob(
 		jobId,
 		dataset: spec.data.set,
 		analyst: submitter,
+		rounds: plan.rounds,
 		costs: chargedTo(dataset, costsOf(plan, promise)),
 	};
 }

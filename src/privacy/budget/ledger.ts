@@ -62,6 +62,7 @@ export interface PlannedJob {
 	readonly dataset: string;
 	readonly analyst: string;
 	readonly costs: readonly Cost[];
+	readonly rounds?: number;
 }
 
 /** The ledger's state machine. It uses no clock, file or randomness. */
@@ -390,13 +391,14 @@ export class BudgetLedger {
 		{ dataset, costs, ...who }: PlannedJob,
 		within: "all" | "dataset" = "all",
 	): boolean {
-		const rests = others.map(({ costs: whole, ...job }) => ({
+		const rests = others.map(({ costs: whole, rounds = Infinity, ...job }) => ({
 			job,
-			...outstanding(whole, [...this.#charges.ofJob(job.jobId)].filter(counts)),
+			...outstanding({ costs: whole, rounds }, [...this.#charges.ofJob(job.jobId)].filter(counts)),
 		}));
 		const supposed = rests.flatMap((rest) =>
 			rest.costs.map((cost) => this.#registered({ ...cost, ...rest.job })),
 		);
+		if (!this.affords(dataset, costs, who, within)) return false;
 		return this.#balances.without(
 			rests.flatMap(({ unplanned }) => unplanned),
 			() => this.#balances.supposing(supposed, () => this.affords(dataset, costs, who, within)),

@@ -2,33 +2,45 @@
 import { composed, type Leaf, leavesOf, selfComposed } from "../accounting/events.ts";
 import type { Cost } from "./balances.ts";
 import type { Charge } from "./charges.ts";
+import { isStanding } from "./settlement.ts";
 import { eventKey } from "./spending.ts";
 
 interface Outstanding {
-	/** The planned costs, less the charges that are part of them. */
+	/** The planned costs, less those of the rounds that are paid for or have passed. */
 	readonly costs: Cost[];
-	/** The other charges, such as rounds at an adapted noise level. `costs` stands in for them. */
+	/** Charges that differ from the plan, such as rounds at an adapted noise level. `costs` stands in for them. */
 	readonly unplanned: Charge[];
 }
 
-/** Subtracts a job's charges from its planned costs, mechanism by mechanism. */
-export function outstanding(planned: readonly Cost[], charges: readonly Charge[]): Outstanding {
+/**
+ * Subtracts a job's charges from its planned costs, mechanism by mechanism.
+ * @param rounds the job's number of rounds, if it is known
+ */
+export function outstanding(
+	{ costs: planned, rounds = Infinity }: { readonly costs: readonly Cost[]; readonly rounds?: number },
+	charges: readonly Charge[],
+): Outstanding {
 	const left = planned.map((cost) => ({ cost, extraDelta: cost.extraDelta, leaves: leavesByKey(cost) }));
 	const unplanned: Charge[] = [];
 
-	for (const charge of charges) {
+	for (const charge of firstOfEachRound(charges)) {
+		const { partition, round, extraDelta } = charge.record;
 		const paid = [...leavesByKey(charge.record)];
 		const from = left.find(
 			({ cost, leaves }) =>
-				cost.partition === charge.record.partition &&
+				cost.partition === partition &&
 				paid.every(([key, { count }]) => count <= (leaves.get(key)?.count ?? 0)),
 		);
 		if (from === undefined) {
 			unplanned.push(charge);
 			continue;
 		}
-		for (const [key, leaf] of paid) add(from.leaves, key, { ...leaf, count: -leaf.count });
-		from.extraDelta = Math.max(0, from.extraDelta - charge.record.extraDelta);
+		for (const [key, leaf] of paid) {
+			// A round that this organization missed will never be charged.
+			const count = Math.min(from.leaves.get(key)!.count - leaf.count, (rounds - round - 1) * leaf.count);
+			from.leaves.set(key, { ...leaf, count });
+		}
+		from.extraDelta = Math.max(0, from.extraDelta - extraDelta);
 	}
 
 	const costs = left.flatMap(({ cost, extraDelta, leaves }) => {
@@ -40,12 +52,19 @@ export function outstanding(planned: readonly Cost[], charges: readonly Charge[]
 	return { costs, unplanned };
 }
 
-function leavesByKey({ event }: Pick<Cost, "event">): Map<string, Leaf> {
-	const leaves = new Map<string, Leaf>();
-	for (const leaf of leavesOf(event, 1)) add(leaves, eventKey(leaf.event), leaf);
-	return leaves;
+/** A round that was charged again, such as after a restart, costs more than the plan and replaces no later round. */
+function firstOfEachRound(charges: readonly Charge[]): Charge[] {
+	const groups = Map.groupBy(charges, ({ record }) =>
+		[record.round, record.partition, isStanding(record)].join(),
+	);
+	return [...groups.values()].map(([first]) => first!).sort((a, b) => a.record.round - b.record.round);
 }
 
-function add(leaves: Map<string, Leaf>, key: string, leaf: Leaf): void {
-	leaves.set(key, { ...leaf, count: leaf.count + (leaves.get(key)?.count ?? 0) });
+function leavesByKey({ event }: Pick<Cost, "event">): Map<string, Leaf> {
+	const leaves = new Map<string, Leaf>();
+	for (const leaf of leavesOf(event, 1).filter(({ count }) => count > 0)) {
+		const key = eventKey(leaf.event);
+		leaves.set(key, { ...leaf, count: leaf.count + (leaves.get(key)?.count ?? 0) });
+	}
+	return leaves;
 }

@@ -104,6 +104,10 @@ describe("a header that the user has located", () => {
 		);
 	});
 
+	it("is refused below a table with the same names", () => {
+		expect(() => at(4, `age,dead\n20,alive\n\n${table("age,dead")}`)).toThrow(/lines above --header-line 4/);
+	});
+
 	it("is asked for if the label is not found", async () => {
 		const path = files.saved(table("name,sex,smoker,dead"));
 		const out = createOutput(true, process);
