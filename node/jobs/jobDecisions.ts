@@ -386,7 +386,7 @@ function requireUndecided({ jobId, agreement, needsRestart }: JobRuntime): void 
 	if (agreement.ownResponse !== undefined || !agreement.isOpen)
 		throw new AlthingError(
 			"job.decided",
-			`this organization has already decided on job ${jobId}, or the job is closed to new participants`,
+			`this organization has already decided on job ${jobId}, or the job is closed to new participants. \`althing job show\` gives its state`,
 			{ job: jobId },
 		);
 	// The stopped agreement would neither store nor send the answer.

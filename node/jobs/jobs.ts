@@ -555,6 +555,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		const state = this.#states.of(job.jobId);
 		if (state !== "waiting" && state !== "failed") return;
 
+		if (state === "failed") await this.#requireMembers(job);
+
 		await job.pause();
 		await job.settled();
 		if (this.#states.of(job.jobId) === "failed") await this.#reconcile(job);
@@ -571,6 +573,15 @@ export class Jobs implements Omit<JobService, "check"> {
 			await this.#restoreCommitment(job);
 			if (job.agreement.ownResponse === undefined) await job.guard(() => this.#decisions.decide(job));
 		}
+	}
+
+	/** @throws AlthingError `job.ended` if the job failed because a member is gone for good */
+	async #requireMembers({ jobId }: JobRuntime): Promise<void> {
+		const [ended] = await this.#options.store.audit.latest(1, { types: ["job.ended"], job: jobId });
+		if (ended?.facts.code !== "job.member_gone") return;
+
+		const message = `job ${jobId} cannot be resumed. ${this.#states.reasonOf(jobId)}`;
+		throw new AlthingError("job.ended", message, { job: jobId, state: "failed" });
 	}
 
 	/** Completes the records of a round that was certified just before the job failed. */

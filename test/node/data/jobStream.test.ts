@@ -314,6 +314,19 @@ describe("a job's stream", () => {
 		await trainer.dispose();
 	});
 
+	it("reports any failure of local epochs as divergence", async () => {
+		const job = epochs({ localLearningRate: 5e-324, localLearningRateDecay: 0.5 });
+		const { stream, state } = opened(job);
+		expect((await stream.round(1, state)).trained).toBe("diverged");
+	});
+
+	it("completes the pass of a gradient that fails", async () => {
+		const { stream, state } = opened(epochs({ algorithm: "fedsgd", optimizer: "sgd" }));
+		const wild = { ...state, parameters: state.parameters.map((_, i) => (i % 2 === 0 ? 1 : -1) * 3e38) };
+		const { gradient } = await stream.round(1, wild);
+		expect([gradient?.examples, gradient?.sum[0]]).toEqual([inMemory().train.rows, Number.NaN]);
+	});
+
 	it("says of epochs that diverged that they did, and evaluates all the same", async () => {
 		const job = epochs({ localEpochs: 2, localBatch: 100 });
 		const { stream, spec, state, lossBound } = opened(job);

@@ -150,6 +150,7 @@ describe("a needed member", () => {
 		const { submitter, site, job } = await stalledJob();
 		await site.jobs.abort({ job });
 		await submitter.checkUntil(job, { state: "failed", reason: containing("Site 1 aborted the job") });
+		await expect(submitter.jobs.resume({ job })).rejects.toThrow(/cannot be resumed. Site 1 aborted/);
 	});
 
 	it("tells only participants of its absence", async () => {
