@@ -21,6 +21,6 @@ training:
 privacy:
   mechanism: distributed_gaussian
   unit: client
-  epsilon: 8
+  epsilon: 3 # per organization; the budget is charged about 7 per record
   delta: 1.0e-6
   clippingNorm: 0.5 # L2 bound on an organization's update

@@ -61,6 +61,8 @@ export const MIGRATIONS: readonly Migration[] = [
 	{},
 	// Adds folders, deliveries with their accounts, schedules and large charters. Earlier releases would misread them.
 	{},
+	// Adds a job's stated cost and its submitter's token to the ledger. Earlier releases would reject them.
+	{},
 ];
 
 const WRITING = "migrating";

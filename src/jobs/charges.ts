@@ -10,6 +10,8 @@ import type { Partition } from "../privacy/budget/records.ts";
 export interface RoundCharge {
 	readonly partition: Partition;
 	readonly event: PrivacyEvent;
+	/** The cost as the job's epsilon states it, if that is less than `event`. */
+	readonly stated?: PrivacyEvent;
 	/**
 	 * Delta in addition to the accountant's. It covers the sampler's distance from the exact distribution, and
 	 * the tails of sample sizes.

@@ -41,6 +41,9 @@ export function plannedJob(
 	};
 }
 
+const ABOVE_STATED =
+	". It costs a record more than its epsilon, which is per organization or per recipient. Lower privacy.epsilon, or raise the limit";
+
 interface BudgetRefusal {
 	readonly code: string;
 	/** Names the blocking limit and how much of it remains. */
@@ -97,7 +100,7 @@ export function refusalByBudget(
 	const { limits } = scarcest.account;
 	return {
 		code: "budget.exceeded",
-		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}`,
+		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${costs[0]!.stated ? ABOVE_STATED : ""}`,
 	};
 }
 

@@ -227,15 +227,13 @@ function chargeRequests(
 	chargeId: string,
 	attempt: number,
 ): ChargeRequest[] {
-	const requests = plan.charges(release).map(({ partition, event, extraDelta, standing = false }) => ({
-		partition,
-		event,
-		extraDelta,
+	const requests = plan.charges(release).map(({ standing = false, ...cost }) => ({
+		...cost,
 		dataset: spec.data.set,
 		jobId,
 		round: release.round,
 		attempt,
-		chargeId: `${chargeId}/${partition}${standing ? STANDING : ""}`,
+		chargeId: `${chargeId}/${cost.partition}${standing ? STANDING : ""}`,
 		analyst: submitter,
 	}));
 	return withUnit(requests, traitsOf(spec).promise);

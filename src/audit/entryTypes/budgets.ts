@@ -15,6 +15,8 @@ export const budgetEntries = {
 			mechanism: label,
 			/** The event from which an accountant can recompute the privacy loss. */
 			event: privacyEventSchema,
+			/** The event as the job's epsilon states it, if that is less. */
+			stated: privacyEventSchema.optional(),
 			extraDelta: z.number(),
 			dealing: label.optional(),
 			/** The delivery accounts that were charged, if the dataset has several. */

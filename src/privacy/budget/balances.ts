@@ -12,7 +12,8 @@ import { type ChargeUnit, partitionsOf } from "./units.ts";
 import { Window } from "./window.ts";
 
 /** The cost of a plan to the records of one partition. */
-export type Cost = Pick<ChargeRequest, "partition" | "event" | "extraDelta" | "deliveries"> & ChargeUnit;
+export type Cost = Pick<ChargeRequest, "partition" | "event" | "stated" | "extraDelta" | "deliveries"> &
+	ChargeUnit;
 
 /** A hypothetical charge, for what-if queries. */
 export type SupposedCharge = Omit<ChargeRequest, "round" | "chargeId" | "attempt"> &

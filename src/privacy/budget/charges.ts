@@ -19,6 +19,8 @@ export interface ChargeRequest extends ChargeUnit {
 	/** The number of the release attempt, an integer >= 0. */
 	readonly attempt: number;
 	readonly event: PrivacyEvent;
+	/** The cost as the job's epsilon states it, if that is less than `event`. No limit is enforced with it. */
+	readonly stated?: PrivacyEvent | undefined;
 	/** The slack charged directly to delta (see `slackDelta` in noiseShares.ts), in [0, 1). */
 	readonly extraDelta: number;
 	/** The peer that submitted the job, or the name of the token that made the query. */

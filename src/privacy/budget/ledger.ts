@@ -565,7 +565,7 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Returns one job's epsilon for each partition of a dataset, over all periods. A signed job fixes its
+	 * Returns one job's epsilon for each partition of a dataset, as the job states it, over all periods. A signed job fixes its
 	 * parameters before reading data, so non-adaptive accounting applies. Answering
 	 * {@link BudgetLedger.jobQueries} first makes the result tight.
 	 * @param filterEpsilon for an adaptive noise schedule, the epsilon of the filter that accounts for the
@@ -692,8 +692,9 @@ export class BudgetLedger {
 	};
 
 	#countIn(spending: DatasetSpending, { record, priced }: Charge, change: "add" | "remove"): void {
+		const cost = record.stated === undefined ? priced : this.#prices.price(record.stated, record.extraDelta);
 		for (const { partition, dealing } of this.#tree.sumsOf(record))
-			spending[change](partition, priced, dealing);
+			spending[change](partition, cost, dealing);
 	}
 
 	#spendingOfJob(name: string, jobId: string): DatasetSpending {

@@ -185,7 +185,10 @@ const chargeSchema = z.strictObject({
 	round: z.int().gte(0),
 	chargeId: identifier,
 	attempt: z.int().gte(0),
+	/** The cost in the account's unit, to whoever sees every result. */
 	event: privacyEventSchema,
+	/** The cost as the job's epsilon states it, if that is less: per organization, or for one recipient's result. */
+	stated: privacyEventSchema.optional(),
 	extraDelta: z.number().gte(0).lt(1),
 	/** The job's submitter, or the name of the token that made the query. */
 	analyst: identifier.optional(),

@@ -1,6 +1,7 @@
 /** The unit of privacy of a charge, and what follows from it for accounts and partitions. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
+import { replacingOne } from "../accounting/replaceOne.ts";
 import type { Account } from "./account.ts";
 import { type ChargeRecord, PARTITIONS, type Partition, type PrivacyUnit } from "./records.ts";
 
@@ -16,6 +17,7 @@ export interface Protected {
 interface PartitionCost {
 	readonly partition: Partition;
 	readonly event: PrivacyEvent;
+	readonly stated?: PrivacyEvent | undefined;
 }
 
 /** Returns the unit of a release, as views and logs state it. */
@@ -28,14 +30,36 @@ export function unitOf({ person, coversOrganization }: Protected): {
 }
 
 /**
+ * Returns the costs of a release that protects an organization, whose epsilon compares its contribution with none. One
+ * record of either partition can turn the contribution into any other, twice as far away.
+ * @throws AlthingError `budget.unit` for an event with sampling, which has no such bound
+ */
+export function organizationCosts(
+	stated: PrivacyEvent,
+): (PartitionCost & { readonly stated: PrivacyEvent })[] {
+	const event = perRecord(stated);
+	return PARTITIONS.map((partition) => ({ partition, event, stated }));
+}
+
+function perRecord(event: PrivacyEvent): PrivacyEvent {
+	if (event.kind === "composed") return { ...event, events: event.events.map(perRecord) };
+	if (event.kind === "selfComposed") return { ...event, event: perRecord(event.event) };
+	if (event.kind === "gaussian") return replacingOne(event);
+	throw new AlthingError("budget.unit", `A ${event.kind} charge per organization has no cost per record.`);
+}
+
+/**
  * Adds the unit to the costs of one release.
  * @param costs a mechanism that reads the whole dataset appears once per partition, with the same event object. Events
  *   that are merely equal belong to separate mechanisms, such as training and evaluation with the same noise.
+ * @throws AlthingError `budget.unit` if a cost per organization is not from {@link organizationCosts}
  */
 export function withUnit<Cost extends PartitionCost>(
 	costs: readonly Cost[],
-	{ person }: Protected = {},
+	{ person, coversOrganization }: Protected = {},
 ): (Cost & ChargeUnit)[] {
+	if (coversOrganization && costs.some(({ stated }) => stated === undefined))
+		throw new AlthingError("budget.unit", "Nothing was released, because its cost per record is unknown.");
 	if (person === undefined) return [...costs];
 	const { sitesPerPerson } = person;
 	return costs.map((cost) => {
@@ -56,9 +80,7 @@ export function partitionsOf(charge: ChargeUnit & { readonly partition: Partitio
 }
 
 /**
- * Whether a dataset's account takes a charge in this unit. A client-level epsilon compares an organization's
- * contribution with none. Removing a person can turn that contribution into any other, twice as far away, so the
- * charge would cover as little as a quarter of the person's Rényi loss.
+ * Whether a dataset's account takes a charge in this unit. An account for persons takes no other.
  */
 export function acceptsUnit(account: Pick<Account, "unit">, { unit }: ChargeUnit): boolean {
 	return account.unit === undefined || unit === account.unit;

@@ -19,7 +19,7 @@ import type { RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
 import type { LocalContribution } from "../../../jobs/sumRounds.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
-import { PARTITIONS } from "../../../privacy/budget/records.ts";
+import { organizationCosts } from "../../../privacy/budget/units.ts";
 import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
 import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../privacy/planning/severalSites.ts";
@@ -220,12 +220,9 @@ export function finalCharges(
 		samplerDistance,
 		epsilon: slackEpsilon(privacy.epsilon),
 	});
-	const partitions = protectsOrganizations(privacy) ? PARTITIONS : (["heldOut"] as const);
-	return partitions.map((partition) => ({
-		partition,
-		event: releaseEvent(privacy, 1, noiseMultiplier),
-		extraDelta,
-	}));
+	const event = releaseEvent(privacy, 1, noiseMultiplier);
+	if (!protectsOrganizations(privacy)) return [{ partition: "heldOut", event, extraDelta }];
+	return organizationCosts(event).map((cost) => ({ ...cost, extraDelta }));
 }
 
 /** The mechanism's parameters, for the records that an auditor reads. */

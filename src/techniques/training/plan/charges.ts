@@ -8,6 +8,7 @@ import type { ContributionFacts, RoundCharge, TotalCharge } from "../../../jobs/
 import type { Participation } from "../../../jobs/participation.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
 import { eventKey } from "../../../privacy/budget/spending.ts";
+import { organizationCosts } from "../../../privacy/budget/units.ts";
 import { slackDelta } from "../../../privacy/noiseShares.ts";
 import { releaseEvent, sitesOf } from "../../../privacy/planning/severalSites.ts";
 import { DELTA_RESERVE, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../../privacy/slack.ts";
@@ -65,13 +66,9 @@ export function trainingCharges(
 		...(isShownBeforeVote(spec, plan) || plan.correlation !== undefined ? { standing: true } : {}),
 	};
 	const evaluation = evaluates(spec, plan, round) ? evaluationEvent(spec, plan, level) : undefined;
-	// An organization has records in both partitions, so client-level releases are charged to both.
 	if (isClientLevel(spec)) {
 		const event = evaluation === undefined ? train.event : composed(train.event, evaluation);
-		return [
-			{ partition: "train", event, extraDelta },
-			{ partition: "heldOut", event, extraDelta },
-		];
+		return organizationCosts(event).map((cost) => ({ ...cost, extraDelta }));
 	}
 	if (usesAllRecords(spec)) return [train, { ...train, partition: "heldOut" }];
 	// With `sitesPerPerson` above 1, the update's charge counts toward both partitions, so it already covers the tails.
@@ -171,7 +168,8 @@ export function totalCharges(spec: ResolvedJobSpec, plan: TrainingPlan): TotalCh
 		evaluation.add("final", () => releaseEvent(spec.privacy, 1, final.noiseMultiplier));
 	// Tails grow with a person's participants, and could use up the account's reserve before the job ends.
 	const tails = sitesOf(spec.privacy) > 1 && { extraDelta: tailsOfJob(spec, plan) };
-	if (isClientLevel(spec) || usesAllRecords(spec)) {
+	if (isClientLevel(spec)) return organizationCosts(composed(...training.events(), ...evaluation.events()));
+	if (usesAllRecords(spec)) {
 		const event = composed(...training.events(), ...evaluation.events());
 		return [
 			{ partition: "train", event, ...tails },

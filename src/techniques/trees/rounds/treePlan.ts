@@ -18,7 +18,7 @@ import type { JobPlan } from "../../../jobs/jobPlan.ts";
 import { NARROW_BITS } from "../../../jobs/keys/sumBits.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
-import { PARTITIONS } from "../../../privacy/budget/records.ts";
+import { organizationCosts } from "../../../privacy/budget/units.ts";
 import { slackDelta } from "../../../privacy/noiseShares.ts";
 import {
 	calibrateEvaluations,
@@ -231,8 +231,7 @@ function byPartition(
 	train: PrivacyEvent,
 	heldOut: readonly PrivacyEvent[],
 ): Omit<RoundCharge, "extraDelta">[] {
-	if (protectsOrganizations(spec))
-		return PARTITIONS.map((partition) => ({ partition, event: composed(train, ...heldOut) }));
+	if (protectsOrganizations(spec)) return organizationCosts(composed(train, ...heldOut));
 	return [
 		{ partition: "train", event: train },
 		...heldOut.map((event) => ({ partition: "heldOut" as const, event })),
