@@ -349,7 +349,11 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 
 	#learn(out: PairCollector<Task>, learned: Learned): void {
 		this.#learned = learned;
-		out.persist(encodeWriteAhead({ kind: "learned", learned }));
+		const attempt = this.options.recipients.includes(this.peer) ? undefined : this.#attempt;
+		this.#paidAnswer = attempt ?? this.#paidAnswer;
+		out.persist(
+			encodeWriteAhead({ kind: "learned", learned, ...(attempt === undefined ? {} : { attempt }) }),
+		);
 		this.#sayReady(out, false);
 		this.#completeWhenDone(out);
 	}

@@ -32,7 +32,12 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 		/** For a count or sum, the length of the other party's list. A longer list would be a new query. */
 		chunks: z.int().min(1).optional(),
 	}),
-	z.strictObject({ kind: z.literal("learned"), learned: learnedSchema }),
+	z.strictObject({
+		kind: z.literal("learned"),
+		learned: learnedSchema,
+		/** For the only recipient, which answers nothing: the ledger charge that paid for its result. */
+		attempt: z.int().min(0).optional(),
+	}),
 	/** Both parties are done, and no further request is answered. */
 	z.strictObject({ kind: z.literal("complete") }),
 ]);
@@ -70,8 +75,10 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
 			exchange = promise.exchange;
 			attempt = promise.attempt;
 			chunks = promise.chunks;
-		} else if (promise.kind === "learned") learned = promise.learned;
-		else isComplete = true;
+		} else if (promise.kind === "learned") {
+			learned = promise.learned;
+			attempt = promise.attempt ?? attempt;
+		} else isComplete = true;
 	}
 	return { answered, exchange, attempt, chunks, learned, isComplete };
 }
@@ -82,7 +89,7 @@ export function standingIn(records: readonly Uint8Array[]): Standing {
  */
 export function paidAnswerIn(record: Uint8Array): number | undefined {
 	const promise = decodeWriteAhead(record);
-	return promise.kind === "answered" ? promise.attempt : undefined;
+	return promise.kind === "complete" ? undefined : promise.attempt;
 }
 
 function decodeWriteAhead(record: Uint8Array): PsiWriteAhead {

@@ -25,7 +25,7 @@ const MODIFIED_NODE: Readonly<Record<PsiJob["protocol"], string>> = {
 };
 /** Each recipient's result has noise of its own, calibrated for that result alone. */
 const ONE_RESULT =
-	"nobody sees both organizations' results: together they cost up to twice epsilon and delta";
+	"nobody sees both organizations' results: together they cost up to twice epsilon and delta, and both are charged";
 /** Above this, listing the keys fails with `psi.same_keys`, and the other parties see the failure. */
 const FEW_DUPLICATES = "fewer than about two million records that share one key";
 const NO_COLLUSION =

@@ -9,6 +9,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../data/features/keyColumns.ts";
 import { keysARecord } from "../../data/keys/keyForms.ts";
+import type { RoundCharge } from "../../jobs/charges.ts";
 import { howToAmend } from "../../jobs/charterRule.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { keyedGuarantee, listedRecords } from "../../jobs/keyedPersons.ts";
@@ -17,10 +18,11 @@ import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
+import { selfComposed } from "../../privacy/accounting/events.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { uninterrupted } from "../../uninterrupted.ts";
 import { namedColumns } from "../queries/namedColumns.ts";
-import { eventOf, type PsiPlan, planCountNoise } from "./countNoise.ts";
+import { type CountNoise, eventOf, type PsiPlan, planCountNoise } from "./countNoise.ts";
 import { keysQueried, psiDisclosure } from "./disclosure.ts";
 import { comparisonBytes } from "./keyRecords.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
@@ -150,8 +152,16 @@ const PART_BYTES = 60;
 /** The memory per person in lists/keyBlocks.ts: a map entry, a key, a position and a value. */
 const PERSON_BYTES = 150;
 
+/** Every result depends on both organizations' records, and each recipient's has noise of its own. */
+function costsOf(spec: PsiJob, { sigma, extraDelta }: CountNoise): RoundCharge[] {
+	const stated = eventOf(sigma, stepsOf(spec));
+	const results = new Set(spec.results.to).size === 1 ? 1 : 2;
+	const cost = results === 1 ? { event: stated } : { event: selfComposed(stated, results), stated };
+	return PARTITIONS.map((partition) => ({ partition, ...cost, extraDelta: results * extraDelta }));
+}
+
 function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
-	const event = noise === null ? undefined : eventOf(noise.sigma, stepsOf(spec));
+	const total = noise === null ? [] : costsOf(spec, noise);
 	return {
 		rounds: 1,
 		hash: hashFields(
@@ -164,16 +174,8 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 		),
 		planned: noise,
 		// A revealed draw of noise is charged, even if a crash makes another draw necessary.
-		charges: () =>
-			event === undefined || noise === null
-				? []
-				: PARTITIONS.map((partition) => ({
-						partition,
-						event,
-						extraDelta: noise.extraDelta,
-						standing: true,
-					})),
-		total: event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event })),
+		charges: () => total.map((cost) => ({ ...cost, standing: true })),
+		total,
 		// A participant without records only observes.
 		footprintBytes: ({ rows, listedRecords: records = rows, listsPersons }) => {
 			if (records === 0) return 0;

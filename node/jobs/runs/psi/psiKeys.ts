@@ -164,7 +164,7 @@ export class PsiKeys {
 		return underWay;
 	}
 
-	/** Charges for the noise, durably, before anything that depends on it leaves the node. */
+	/** Charges for every result, this organization's own too, before anything that depends on its keys leaves the node. */
 	async #list(job: ChargedJob, { place, told }: KeySetting, directory: string): Promise<ListedHere> {
 		const { jobId, plan } = job;
 		const noise = plan.planned as PsiPlan;
@@ -175,7 +175,7 @@ export class PsiKeys {
 		const request = { directory, maximumRecords, noise, place, told, sum, ...hashingOf(job) };
 		const listed = await this.#site.overKeys(job, { kind: "list", request });
 		const facts = { round: 0, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
-		if (!told.other || plan.charges(facts).length === 0) return listed;
+		if (plan.charges(facts).length === 0) return listed;
 		const attempt = this.#site.charges.attempts(jobId, 0);
 		this.#site.charges.hold(job, 0, facts);
 		await this.#site.charges.charge(job, 0, attempt);

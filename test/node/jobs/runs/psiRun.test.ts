@@ -139,7 +139,7 @@ it.each([
 );
 
 it("tells a number with noise, which each organization pays for", { tags: ["slow", "core"] }, async () => {
-	const file = between.replace("mechanism: none", "mechanism: site_gaussian, epsilon: 8, delta: 1.0e-6");
+	const file = between.replace("mechanism: none", "mechanism: site_gaussian, epsilon: 4, delta: 1.0e-6");
 	const answers = await answersTo(`${file}results: { kind: count }\n`);
 	expect(answers[2]).toBeUndefined();
 	for (const [i, { store, budgets }] of nodes.nodes.slice(0, 2).entries()) {
@@ -150,13 +150,26 @@ it("tells a number with noise, which each organization pays for", { tags: ["slow
 		const { rounds } = await readExecuted(store, nodes.keys[i]!.peer);
 		expect(rounds).toMatchObject([{ round: 0, outcome: "released", isPrivate: true }]);
 		expect(budgets.ledger.chargesOf(rounds[0]!.jobId, 0)).toMatchObject([
-			{ state: "released" },
-			{ state: "released" },
+			{ state: "released", event: { count: 2 } },
+			{ state: "released", event: { count: 2 } },
 		]);
+		expect(
+			await budgets.spentBy(budgets.ledger.history()[0]!.dataset, rounds[0]!.jobId, { delta: 1e-6 }),
+		).toBeCloseTo(4, 1);
 	}
 	const exact = await answersTo(`${between}results: { kind: count }\n`);
 	expect(exact).toEqual([{ matches: 3, unreadable: 0 }, { matches: 3, unreadable: 0 }, undefined]);
 	expect(nodes.fatal).toEqual([]);
+});
+
+it("charges the only recipient for its own result", { tags: ["slow", "core"] }, async () => {
+	const file = between.replace("mechanism: none", "mechanism: site_gaussian, epsilon: 1, delta: 1.0e-6");
+	await answersTo(`${file}results: { kind: count, to: [${first}] }\n`);
+	for (const [i, { store, budgets }] of nodes.nodes.slice(0, 2).entries()) {
+		const { jobId } = (await readExecuted(store, nodes.keys[i]!.peer)).rounds.at(-1)!;
+		const once = { state: "released", event: { kind: "discreteGaussian" } };
+		expect(budgets.ledger.chargesOf(jobId, 0)).toMatchObject([once, once]);
+	}
 });
 
 it("tells the sum of one organization's column over the common records, with noise or without", {
