@@ -205,10 +205,23 @@ function omissions(
 				];
 	for (const { name, kind } of columnsOf(features)) {
 		const kinds = tallies.columns.get(name)?.kinds;
-		if (kinds === undefined || (kind !== "number" && kind !== "date")) continue;
+		if (kinds === undefined) continue;
+		const advice = "If its values are categories, list them with --categories.";
+		if (
+			kind === "category" &&
+			kinds.number > 0 &&
+			!plan.declared.has(name) &&
+			plan.columns.some((column) => column.name === name && column.findsBounds)
+		)
+			warnings.push(
+				`Column "${name}": ${atLeast}${kinds.number} cells hold a number among text, and all count as one other value. ${advice}`,
+			);
+		if (kind !== "number" && kind !== "date") continue;
 		const unreadable = tallies.rows - kinds.missing - kinds[kind];
 		if (unreadable > 0)
-			warnings.push(`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing.`);
+			warnings.push(
+				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${advice}`,
+			);
 	}
 	if (tallies.missingLabels > 0)
 		warnings.push(
