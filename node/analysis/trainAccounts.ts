@@ -160,6 +160,7 @@ export class TrainAccounts implements TrainService {
 			jobId: DRAFT,
 			costs: chargedTo(opened, [...before, ...job]),
 			analyst: self.peer,
+			token: caller,
 		};
 		const refusal =
 			refusalByBudget(ledger, { ...asked, costs: chargedTo(opened, before), analyst: caller }) ??

@@ -359,6 +359,13 @@ export class Budgets {
 		for (const { chargeId } of requests) await this.finalise(chargeId);
 	}
 
+	/** Makes a job count against the limits of the token that submits it. Call it before the job is proposed. */
+	async recordSubmitter(jobId: string, token: string): Promise<void> {
+		const entry = entryOf(this.#stamp(NODE), { type: "submit", jobId, token });
+		await this.#write(entry);
+		this.ledger.apply(entry);
+	}
+
 	/** Refunds an attempt that was not released and never will be. */
 	async refund(chargeId: string, attempt: number): Promise<void> {
 		const entry = this.ledger.refund(chargeId, attempt, this.#stamp(NODE));

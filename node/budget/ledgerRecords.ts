@@ -47,5 +47,5 @@ export function budgetsIn(condensed: unknown, records: readonly Uint8Array[]): R
 export function isChange({ record }: LedgerEntry): boolean {
 	const { type } = record;
 	if (type === "time") return record.confirmed === true;
-	return type !== "charge" && type !== "refund" && type !== "finalise";
+	return type !== "charge" && type !== "refund" && type !== "finalise" && type !== "submit";
 }

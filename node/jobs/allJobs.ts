@@ -26,9 +26,9 @@ export class AllJobs implements JobService {
 		return this.#taking(params).submit(params, context);
 	}
 
-	async check({ file }: { file: string }): Promise<JobCheck> {
+	async check({ file }: { file: string }, context?: CallContext): Promise<JobCheck> {
 		const text = await textWithPeerIds(file, async () => this.#federated()?.roster ?? []);
-		return checkJobFile(text, (spec) => this.#taking({ spec }).judge(spec));
+		return checkJobFile(text, (spec) => this.#taking({ spec }).judge(spec, context?.caller));
 	}
 
 	async keys(...[params, context]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {

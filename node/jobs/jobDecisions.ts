@@ -63,6 +63,8 @@ interface DecisionParts {
 /** A proposed job or a draft. */
 type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter" | "hasOldNoise"> & {
 	readonly proposal: { readonly submitter: PeerId };
+	/** The access token that would submit a draft. */
+	readonly token?: string | undefined;
 };
 
 /** A verdict, with the deliveries that it is about. */
@@ -341,7 +343,8 @@ export class JobDecisions {
 		}
 		const planner: Planner = async (planned, who) => plan ?? this.#parts.work.plan(planned, who, submitter);
 		const accepted = () => budgets.commitments.besides(jobId);
-		const asked = { spec, charter, policy, plan: planner, submitter, self: self.peer, accepted };
+		const token = job.token ?? budgets.ledger.tokenOf(jobId);
+		const asked = { spec, charter, policy, plan: planner, submitter, token, self: self.peer, accepted };
 		const whole = datasets.get(spec.data.set);
 		const dataset = whole && (await affordableFor(asked, whole, budgets));
 		const verdict = await judgeJob({

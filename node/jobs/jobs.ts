@@ -12,11 +12,11 @@ import {
 	signProposal,
 	verifyProposal,
 } from "../../protocols/agreement/index.ts";
-import { charterHash, memberOf } from "../../protocols/federation/index.ts";
+import { type Charter, charterHash, memberOf } from "../../protocols/federation/index.ts";
 import type { NamedMember } from "../../src/audit/memberNames.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
-import type { CallContext, Caller } from "../api/call.ts";
+import { type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
@@ -26,6 +26,7 @@ import { isExcused } from "../network/excuses.ts";
 import { messageIn } from "../network/longMessages.ts";
 import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
+import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
 import { requireCohortSize } from "./admission/minimumCohort.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
@@ -59,7 +60,7 @@ import { RoundHistory } from "./state/roundHistory.ts";
 import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
-import { judgeDraft, ownRefusalNotices } from "./status/jobCheck.ts";
+import { type Draft, judgeDraft, ownRefusalNotices } from "./status/jobCheck.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 import { LocalWork } from "./tasks/localWork.ts";
@@ -384,9 +385,9 @@ export class Jobs implements Omit<JobService, "check"> {
 		context?: CallContext,
 	): Promise<JobSummary & Pick<JobDetail, "disclosure" | "notices">> {
 		this.#refuseWhileStopping();
-		const { self, federationId } = this.#options;
+		const { self, federationId, budgets } = this.#options;
 		const charter = this.#options.charter();
-		const draft = await this.#drafts.draft(params.spec, charter);
+		const draft = await this.#draftBy(context?.caller, params.spec, charter);
 		const { spec: resolved } = draft;
 		const notices = [...draft.notices, ...(await ownRefusalNotices(draft, this.#decisions))];
 		for (const notice of notices) this.#options.log.warn(notice);
@@ -397,6 +398,8 @@ export class Jobs implements Omit<JobService, "check"> {
 			createdAt: new Date().toISOString(),
 			nonce: randomBytes(16),
 		});
+		if (draft.token !== undefined) await budgets.recordSubmitter(jobIdOf(proposal), draft.token);
+		this.#refuseWhileStopping();
 		const job = this.#take(proposal, [], context?.caller);
 		return {
 			...(await this.#reports.summary(job)),
@@ -405,10 +408,23 @@ export class Jobs implements Omit<JobService, "check"> {
 		};
 	}
 
+	/**
+	 * Drafts a job for its caller, whose token's limits apply to a job that is charged.
+	 * @throws AlthingError `rpc.forbidden` for a sign-in, which would escape the limit on the same person's token
+	 */
+	async #draftBy(caller: Caller | undefined, spec: JsonObject, charter: Charter): Promise<Draft> {
+		const draft = await this.#drafts.draft(spec, charter);
+		if (caller === undefined || draft.plan.total.length === 0) return draft;
+
+		const needsToken =
+			caller.role !== "admin" && limitsTokens(this.#options.budgets.ledger, draft.spec.data.set);
+		return { ...draft, token: needsToken ? tokenHolderOf(caller) : caller.tokenName };
+	}
+
 	/** Returns this organization's verdict on a draft, with its cost. Throws as {@link submit} does. */
-	async judge(spec: JsonObject): Promise<JobCheck> {
+	async judge(spec: JsonObject, caller?: Caller): Promise<JobCheck> {
 		const { charter, datasets, offersOf } = this.#options;
-		const draft = await this.#drafts.draft(spec, charter());
+		const draft = await this.#draftBy(caller, spec, charter());
 		const schemas = offersOf && schemaFitOf(draft, { own: datasets.get(draft.spec.data.set), offersOf });
 		return { ...(await judgeDraft(draft, this.#decisions)), ...(schemas && { schemas }) };
 	}

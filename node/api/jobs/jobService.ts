@@ -10,7 +10,7 @@ export interface JobService {
 	/** Throws `job.invalid`, naming the key, if the spec is invalid or has an unknown key. */
 	submit(params: { spec: JsonObject }, context: CallContext): Promise<JobSummary>;
 	/** Checks the text of a job file. Errors that `submit` would throw are returned as problems. */
-	check(params: { file: string }): Promise<JobCheck>;
+	check(params: { file: string }, context?: CallContext): Promise<JobCheck>;
 	/**
 	 * Reports how a job parses this organization's keys. Returns undefined if the job matches no keys or the
 	 * caller may not see the report.

@@ -22,6 +22,7 @@ export function chargedTo<Charge extends Cost>(
 interface Spender {
 	readonly budgets: Budgets;
 	readonly analyst: string;
+	readonly token?: string | undefined;
 	/** Unfinished jobs whose remaining costs count as spent. */
 	readonly accepted?: readonly PlannedJob[];
 }
@@ -37,7 +38,7 @@ export async function withoutSpent(
 	costsOn: (dataset: RegisteredDataset) => Promise<readonly Cost[]>,
 ): Promise<RegisteredDataset> {
 	const { name, deliveries = [], persons } = whole;
-	const { budgets, analyst, accepted = [] } = spender;
+	const { budgets, analyst, token, accepted = [] } = spender;
 	// A returning person's delivery is charged to all earlier accounts, so leaving those out would save nothing.
 	const returning = persons ? deliveries.findLastIndex(({ isDisjoint }) => !isDisjoint) : -1;
 	const starts = [...deliveries.keys()].filter((start) => start === 0 || start > returning);
@@ -48,7 +49,7 @@ export async function withoutSpent(
 		const charges = chargedTo({ deliveryAccounts: accountsOfAll(deliveries.slice(start)) }, costs);
 		return budgets.ledger.affordsAfter(
 			accepted,
-			{ jobId: "", dataset: name, analyst, costs: charges },
+			{ jobId: "", dataset: name, analyst, token, costs: charges },
 			"dataset",
 		);
 	};

@@ -2,6 +2,7 @@
  * Estimates, before a job starts, what it would cost its dataset's privacy budget and which limit would block
  * it.
  */
+import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Account } from "../../../src/privacy/budget/account.ts";
@@ -26,7 +27,7 @@ export function costsOf({ total }: Pick<JobPlan, "total">, protects: Protected |
 
 /** Returns what a job charges this organization, or undefined if nothing. */
 export function plannedJob(
-	{ jobId, spec, submitter, self }: Pick<Judgement, "jobId" | "spec" | "submitter" | "self">,
+	{ jobId, spec, submitter, token, self }: Pick<Judgement, "jobId" | "spec" | "submitter" | "token" | "self">,
 	plan: JobPlan,
 	dataset: Parameters<typeof chargedTo>[0] = {},
 ): PlannedJob | undefined {
@@ -36,6 +37,7 @@ export function plannedJob(
 		jobId,
 		dataset: spec.data.set,
 		analyst: submitter,
+		token,
 		rounds: plan.rounds,
 		costs: chargedTo(dataset, costsOf(plan, promise)),
 	};
@@ -58,7 +60,7 @@ export function refusalByBudget(
 	ledger: BudgetLedger,
 	{ at, accepted = [], ...job }: Asked,
 ): BudgetRefusal | undefined {
-	const { dataset, costs, jobId, analyst } = job;
+	const { dataset, costs } = job;
 	const path = accountsAbove(ledger, dataset);
 	for (const account of path) {
 		const { frozen, expiresAt } = account;
@@ -71,27 +73,18 @@ export function refusalByBudget(
 			return { code: "budget.unit", reason: `${name} ${PERSONS_ONLY}` };
 	}
 	if (costs.length === 0) return undefined;
-	if (ledger.affords(dataset, costs, { jobId, analyst })) return refusalByAccepted(ledger, accepted, job);
+	if (ledger.affords(dataset, costs, job)) return refusalByAccepted(ledger, accepted, job);
 
 	const withoutSlack = costs.map((cost) => ({ ...cost, extraDelta: 0 }));
-	if (
-		costs.some(({ extraDelta }) => extraDelta > 0) &&
-		ledger.affords(dataset, withoutSlack, { jobId, analyst })
-	)
+	if (costs.some(({ extraDelta }) => extraDelta > 0) && ledger.affords(dataset, withoutSlack, job))
 		return {
 			code: "budget.exceeded",
 			reason: `its steps would use up the part of delta that ${nameOf(path[0]!)} reserves for rare events. Train for fewer steps`,
 		};
 	const { deliveries } = costs[0]!;
-	const limited = path.find((account) => account.analysts.has(analyst));
-	if (limited !== undefined && ledger.affords(dataset, costs, { jobId })) {
-		const limit = limited.analysts.get(analyst)?.epsilonLimit;
-		const spent = ledger.analystEpsilon(limited.id, analyst, deliveries);
-		return {
-			code: "budget.exceeded",
-			reason: `its submitter may spend epsilon ${limit} of ${nameOf(limited)}, and ${figure(spent)} is already spent. The rest is not enough for this job`,
-		};
-	}
+	const byAnalyst = refusalByAnalyst(ledger, path, job);
+	if (byAnalyst !== undefined) return byAnalyst;
+
 	const left = path.map((account) => ({
 		account,
 		epsilon: ledger.remaining(account.id, deliveries).epsilon,
@@ -102,6 +95,34 @@ export function refusalByBudget(
 		code: "budget.exceeded",
 		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${costs[0]!.stated ? ABOVE_STATED : ""}`,
 	};
+}
+
+/** Names an analyst's limit if the job would fit without it. Other members read the reason, so it names no token. */
+function refusalByAnalyst(
+	ledger: BudgetLedger,
+	path: readonly Account[],
+	{ dataset, costs, analyst: submitter, token }: PlannedJob,
+): BudgetRefusal | undefined {
+	if (!ledger.affords(dataset, costs)) return undefined;
+
+	for (const analyst of token === undefined ? [submitter] : [token, submitter]) {
+		const limited = path.find((account) => account.analysts.has(analyst));
+		if (limited === undefined || ledger.affords(dataset, costs, { analyst })) continue;
+		const limit = limited.analysts.get(analyst)?.epsilonLimit;
+		const spent = ledger.analystEpsilon(limited.id, analyst, costs[0]?.deliveries);
+		return {
+			code: "budget.exceeded",
+			reason: `its submitter may spend epsilon ${limit} of ${nameOf(limited)}, and ${figure(spent)} is already spent. The rest is not enough for this job`,
+		};
+	}
+	return undefined;
+}
+
+/** Whether the budget of a dataset limits any access token. */
+export function limitsTokens(ledger: BudgetLedger, dataset: string): boolean {
+	return accountsAbove(ledger, dataset).some(({ analysts }) =>
+		[...analysts.keys()].some((name) => !isPeerId(name)),
+	);
 }
 
 /** Refuses a job that the budget cannot pay for beside the accepted ones. Other members read the reason, so it names none. */

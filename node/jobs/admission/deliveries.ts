@@ -23,8 +23,9 @@ export async function affordableFor(
 		plan,
 		self,
 		submitter,
+		token,
 		accepted,
-	}: Pick<Judgement, "spec" | "charter" | "policy" | "plan" | "self" | "submitter" | "accepted">,
+	}: Pick<Judgement, "spec" | "charter" | "policy" | "plan" | "self" | "submitter" | "token" | "accepted">,
 	whole: RegisteredDataset,
 	budgets: Budgets,
 ): Promise<RegisteredDataset> {
@@ -37,7 +38,11 @@ export async function affordableFor(
 	try {
 		// Otherwise a spent period would refuse the job whose first charge begins the next.
 		await budgets.renewDue(whole.name);
-		return await withoutSpent(whole, { budgets, analyst: submitter, accepted: accepted?.() ?? [] }, costsOn);
+		return await withoutSpent(
+			whole,
+			{ budgets, analyst: submitter, token, accepted: accepted?.() ?? [] },
+			costsOn,
+		);
 	} catch {
 		// The job's other checks or its first charge meet the same error.
 		return whole;

@@ -75,6 +75,8 @@ export interface Judgement {
 	/** The number of other jobs with exact results on this dataset within 365 days. */
 	readonly exactResults: () => number;
 	readonly submitter: PeerId;
+	/** The name of the access token that submits the job, on its own node. */
+	readonly token?: string | undefined;
 	readonly self: PeerId;
 	/** ISO time, for budgets that expire. */
 	readonly at: string;

@@ -22,6 +22,8 @@ export interface Draft {
 	readonly spec: ResolvedSpecification;
 	readonly charter: Charter;
 	readonly submitter: PeerId;
+	/** The access token that would submit it. */
+	readonly token?: string | undefined;
 	readonly who: Participation;
 	readonly plan: JobPlan;
 	/** Replaced options and warnings, for the submitter. */
@@ -70,8 +72,13 @@ export async function checkJobFile(
 	return { ...found, problems: found.problems.map((problem) => withKey(problem, spec)) };
 }
 
-function judgedOf({ spec, charter, submitter }: Pick<Draft, "spec" | "charter" | "submitter">) {
-	return { jobId: "draft", spec, charter, proposal: { submitter }, hasOldNoise: false };
+function judgedOf({
+	spec,
+	charter,
+	submitter,
+	token,
+}: Pick<Draft, "spec" | "charter" | "submitter" | "token">) {
+	return { jobId: "draft", spec, charter, token, proposal: { submitter }, hasOldNoise: false };
 }
 
 /** Warns the submitter if its own organization will refuse the job. Other members may still run it. */
@@ -88,10 +95,10 @@ export async function ownRefusalNotices(
 
 /** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
-	{ spec, charter, submitter, who: drafted, plan, notices: ofDraft }: Draft,
+	{ spec, charter, submitter, token, who: drafted, plan, notices: ofDraft }: Draft,
 	decisions: Pick<JobDecisions, "judge" | "expected" | "costOf" | "ledgerEpsilonOf">,
 ): Promise<JobCheck> {
-	const job = judgedOf({ spec, charter, submitter });
+	const job = judgedOf({ spec, charter, submitter, token });
 	const verdict = await decisions.judge(job, plan);
 	const { promise, rounds, finishesEarly, model } = traitsOf(spec);
 	const derivation = derivationOf(spec, (peer) => organizationOf(charter, peer));

@@ -48,7 +48,7 @@ export const jobMethods = [
 			file: z.string().max(65_536).describe("The contents of the file, in YAML or JSON"),
 		}),
 		result: jobCheck,
-		handler: (context, params) => context.services.jobs.check(params),
+		handler: (context, params) => context.services.jobs.check(params, context),
 	}),
 	defineMethod({
 		name: "job.keys",

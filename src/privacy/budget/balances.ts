@@ -17,7 +17,8 @@ export type Cost = Pick<ChargeRequest, "partition" | "event" | "stated" | "extra
 
 /** A hypothetical charge, for what-if queries. */
 export type SupposedCharge = Omit<ChargeRequest, "round" | "chargeId" | "attempt"> &
-	Pick<ChargeRecord, "dealing">;
+	Pick<ChargeRecord, "dealing"> &
+	Pick<Charged, "token">;
 
 /** A limit that is exceeded. */
 export interface Excess {
@@ -31,6 +32,8 @@ interface Charged {
 	readonly dataset: string;
 	readonly jobId: string;
 	readonly analyst?: string | undefined;
+	/** The token that would submit a draft. That of a submitted job is in {@link Balances.tokens}. */
+	readonly token?: string | undefined;
 	readonly deliveries?: readonly number[] | undefined;
 }
 
@@ -38,6 +41,8 @@ type Scope = Partial<Pick<Charged, "dataset" | "deliveries">>;
 
 export class Balances {
 	readonly tight = new TightBounds();
+	/** The access token that submitted each of this node's own jobs, by job id. */
+	readonly tokens = new Map<string, string>();
 	readonly #tree: AccountTree;
 	readonly #prices: PriceList;
 
@@ -189,15 +194,23 @@ export class Balances {
 	 * outcome.
 	 * @param charged restricts the check to what a charge to this dataset by this analyst affects
 	 */
-	exceeded(account: Account, { analyst, ...scope }: Partial<Charged> = {}): Excess | undefined {
+	exceeded(account: Account, scope: Partial<Charged> = {}): Excess | undefined {
 		const limit = this.#tree.undelegated(account);
 		const { epsilon } = this.state(account, limit, scope);
 		if (epsilon > limit.epsilon && !this.#isTightlyWithin(account, limit, scope)) return { limit, epsilon };
-		const limited = analyst === undefined ? undefined : account.analysts.get(analyst);
-		if (analyst === undefined || limited === undefined) return undefined;
-		const own = this.analystEpsilon(account, analyst, scope.deliveries);
-		if (own <= limited.epsilonLimit) return undefined;
-		return { limit: { epsilon: limited.epsilonLimit, delta: account.limits.delta }, epsilon: own, analyst };
+
+		for (const analyst of this.#analystsOf(scope)) {
+			const epsilonLimit = account.analysts.get(analyst)?.epsilonLimit ?? Infinity;
+			const own = this.analystEpsilon(account, analyst, scope.deliveries);
+			if (own > epsilonLimit)
+				return { limit: { epsilon: epsilonLimit, delta: account.limits.delta }, epsilon: own, analyst };
+		}
+		return undefined;
+	}
+
+	/** Returns those whose limits a charge counts against. */
+	#analystsOf({ analyst, jobId = "", token = this.tokens.get(jobId) }: Partial<Charged>): string[] {
+		return [...new Set([analyst, token])].filter((name) => name !== undefined);
 	}
 
 	/** Returns one tight accountant query for each partition of a dataset's or job's current period. */
@@ -250,8 +263,11 @@ export class Balances {
 			// Charges under a delegated account count against its reservation, not against the parent's period.
 			const isSetAside = i > 0 && path[i - 1]?.delegated !== undefined;
 			if (lifetime === period.window || (isCurrent && !isSetAside)) yield { owner, window: period.window };
-			const limited = charged.analyst === undefined ? undefined : analysts.get(charged.analyst);
-			if (isCurrent && limited !== undefined) yield { owner, window: limited.window };
+			if (!isCurrent || analysts.size === 0) continue;
+			for (const analyst of this.#analystsOf(charged)) {
+				const limited = analysts.get(analyst);
+				if (limited !== undefined) yield { owner, window: limited.window };
+			}
 		}
 	}
 }

@@ -11,7 +11,7 @@ import type { AccountTree } from "./tree.ts";
 
 export type ChangeRecord = Exclude<
 	LedgerRecord,
-	{ type: "charge" | "refund" | "finalise" | "account" | "time" }
+	{ type: "charge" | "refund" | "finalise" | "account" | "time" | "submit" }
 >;
 
 const NOTHING_EARLIER = { earlierEpsilon: 0, earlierDelta: 0 };

@@ -54,6 +54,8 @@ export interface LedgerState {
 	readonly tree: TreeState;
 	readonly charges: ChargesState;
 	readonly seenAt: string | undefined;
+	/** See `Balances.tokens`. Absent in snapshots of earlier releases. */
+	readonly tokens?: ReadonlyMap<string, string>;
 }
 
 /** A job with the cost of all its rounds. */
@@ -61,6 +63,8 @@ export interface PlannedJob {
 	readonly jobId: string;
 	readonly dataset: string;
 	readonly analyst: string;
+	/** The access token that submits it on this node. */
+	readonly token?: string | undefined;
 	readonly costs: readonly Cost[];
 	readonly rounds?: number;
 }
@@ -94,9 +98,10 @@ export class BudgetLedger {
 	 * Restores a ledger from a snapshot, without replaying its entries.
 	 * @param state a clone, or the state of a ledger that is no longer used
 	 */
-	static fromState({ tree, charges, seenAt }: LedgerState): BudgetLedger {
+	static fromState({ tree, charges, seenAt, tokens }: LedgerState): BudgetLedger {
 		const ledger = new BudgetLedger();
 		ledger.#seenAt = seenAt;
+		for (const [jobId, token] of tokens ?? []) ledger.#balances.tokens.set(jobId, token);
 		ledger.#tree.restore(tree);
 		ledger.#charges.restore(charges);
 		return ledger;
@@ -104,7 +109,8 @@ export class BudgetLedger {
 
 	/** A live view of the state. Clone it before the ledger changes. */
 	get state(): LedgerState {
-		return { tree: this.#tree.state, charges: this.#charges.state, seenAt: this.#seenAt };
+		const { tokens } = this.#balances;
+		return { tree: this.#tree.state, charges: this.#charges.state, seenAt: this.#seenAt, tokens };
 	}
 
 	/** The latest recorded reading of the budget clock, as an ISO time. */
@@ -300,6 +306,9 @@ export class BudgetLedger {
 			case "time":
 				this.#seenAt = record.seen;
 				return;
+			case "submit":
+				this.#balances.tokens.set(record.jobId, record.token);
+				return;
 			default:
 				// The cached job sums depend on the train/test split.
 				if (record.type === "register") this.#jobs.clear();
@@ -367,11 +376,11 @@ export class BudgetLedger {
 	affords(
 		dataset: string,
 		costs: readonly Cost[],
-		who: { jobId?: string; analyst?: string } = {},
+		who: Partial<Pick<PlannedJob, "jobId" | "analyst" | "token">> = {},
 		within: "all" | "dataset" = "all",
 	): boolean {
-		const { jobId = "" } = who;
-		const analyst = who.analyst === undefined ? {} : { analyst: who.analyst };
+		const { jobId = "", token = this.tokenOf(jobId) } = who;
+		const analyst = { token, ...(who.analyst === undefined ? {} : { analyst: who.analyst }) };
 		const supposed = costs.map((cost) => this.#registered({ ...cost, ...analyst, dataset, jobId }));
 		const charged = { dataset: this.#tree.accountOf(dataset), ...analyst, deliveries: costs[0]?.deliveries };
 		return this.#balances.supposing(supposed, () =>
@@ -446,6 +455,11 @@ export class BudgetLedger {
 		const { id, unit, period } = this.#tree.require(dataset);
 		if (unit === undefined) return "record";
 		return this.#charges.arePerPerson(id, period.firstCharge) ? "person" : "mixed";
+	}
+
+	/** Returns the name of the access token that submitted a job on this node. */
+	tokenOf(jobId: string): string | undefined {
+		return this.#balances.tokens.get(jobId);
 	}
 
 	/** Returns all accounts, sorted by name. */

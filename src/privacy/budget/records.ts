@@ -169,6 +169,9 @@ const analystSchema = z.strictObject({
 	epsilonLimit: epsilon.optional(),
 });
 
+/** Names the access token that submitted a job on this node. The job's charges also count against that token's limits. */
+const submitSchema = z.strictObject({ type: z.literal("submit"), jobId: identifier, token: identifier });
+
 /** A reading of the budget clock. */
 const timeSchema = z.strictObject({
 	type: z.literal("time"),
@@ -223,6 +226,7 @@ const recordSchema = z.discriminatedUnion("type", [
 	expireSchema,
 	renewSchema,
 	analystSchema,
+	submitSchema,
 	timeSchema,
 	chargeSchema,
 	refundSchema,
