@@ -156,10 +156,8 @@ async function freezeAll(
 			defaults: { epsilon: 0, delta: 0 },
 		});
 		if (executed !== undefined) await settleLastRounds(store, budgets, executed);
-		const top = budgets.ledger.accounts().filter(({ parent }) => parent === undefined);
 		const reason = `restored from a backup of ${takenAt}: what was spent later is not known here`;
-		for (const { id } of top) await budgets.change({ type: "freeze", account: id, reason }, "restore");
-		return top.map(({ id }) => id);
+		return await budgets.freezeAll(reason, "restore");
 	} finally {
 		await store.close();
 	}

@@ -56,6 +56,8 @@ export interface BudgetsOptions {
 	 * Returns each dataset's train/test splits from before the ledger recorded them. Called only when needed.
 	 */
 	readonly earlierSplits?: () => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
+	/** Whether the node holds proof that its data directory was rolled back or forked. */
+	readonly isRolledBack?: () => boolean;
 	/** The wall clock. Defaults to the system's. */
 	readonly nowMs?: () => number;
 	/** A monotonic clock. Defaults to the system's. */
@@ -229,6 +231,35 @@ export class Budgets {
 	}
 
 	/**
+	 * Freezes the top accounts, and so every budget.
+	 * @returns their names
+	 */
+	async freezeAll(reason: string, by: string): Promise<string[]> {
+		const top = this.ledger.accounts().filter(({ parent }) => parent === undefined);
+		for (const { id, frozen } of top)
+			if (frozen !== reason) await this.change({ type: "freeze", account: id, reason }, by);
+		return top.map(({ id }) => id);
+	}
+
+	/** The error of every charge and job once the node knows that it has forgotten charges. Unfreezing does not lift it. */
+	get rollback(): AlthingError | undefined {
+		if (!this.#options.isRolledBack?.()) return undefined;
+		return new AlthingError(
+			"budget.rolled_back",
+			"This node's data directory was rolled back, so it does not know what it has spent or promised. Run `althing doctor` to recover.",
+		);
+	}
+
+	/** Makes a rollback visible in the accounts. */
+	async freezeIfRolledBack(): Promise<void> {
+		if (this.rollback !== undefined)
+			await this.freezeAll(
+				"the data directory was rolled back: what was spent since is not known here",
+				NODE,
+			);
+	}
+
+	/**
 	 * Durably charges all requests or none. Call it before the release is sent.
 	 * @throws AlthingError as {@link BudgetLedger.prepareCharges}, `store.journal_failed`
 	 */
@@ -259,6 +290,8 @@ export class Budgets {
 			this.ledger.learn(query, await this.#tight(query, requests[0]?.jobId ?? NODE));
 		}
 		try {
+			const { rollback } = this;
+			if (rollback !== undefined) throw rollback;
 			return this.#byClock(requests, decide);
 		} catch (error) {
 			for (const { analyst: actor, jobId: job, dataset, round } of requests.slice(0, 1)) {

@@ -3,6 +3,7 @@
 import { type SigningKey, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import type { NewEvent } from "../api/call.ts";
 import type { Clock } from "../api/clock.ts";
+import type { Budgets } from "../budget/budgets.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
@@ -36,6 +37,7 @@ interface NodeSettings {
  */
 interface LaterParts {
 	entries?: NodeEntries;
+	budgets?: Budgets;
 	trainers?: Trainers;
 	keyUses?: KeyUses;
 	jobs?: AllJobs;

@@ -90,7 +90,7 @@ async function startParts(node: NodeContext, start: StartPart): Promise<NodeStat
 	const entries = await start("audit log", () => startNodeEntries(node, store));
 	const auditProofs = await start("checkpoints", () => openCheckpoints(node, store));
 	const pool = await start("workers", () => startWorkers(node));
-	const data = await start("data", () => openData(node, { store, entries, pool }));
+	const data = await start("data", () => openData(node, { store, entries, pool, auditProofs }));
 	const trainers = await start("trainers", () => openTrainers(node, store));
 	const local = { store, entries, auditProofs, pool, data, trainers };
 

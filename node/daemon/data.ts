@@ -61,7 +61,7 @@ export function startWorkers(node: NodeContext): Pool {
 
 export async function openData(
 	node: NodeContext,
-	{ store, entries, pool }: Pick<LocalParts, "store" | "entries" | "pool">,
+	{ store, entries, pool, auditProofs }: Pick<LocalParts, "store" | "entries" | "pool" | "auditProofs">,
 ): Promise<DataParts> {
 	const { backend } = node.config.training;
 	const state = await store.journal.state();
@@ -79,7 +79,10 @@ export async function openData(
 		policy: node.config.policy,
 		tight: (question, asking) => accountant.answer(question, asking),
 		earlierSplits: () => earlierSplits(store.journal),
+		isRolledBack: () => auditProofs.checkpoints.isRolledBack,
 	});
+	node.later.budgets = budgets;
+	await budgets.freezeIfRolledBack();
 	const stopBudgetClock = budgets.keepTime(node.fail);
 	const datasets = await openDatasets(node, store, budgets);
 	const { ray } = node.config.data;

@@ -41,6 +41,10 @@ export function openCheckpoints(node: NodeContext, store: Store): Promise<AuditP
 		store,
 		log: node.log.child({ component: "audit" }),
 		publish: node.publish,
+		onRollback: async () => {
+			node.later.jobs?.applyRules();
+			await node.later.budgets?.freezeIfRolledBack().catch(node.report);
+		},
 		onFatal: node.fail,
 	});
 }

@@ -101,6 +101,11 @@ export class AllJobs implements JobService {
 		return this.#with(params).continue(params);
 	}
 
+	/** See {@link Jobs.applyRules}. */
+	applyRules(): void {
+		for (const jobs of [this.#own, this.#federated()]) jobs?.applyRules();
+	}
+
 	/** See {@link Jobs.drain}. */
 	async drain(deadlineMs: number): Promise<string[]> {
 		return (await Promise.all(this.#each((jobs) => [jobs.drain(deadlineMs)]))).flat();

@@ -333,6 +333,7 @@ export class JobDecisions {
 		const { jobId, spec, charter, proposal } = job;
 		const { submitter } = proposal;
 		const { policy, budgets, datasets, self, limits } = this.#options;
+		if (budgets.rollback !== undefined) return refuse(budgets.rollback.code, budgets.rollback.message);
 		if (job.hasOldNoise && traitsOf(spec).promise?.mechanism === "distributed_gaussian") {
 			return {
 				decision: "refuse",

@@ -292,10 +292,14 @@ export class Jobs implements Omit<JobService, "check"> {
 	/** Applies the rules and the membership of a new charter version to the jobs under way. */
 	charterChanged(): void {
 		if (this.#stopping) return;
-		for (const job of this.#jobs.values()) {
-			void job.guard(() => this.#progress.applyAmendment(job));
-			void job.guard(() => this.#progress.applyDepartures(job));
-		}
+		this.applyRules();
+		for (const job of this.#jobs.values()) void job.guard(() => this.#progress.applyDepartures(job));
+	}
+
+	/** Fails the jobs under way that may no longer use this organization's records. */
+	applyRules(): void {
+		if (this.#stopping) return;
+		for (const job of this.#jobs.values()) void job.guard(() => this.#progress.applyAmendment(job));
 	}
 
 	/** The members that a new job can name. */

@@ -49,6 +49,8 @@ export interface CheckpointsOptions {
 	readonly store: Pick<Store, "audit" | "collection">;
 	readonly log: Logger;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
+	/** Called when a witness proves that this node's own log was rolled back or forked. */
+	readonly onRollback?: () => Promise<void>;
 	readonly onFatal: (error: unknown) => void;
 }
 
@@ -112,6 +114,11 @@ export class Checkpoints {
 
 	get state(): Readonly<Omit<WitnessingState, "own" | "write" | "pin" | "raise">> {
 		return this.#machine.state;
+	}
+
+	/** Whether the node holds two checkpoints that it signed and that contradict each other. */
+	get isRolledBack(): boolean {
+		return this.state.alarms.has(this.state.self);
 	}
 
 	/** The federation's members, or only this node if it has no federation. */
@@ -208,9 +215,7 @@ export class Checkpoints {
 
 	#awaitsWitnesses(): boolean {
 		const cosigners = new Set(this.#latest?.cosignatures.map(({ keys }) => keys.member));
-		return (
-			!this.state.alarms.has(this.state.self) && this.#machine.reachable.some((peer) => !cosigners.has(peer))
-		);
+		return !this.isRolledBack && this.#machine.reachable.some((peer) => !cosigners.has(peer));
 	}
 
 	#receive(from: PeerId, body: Uint8Array): void {
@@ -272,6 +277,7 @@ export class Checkpoints {
 			type: "log.alarm",
 			facts: { peer, own: peer === this.state.self, reason, known, shown },
 		});
+		if (peer === this.state.self) await this.#options.onRollback?.();
 		log.error({ peer, reason }, message);
 		publish({ type: "audit.alarm", data: { peer, reason, message } });
 	}

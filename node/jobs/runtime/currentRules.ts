@@ -7,6 +7,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import type { Budgets } from "../../budget/budgets.ts";
 import { refusalByAmendment } from "../admission/amendedRules.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
 import { hasExactResult } from "./jobDisclosure.ts";
@@ -16,6 +17,7 @@ export interface CurrentRulesOptions {
 	readonly policy: Pick<JobPolicy, "exactDisclosures">;
 	/** The charter in force, which may be later than the job's. */
 	readonly charter: () => Charter;
+	readonly budgets: Pick<Budgets, "rollback">;
 	readonly store: { readonly audit: AuditLog };
 }
 
@@ -24,7 +26,11 @@ export async function refusalByCurrentRules(
 	job: JobRuntime,
 	options: CurrentRulesOptions,
 ): Promise<AlthingError | undefined> {
-	return (await refusalByExactRule(job, options)) ?? refusalByAmendment(job, options.charter());
+	return (
+		options.budgets.rollback ??
+		(await refusalByExactRule(job, options)) ??
+		refusalByAmendment(job, options.charter())
+	);
 }
 
 async function refusalByExactRule(

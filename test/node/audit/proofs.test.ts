@@ -161,6 +161,7 @@ it.each([
 		copy.join();
 		for (const one of [copy, restarted]) {
 			expect(await one.alarm).toMatchObject({ type: "audit.alarm", data: { peer: peers[0], reason } });
+			expect(one.proofs.checkpoints.isRolledBack).toBe(one.proofs.checkpoints.state.self === peers[0]);
 			expect(await one.log.latest(2, { types: ["log.alarm"] })).toMatchObject([
 				{ facts: { own: one === copy } },
 			]);
