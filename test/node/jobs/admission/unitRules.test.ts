@@ -15,6 +15,7 @@ import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { excessNotice } from "../../../../src/privacy/budget/excess.ts";
 import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
 import { tightAnswer } from "../../../../src/privacy/budget/statement.ts";
+import { organizationCosts } from "../../../../src/privacy/budget/units.ts";
 import { planJob } from "../../../src/catalog/jobPlan.ts";
 import { charter, judge, keys, spec } from "../judging.ts";
 
@@ -110,7 +111,7 @@ it("an account for persons refuses a job per record or organization before appro
 	const ledger = personLedger();
 	const asked = (protects: Parameters<typeof costsOf>[1]) => ({
 		...{ dataset: "visits", jobId: "job", analyst: keys[0]!.peer, at: stamp.at },
-		costs: costsOf({ total: [{ partition: "train", event: gaussian(3) }] }, protects),
+		costs: costsOf({ total: organizationCosts(gaussian(3)) }, protects),
 	});
 	const [person, client] = [asked({ person: { sitesPerPerson: 1 } }), asked({ coversOrganization: true })];
 	for (const job of [asked({}), client]) expect(refusalByBudget(ledger, job)?.code).toBe("budget.unit");

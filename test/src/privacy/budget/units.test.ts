@@ -45,6 +45,7 @@ function requestsOf(events: Events, protects?: Protected, dataset = "visits") {
 	const requests = (Object.entries(events) as [Partition, PrivacyEvent][]).map(([partition, event]) => ({
 		...{ dataset, partition, event, jobId, round: 0, attempt: 0, extraDelta: 0 },
 		chargeId: `${jobId}/${partition}`,
+		...(protects?.coversOrganization && { stated: event }),
 	}));
 	return withUnit(requests, protects);
 }
@@ -108,7 +109,7 @@ describe("an account that protects persons", () => {
 		expect([ledger.units("visits").unit, ledger.datasetUnit("visits")]).toEqual(["mixed", "mixed"]);
 	});
 
-	it("refuses a client-level charge, which understates a person's loss", () => {
+	it("refuses a client-level charge", () => {
 		charge({ train: first }, { coversOrganization: true });
 		expect(entries.at(-1)!.record).not.toHaveProperty("unit");
 		declarePerson();
