@@ -1,4 +1,5 @@
 /** A job of one round: the members add a vector each, and certify the result. Nothing is trained. */
+
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { SigningKey } from "../../crypto/primitives/identity.ts";
@@ -13,6 +14,7 @@ import {
 	type TrainingTask,
 	type TrainingTaskResult,
 } from "../../protocols/training/index.ts";
+import { exactContribution, opened } from "../../test/src/privacy/kernel/unpaid.ts";
 import { generatedKeys, seededBytesForTests } from "../../testnet/simulate/generatedFederation.ts";
 import { electorateOfKeys, RULES, type Scenario } from "./scenario.ts";
 
@@ -38,9 +40,9 @@ export function mostCohorts(size: number): number {
 function runTask(task: TrainingTask, index: number): TrainingTaskResult {
 	switch (task.kind) {
 		case "contribute":
-			return { kind: "contribution", vector: Uint32Array.from({ length: COORDINATES }, (_, c) => index + c) };
+			return exactContribution(Uint32Array.from({ length: COORDINATES }, (_, c) => index + c));
 		case "charge":
-			return { kind: "charged" };
+			return { kind: "charged", output: task.output && opened(task.output) };
 		case "aggregate":
 			return { kind: "aggregated", result: runAggregationTask(task.task) };
 		case "apply":

@@ -1,4 +1,5 @@
 /** Measures how often a job's reported confidence interval covers the model's true test accuracy. */
+
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { trainNetwork } from "../../src/analysis/simulation/networks.ts";
 import { syntheticRecords } from "../../src/analysis/simulation/syntheticRecords.ts";
@@ -10,6 +11,7 @@ import { datasetSchemaShape, prepare } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "../../src/learning/trainer.ts";
+import { Noise } from "../../src/privacy/kernel/noise.ts";
 import type { FillWords } from "../../src/privacy/samplers/randomWords.ts";
 import { finalContribution, finalMetrics } from "../../src/techniques/training/evaluation/finalEvaluation.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
@@ -157,7 +159,7 @@ async function ofNetwork(
 	const { final } = plan;
 	if (final === undefined) return { reported: metrics, truth };
 	const sum = exact
-		.map((evaluation) => finalContribution(spec.privacy, final, evaluation, words).vector)
+		.map((evaluation) => finalContribution(spec.privacy, final, evaluation, new Noise(words)))
 		.reduce((left, right) => left.map((value, i) => value + right[i]!));
 	return { reported: finalMetrics(final, { sum, survivors: sites.length }, undefined), truth };
 }

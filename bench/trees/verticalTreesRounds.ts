@@ -2,7 +2,6 @@
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import type { LocalContribution } from "../../src/jobs/sumRounds.ts";
 import type { FillWords } from "../../src/privacy/samplers/randomWords.ts";
 import { initialState, modelIn, nextState } from "../../src/techniques/vertical/trees/globalState.ts";
 import {
@@ -38,14 +37,14 @@ export function trainTrees(
 	organizations: readonly Columns[],
 	words: FillWords,
 	isLost: (round: number, organization: number) => boolean = () => false,
-): { model: VerticalTreesModel; rounds: LocalContribution[][] } {
+): { model: VerticalTreesModel; rounds: ReturnType<typeof contribution>[][] } {
 	const plan = planVerticalTrees(spec, {
 		participants: organizations.length,
 		corruption: 0,
 		minimumSurvivors: 2,
 	});
 	const kept = new Map<number, { own: Uint8Array }>();
-	let uncertified: LocalContribution[] = [];
+	let uncertified: ReturnType<typeof contribution>[] = [];
 	let state = initialState();
 	const rounds = Array.from({ length: roundsOf(spec) }, (_, round) => {
 		const made = organizations.map(({ description, dataset }, i) => {

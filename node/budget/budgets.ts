@@ -2,6 +2,7 @@
  * The node's durable privacy ledger. Every change is written to the journal before anything that depends on
  * it is sent.
  */
+
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf, hasCode } from "../../crypto/error.ts";
 import { type UnitRule, unitRefusalByPolicy } from "../../src/jobs/keys/unitRules.ts";
@@ -18,6 +19,7 @@ import {
 } from "../../src/privacy/budget/records.ts";
 import { type Stated, type TightQuery, tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { type Protected, withUnit } from "../../src/privacy/budget/units.ts";
+import { Receipt } from "../../src/privacy/kernel/release.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Journal } from "../store/index.ts";
 import { budgetEntry } from "./auditEntries.ts";
@@ -260,14 +262,15 @@ export class Budgets {
 	}
 
 	/**
-	 * Durably charges all requests or none. Call it before the release is sent.
+	 * Durably charges all requests or none. Only the receipt releases what they pay for.
 	 * @throws AlthingError as {@link BudgetLedger.prepareCharges}, `store.journal_failed`
 	 */
-	async charge(requests: readonly ChargeRequest[]): Promise<void> {
+	async charge(requests: readonly ChargeRequest[]): Promise<Receipt> {
 		await this.#whenPriced(requests, (stamp, latest) => {
 			const entries = this.ledger.prepareCharges(requests, stamp, latest);
 			return Promise.all(entries.map((entry) => this.#write(entry)));
 		});
+		return new Receipt(requests);
 	}
 
 	/** Throws the errors that {@link charge} would throw, without charging anything. */
@@ -372,7 +375,7 @@ export class Budgets {
 		analyst: string,
 		costs: readonly Pick<ChargeRequest, "partition" | "event" | "extraDelta" | "deliveries">[],
 		protects: Protected = {},
-	): Promise<void> {
+	): Promise<Receipt> {
 		const refusal = unitRefusalByPolicy(protects, this.#options.policy ?? {}, true);
 		if (refusal !== undefined)
 			throw new AlthingError(refusal.code, `Nothing was charged or released, because ${refusal.reason}.`);
@@ -388,8 +391,9 @@ export class Budgets {
 			deliveries,
 			analyst,
 		}));
-		await this.charge(withUnit(requests, protects));
+		const receipt = await this.charge(withUnit(requests, protects));
 		for (const { chargeId } of requests) await this.finalise(chargeId);
+		return receipt;
 	}
 
 	/** Makes a job count against the limits of the token that submits it. Call it before the job is proposed. */

@@ -2,8 +2,10 @@
  * The worker entry point for a job that uses an attached trainer. It may wait hours for the trainer's
  * process.
  */
+
 import type { MessagePort } from "node:worker_threads";
 import { JobCache, WARM_BYTES } from "../../src/jobs/jobCache.ts";
+import { recordsOf } from "../../src/jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../src/jobs/localJob.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { AttachedTrainer } from "../../src/techniques/training/local/attachedTrainer.ts";
@@ -28,7 +30,9 @@ type Perform = (job: AttachedTask["job"], task: unknown) => Promise<LocalOutcome
 /** The job's local state. Its model and records never change. */
 let site: { readonly trainer: AttachedTrainer; readonly tasks: object } | undefined;
 
-function openSite({ spec, plan, records }: AttachedTask["job"]) {
+function openSite(job: AttachedTask["job"]) {
+	const { spec, plan } = job;
+	const records = recordsOf(job);
 	if (records?.kind !== "parts")
 		throw new TypeError(
 			"a trainer's records must be record numbers, split into a training set and a test set",

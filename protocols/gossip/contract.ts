@@ -1,5 +1,7 @@
 /** Options, tasks and outputs of a gossip job. */
+
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
+import type { Noised, Released } from "../../src/privacy/kernel/opaque.ts";
 import type { PersistedStep } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { GossipMessage } from "./messages.ts";
@@ -28,7 +30,7 @@ export type GossipTask =
 	/** Train locally from this node's state, producing the model that is released to the neighbors. */
 	| { readonly kind: "train"; readonly round: number; readonly state: Uint8Array }
 	/** Durably charges the budget for releasing the model. After an error, the model is not sent. */
-	| { readonly kind: "charge"; readonly round: number }
+	| { readonly kind: "charge"; readonly round: number; readonly model: Noised<Uint8Array> }
 	/** Computes the weighted average of this node's model and the received ones. */
 	| {
 			readonly kind: "mix";
@@ -49,11 +51,11 @@ export interface ReceivedModel {
 export type GossipTaskResult =
 	| {
 			readonly kind: "trained";
-			readonly model: Uint8Array;
+			readonly model: Noised<Uint8Array>;
 			/** Metrics of the round's initial state on the local test set. They never leave the node. */
 			readonly metrics: Readonly<Record<string, number>>;
 	  }
-	| { readonly kind: "charged" }
+	| { readonly kind: "charged"; readonly model: Released<Uint8Array> }
 	| {
 			readonly kind: "mixed";
 			readonly state: Uint8Array;

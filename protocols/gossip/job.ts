@@ -41,8 +41,6 @@ export class GossipJob
 	#round: number;
 	#state: Uint8Array;
 	#phase: Phase = "training";
-	/** The model that has been trained but not released yet. */
-	#trained: Uint8Array | undefined;
 	/** This round's released model, if any. */
 	#released: Released | undefined;
 	/** The previous round's model, for a neighbor that is one round behind. */
@@ -175,7 +173,6 @@ export class GossipJob
 
 	#begin(out: Collector): void {
 		this.#phase = "training";
-		this.#trained = undefined;
 		this.#metrics = {};
 		out.work(`train/${this.#round}`, { kind: "train", round: this.#round, state: this.#state });
 	}
@@ -185,19 +182,18 @@ export class GossipJob
 			this.#withdraw(out, result);
 			return;
 		}
-		this.#trained = result.model;
 		this.#metrics = result.metrics;
 		this.#phase = "charging";
-		out.work(`charge/${this.#round}`, { kind: "charge", round: this.#round });
+		out.work(`charge/${this.#round}`, { kind: "charge", round: this.#round, model: result.model });
 	}
 
 	/** After the budget is charged, persists the model and sends it. */
 	#afterCharge(out: Collector, result: GossipTaskResult | Error): void {
-		const model = this.#trained;
-		if (result instanceof Error || model === undefined) {
+		if (result instanceof Error || result.kind !== "charged") {
 			this.#withdraw(out, result);
 			return;
 		}
+		const { model } = result;
 		this.#released = this.#signed(model);
 		out.persist(releases(this.#round, model));
 		for (const peer of this.#neighbourhood.peers) out.send(peer, this.#released.message, model);
@@ -216,7 +212,6 @@ export class GossipJob
 
 	#exchange(out: Collector): void {
 		this.#phase = "exchanging";
-		this.#trained = undefined;
 		this.#overdue = false;
 		out.timer(`exchange/${this.#round}`, this.#options.phaseTimeoutMs);
 		this.#advance(out);

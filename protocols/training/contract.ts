@@ -1,10 +1,12 @@
 /**
  * The interface of a training job: its options, the tasks that it requests and the outputs that it reports.
  */
+
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
-import type { ApplyTask } from "../../src/jobs/sumRounds.ts";
+import type { ApplyTask, RoundOutput } from "../../src/jobs/sumRounds.ts";
+import type { Noised, Released } from "../../src/privacy/kernel/opaque.ts";
 import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
 import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
 import type {
@@ -48,6 +50,8 @@ export type TrainingTask =
 			readonly round: number;
 			readonly generation: number;
 			readonly attempt: number;
+			/** Absent once it is released. The charge then pays for sending it in another attempt. */
+			readonly output?: Noised<RoundOutput> | undefined;
 	  }
 	/** Compute the next global state from a verified sum. */
 	| ({ readonly kind: "apply"; readonly generation: number; readonly state: JobState } & Omit<
@@ -60,14 +64,10 @@ export type TrainingTask =
 
 /** The result of a {@link TrainingTask}. A failed task yields an Error instead. */
 export type TrainingTaskResult =
-	| {
-			readonly kind: "contribution";
-			readonly vector: Uint32Array;
-			/** Data that all participants see beside the masked vector, if the job has any. */
-			readonly publicPart?: Uint8Array | undefined;
-	  }
+	| { readonly kind: "contribution"; readonly output: Noised<RoundOutput> }
 	| { readonly kind: "prepared" }
-	| { readonly kind: "charged" }
+	/** Has an output if the task had one. */
+	| { readonly kind: "charged"; readonly output?: Released<RoundOutput> | undefined }
 	| {
 			readonly kind: "applied";
 			readonly state: Uint8Array;

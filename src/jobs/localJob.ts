@@ -15,8 +15,11 @@ export interface LocalJob<Spec extends Specification = Specification, Plan = unk
 	/** The plan's hash in hex. A job gets a new plan whenever organizations join. */
 	readonly planHash: string;
 	readonly description: DatasetSchema;
-	/** The local records. Absent if they are streamed, or if the task needs none. */
-	readonly records?: LocalRecords | undefined;
+	/**
+	 * The local records, for the kernel and its plug-ins: see kernel/records.ts. Absent if they are streamed, or if the task
+	 * needs none.
+	 */
+	readonly records?: unknown;
 	/** Whether this organization submitted the job. */
 	readonly submitted: boolean;
 	/** This organization's peer id, as in `Participation.organizations`. */

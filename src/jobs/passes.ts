@@ -1,6 +1,5 @@
 /** Streaming: how a job reads a dataset in passes instead of holding it in memory, and what a pass returns. */
 
-import { AlthingError } from "../../crypto/error.ts";
 import type { Rows } from "../data/batches/plannedBatches.ts";
 import type { LocalUpdate } from "../learning/localTraining.ts";
 import type { Evaluation } from "../learning/trainer.ts";
@@ -44,20 +43,6 @@ export interface StreamedRound {
 	readonly trained?: LocalUpdate | "diverged";
 	/** The metrics on the test set, in rounds that evaluate. */
 	readonly evaluation?: Evaluation;
-}
-
-/**
- * Returns the result of the pass for a task, or undefined if the job's records are in memory.
- * @throws AlthingError `workers.protocol` if the task has both or neither, which is a bug
- */
-export function passedFor<Kind extends StreamedPart["kind"]>(
-	{ records }: { readonly records?: object | undefined },
-	part: StreamedPart | undefined,
-	kind: Kind,
-): Extract<StreamedPart, { kind: Kind }> | undefined {
-	if (records === undefined ? part?.kind === kind : part === undefined)
-		return part as Extract<StreamedPart, { kind: Kind }> | undefined;
-	throw new AlthingError("workers.protocol", "a task has either records or what a pass over them found");
 }
 
 /** Returns the buffers of a pass's result, to transfer them to another thread. */

@@ -1,8 +1,10 @@
 /** The interfaces of jobs whose rounds each aggregate one vector from every participant. */
+
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import { wordCount } from "../../crypto/masking/wideRing.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
+import type { Noised } from "../privacy/kernel/opaque.ts";
 import type { JobPlan } from "./jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "./localJob.ts";
 import type { StreamedPart } from "./passes.ts";
@@ -65,7 +67,7 @@ export interface SumTasks {
 	 * For buffered rounds: weights a contribution that was computed from an older model, for the round that
 	 * includes it.
 	 */
-	weigh?(job: LocalJob, task: WeighTask): Promise<LocalOutcome<WeighedContribution>>;
+	weigh?(job: LocalJob, task: WeighTask): Promise<LocalOutcome<Noised<RoundOutput>>>;
 	/** Finishes the local state after the last round, and returns it. */
 	personalize?(job: LocalJob, task: PersonalizeTask): Promise<LocalOutcome<Uint8Array>>;
 }
@@ -87,19 +89,22 @@ export interface ContributeTask {
 	readonly own?: Uint8Array;
 }
 
-export interface LocalContribution {
-	/** Values modulo 2^modulusBits. */
+/** What a participant sends in a round. */
+export interface RoundOutput {
+	/** Values modulo 2^modulusBits, which are masked. */
 	readonly vector: Uint32Array;
-	/** The index of the noise level; 0 if the plan has only one. */
-	readonly level: number;
-	/** The total variation distance, per value, between the sampled noise and its exact distribution. */
-	readonly samplerDistance: number;
+	/** Published to all participants next to the masked vector. */
+	readonly publicPart?: Uint8Array | undefined;
+}
+
+export interface LocalContribution {
+	readonly output: Noised<RoundOutput>;
+	/** The index of the noise level; 0 by default. */
+	readonly level?: number;
 	/** With correlated noise, the names of the participations that the vector reveals. */
-	readonly participations: readonly string[];
+	readonly participations?: readonly string[];
 	readonly history?: CorrelationHistory;
 	readonly unsent?: Float32Array;
-	/** Published to all participants next to the masked vector. */
-	readonly publicPart?: Uint8Array;
 	/** The momentum of this participant's updates. */
 	readonly momentum?: Float32Array;
 	/** The local state to keep if the vector is in the certified sum. Absent for jobs without local state. */
@@ -107,13 +112,11 @@ export interface LocalContribution {
 }
 
 export interface WeighTask {
-	readonly prepared: Uint32Array;
+	readonly prepared: Noised<RoundOutput>;
 	readonly staleness: number;
 	/** The global state that the round starts from, which determines the norm bound. */
 	readonly state: Uint8Array;
 }
-
-export type WeighedContribution = Pick<LocalContribution, "vector" | "samplerDistance">;
 
 export interface PersonalizeTask {
 	readonly rounds: number;

@@ -2,6 +2,7 @@
  * Fixed-point encoding of real vectors in the ring Z_2^m for secure aggregation, with proven bounds on
  * sensitivity and wraparound.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
 import {
 	isModulusBits,
@@ -9,7 +10,7 @@ import {
 	MIN_MODULUS_BITS,
 	type ModulusBits,
 } from "../../crypto/masking/ringPacking.ts";
-import { MAX_SIGMA } from "./samplers/tableGaussian.ts";
+import { MAX_SIGMA } from "./integerNoise.ts";
 import { roundedReach } from "./stochasticRounding.ts";
 import type { Values } from "./values.ts";
 

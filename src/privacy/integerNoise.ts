@@ -39,6 +39,9 @@ import { AlthingError } from "../../crypto/error.ts";
 /** The width r of the proof's rounding step, in integer units. */
 export const ROUNDING_SIGMA = 2;
 
+/** The largest sigma of the table sampler. With more noise, no modulus of 32 bits would have headroom. */
+export const MAX_SIGMA = 2 ** 22;
+
 /** Covers the rounding of a square root of a sum of squares. */
 const MARGIN = 2 ** -48;
 

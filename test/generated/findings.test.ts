@@ -1,7 +1,8 @@
 /** Jobs at the edges of their keys' ranges, each of which once broke a node or failed after it was accepted. */
+
 import { afterAll, expect, test } from "vitest";
 import { planEncoding } from "../../src/privacy/fixedPoint.ts";
-import { MAX_SIGMA } from "../../src/privacy/samplers/tableGaussian.ts";
+import { MAX_SIGMA } from "../../src/privacy/integerNoise.ts";
 import { nameOf, type Table } from "./generator/tables.ts";
 import type { Mapping } from "./generator/vocabulary.ts";
 import { runInProcess } from "./runners/inProcess.ts";

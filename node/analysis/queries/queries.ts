@@ -16,6 +16,7 @@ import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { withUnit } from "../../../src/privacy/budget/units.ts";
+import type { Released } from "../../../src/privacy/kernel/opaque.ts";
 import { accountedDelta, slackEpsilon } from "../../../src/privacy/slack.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { releaseCaveats, withCaveats } from "../../../src/techniques/queries/caveats.ts";
@@ -124,7 +125,7 @@ export class Queries implements QueryService {
 		data: QueriedData,
 		question: Question,
 		{ caller, signal }: CallContext,
-	): Promise<{ id: string; answer: QuestionAnswer; charged: Charged }> {
+	): Promise<{ id: string; answer: Released<QuestionAnswer>; charged: Charged }> {
 		const { pool, datasets, budgets, store } = this.#options;
 		const dataset = registered.name;
 		const { description } = data;
@@ -140,17 +141,24 @@ export class Queries implements QueryService {
 		const { cost, charged, costs } = await this.#priced(data, question);
 		const id = `query-${toHex(randomBytes(8))}`;
 		const protects = { person: boundsOf(question) };
-		await budgets.chargeForGood(dataset, id, tokenHolderOf(caller), chargedTo(registered, costs), protects);
+		const receipt = await budgets.chargeForGood(
+			dataset,
+			id,
+			tokenHolderOf(caller),
+			chargedTo(registered, costs),
+			protects,
+		);
 		const subject = { actor: actorOf(caller), job: id, dataset };
 		await store.audit.append(dataUsed(registered, "query", subject, description));
 		const asked: Asked =
 			question.kind === "query"
 				? { sums: await datasets.streams.sums(datasets.source(registered, description), question.spec) }
 				: { dataset: await datasets.records(registered, description) };
-		const { answer } = answerOf(
+		const noised = answerOf(
 			await pool().run({ kind: "answerQuestion", data, question, asked }),
 			"questionAnswer",
 		);
+		const answer = receipt.release(noised.answer, { promise: { ...protects, ...charged } });
 		await Promise.all([
 			store.audit.append(
 				localReleaseEntry(subject, {

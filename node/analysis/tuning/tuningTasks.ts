@@ -1,5 +1,7 @@
 /** Task and result types of the tuning worker. Both are plain data. */
+
 import type { BackendName } from "../../../src/learning/trainer.ts";
+import type { Noised } from "../../../src/privacy/kernel/opaque.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
 import type { Tuned, Tuning, TuningPlan } from "../../../src/techniques/training/tuning.ts";
@@ -18,4 +20,4 @@ export type TuningTask =
 export type TuningResult =
 	| { readonly kind: "plan"; readonly plan: TuningPlan }
 	| { readonly kind: "rehearse"; readonly tookMs: number }
-	| { readonly kind: "run"; readonly tuned: Tuned };
+	| { readonly kind: "run"; readonly tuned: Noised<Tuned> };

@@ -12,6 +12,7 @@ import { isEffective } from "../../../src/data/schema.ts";
 import { checkSpecification } from "../../../src/jobs/specification.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import type { Receipt } from "../../../src/privacy/kernel/release.ts";
 import { resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import {
 	type Tuned,
@@ -108,7 +109,7 @@ export class Tunings implements TuningService {
 		);
 		const plan = await planOn(data);
 		const id = `tuning-${toHex(randomBytes(8))}`;
-		await budgets.chargeForGood(data.name, id, analyst, chargedTo(data, plan.charges));
+		const receipt = await budgets.chargeForGood(data.name, id, analyst, chargedTo(data, plan.charges));
 		const startedAt = new Date().toISOString();
 		const record: KeepOutcome = (outcome, hiddenUntil) =>
 			this.#record(id, data, plan, tuning, { outcome, hiddenUntil }, startedAt);
@@ -122,7 +123,7 @@ export class Tunings implements TuningService {
 			),
 			record({ state: "running" }),
 		]);
-		const running = this.#inTurn(() => this.#run(data, plan, tuning, record));
+		const running = this.#inTurn(() => this.#run({ data, plan, tuning, receipt }, record));
 		this.#running.set(
 			id,
 			running.finally(() => this.#running.delete(id)),
@@ -155,10 +156,10 @@ export class Tunings implements TuningService {
 		return turn;
 	}
 
-	async #run(data: RegisteredDataset, plan: TuningPlan, tuning: Tuning, record: KeepOutcome): Promise<void> {
+	async #run(paid: PaidTuning, record: KeepOutcome): Promise<void> {
 		const { log } = this.#options;
 		try {
-			const toldAt = await this.#trials(data, plan, tuning, record).catch(async (error: unknown) => {
+			const toldAt = await this.#trials(paid, record).catch(async (error: unknown) => {
 				const failure = jobErrorOf(error);
 				if (failure !== error) log.error({ err: error }, "a tuning run failed");
 				await record({ state: "failed", reason: failure.message });
@@ -175,9 +176,7 @@ export class Tunings implements TuningService {
 
 	/** @returns the stored outcome, and the time at which it may be revealed */
 	async #trials(
-		data: RegisteredDataset,
-		plan: TuningPlan,
-		tuning: Tuning,
+		{ data, plan, tuning, receipt }: PaidTuning,
 		record: KeepOutcome,
 	): Promise<{ readonly outcome: Outcome; readonly ms: number }> {
 		const { backend, datasets } = this.#options;
@@ -198,7 +197,7 @@ export class Tunings implements TuningService {
 		>;
 		// The trials overran the padding, so extend it by whole multiples.
 		while (ms < Date.now()) ms += longestMs;
-		const outcome = found(tuned, tuning);
+		const outcome = found(receipt.release(tuned, { promise: tuning }), tuning);
 		await record(outcome, new Date(ms).toISOString());
 		return { outcome, ms };
 	}
@@ -246,6 +245,13 @@ export class Tunings implements TuningService {
 			});
 		}
 	}
+}
+
+interface PaidTuning {
+	readonly data: RegisteredDataset;
+	readonly plan: TuningPlan;
+	readonly tuning: Tuning;
+	readonly receipt: Receipt;
 }
 
 type Outcome = Omit<TuningView, "id" | "dataset" | "charged">;

@@ -103,13 +103,15 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), { measurement });
 		await beforeUse();
 		const { epsilon } = shares.schema;
-		await charging(run, "description", epsilon, () =>
-			client.call("train.charge", { dataset: name, measurement }),
-		);
-		out.note(
-			`Measuring ${plan.columns.length} of the columns, for epsilon ${Number(epsilon.toPrecision(3))} ...`,
-		);
-		findings = measureColumns(plan, tallies);
+		const charge = async () => {
+			await charging(run, "description", epsilon, () =>
+				client.call("train.charge", { dataset: name, measurement }),
+			);
+			out.note(
+				`Measuring ${plan.columns.length} of the columns, for epsilon ${Number(epsilon.toPrecision(3))} ...`,
+			);
+		};
+		findings = await measureColumns(plan, tallies, charge);
 	}
 	const { measured, registered: schema, prepared, limit } = await fitted(findings, {});
 	const description = schema as unknown as JsonObject;

@@ -2,6 +2,14 @@
  * Releases the noisy histograms of a measuring plan, and derives each column's bounds or categories by
  * post-processing.
  */
+
+import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import { effectiveNoiseMultiplier } from "../../../src/privacy/integerNoise.ts";
+import { Noise } from "../../../src/privacy/kernel/noise.ts";
+import type { Released } from "../../../src/privacy/kernel/opaque.ts";
+import { Receipt } from "../../../src/privacy/kernel/release.ts";
+import { seal } from "../../../src/privacy/kernel/sealing.ts";
 import {
 	type Selection,
 	type SparseHistogram,
@@ -39,9 +47,28 @@ const MIN_CLASS_COVERAGE = 0.8;
  */
 export const ROW_NUMBER_PAIRS = 0.3;
 
-/** Measures the columns with differential privacy. The caller must charge the plan first. */
-export function measureColumns(plan: MeasuringPlan, tallies: FileTallies): Findings {
-	return findingsBy(plan, tallies, selectPartitions);
+/**
+ * Measures the columns with differential privacy. The operator's CLI runs this, and its node keeps the ledger.
+ * @param charge has the node charge the Gaussian mechanism of the plan, durably
+ * @throws AlthingError `privacy.unpaid`, and what `charge` throws
+ */
+export async function measureColumns(
+	plan: MeasuringPlan,
+	tallies: FileTallies,
+	charge: () => Promise<unknown>,
+): Promise<Released<Findings>> {
+	await charge();
+	const event = gaussian(plan.noiseMultiplier);
+	const receipt = new Receipt(
+		PARTITIONS.map((partition) => ({ partition, event, extraDelta: plan.selectionDelta })),
+	);
+
+	const noise = new Noise();
+	const findings = findingsBy(plan, tallies, (histogram, selection) => {
+		noise.note(PARTITIONS, gaussian(effectiveNoiseMultiplier({ sigma: selection.sigma, sensitivity: 1 })));
+		return selectPartitions(histogram, selection);
+	});
+	return receipt.release(seal(findings, noise.draws), { promise: { epsilon: plan.epsilon } });
 }
 
 /**

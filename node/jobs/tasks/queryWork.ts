@@ -6,6 +6,10 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { labelNamesOf } from "../../../src/data/schema.ts";
 import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
+import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import { Noise } from "../../../src/privacy/kernel/noise.ts";
+import type { Noised } from "../../../src/privacy/kernel/opaque.ts";
+import { seal } from "../../../src/privacy/kernel/sealing.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { planLocally } from "../../../src/techniques/queries/local.ts";
 import {
@@ -64,17 +68,22 @@ export function costOfQuestion(data: QueriedData, question: Question): QuestionC
 export type Asked = { readonly sums: Float64Array } | { readonly dataset: CodedRecords };
 
 /**
- * Answers a query. The budget must be charged first.
+ * Answers a query. The budget must be charged first, so that a failure is paid for too.
  * @throws AlthingError `query.*`
  */
 export function answerQuestion(
 	{ description }: QueriedData,
 	question: Question,
 	asked: Asked,
-): QuestionAnswer {
+): Noised<QuestionAnswer> {
 	const { label } = description;
 	const records = "sums" in asked ? asked : { ...asked, label, features: columnsOf(description.features) };
-	if (question.kind === "query") return planLocally(question.spec).answer(records);
+	const noise = new Noise();
+	if (question.kind === "query")
+		return seal(planLocally(question.spec).answer(records, undefined, noise), noise.draws);
+
 	if ("sums" in records) throw new AlthingError("workers.protocol", "a release needs all records");
-	return releaseQueries(records, question.spec);
+	const answers = releaseQueries(records, question.spec);
+	for (const { event } of answers) noise.note(PARTITIONS, event);
+	return seal(answers, noise.draws);
 }

@@ -2,6 +2,7 @@
  * Charges the privacy budget for each round's contribution before it leaves the node, and finalizes or
  * refunds the charge once the round is decided.
  */
+
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -10,10 +11,16 @@ import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
+import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
+import type { RoundOutput, SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
 import { withUnit } from "../../../src/privacy/budget/units.ts";
+import { requireCovered, withSlack } from "../../../src/privacy/kernel/coverage.ts";
+import { type Draw, type Setting, samplerDistanceOf } from "../../../src/privacy/kernel/draws.ts";
+import type { Noised, Released } from "../../../src/privacy/kernel/opaque.ts";
+import { sealByProtocol, unseal } from "../../../src/privacy/kernel/sealing.ts";
+import { MAX_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
@@ -21,9 +28,8 @@ import type { LocalStates, SettledRound } from "./localStates.ts";
 
 /** A contribution that was computed and may be released. */
 export interface Contribution {
-	/** The total variation distance between the sampled noise and its ideal distribution. */
-	readonly samplerDistance: number;
-	/** The noise level used; 0 if there is only one. */
+	readonly output: Noised<unknown>;
+	/** The noise level used; 0 by default. */
 	readonly level?: number | undefined;
 	/** Correlated noise: the names of the participations that it reveals. */
 	readonly participations?: readonly string[] | undefined;
@@ -31,8 +37,9 @@ export interface Contribution {
 	readonly own?: Uint8Array | undefined;
 }
 
-interface HeldContribution extends Contribution {
+interface HeldContribution extends Omit<Contribution, "output"> {
 	readonly chargeId: string;
+	readonly draws: readonly Draw[];
 	/** The participations that this contribution's charge pays for. They are the same for every attempt. */
 	pays?: readonly string[];
 }
@@ -41,6 +48,7 @@ export interface ChargedJob {
 	readonly jobId: string;
 	readonly spec: ResolvedSpecification;
 	readonly submitter: PeerId;
+	readonly participation: Participation;
 	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
 }
 
@@ -53,8 +61,10 @@ interface RoundChargesOptions {
 
 export class RoundCharges {
 	readonly #options: RoundChargesOptions;
-	/** Held contributions, keyed by job and round. */
-	readonly #contributions = new Map<string, HeldContribution>();
+	/** Keyed by output, because a round may be computed several times, and the protocol chooses which result it sends. */
+	readonly #held = new WeakMap<Noised<unknown>, HeldContribution>();
+	/** The last contribution that was charged, by job and round. */
+	readonly #charged = new Map<string, HeldContribution>();
 	/** For each job, the names of the participations that are already charged. */
 	readonly #paid = new Map<string, Set<string>>();
 
@@ -62,13 +72,10 @@ export class RoundCharges {
 		this.#options = options;
 	}
 
-	/** Holds a computed contribution until {@link charge} pays for it. */
-	hold(job: ChargedJob, round: number, contribution: Contribution): void {
-		const { jobId } = job;
-		const chargeId = this.#chargedBefore(job, round) ?? `${jobId}/${round}/${toHex(randomBytes(8))}`;
-		const { samplerDistance, level, participations, own } = contribution;
-		const held: HeldContribution = { chargeId, samplerDistance, level, participations, own };
-		this.#contributions.set(`${jobId}/${round}`, held);
+	/** Keeps what {@link release} needs to pay for a computed contribution. */
+	hold(job: ChargedJob, round: number, { output, level, participations, own }: Contribution): void {
+		const chargeId = this.#chargedBefore(job, round) ?? `${job.jobId}/${round}/${toHex(randomBytes(8))}`;
+		this.#held.set(output, { chargeId, draws: unseal(output).draws, level, participations, own });
 	}
 
 	/**
@@ -83,33 +90,68 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Durably charges the cost of the round's contribution before it is sent.
-	 * @throws AlthingError `budget.exceeded`, `budget.unit`, `budget.no_contribution`
+	 * Durably charges a held contribution, and returns it for sending.
+	 * @throws AlthingError `budget.exceeded`, `budget.unit`, `budget.no_contribution`, `privacy.unpaid`
 	 */
-	async charge(job: ChargedJob, round: number, attempt: number): Promise<void> {
+	async release<Value>(
+		job: ChargedJob,
+		round: number,
+		attempt: number,
+		output: Noised<Value>,
+	): Promise<Released<Value>> {
+		const { receipt, setting } = await this.#charge(job, round, attempt, this.#held.get(output));
+		return receipt.release(output, setting);
+	}
+
+	/** Pays for sending the round's released contribution in another attempt. @throws AlthingError as {@link release} */
+	async chargeAgain(job: ChargedJob, round: number, attempt: number): Promise<void> {
+		await this.#charge(job, round, attempt, this.#charged.get(`${job.jobId}/${round}`));
+	}
+
+	/**
+	 * Pays for a stage of a protocol that adds its noise jointly, before anything that depends on the records is sent.
+	 * @returns the ledger's attempt number, or undefined if the stage costs nothing
+	 * @throws AlthingError as {@link release}
+	 */
+	async chargeStage(job: ChargedJob, stage: number): Promise<number | undefined> {
+		const facts = { round: stage, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
+		if (job.plan.charges(facts).length === 0) return undefined;
+
+		const attempt = this.attempts(job.jobId, stage);
+		const output = sealByProtocol(undefined, MAX_SAMPLER_DISTANCE);
+		this.hold(job, stage, { output });
+		await this.release(job, stage, attempt, output);
+		return attempt;
+	}
+
+	async #charge(job: ChargedJob, round: number, attempt: number, contribution: HeldContribution | undefined) {
 		const { spec, jobId } = job;
-		const contribution = this.#contributions.get(`${jobId}/${round}`);
 		if (contribution === undefined) {
 			throw new AlthingError(
 				"budget.no_contribution",
 				`round ${round + 1} has no contribution to charge for`,
 			);
 		}
-		const { chargeId, samplerDistance, level = 0, participations = [], own } = contribution;
+
+		const { chargeId, draws, level = 0, participations = [], own } = contribution;
 		const paid = this.#paidFor(job);
 		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
-		const release = { round, level, samplerDistance, newCycles: pays.length };
-		const requests = this.#ofDeliveries(job, chargeRequests(job, release, chargeId, attempt));
-		try {
-			await this.#options.budgets.charge(requests);
-		} catch (error) {
+		const setting = settingOf(job, pays.length);
+		const release = { round, level, samplerDistance: samplerDistanceOf(draws), newCycles: pays.length };
+		const requests = withSlack(chargeRequests(job, release, chargeId, attempt), draws, setting);
+		// A technique's bug must not cost budget.
+		requireCovered(draws, requests, setting);
+
+		const receipt = await this.#options.budgets.charge(this.#ofDeliveries(job, requests)).catch((error) => {
 			throw withOneBasedRound(error, round);
-		}
+		});
+		this.#charged.set(`${jobId}/${round}`, contribution);
 		// A DP-SGD step on a vertical job's local model is one noise draw, even if its round is void.
 		const standing = traitsOf(spec).siteState === "standing";
 		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
 		contribution.pays = pays;
 		for (const name of pays) paid.add(name);
+		return { receipt, setting };
 	}
 
 	/**
@@ -136,9 +178,10 @@ export class RoundCharges {
 
 	/**
 	 * Buffered rounds: refuses a contribution that the budget could not pay for now. Charges nothing.
-	 * @throws AlthingError as {@link charge}
+	 * @throws AlthingError as {@link release}
 	 */
-	async checkBudget(job: ChargedJob, round: number, samplerDistance: number): Promise<void> {
+	async checkBudget(job: ChargedJob, round: number, output: Noised<unknown>): Promise<void> {
+		const samplerDistance = samplerDistanceOf(unseal(output).draws);
 		const release = { round, level: 0, samplerDistance, newCycles: 0 };
 		try {
 			await this.#options.budgets.check(
@@ -191,7 +234,7 @@ export class RoundCharges {
 		const { budgets } = this.#options;
 		const { round, outcome, attempt, survivors } = decided;
 		await this.#options.siteStates.settle(jobId, decided);
-		this.#contributions.delete(`${jobId}/${round}`);
+		this.#charged.delete(`${jobId}/${round}`);
 		if (outcome !== "released" || !survivors.includes(this.#options.self.peer)) return [];
 		const released = chargesReleased(budgets.ledger.chargesOf(jobId, round), attempt);
 		await Promise.all(released.map(({ chargeId }) => budgets.finalise(chargeId)));
@@ -211,7 +254,23 @@ export class RoundCharges {
 
 	forget(jobId: string): void {
 		this.#paid.delete(jobId);
+		for (const key of this.#charged.keys()) if (key.startsWith(`${jobId}/`)) this.#charged.delete(key);
 	}
+}
+
+/** Returns the public facts from which the kernel derives what a round's noise costs. */
+export function settingOf(
+	{ spec, participation }: Pick<ChargedJob, "spec" | "participation">,
+	newParticipations: number,
+): Setting {
+	const honest = participation.minimumSurvivors - knownShares(participation);
+	const shares = { honest, contributors: participation.participants };
+	return { promise: traitsOf(spec).promise, shares, newParticipations };
+}
+
+/** Returns the buffers to transfer with an output, so that no copy without its noise share stays behind. */
+export function buffersOf(output: Noised<RoundOutput>): ArrayBuffer[] {
+	return [unseal(output).value.vector.buffer as ArrayBuffer];
 }
 
 /** Renumbers the round in a ledger error. The ledger counts from 0, but messages count from 1. */

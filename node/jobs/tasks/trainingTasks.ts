@@ -1,4 +1,5 @@
 /** The tasks that the node sends to its worker threads, and their results. Both are plain data. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PieceResult, VectorPiece } from "../../../protocols/aggregation/index.ts";
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
@@ -6,6 +7,7 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Stated, TightQuery } from "../../../src/privacy/budget/statement.ts";
+import type { Noised } from "../../../src/privacy/kernel/opaque.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TreeAnswers, TreeTask } from "../../models/trees/treeTasks.ts";
 import type { KeyTasks } from "./keyTasks.ts";
@@ -53,7 +55,7 @@ export type WorkerResult =
 	| { readonly kind: "predictions"; readonly outputs: Float32Array }
 	| { readonly kind: "trees"; readonly answer: TreeAnswers[keyof TreeAnswers] }
 	| { readonly kind: "questionCost"; readonly cost: QuestionCost }
-	| { readonly kind: "questionAnswer"; readonly answer: QuestionAnswer }
+	| { readonly kind: "questionAnswer"; readonly answer: Noised<QuestionAnswer> }
 	| { readonly kind: "done" };
 
 /**

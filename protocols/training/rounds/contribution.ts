@@ -1,7 +1,10 @@
 /** This node's contribution to one round: its vector, and the budget charge that precedes sending it. */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import type { RoundOutput } from "../../../src/jobs/sumRounds.ts";
+import type { Noised, Released } from "../../../src/privacy/kernel/opaque.ts";
 import type { Checkpoint } from "../checkpoint.ts";
-import type { Collector, TrainingTaskResult } from "../contract.ts";
+import type { Collector } from "../contract.ts";
 import type { JobState } from "../jobState.ts";
 
 /**
@@ -13,17 +16,18 @@ interface Source {
 	readonly version?: number;
 }
 
-type Computed = Pick<Extract<TrainingTaskResult, { kind: "contribution" }>, "vector" | "publicPart">;
-
 /** The vector is dropped once a session has it. {@link RoundSum.provideInput} passes it to later sessions. */
-type Kept = { readonly [Part in keyof Computed]?: Computed[Part] | undefined };
+type Kept = { readonly [Part in keyof RoundOutput]?: RoundOutput[Part] | undefined };
 
 export class Contribution {
 	#round = 0;
 	#generation = 0;
 	#source: Source | undefined;
 	#computing = false;
-	#computed: Kept | undefined;
+	#isComputed = false;
+	/** Until its first charge. */
+	#noised: Noised<RoundOutput> | undefined;
+	#released: Kept | undefined;
 	#withdrawn = false;
 	#absent = false;
 	/** The iteration whose session has requested the vector. */
@@ -40,7 +44,9 @@ export class Contribution {
 		this.#generation = generation;
 		this.#source = source;
 		this.#computing = false;
-		this.#computed = undefined;
+		this.#isComputed = false;
+		this.#noised = undefined;
+		this.#released = undefined;
 		this.#withdrawn = false;
 		this.#absent = false;
 		this.#wantedBy = undefined;
@@ -78,19 +84,23 @@ export class Contribution {
 		return this.#absent ? this.#wantedBy : undefined;
 	}
 
-	computed(result: Computed): void {
-		this.#computed = result;
+	computed(output: Noised<RoundOutput>): void {
+		this.#noised = output;
+		this.#isComputed = true;
 		this.#absent = false;
 	}
 
 	/** Drops this copy of the vector, because a session has it. */
 	given(): void {
-		this.#computed = this.#computed && { publicPart: this.#computed.publicPart };
+		this.#released = this.#released && { publicPart: this.#released.publicPart };
 	}
 
 	/** Records that the budget has been durably charged. */
-	charged(iteration: number): void {
-		if (this.#charges.get(iteration) === "asked") this.#charges.set(iteration, "made");
+	charged(iteration: number, output: Released<RoundOutput> | undefined): void {
+		if (this.#charges.get(iteration) !== "asked") return;
+		this.#charges.set(iteration, "made");
+		this.#released ??= output;
+		this.#noised = undefined;
 	}
 
 	/** Withdraws this node from the round's sum. It keeps voting and following the results. */
@@ -106,7 +116,7 @@ export class Contribution {
 		if (!this.#withdrawn) return;
 		this.#withdrawn = false;
 		this.#absent = false;
-		this.#computing = this.#computed !== undefined;
+		this.#computing = this.#isComputed;
 	}
 
 	/**
@@ -116,16 +126,17 @@ export class Contribution {
 	 */
 	take(out: Collector): (Kept & { readonly iteration: number }) | undefined {
 		const iteration = this.#wantedBy;
-		if (iteration === undefined || this.#computed === undefined || this.#withdrawn) return undefined;
+		if (iteration === undefined || !this.#isComputed || this.#withdrawn) return undefined;
 		if (!this.#charges.has(iteration)) {
 			this.#charges.set(iteration, "asked");
 			const round = this.#round;
 			const generation = this.#generation;
-			out.work(`charge/${round}/${iteration}`, { kind: "charge", round, generation, attempt: iteration });
+			const task = { kind: "charge", round, generation, attempt: iteration, output: this.#noised } as const;
+			out.work(`charge/${round}/${iteration}`, task);
 		}
-		if (this.#charges.get(iteration) !== "made") return undefined;
+		if (this.#charges.get(iteration) !== "made" || this.#released === undefined) return undefined;
 		this.#wantedBy = undefined;
-		const { vector, publicPart } = this.#computed;
+		const { vector, publicPart } = this.#released;
 		return { vector, publicPart, iteration };
 	}
 }

@@ -77,8 +77,8 @@ export class OwnInput {
 			this.#reportAbsence(out, nowMs);
 			return;
 		}
-		if (result.kind === "contribution") this.#contribution.computed(result);
-		else if (result.kind === "charged") this.#contribution.charged(iteration);
+		if (result.kind === "contribution") this.#contribution.computed(result.output);
+		else if (result.kind === "charged") this.#contribution.charged(iteration, result.output);
 		this.#provide(out, nowMs);
 	}
 

@@ -17,7 +17,9 @@
  * boundary that causes slow words, so their count in a block of 16,384 reveals almost nothing about any one
  * sample. The table is read at secret indices, so cache timing attacks from the same core are not excluded.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import { MAX_SIGMA } from "../integerNoise.ts";
 import {
 	buildCellTable,
 	type CellTable,
@@ -51,8 +53,6 @@ export type VisitBlock = (wasm: WasmNoise, start: number, count: number) => void
 
 /** Below this sigma, nearly every sample is zero. */
 const MIN_SIGMA = 0.1;
-/** Keeps the noise well within the 32-bit ring. With a larger sigma, no modulus would have headroom. */
-export const MAX_SIGMA = 2 ** 22;
 
 /**
  * Builds a sampler for N_Z(0, sigma^2).

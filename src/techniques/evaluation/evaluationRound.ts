@@ -2,12 +2,13 @@
  * The single round of a federated evaluation: each participant's noisy tally, and the metrics computed from
  * their sum.
  */
+
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import { passedFor } from "../../jobs/kernel/records.ts";
 import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";
-import { passedFor } from "../../jobs/passes.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { Tally } from "../../learning/measures/tally.ts";
@@ -25,11 +26,7 @@ export const NOT_EVALUATED = encodeCanonical(null);
 
 export const evaluationWorkerTasks: SumTasks = {
 	async contribute(job: Job, { streamed }) {
-		const contribution = withNoiseShare(inUnits(passedFor(job, streamed, "sums")!.sums, job.plan), job.plan);
-		return {
-			result: { ...contribution, level: 0, participations: [] },
-			transfer: [contribution.vector.buffer as ArrayBuffer],
-		};
+		return withNoiseShare(inUnits(passedFor(job, streamed, "sums")!.sums, job.plan), job.plan, ["heldOut"]);
 	},
 	// The state is the sum itself: intervals take logarithms, whose last bits differ between processors.
 	async apply({ plan }: Job, { sum, survivors }) {

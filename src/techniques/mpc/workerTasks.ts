@@ -6,16 +6,15 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { gather } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
+import { recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
-import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
-import { RandomWords } from "../../privacy/samplers/randomWords.ts";
-import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
+import { sampleGaussian } from "../../privacy/kernel/noise.ts";
 import { choiceOf } from "./countedRows.ts";
 import { garbledProgramOf } from "./garbled/plan.ts";
 import { requireWithinCaps, sizedJob } from "./recordCaps.ts";
 import { programOf, type ResolvedMpcJob } from "./specification.ts";
 import { NOISE } from "./stageCircuit.ts";
-import type { MpcPlan, NoiseShare } from "./stagePlan.ts";
+import type { MpcPlan } from "./stagePlan.ts";
 
 type Job = LocalJob<ResolvedMpcJob, MpcPlan>;
 
@@ -34,11 +33,10 @@ export interface MpcWorkerTasks {
 	drawNoise(job: Job, task: Pick<ContributeTask, "stage">): Promise<LocalOutcome<LocalInputs>>;
 }
 
-/** The limit of the table sampler. Above it, the slower exact sampler is used. */
-const MAX_TABLE_SIGMA = 2 ** 22;
-
 export const mpcWorkerTasks: MpcWorkerTasks = {
-	async contribute({ spec: agreed, plan, records, description }, { stage, inputs }) {
+	async contribute(job, { stage, inputs }) {
+		const { spec: agreed, plan, description } = job;
+		const records = recordsOf(job);
 		const spec = sizedJob(agreed, plan);
 		const wanted = inputs.filter((name) => !name.startsWith(NOISE));
 		if (records?.kind !== "whole")
@@ -71,15 +69,7 @@ function outcome(result: LocalInputs): LocalOutcome<LocalInputs> {
 
 function noiseOf({ stages }: MpcPlan, stage: number): LocalInputs {
 	const shares = stages[stage]?.noise ?? [];
-	return Object.fromEntries(shares.map((share) => [`${NOISE}${share.name}`, drawn(share)]));
-}
-
-function drawn({ length, sigmaLocal }: NoiseShare): Float64Array {
-	if (sigmaLocal > MAX_TABLE_SIGMA) {
-		const words = new RandomWords();
-		return Float64Array.from({ length }, () => sampleExactGaussian(sigmaLocal, words));
-	}
-	const values = new Int32Array(length);
-	tableGaussian(sigmaLocal).fill(values);
-	return Float64Array.from(values);
+	return Object.fromEntries(
+		shares.map((share) => [`${NOISE}${share.name}`, sampleGaussian(share.sigmaLocal, share.length)]),
+	);
 }

@@ -3,13 +3,13 @@
  * Both parties know a list of dummy keys. The recipient lists all of them, and the other party lists a
  * secret, random number of them, which count as matches.
  */
+
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { calibrate, calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
-import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
-import { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { sampleGaussianExactly } from "../../privacy/kernel/noise.ts";
 import { accountedDelta, slackEpsilon } from "../../privacy/slack.ts";
 
 export interface CountNoise {
@@ -100,9 +100,8 @@ export function drawDummies(
 	place: number,
 	noise: CountNoise,
 ): { readonly hashes: readonly Uint8Array[]; readonly common: number } {
-	const words = new RandomWords();
 	let drawn: number;
-	do drawn = sampleExactGaussian(noise.sigma, words);
+	do drawn = sampleGaussianExactly(noise.sigma, 1)[0]!;
 	while (Math.abs(drawn) > noise.reach);
 	const common = noise.reach + drawn;
 	const hashes = commonDummies(context, place, noise).map((hash, i) => (i < common ? hash : randomBytes(32)));

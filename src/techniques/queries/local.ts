@@ -1,13 +1,13 @@
 /** Local queries: one organization answers on its own records and adds all the noise itself (central DP). */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { aboveStatedCap, recordCap } from "../../jobs/keys/recordCap.ts";
-import { type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
+import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
+import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { latticeSlack } from "../../privacy/integerNoise.ts";
-import { runMechanism } from "../../privacy/mechanisms/recording.ts";
-import { fillDiscreteLaplace } from "../../privacy/samplers/discreteLaplace.ts";
-import { sampleExactGaussian } from "../../privacy/samplers/exactGaussian.ts";
-import { RandomWords } from "../../privacy/samplers/randomWords.ts";
+import { laplaceEvent, Noise } from "../../privacy/kernel/noise.ts";
+import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { answerFrom, type QueryAnswer, releaseQuery } from "./answer.ts";
 import { laplaceLaw } from "./estimate.ts";
 import { MAX_SUMMED_ROWS } from "./grain.ts";
@@ -47,9 +47,10 @@ export interface LocalPlan {
 	 * Answers the query. Charge the event before calling this.
 	 * @throws AlthingError `query.*`, depending only on the columns
 	 */
-	answer(records: Queried, words?: RandomWords): QueryAnswer;
+	answer(records: Queried, words?: RandomWords, noise?: Noise): QueryAnswer;
 }
 
+const OF_ALL = { name: "query", reads: PARTITIONS } as const;
 /** A local query is planned as a federation of one. */
 const ALONE = { participants: 1, corruption: 0, minimumSurvivors: 1 };
 /**
@@ -78,14 +79,15 @@ function gaussianPlan(spec: QuerySpec): LocalPlan {
 		mechanism: "discrete Gaussian",
 		event: plan.event,
 		totalVariationDistance: latticeSlack({ length: plan.length }),
-		answer: (records, words = new RandomWords()) => {
+		answer: (records, words, noise = new Noise()) => {
 			const sum = queryLocalVector(records, spec, plan);
-			const noised = runMechanism(
-				{ name: "query", sensitivity: plan.encoding.sensitivity, norm: "l2", parameter: plan.sigmaLocal },
-				() => sum,
-				() => sum.map((value) => value + sampleExactGaussian(plan.sigmaLocal, words)),
+			const { sigmaLocal: sigma, encoding } = plan;
+			noise.addExactly(
+				sum,
+				{ ...OF_ALL, coversSites: true, sensitivity: encoding.sensitivity, sigma },
+				words,
 			);
-			return releaseQuery(spec, plan, noised, 1);
+			return releaseQuery(spec, plan, sum, 1);
 		},
 	};
 }
@@ -103,24 +105,16 @@ function laplacePlan(spec: QuerySpec, epsilon: number): LocalPlan {
 	const sensitivity = units * l1 * sites;
 	// Round up to cover the floating-point error of the division.
 	const scale = ((sensitivity * touched) / epsilon) * (1 + 2 ** -51);
-	const single: PrivacyEvent = { kind: "discreteLaplace", scale, sensitivity };
+	const laplace = { ...OF_ALL, scale, sensitivity, touched };
 	return {
 		mechanism: "discrete Laplace",
-		event: touched === 1 ? single : selfComposed(single, touched),
+		event: laplaceEvent(laplace),
 		totalVariationDistance: 0,
-		answer: (records, words = new RandomWords()) => {
+		answer: (records, words, noise = new Noise()) => {
 			const encoding = { coordinateBound: units * cap * lInfinity };
 			const vector = queryLocalVector(records, spec, { length, unitsPerRecord: units, encoding });
-			const noised = runMechanism(
-				{ name: "query", sensitivity: sensitivity * touched, norm: "l1", parameter: scale },
-				() => vector,
-				() => {
-					const noise = new Float64Array(length);
-					fillDiscreteLaplace(noise, scale, words);
-					return noise.map((drawn, i) => vector[i]! + drawn);
-				},
-			);
-			const values = noised.map((value) => value / units);
+			noise.addLaplace(vector, laplace, words);
+			const values = vector.map((value) => value / units);
 			return answerFrom(spec, laplaceLaw(scale, units, counts ? 0 : 1 / (2 * units)), values, cap);
 		},
 	};

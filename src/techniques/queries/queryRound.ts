@@ -1,15 +1,18 @@
 /**
  * The single round of a query job: each participant's noisy integers, and the answer computed from their sum.
  */
+
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
-import { tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
+import type { LocalOutcome } from "../../jobs/localJob.ts";
+import type { LocalContribution } from "../../jobs/sumRounds.ts";
+import { PARTITIONS, type Partition } from "../../privacy/budget/records.ts";
+import { Noise } from "../../privacy/kernel/noise.ts";
+import { seal } from "../../privacy/kernel/sealing.ts";
 import { residuesOf, signedSums } from "../../privacy/signedSums.ts";
 import { type QueryAnswer, releaseQuery } from "./answer.ts";
 import { withTruncationWarning } from "./caveats.ts";
-import { type Queried, queryLocalVector } from "./localVector.ts";
 import type { QueryPlan } from "./plan.ts";
 import type { QuerySpec } from "./spec.ts";
 
@@ -23,32 +26,22 @@ const stateSchema = z.strictObject({
 export const UNANSWERED = encodeCanonical({ answer: null });
 
 /**
- * Returns a participant's contribution modulo 2^modulusBits: its exact sums plus its noise share.
- * @throws AlthingError `query.*` if the records lack a queried column
- */
-export function contributeToQuery(
-	records: Queried,
-	spec: QuerySpec,
-	plan: QueryPlan,
-): ReturnType<typeof withNoiseShare> {
-	return withNoiseShare(queryLocalVector(records, spec, plan), plan);
-}
-
-/**
- * Adds this participant's noise share.
+ * Returns a participant's vector modulo 2^modulusBits: its exact sums plus its noise share.
  * @param exact its integers before noise
+ * @param reads the partitions that they are sums over
  */
 export function withNoiseShare(
 	exact: Int32Array | Float64Array,
-	plan: QueryPlan,
-): { readonly vector: Uint32Array; readonly samplerDistance: number } {
+	{ sigmaLocal: sigma, encoding }: QueryPlan,
+	reads: readonly Partition[] = PARTITIONS,
+): LocalOutcome<LocalContribution> {
 	const values = Float64Array.from(exact);
-	const sampler = tableGaussian(plan.sigmaLocal);
-	addGaussian(values, { name: "query", isShare: true, sensitivity: plan.encoding.sensitivity, sampler });
-	return {
-		vector: residuesOf(values, plan.encoding.modulusBits),
-		samplerDistance: sampler.totalVariationDistance,
-	};
+	const noise = new Noise();
+	const { sensitivity, modulusBits } = encoding;
+	noise.add(values, { name: "query", reads, isShare: true, coversSites: true, sensitivity, sigma });
+
+	const vector = residuesOf(values, modulusBits);
+	return { result: { output: seal({ vector }, noise.draws) }, transfer: [vector.buffer as ArrayBuffer] };
 }
 
 /** Returns the state after the round. It holds the answer, which is bit-identical at every participant. */

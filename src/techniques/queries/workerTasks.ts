@@ -1,7 +1,7 @@
 /** The worker tasks of a query job. */
 
+import { passedFor } from "../../jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
-import { passedFor } from "../../jobs/passes.ts";
 import type {
 	AppliedSum,
 	ApplyTask,
@@ -9,20 +9,17 @@ import type {
 	LocalContribution,
 	SumTasks,
 } from "../../jobs/sumRounds.ts";
+import { queryLocalVector } from "./localVector.ts";
 import type { QueryPlan } from "./plan.ts";
 import type { ResolvedQueryJob } from "./queryJob.ts";
-import { answerState, contributeToQuery } from "./queryRound.ts";
+import { answerState, withNoiseShare } from "./queryRound.ts";
 
 type Job = LocalJob<ResolvedQueryJob, QueryPlan>;
 
 export const queryWorkerTasks: SumTasks = {
 	async contribute(job: Job, { streamed }: ContributeTask): Promise<LocalOutcome<LocalContribution>> {
 		const { spec, plan } = job;
-		const contribution = contributeToQuery(passedFor(job, streamed, "sums")!, spec.query, plan);
-		return {
-			result: { ...contribution, level: 0, participations: [] },
-			transfer: [contribution.vector.buffer as ArrayBuffer],
-		};
+		return withNoiseShare(queryLocalVector(passedFor(job, streamed, "sums")!, spec.query, plan), plan);
 	},
 	async apply({ spec, plan }: Job, { sum, survivors }: ApplyTask): Promise<LocalOutcome<AppliedSum>> {
 		return { result: { state: answerState(spec.query, plan, sum, survivors), metrics: {} } };

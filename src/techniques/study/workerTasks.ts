@@ -1,10 +1,12 @@
 /** The worker tasks of a study. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { wordCount } from "../../../crypto/masking/wideRing.ts";
 import type { JobCache } from "../../jobs/jobCache.ts";
+import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";
-import { passedFor } from "../../jobs/passes.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
+import { seal } from "../../privacy/kernel/sealing.ts";
 import type { StudyTable } from "./contract/table.ts";
 import { type Study, studyOf } from "./job/analyses.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
@@ -41,12 +43,13 @@ class OpenStudy {
 	async close(): Promise<void> {}
 }
 
-function readTable({ records, peer = "" }: Job, { setting, columns }: Study): StudyTable {
+function readTable(job: Job, { setting, columns }: Study): StudyTable {
+	const records = recordsOf(job);
 	if (records?.kind !== "whole")
 		throw new AlthingError("workers.protocol", "a study needs all records of a participant");
 	const { rows, personStarts } = records.dataset;
 	const codesOf = codesIn(records.dataset, setting);
-	return studyTable({ rows, personStarts, codesOf }, columns, organizationOf(setting, peer));
+	return studyTable({ rows, personStarts, codesOf }, columns, organizationOf(setting, job.peer ?? ""));
 }
 
 export function studyWorkerTasks(cache: JobCache): SumTasks {
@@ -63,11 +66,11 @@ export function studyWorkerTasks(cache: JobCache): SumTasks {
 				// The charge follows the round and the noise follows the state, so a repeated sum would be charged wrongly.
 				if (job.plan.noise !== undefined && round !== running.totals.length) throw disagreement();
 				const own = passedFor(job, streamed, "sums")?.sums ?? open.tableOf(job);
-				const { words, samplerDistance } = open.replay
+				const { words, draws } = open.replay
 					.at(running)
 					.contribute(own, wordCount(job.plan.length, job.plan.modulusBits));
 				return {
-					result: { vector: words, level: 0, samplerDistance, participations: [] },
+					result: { output: seal({ vector: words }, draws) },
 					transfer: [words.buffer as ArrayBuffer],
 				};
 			}),

@@ -16,14 +16,18 @@ import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import { gaussian, type PrivacyEvent } from "../../privacy/accounting/events.ts";
 import { repeatedSlackDelta } from "../../privacy/accounting/rdp/repeatAndSelect.ts";
 import { latticeSlack, sigmaFor } from "../../privacy/integerNoise.ts";
-import { addGaussian } from "../../privacy/mechanisms/gaussian.ts";
-import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
+import { requireCovered } from "../../privacy/kernel/coverage.ts";
+import { type Draw, samplerDistanceOf } from "../../privacy/kernel/draws.ts";
+import { Noise } from "../../privacy/kernel/noise.ts";
+import type { Noised } from "../../privacy/kernel/opaque.ts";
+import { seal } from "../../privacy/kernel/sealing.ts";
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
 import { normalQuantile } from "../../statistics/normal.ts";
 import type { JobSpec } from "./job/jobSchema.ts";
 import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
+import type { SharedNoise } from "./job/privacyChoice.ts";
 import { LocalTrainer } from "./local/contribution.ts";
 import type { LocalData } from "./local/localData.ts";
 import { totalCharges, trainingCharges } from "./plan/charges.ts";
@@ -178,18 +182,17 @@ const WARMING_UP_MS = 2000;
  * @returns milliseconds
  */
 export async function rehearse(
-	{ jobs }: TuningPlan,
+	plan: TuningPlan,
 	data: LocalData,
 	options: Omit<TrainerOptions, "model">,
 ): Promise<number> {
-	const [job] = jobs as readonly [ResolvedJobSpec];
+	const [job] = plan.jobs as readonly [ResolvedJobSpec];
 	const trainer = await createTrainer({ ...options, model: planTraining(job, ALONE).model });
-	const noise = tableGaussian(1);
 	try {
 		let tookMs = Number.POSITIVE_INFINITY;
 		for (let i = 0; i < REHEARSALS; i++) {
 			const startedMs = performance.now();
-			await trialOf(job, data, trainer, noise);
+			await trialOf(job, plan, data, trainer);
 			tookMs = Math.min(tookMs, performance.now() - startedMs);
 			if (tookMs > WARMING_UP_MS) break;
 		}
@@ -206,18 +209,20 @@ export async function runTuning(
 	plan: TuningPlan,
 	data: LocalData,
 	options: Omit<TrainerOptions, "model">,
-): Promise<Tuned> {
-	const { jobs, law, scoreSigma } = plan;
+): Promise<Noised<Tuned>> {
+	const { jobs, law, charges } = plan;
 	const model = planTraining(jobs[0]!, ALONE).model;
 	const trainer = await createTrainer({ ...options, model });
-	const noise = tableGaussian(scoreSigma);
-	requireExact(noise.totalVariationDistance);
 	try {
 		const candidates = jobs.map((_, index) => index) as [number, ...number[]];
-		const trial = (index: number) => trialOf(jobs[index]!, data, trainer, noise);
+		const trial = (index: number) => trialOf(jobs[index]!, plan, data, trainer);
 		const best = await tunePrivately({ candidates, law, trial });
 		const scoreInterval = best && intervalOfBest(best.score, plan);
-		return { candidate: best?.candidate, score: best?.score, scoreInterval };
+		// Each trial has been checked against the event that these repeat.
+		const draws = charges.map(
+			({ partition, event }) => ({ kind: "event", reads: [partition], event }) as const,
+		);
+		return seal({ candidate: best?.candidate, score: best?.score, scoreInterval }, draws);
 	} finally {
 		await trainer.dispose();
 	}
@@ -234,20 +239,23 @@ function intervalOfBest(score: number, { scoreSigma, law }: TuningPlan): [number
 
 async function trialOf(
 	spec: ResolvedJobSpec,
+	tuning: TuningPlan,
 	data: LocalData,
 	trainer: Trainer,
-	noise: GaussianSampler,
 ): Promise<Trial<undefined>> {
 	const plan = planTraining(spec, ALONE);
 	// Pass no test records, so that the rounds' evaluations reveal nothing about them.
 	const { heldOut } = data;
 	const none = { ...heldOut, rows: 0, features: new Float32Array(0), labels: new Float32Array(0) };
 	const siteTrainer = new LocalTrainer({ spec, plan, data: { train: data.train, heldOut: none }, trainer });
-	requireExact(siteTrainer.samplerDistance);
+	const drawn: Draw[] = [];
 	let state = initialState(spec, plan, "tuning", randomBytes(32));
 	try {
 		for (let round = 0; round < spec.training.rounds; round++) {
-			const { vector: sum } = await siteTrainer.contribute(round, state);
+			const { vector: sum, draws } = await siteTrainer.contribute(round, state);
+			drawn.push(
+				...draws.filter((draw) => draw.kind !== "gaussian" || draw.mechanism.reads.includes("train")),
+			);
 			({ state } = applyRelease({ spec, plan, round, state, sum, survivors: 1 }));
 		}
 	} catch (error) {
@@ -260,12 +268,25 @@ async function trialOf(
 	const value = plan.model.task === "regression" ? -lossSum / plan.lossBound : correct;
 	// One record moves the rounded sum by at most SCORE_UNITS + 1.
 	const score = Float64Array.of(Math.round(value * SCORE_UNITS));
-	addGaussian(score, { name: "trial score", sensitivity: SCORE_UNITS + 1, sampler: noise });
+	const noise = new Noise();
+	noise.add(score, {
+		name: "trial score",
+		reads: ["heldOut"],
+		sensitivity: SCORE_UNITS + 1,
+		sigma: tuning.scoreSigma,
+	});
+
+	requireCharged([...drawn, ...noise.draws], tuning);
 	return { score: score[0]! / SCORE_UNITS, output: undefined };
 }
 
-function requireExact(samplerDistance: number): void {
-	if (samplerDistance <= MAX_SAMPLER_DISTANCE) return;
+/** Checks a trial's noise against the events that the tuning's charges repeat. */
+function requireCharged(draws: readonly Draw[], { charges, jobs }: TuningPlan): void {
+	const costs = charges.flatMap(({ event, ...cost }) =>
+		event.kind === "repeatAndSelect" ? { ...cost, event: event.event } : [],
+	);
+	requireCovered(draws, costs, { promise: jobs[0]!.privacy as SharedNoise });
+	if (samplerDistanceOf(draws) <= MAX_SAMPLER_DISTANCE) return;
 	throw new AlthingError(
 		"privacy.misuse",
 		"A sampler is farther from its exact distribution than tuning was charged for.",

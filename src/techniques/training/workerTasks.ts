@@ -5,8 +5,8 @@
 
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
+import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
-import { passedFor } from "../../jobs/passes.ts";
 import type {
 	AppliedSum,
 	ApplyTask,
@@ -14,13 +14,16 @@ import type {
 	LocalContribution,
 	OpenedSum,
 	PersonalizeTask,
+	RoundOutput,
 	SumTasks,
-	WeighedContribution,
 	WeighTask,
 } from "../../jobs/sumRounds.ts";
 import { float32ToBytes } from "../../learning/littleEndian.ts";
 import { createTrainer, type Trainer } from "../../learning/trainer.ts";
 import { historyBuffers } from "../../privacy/correlatedNoise/encoder.ts";
+import { Noise } from "../../privacy/kernel/noise.ts";
+import type { Noised } from "../../privacy/kernel/opaque.ts";
+import { seal, unseal } from "../../privacy/kernel/sealing.ts";
 import { readResult } from "../mpc/result.ts";
 import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalContribution, finalMetrics } from "./evaluation/finalEvaluation.ts";
@@ -29,7 +32,7 @@ import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
-import { LocalTrainer } from "./local/contribution.ts";
+import { LocalTrainer, updateMechanism } from "./local/contribution.ts";
 import { requireAnswers } from "./local/divergedModel.ts";
 import type { LocalData } from "./local/localData.ts";
 import {
@@ -38,7 +41,7 @@ import {
 	INITIAL_LOCAL_STATE,
 	type LocalState,
 } from "./local/localState.ts";
-import { reportLoss } from "./plan/lossReports.ts";
+import { noisedReport } from "./plan/lossReports.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
 import type { TrainingPlan } from "./plan/trainingPlan.ts";
@@ -54,7 +57,7 @@ import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
 
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
 
-/** A cached job with its data loaded, graphs compiled and noise tables built. */
+/** A cached job with its data loaded and its graphs compiled. */
 interface OpenSite extends CachedJob {
 	readonly data: LocalData;
 	readonly trainer: Trainer;
@@ -96,11 +99,21 @@ export function trainingWorkerTasks(
 		async weigh(
 			{ spec, plan }: Job,
 			{ prepared, staleness, state }: WeighTask,
-		): Promise<LocalOutcome<WeighedContribution>> {
+		): Promise<LocalOutcome<Noised<RoundOutput>>> {
 			const common = decodeGlobalState(state, globalParameterCount(plan));
 			const normBound = validatesInputs(spec) ? siteNormBound(spec, common) : undefined;
-			const result = finishContribution(plan, prepared, staleness, normBound);
-			return { result, transfer: [result.vector.buffer as ArrayBuffer] };
+			const { value, draws } = unseal(prepared);
+			const mechanism = updateMechanism(spec, plan, plan.noise[0]!);
+			const noise = new Noise();
+			const addShare = (update: Int32Array) => mechanism === "none" || noise.add(update, mechanism);
+
+			const vector = finishContribution(plan, value.vector, staleness, addShare, normBound);
+			// The update was the only part without noise.
+			const earlier = mechanism === "none" ? draws : draws.filter(({ kind }) => kind !== "exact");
+			return {
+				result: seal({ vector }, [...earlier, ...noise.draws]),
+				transfer: [vector.buffer as ArrayBuffer],
+			};
 		},
 
 		async apply(
@@ -147,14 +160,18 @@ export function trainingWorkerTasks(
 		trainOwn: (job: Job, { round, state, streamed }: TrainOwnTask): Promise<LocalOutcome<OwnModel>> =>
 			sites.use(job, open(job), async ({ siteTrainer }) => {
 				const common = decodeGlobalState(state, job.plan.parameterCount);
+				const noise = new Noise();
 				const { parameters, metrics } = await siteTrainer.ownModel(
 					round,
 					common,
 					passedFor(job, streamed, "round")?.round,
+					noise,
 				);
 				const model = float32ToBytes(parameters);
-				const { samplerDistance } = siteTrainer;
-				return { result: { model, samplerDistance, metrics }, transfer: [model.buffer as ArrayBuffer] };
+				return {
+					result: { model: seal(model, noise.draws), metrics },
+					transfer: [model.buffer as ArrayBuffer],
+				};
 			}),
 
 		exchange: async ({ spec, plan }: Job, task: Exchange): Promise<LocalOutcome<Exchanged>> => ({
@@ -165,7 +182,8 @@ export function trainingWorkerTasks(
 
 async function openSite(job: Job, attached: AttachedTrainer | undefined): Promise<OpenSite> {
 	const { spec, plan, splitKey } = job;
-	const parts = job.records?.kind === "parts" ? job.records : NO_RECORDS;
+	const records = recordsOf(job);
+	const parts = records?.kind === "parts" ? records : NO_RECORDS;
 	const data = usesAllRecords(spec) ? unsplit(parts) : parts;
 	const { backend, threads } = job;
 	const trainer = attached ?? (await createTrainer({ model: plan.model, backend, threads }));
@@ -179,7 +197,7 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 			trainer,
 			ownLoop: attached,
 			participationKey: splitKey,
-			slots: job.records?.kind === "parts" ? job.records.slots : undefined,
+			slots: records?.kind === "parts" ? records.slots : undefined,
 		}),
 		// This is an upper bound: shared data is counted for each job that uses it.
 		bytes: 4 * (plan.model.inputs + 1) * (data.train.rows + data.heldOut.rows) + 8 * plan.length,
@@ -209,23 +227,33 @@ async function contribute(
 	if (plan.model.tensors === undefined) await requireAnswers(trainer, state.parameters, spec);
 	const before = ownState(plan, task.own);
 	const streamed = passedFor(job, task.streamed, "round")?.round;
+	const noise = new Noise();
 	if (isFinalEvaluation(spec.training, round)) {
 		const evaluation = await siteTrainer.evaluate(round, state, before, streamed);
 		// Under MPC every round runs the same circuits, here on an update of zeros.
 		const update = plan.onShares && { publicPart: encodePublicPart(new Float64Array(plan.whole.length)) };
-		return { result: { ...finalContribution(spec.privacy, plan.final!, evaluation), ...update } };
+		const vector = finalContribution(spec.privacy, plan.final!, evaluation, noise);
+		return { result: { output: seal({ vector, ...update }, noise.draws) } };
 	}
+
 	const memory = { history, unsent, momentum, own: before };
-	const { own, ...contribution } = await siteTrainer.contribute(round, state, memory, streamed);
-	const reported =
-		plan.report && (await reportLoss(trainer, state.parameters, data.heldOut, plan.report, plan.lossBound));
-	const samplerDistance = Math.max(siteTrainer.samplerDistance, reported?.samplerDistance ?? 0);
-	const moved = [contribution.vector, contribution.momentum, contribution.unsent];
+	const { own, vector, publicPart, draws, ...contribution } = await siteTrainer.contribute(
+		round,
+		state,
+		memory,
+		streamed,
+	);
+	const output = { vector, publicPart };
+	if (plan.report !== undefined) {
+		const { lossSum, examples } = await trainer.evaluate(state.parameters, data.heldOut, plan.lossBound);
+		output.publicPart = noisedReport(lossSum / plan.lossBound, examples, plan.report, noise);
+	}
+
+	const moved = [vector, contribution.momentum, contribution.unsent];
 	return {
 		result: {
 			...contribution,
-			samplerDistance,
-			...(reported === undefined ? {} : { publicPart: reported.report }),
+			output: seal(output, [...draws, ...noise.draws]),
 			...(own === before ? {} : { own: encodeLocalState(own) }),
 		},
 		transfer: [

@@ -1,9 +1,10 @@
 /** The worker tasks of a tree job. */
 
 import type { JobCache } from "../../jobs/jobCache.ts";
+import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";
-import { passedFor } from "../../jobs/passes.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
+import { seal } from "../../privacy/kernel/sealing.ts";
 import { tableOf } from "./job/table.ts";
 import type { ResolvedTreeJob } from "./job/treeJob.ts";
 import { TreeParticipant } from "./rounds/treeParticipant.ts";
@@ -13,7 +14,9 @@ import { decodeTreeState } from "./state/treeState.ts";
 
 type Job = LocalJob<ResolvedTreeJob, TreePlan>;
 
-async function open({ spec, plan, records }: Job) {
+async function open(job: Job) {
+	const { spec, plan } = job;
+	const records = recordsOf(job);
 	const table = tableOf(spec);
 	const site = records?.kind === "parts" ? new TreeParticipant(table, records) : undefined;
 	return { site, contributor: new Contributor(table, plan), bytes: site?.bytes ?? 0, close: async () => {} };
@@ -27,8 +30,8 @@ export function treeWorkerTasks(sites: JobCache): SumTasks {
 				() => open(job),
 				async ({ site, contributor }) => {
 					const sums = passedFor(job, streamed, "sums")?.sums ?? site!.sums(round, decodeTreeState(state));
-					const result = contributor.contribute(round, sums);
-					return { result, transfer: [result.vector.buffer as ArrayBuffer] };
+					const { draws, ...output } = contributor.contribute(round, sums);
+					return { result: { output: seal(output, draws) }, transfer: [output.vector.buffer as ArrayBuffer] };
 				},
 			),
 		apply: async ({ spec, plan }: Job, task) => ({

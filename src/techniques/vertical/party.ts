@@ -2,11 +2,12 @@
  * One organization's side of split learning: its columns of the aligned records, its part of the model and
  * its contribution to each round. Only the returned vector leaves the node, and it is masked.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
-import { encodeWithGaussian, type GaussianNoise } from "../../privacy/mechanisms/gaussian.ts";
-import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
+import { PARTITIONS } from "../../privacy/budget/records.ts";
+import { Noise, samplerDistanceAt } from "../../privacy/kernel/noise.ts";
 import { alignmentVector } from "./alignment.ts";
 import { backward, clipRows, forward, initialPart, parameterCountOf, type Widths } from "./denseNetwork.ts";
 import { errorsAtCut, scoreOf, type TopPart } from "./labelHolder.ts";
@@ -62,7 +63,6 @@ export class VerticalParty {
 	readonly #options: PartyOptions;
 	readonly #bottom: Widths;
 	readonly #top: Widths | undefined;
-	readonly #share: GaussianSampler | "none";
 	readonly #bottomNoise: StepNoise | undefined;
 	readonly #topNoise: StepNoise | undefined;
 
@@ -82,13 +82,9 @@ export class VerticalParty {
 				`This organization's part would have ${parameters} parameters, but at most ${MAX_PART} are allowed. Use fewer hidden units.`,
 			);
 		}
-		if (privacy.mechanism === "none") {
-			this.#share = "none";
-			return;
-		}
+		if (privacy.mechanism === "none") return;
 		const noise = (widths: Widths) =>
 			new StepNoise(plan.noiseMultiplier, parameterCountOf(widths), privacy.gradientNorm, training.batch);
-		this.#share = tableGaussian(plan.sigmaLocal);
 		this.#bottomNoise = noise(this.#bottom);
 		if (this.#top !== undefined) this.#topNoise = noise(this.#top);
 	}
@@ -98,7 +94,8 @@ export class VerticalParty {
 	 * distribution.
 	 */
 	get samplerDistance(): number {
-		const share = this.#share === "none" ? 0 : this.#share.totalVariationDistance;
+		const { spec, plan } = this.#options;
+		const share = spec.privacy.mechanism === "none" ? 0 : samplerDistanceAt(plan.sigmaLocal);
 		return Math.max(share, this.#bottomNoise?.distance ?? 0, this.#topNoise?.distance ?? 0);
 	}
 
@@ -283,17 +280,19 @@ export class VerticalParty {
 		const vector = new Uint32Array(plan.length);
 		// The score is bounded by the records it counts, not by a record's norm.
 		const wide = { ...plan.encoding, coordinateBound: MAX_INTEGER };
-		const sampler = this.#share;
+		const noise = new Noise();
 		const { sensitivity } = plan.encoding;
-		const share = (name: string): GaussianNoise | "none" =>
-			sampler === "none" ? sampler : { name, pool: `${kind}/${epoch}`, isShare: true, sensitivity, sampler };
-		encodeWithGaussian(
-			all.subarray(0, plan.score),
-			plan.encoding,
-			share("cut"),
-			vector.subarray(0, plan.score),
-		);
-		encodeWithGaussian(all.subarray(plan.score), wide, share("score"), vector.subarray(plan.score));
+		const sized = {
+			reads: PARTITIONS,
+			pool: `${kind}/${epoch}`,
+			isShare: true,
+			sensitivity,
+			sigma: plan.sigmaLocal,
+		};
+		const share = (name: string) =>
+			this.#options.spec.privacy.mechanism === "none" ? "none" : { name, ...sized };
+		noise.encode(all.subarray(0, plan.score), plan.encoding, share("cut"), vector.subarray(0, plan.score));
+		noise.encode(all.subarray(plan.score), wide, share("score"), vector.subarray(plan.score));
 		return vector;
 	}
 }

@@ -2,16 +2,16 @@
  * One gradient step on an organization's part of a split model, using a sum of clipped gradients. With
  * differential privacy, the organization adds its own noise (DP-SGD).
  */
+import { PARTITIONS } from "../../privacy/budget/records.ts";
 import { type EncodingPlan, planEncoding } from "../../privacy/fixedPoint.ts";
 import { sigmaFor } from "../../privacy/integerNoise.ts";
-import { addGaussianOnGrid } from "../../privacy/mechanisms/gaussian.ts";
+import { Noise, samplerDistanceAt } from "../../privacy/kernel/noise.ts";
 import { largestNoiseMultiplier } from "../../privacy/noiseShares.ts";
-import { type GaussianSampler, tableGaussian } from "../../privacy/samplers/tableGaussian.ts";
 
-/** Adds noise to the gradient sums of one part, and caches the sampler's table. */
+/** Adds noise to the gradient sums of one part. */
 export class StepNoise {
 	readonly #grid: EncodingPlan;
-	readonly #sampler: GaussianSampler;
+	readonly #sigma: number;
 
 	/**
 	 * @param length the number of parameters in the part
@@ -28,12 +28,12 @@ export class StepNoise {
 			largestNoiseMultiplier: largestNoiseMultiplier({ ...alone, noiseMultiplier, length }),
 			modulusBits: 32,
 		});
-		this.#sampler = tableGaussian(sigmaFor({ noiseMultiplier, sensitivity: this.#grid.sensitivity }));
+		this.#sigma = sigmaFor({ noiseMultiplier, sensitivity: this.#grid.sensitivity });
 	}
 
 	/** The total variation distance of one sample from the exact distribution. */
 	get distance(): number {
-		return this.#sampler.totalVariationDistance;
+		return samplerDistanceAt(this.#sigma);
 	}
 
 	/**
@@ -42,7 +42,13 @@ export class StepNoise {
 	 */
 	add(sum: Float64Array, pool: string): void {
 		const { sensitivity } = this.#grid;
-		addGaussianOnGrid(sum, this.#grid, { name: "gradient", pool, sensitivity, sampler: this.#sampler });
+		new Noise().addOnGrid(sum, this.#grid, {
+			name: "gradient",
+			reads: PARTITIONS,
+			pool,
+			sensitivity,
+			sigma: this.#sigma,
+		});
 	}
 }
 

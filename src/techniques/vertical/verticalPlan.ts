@@ -12,8 +12,8 @@ import { hashedParticipation, knownShares, type Participation } from "../../jobs
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import { gaussian, type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
 import type { EncodingPlan } from "../../privacy/fixedPoint.ts";
+import { MAX_SIGMA } from "../../privacy/integerNoise.ts";
 import { planNoiseShares, slackDelta } from "../../privacy/noiseShares.ts";
-import { MAX_SIGMA } from "../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { ALIGNMENT_LENGTH, MAX_FEDERATION } from "./alignment.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";

@@ -1,10 +1,12 @@
 /**
  * The worker tasks of split learning: this organization's contribution, and the public step after each sum.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { prepare } from "../../data/schema.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
+import { recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import type {
 	AppliedSum,
@@ -13,6 +15,7 @@ import type {
 	LocalContribution,
 	SumTasks,
 } from "../../jobs/sumRounds.ts";
+import { sealByProtocol } from "../../privacy/kernel/sealing.ts";
 import { decodeOwnPart, encodeOwnPart } from "./ownPart.ts";
 import { hasClasses, VerticalParty } from "./party.ts";
 import type { VerticalPlan } from "./verticalPlan.ts";
@@ -22,7 +25,7 @@ import { decodeVerticalState, encodeVerticalState } from "./verticalState.ts";
 
 type Job = LocalJob<VerticalJob, VerticalPlan>;
 
-/** A cached party with its records loaded in the aligned order and its noise tables built. */
+/** A cached party with its records loaded in the aligned order. */
 interface OpenParty extends CachedJob {
 	readonly party: VerticalParty;
 }
@@ -40,9 +43,9 @@ export function verticalWorkerTasks(sites: JobCache): SumTasks {
 						decodeVerticalState(state),
 						before,
 					);
-					const { samplerDistance } = party;
+					const output = sealByProtocol({ vector }, party.samplerDistance);
 					return {
-						result: { vector, own: encodeOwnPart(part), participations, samplerDistance, level: 0 },
+						result: { output, own: encodeOwnPart(part), participations },
 						transfer: [vector.buffer as ArrayBuffer],
 					};
 				},
@@ -58,7 +61,9 @@ export function verticalWorkerTasks(sites: JobCache): SumTasks {
 	};
 }
 
-function openParty({ spec, plan, description, records, submitted: holdsLabels }: Job): OpenParty {
+function openParty(job: Job): OpenParty {
+	const { spec, plan, description, submitted: holdsLabels } = job;
+	const records = recordsOf(job);
 	if (holdsLabels && !hasClasses(description, spec.data.classes)) {
 		throw new AlthingError(
 			"vertical.other_classes",

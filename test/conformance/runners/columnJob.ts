@@ -1,4 +1,5 @@
 /** Runs a regression over columns at two organizations. Their records are already in a common order, as after the PSI. */
+
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { JobCache } from "../../../src/jobs/jobCache.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
@@ -12,6 +13,7 @@ import { splitModelAnswer } from "../../../src/techniques/vertical/convergence.t
 import type { VerticalPlan } from "../../../src/techniques/vertical/verticalPlan.ts";
 import type { VerticalJob } from "../../../src/techniques/vertical/verticalSpec.ts";
 import { verticalWorkerTasks } from "../../../src/techniques/vertical/workerTasks.ts";
+import { vectorOf } from "../../src/privacy/kernel/unpaid.ts";
 import { offered, pooled, schemaOf, tableOf } from "../tables.ts";
 import { agreedJob, EXACT } from "./agreedJob.ts";
 import { compute } from "./computation.ts";
@@ -81,7 +83,7 @@ export async function runSplitModel(split: ColumnSplit, training: object): Promi
 		);
 		own = outcomes.map(({ result }) => result.own);
 		const sum = outcomes
-			.map(({ result }) => result.vector)
+			.map(({ result }) => vectorOf(result))
 			.reduce((a, b) => a.map((value, i) => value + b[i]!));
 		const { result } = await tasks[0]!.apply(jobs[0]!, {
 			round,

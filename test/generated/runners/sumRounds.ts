@@ -3,11 +3,17 @@
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { wordCount } from "../../../crypto/masking/wideRing.ts";
 import { maximumStateBytes } from "../../../node/jobs/runs/training/stateSource.ts";
+import { settingOf } from "../../../node/jobs/tasks/roundCharges.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { JobCache } from "../../../src/jobs/jobCache.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { StreamedPart } from "../../../src/jobs/passes.ts";
-import type { ContributeTask, LocalContribution, SumPlan, SumTasks } from "../../../src/jobs/sumRounds.ts";
+import type { ContributeTask, RoundOutput, SumPlan, SumTasks } from "../../../src/jobs/sumRounds.ts";
+import { withUnit } from "../../../src/privacy/budget/units.ts";
+import { withSlack } from "../../../src/privacy/kernel/coverage.ts";
+import { samplerDistanceOf } from "../../../src/privacy/kernel/draws.ts";
+import { Receipt } from "../../../src/privacy/kernel/release.ts";
+import { unseal } from "../../../src/privacy/kernel/sealing.ts";
 import { addInRing } from "../../src/techniques/study/harness.ts";
 import type { Planned } from "./plans.ts";
 
@@ -37,13 +43,18 @@ export async function runSumRounds(
 	}
 
 	try {
-		return await runRounds(plan as SumPlan, participants);
+		return await runRounds({ plan: plan as SumPlan, who }, participants);
 	} finally {
 		for (const { cache, job } of participants) await cache.forget(job.jobId);
 	}
 }
 
-async function runRounds(plan: SumPlan, participants: readonly Participant[]): Promise<object | undefined> {
+type Rounds = Pick<Planned, "who"> & { readonly plan: SumPlan };
+
+async function runRounds(
+	{ plan, who }: Rounds,
+	participants: readonly Participant[],
+): Promise<object | undefined> {
 	const first = participants[0]!;
 	const { answerFrom, personalizes, rounds } = traitsOf(first.job.spec);
 	let state = plan.initialState(first.job.jobId, BEACON);
@@ -53,7 +64,7 @@ async function runRounds(plan: SumPlan, participants: readonly Participant[]): P
 	for (let round = 0; round < plan.rounds; round++) {
 		const contributions = [];
 		for (const participant of participants)
-			contributions.push(await contribute(participant, plan, round, state));
+			contributions.push(await contribute(participant, { plan, who }, round, state));
 
 		const ring = (round === plan.rounds - 1 && plan.evaluationRing) || plan;
 		const { result } = await first.tasks.apply(first.job, { round, state, ...add(contributions, ring) });
@@ -71,23 +82,36 @@ async function runRounds(plan: SumPlan, participants: readonly Participant[]): P
 
 async function contribute(
 	participant: Participant,
-	plan: SumPlan,
+	{ plan, who }: Rounds,
 	round: number,
 	state: Uint8Array,
-): Promise<LocalContribution> {
+): Promise<RoundOutput> {
 	const { job, tasks, streamed, kept } = participant;
 	const { result } = await tasks.contribute(job, { ...kept, ...(streamed && { streamed }), round, state });
-	const { vector, level, samplerDistance, participations, publicPart: _, ...left } = result;
+	const { output: prepared, level = 0, participations = [], ...left } = result;
 	participant.kept = { ...kept, ...left };
-	plan.charges({ round, level, samplerDistance, newCycles: participations.length });
 
-	const { sums, rounds } = traitsOf(job.spec);
-	if (sums !== "buffered" || round >= rounds) return result;
-	return { ...result, ...(await tasks.weigh!(job, { prepared: vector, staleness: 0, state })).result };
+	const { sums, rounds, promise } = traitsOf(job.spec);
+	const isWeighed = sums === "buffered" && round < rounds;
+	const output = isWeighed ? (await tasks.weigh!(job, { prepared, staleness: 0, state })).result : prepared;
+
+	const { draws } = unseal(output);
+	const newCycles = participations.length;
+	const costs = plan.charges({ round, level, samplerDistance: samplerDistanceOf(draws), newCycles });
+	const setting = settingOf({ spec: job.spec as never, participation: who }, newCycles);
+	// The kernel would raise a charge that allows for too little slack, and the job would cost more than it states.
+	if (withSlack(costs, draws, setting).some((cost, i) => cost !== costs[i]))
+		throw new Error("A charge allows for less slack than its noise needs");
+	try {
+		return new Receipt(withUnit(costs, promise)).release(output, setting);
+	} catch (cause) {
+		// Without its type, so that it does not count as a clean failure.
+		throw new Error("A charge does not cover its noise", { cause });
+	}
 }
 
 function add(
-	contributions: readonly LocalContribution[],
+	contributions: readonly RoundOutput[],
 	{ length, modulusBits }: Pick<SumPlan, "length" | "modulusBits">,
 ) {
 	const sum = new Uint32Array(wordCount(length, modulusBits));

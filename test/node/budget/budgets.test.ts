@@ -436,7 +436,7 @@ it("states a job's epsilon as its noise was sized, whoever was in the sums and w
 					request("digits", `${round}/${partition}`, { partition, event, extraDelta, round }),
 				),
 		);
-	let interrupt: (() => Promise<void>) | undefined = () => chargeRound(7);
+	let interrupt: (() => Promise<unknown>) | undefined = () => chargeRound(7);
 	const budgets = new Budgets({
 		journal,
 		records: [],

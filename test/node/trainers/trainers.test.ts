@@ -19,9 +19,12 @@ import { TrainerProcess } from "../../../node/trainers/trainerProcess.ts";
 import { personHashes } from "../../../src/data/persons/personIds.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { LocalContribution } from "../../../src/jobs/sumRounds.ts";
+import { samplerDistanceOf } from "../../../src/privacy/kernel/draws.ts";
+import { unseal } from "../../../src/privacy/kernel/sealing.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
 import { encodeGlobalState, initialState } from "../../../src/techniques/training/release/globalState.ts";
+import { vectorOf } from "../../src/privacy/kernel/unpaid.ts";
 
 const HASH = "ab".repeat(32);
 const PROMISE = { epsilon: 8, delta: 1e-6, samplingRate: 0.5, clippingNorm: 2 };
@@ -243,9 +246,9 @@ describe("an organization's trainers", () => {
 		await answerUntil(contributed, later, async (kind) =>
 			kind === "evaluate" ? [{ lossSum: 1, correct: 1 }] : [{ within: 0, failed: 1 }, [0, 0, 0]],
 		);
-		const { vector, samplerDistance } = await contributed;
-		expect(vector).toHaveLength(job.plan.length);
-		expect(samplerDistance).toBeGreaterThan(0);
+		const { value, draws } = unseal((await contributed).output);
+		expect(value.vector).toHaveLength(job.plan.length);
+		expect(samplerDistanceOf(draws)).toBeGreaterThan(0);
 		// The lost process, and one line for the failing records of all steps.
 		expect(warnings.map(({ err }) => err?.code)).toEqual(["trainer.other_records", undefined]);
 	});
@@ -261,7 +264,7 @@ describe("an organization's trainers", () => {
 				{ within: 0, lossSum: 0, correct: 0, failed: 100 },
 				[0, 0, 0],
 			]);
-			expect((await contributed).vector).toHaveLength(job.plan.length);
+			expect(vectorOf(await contributed)).toHaveLength(job.plan.length);
 			expect(warnings).toContainEqual({ trainer: "ward", jobId: "job" });
 		}
 	});
@@ -392,7 +395,7 @@ describe("an organization's trainers", () => {
 				bounds.add(rowsPerPerson);
 				return kind === "evaluate" ? [{ lossSum: 1, correct: 1 }] : [{ within: 1 }, [0.1, 0, 0]];
 			});
-			expect((await contributed).vector).toHaveLength(job.plan.length);
+			expect(vectorOf(await contributed)).toHaveLength(job.plan.length);
 			expect([...bounds]).toEqual([5]);
 			expect(warnings).toEqual([]);
 		});

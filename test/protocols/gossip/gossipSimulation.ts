@@ -1,4 +1,5 @@
 /** Gossip jobs in the simulator: a learner that pulls towards a target of its own, links, restarts, and what must always hold. */
+
 import { expect } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
@@ -17,6 +18,7 @@ import {
 } from "../../../protocols/gossip/index.ts";
 import { decodeWriteAhead } from "../../../protocols/gossip/writeAhead.ts";
 import { float32FromBytes, float32ToBytes } from "../../../src/learning/littleEndian.ts";
+import { seal } from "../../../src/privacy/kernel/sealing.ts";
 import { mix } from "../../../src/techniques/training/gossip/mixing.ts";
 import {
 	drawTopology,
@@ -24,6 +26,7 @@ import {
 	type Topology,
 } from "../../../src/techniques/training/gossip/topology.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+import { opened } from "../../src/privacy/kernel/unpaid.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, owned, ownedMachine } from "../ownedMachine.ts";
 
@@ -232,12 +235,12 @@ export class GossipSimulation {
 				const target = targetOf(index);
 				const own = float32FromBytes(task.state);
 				const model = own.map((value, i) => value + step * (target[i]! - value) + drawn);
-				return { kind: "trained", model: float32ToBytes(model), metrics: { loss: index } };
+				return { kind: "trained", model: seal(float32ToBytes(model), []), metrics: { loss: index } };
 			}
 			case "charge":
 				if (this.broke.has(peer)) throw new AlthingError("budget.exceeded", "nothing is left");
 				this.charged.set(peer, [...(this.charged.get(peer) ?? []), task.round]);
-				return { kind: "charged" };
+				return { kind: "charged", model: opened(task.model) };
 			case "mix": {
 				const own = float32FromBytes(task.model ?? task.state);
 				const models = task.received.map(({ peer: from, weight, model }) => ({

@@ -1,6 +1,8 @@
 /** Buffered rounds: sites of very different speed, none of which waits for another. */
+
 import { describe, expect, test } from "vitest";
 import type { RoundResult, TrainingTask } from "../../../protocols/training/index.ts";
+import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const CAPACITY = 3;
@@ -53,7 +55,7 @@ describe("buffered rounds", () => {
 			taskMs: (index, task) => (task.kind === "prepare" ? 2_000 + 300 * index : undefined),
 			execute: (index, task) =>
 				index === OFFENDER && task.kind === "finish"
-					? { kind: "contribution", vector: new Uint32Array(LENGTH).fill(40_000_000) }
+					? exactContribution(new Uint32Array(LENGTH).fill(40_000_000))
 					: undefined,
 			configure: (options) => ({
 				...options,

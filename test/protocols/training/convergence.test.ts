@@ -1,9 +1,11 @@
 /** Logistic regression over sites of which the slowest takes ten times as long as the fastest. */
+
 import { expect, test } from "vitest";
 import type { TrainingTask, TrainingTaskResult } from "../../../protocols/training/index.ts";
 import { fromRing, toRing } from "../../../src/privacy/fixedPoint.ts";
 import { stalenessWeight } from "../../../src/techniques/training/release/bufferedRounds.ts";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { inMemory, JobSimulation } from "./jobSimulation.ts";
 
 const SITES = 5;
@@ -78,18 +80,12 @@ function course(mode: "synchronous" | "buffered", rounds: number): { atMs: numbe
 	const execute = (index: number, task: TrainingTask): TrainingTaskResult | undefined => {
 		switch (task.kind) {
 			case "contribute":
-				return {
-					kind: "contribution",
-					vector: encoded(trained(sites[index]!, parametersOf(inMemory(task.state))), 1),
-				};
+				return exactContribution(encoded(trained(sites[index]!, parametersOf(inMemory(task.state))), 1));
 			case "prepare":
 				prepared.set(index, trained(sites[index]!, parametersOf(inMemory(task.state))));
 				return { kind: "prepared" };
 			case "finish":
-				return {
-					kind: "contribution",
-					vector: encoded(prepared.get(index)!, stalenessWeight(task.round - task.version)),
-				};
+				return exactContribution(encoded(prepared.get(index)!, stalenessWeight(task.round - task.version)));
 			case "apply": {
 				const sum = fromRing(task.sum, BITS);
 				const next = parametersOf(inMemory(task.state)).map(

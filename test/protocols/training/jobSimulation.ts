@@ -1,4 +1,5 @@
 /** Training jobs in the simulator: a fake learner, connectivity, restarts from the journal, and what must always hold. */
+
 import { expect } from "vitest";
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -33,6 +34,7 @@ import {
 import { hashOfState, type JobState } from "../../../protocols/training/jobState.ts";
 import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+import { exactContribution, opened } from "../../src/privacy/kernel/unpaid.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { runSharedTask } from "../aggregation/sharedWork.ts";
 import { seededRandomForTests } from "../federation/simulation.ts";
@@ -488,7 +490,7 @@ export class JobSimulation {
 		switch (task.kind) {
 			case "contribute": {
 				const other = this.#settings.contribution?.(this.peers.indexOf(peer), task.round);
-				return { kind: "contribution", vector: other ?? contributionOf(peer, task.round) };
+				return exactContribution(other ?? contributionOf(peer, task.round));
 			}
 			case "prepare":
 				return { kind: "prepared" };
@@ -497,13 +499,13 @@ export class JobSimulation {
 				if (before !== undefined)
 					throw new Error(`${peer} used version ${task.version} in round ${before} already`);
 				this.#finished.set(`${peer}/${task.version}`, task.round);
-				return { kind: "contribution", vector: contributionOf(peer, task.round) };
+				return exactContribution(contributionOf(peer, task.round));
 			}
 			case "charge":
 				if (this.broke.has(peer))
 					throw new AlthingError("budget.exceeded", "the data set's budget is used up");
 				this.#charged.add(`${peer}/${task.round}/${task.attempt}`);
-				return { kind: "charged" };
+				return { kind: "charged", output: task.output && opened(task.output) };
 			case "apply":
 				return {
 					kind: "applied",

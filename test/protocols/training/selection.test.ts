@@ -1,9 +1,11 @@
 /** Jobs whose rounds ask a selection of the participants: verifiable by all, without anybody's favourites. */
+
 import { describe, expect, test } from "vitest";
 import type { RoundResult, TrainingJobOptions } from "../../../protocols/training/index.ts";
 import { type SelectionChoice, selectionSchema } from "../../../src/jobs/keys/selectionChoice.ts";
 import { emptyHistory, historyAfter } from "../../../src/techniques/training/selection/history.ts";
 import { selectParticipants } from "../../../src/techniques/training/selection/select.ts";
+import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { contributionOf, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 function selecting(
@@ -80,11 +82,7 @@ describe("a job whose selection goes by reported losses", () => {
 				publicBytes: 1,
 				execute: (index, task) =>
 					task.kind === "contribute"
-						? {
-								kind: "contribution",
-								vector: contributionOf(job.peer(index), task.round),
-								publicPart: Uint8Array.of(loss(index)),
-							}
+						? exactContribution(contributionOf(job.peer(index), task.round), Uint8Array.of(loss(index)))
 						: undefined,
 			},
 		);

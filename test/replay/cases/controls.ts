@@ -1,6 +1,8 @@
 /** Faults planted in the product for the length of a case. The audit must find each, or it proves nothing. */
+
 import { Datasets } from "../../../node/data/datasets.ts";
 import { gather } from "../../../src/data/dataset.ts";
+import { recordsOf } from "../../../src/jobs/kernel/records.ts";
 import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
 import { RECORD_CAP } from "../harness/neighbours.ts";
 import { type Case, caseOf, jobCase } from "./case.ts";
@@ -51,12 +53,10 @@ export const CONTROLS: readonly Case[] = [
 		mpcWorkerTasks,
 		"contribute",
 		(real) => (job, task) => {
-			if (job.records?.kind !== "whole") return real(job, task);
-			const first = Int32Array.from(
-				{ length: Math.min(RECORD_CAP, job.records.dataset.rows) },
-				(_, row) => row,
-			);
-			return real({ ...job, records: { kind: "whole", dataset: gather(job.records.dataset, first) } }, task);
+			const records = recordsOf(job);
+			if (records?.kind !== "whole") return real(job, task);
+			const first = Int32Array.from({ length: Math.min(RECORD_CAP, records.dataset.rows) }, (_, row) => row);
+			return real({ ...job, records: { kind: "whole", dataset: gather(records.dataset, first) } }, task);
 		},
 	),
 	planted(

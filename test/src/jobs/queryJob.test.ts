@@ -7,14 +7,10 @@ import { slackDelta } from "../../../src/privacy/noiseShares.ts";
 import { queryLocalVector } from "../../../src/techniques/queries/localVector.ts";
 import { planQuery } from "../../../src/techniques/queries/plan.ts";
 import type { ResolvedQueryJob } from "../../../src/techniques/queries/queryJob.ts";
-import {
-	answerIn,
-	answerState,
-	contributeToQuery,
-	UNANSWERED,
-} from "../../../src/techniques/queries/queryRound.ts";
+import { answerIn, answerState, UNANSWERED } from "../../../src/techniques/queries/queryRound.ts";
 import { federatedQuerySchema } from "../../../src/techniques/queries/spec.ts";
 import { planJob } from "../catalog/jobPlan.ts";
+import { contributeToQuery } from "../techniques/queries/contribution.ts";
 import { peopleRecords, population } from "../techniques/queries/recordsForTests.ts";
 
 const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };

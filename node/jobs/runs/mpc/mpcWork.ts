@@ -13,7 +13,6 @@ import {
 } from "../../../../protocols/mpc/index.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 import type { LocalInputs, MpcWorkerTasks } from "../../../../src/techniques/mpc/workerTasks.ts";
 import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
@@ -132,16 +131,10 @@ export class MpcWork {
 	}
 
 	async #contribute(job: ChargedJob, stage: number, inputs: readonly string[]): Promise<Shared> {
-		const { jobId, spec, plan } = job;
-		const brings = traitsOf(spec).bringsRecords?.(this.#site.self) ?? true;
+		const brings = traitsOf(job.spec).bringsRecords?.(this.#site.self) ?? true;
 		if (!brings) return { inputs: await this.#atSite(job, "drawNoise", { stage }), attempt: undefined };
 		const read = await this.#atSite(job, "contribute", { stage, inputs });
-		const facts = { round: stage, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
-		if (plan.charges(facts).length === 0) return { inputs: read, attempt: undefined };
-		const attempt = this.#site.charges.attempts(jobId, stage);
-		this.#site.charges.hold(job, stage, facts);
-		await this.#site.charges.charge(job, stage, attempt);
-		return { inputs: read, attempt };
+		return { inputs: read, attempt: await this.#site.charges.chargeStage(job, stage) };
 	}
 
 	/** Finalizes this party's charges for a completed stage. */

@@ -8,7 +8,6 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { CHUNK_KEYS, type InterruptedExchange, type PsiTaskResult } from "../../../../protocols/psi/index.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { MAX_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
 import type { PsiPlan } from "../../../../src/techniques/psi/countNoise.ts";
 import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
@@ -166,19 +165,15 @@ export class PsiKeys {
 
 	/** Charges for every result, this organization's own too, before anything that depends on its keys leaves the node. */
 	async #list(job: ChargedJob, { place, told }: KeySetting, directory: string): Promise<ListedHere> {
-		const { jobId, plan } = job;
-		const noise = plan.planned as PsiPlan;
+		const noise = job.plan.planned as PsiPlan;
 		const { results } = job.spec as PsiJob;
 		const maximumRecords = this.#site.publicRecords(job);
 		const value = results.value?.of === this.#site.self ? results.value : undefined;
 		const sum = results.value && { steps: results.value.steps, value };
 		const request = { directory, maximumRecords, noise, place, told, sum, ...hashingOf(job) };
 		const listed = await this.#site.overKeys(job, { kind: "list", request });
-		const facts = { round: 0, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
-		if (plan.charges(facts).length === 0) return listed;
-		const attempt = this.#site.charges.attempts(jobId, 0);
-		this.#site.charges.hold(job, 0, facts);
-		await this.#site.charges.charge(job, 0, attempt);
+		const attempt = await this.#site.charges.chargeStage(job, 0);
+		if (attempt === undefined) return listed;
 		return { ...listed, attempt };
 	}
 }

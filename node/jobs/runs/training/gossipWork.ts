@@ -25,18 +25,17 @@ export class GossipWork {
 			case "train": {
 				const { round, state } = task;
 				const streamed = await this.#site.streamed(job, round, state);
-				const { model, metrics, samplerDistance } = await this.#atSite(
+				const { model, metrics } = await this.#atSite(
 					job,
 					"trainOwn",
 					{ round, state, ...(streamed === undefined ? {} : { streamed }) },
 					streamedBuffers(streamed),
 				);
-				this.#site.charges.hold(job, round, { samplerDistance });
+				this.#site.charges.hold(job, round, { output: model });
 				return { kind: "trained", model, metrics };
 			}
 			case "charge":
-				await this.#site.charges.charge(job, task.round, 0);
-				return { kind: "charged" };
+				return { kind: "charged", model: await this.#site.charges.release(job, task.round, 0, task.model) };
 			case "mix": {
 				const { kind: _, round: __, ...exchange } = task;
 				return { kind: "mixed", ...(await this.#atSite(job, "exchange", exchange)) };

@@ -161,9 +161,14 @@ export class SharedTrainingWork {
 			this.#training.execute({ ...job, plan: job.whole }, progress, task),
 		);
 		if (made === undefined) throw new AlthingError("mpc.interrupted", "the job has stopped on this node");
-		const { vector, publicPart } = made as Extract<typeof made, { kind: "contribution" }>;
+		const { output } = made as Extract<typeof made, { kind: "contribution" }>;
 		const attempt = this.#site.charges.attempts(job.jobId, round);
-		await this.#site.charges.charge({ ...job, plan: job.whole }, round, attempt);
+		const { vector, publicPart } = await this.#site.charges.release(
+			{ ...job, plan: job.whole },
+			round,
+			attempt,
+			output,
+		);
 		return { vector, publicPart: publicPart as Uint8Array, attempt };
 	}
 

@@ -1,4 +1,5 @@
 /** Executes the training protocol's tasks, and holds the state that carries over between rounds. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { aggregateInPieces } from "../../../../protocols/aggregation/index.ts";
 import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/tasks/pieces.ts";
@@ -13,12 +14,14 @@ import {
 import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { streamedBuffers } from "../../../../src/jobs/passes.ts";
-import type { SumTasks } from "../../../../src/jobs/sumRounds.ts";
+import type { RoundOutput, SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
+import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
+import { buffersOf } from "../../tasks/roundCharges.ts";
 import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
@@ -29,8 +32,7 @@ const SHORT = { vectors: 16, values: 4096, hashedBytes: 2 ** 16 };
 /** Buffered rounds: an update that is trained but not yet part of a round. */
 interface PreparedContribution {
 	readonly version: number;
-	readonly vector: Uint32Array;
-	readonly samplerDistance: number;
+	readonly output: Noised<RoundOutput>;
 }
 
 /** A task with the global state that it starts from. */
@@ -81,9 +83,7 @@ export class TrainingWork {
 	): Promise<TrainingTaskResult> {
 		switch (task.kind) {
 			case "charge":
-				await this.#site.charges.charge(job, task.round, task.attempt);
-				this.#site.charges.accountAhead(job);
-				return { kind: "charged" };
+				return await this.#charge(job, task);
 			case "contribute":
 				return await this.#contribute(job, progress, task, onAway);
 			case "prepare":
@@ -101,6 +101,17 @@ export class TrainingWork {
 				return { kind: "aggregated", result };
 			}
 		}
+	}
+
+	async #charge(
+		job: ChargedJob,
+		{ round, attempt, output: noised }: Worked<"charge">,
+	): Promise<TrainingTaskResult> {
+		const { charges } = this.#site;
+		const output = noised && (await charges.release(job, round, attempt, noised));
+		if (output === undefined) await charges.chargeAgain(job, round, attempt);
+		charges.accountAhead(job);
+		return { kind: "charged", output };
 	}
 
 	async #contribute(
@@ -137,7 +148,7 @@ export class TrainingWork {
 		if (result.momentum !== undefined) this.#momenta.after(jobId, round, result.momentum);
 		if (result.unsent !== undefined) this.#unsent.after(jobId, round, result.unsent);
 		if (result.history !== undefined) this.#histories.set(jobId, result.history);
-		return { kind: "contribution", vector: result.vector, publicPart: result.publicPart };
+		return { kind: "contribution", output: result.output };
 	}
 
 	/** Buffered rounds: trains, and keeps the update in memory until a round takes it. */
@@ -146,15 +157,15 @@ export class TrainingWork {
 		{ version, state, ownsState }: Worked<"prepare">,
 	): Promise<TrainingTaskResult> {
 		const streamed = await this.#site.streamed(job, version, state);
-		const { vector, samplerDistance } = await this.#atSite(
+		const { output } = await this.#atSite(
 			job,
 			"contribute",
 			{ round: version, state, ...(streamed === undefined ? {} : { streamed }) },
 			[...streamedBuffers(streamed), ...bufferOf(state, ownsState)],
 		);
 		// A participant that cannot pay offers nothing, so it does not occupy a buffer slot.
-		await this.#site.charges.checkBudget(job, version, samplerDistance);
-		this.#prepared.set(job.jobId, { version, vector, samplerDistance });
+		await this.#site.charges.checkBudget(job, version, output);
+		this.#prepared.set(job.jobId, { version, output });
 		return { kind: "prepared" };
 	}
 
@@ -172,21 +183,17 @@ export class TrainingWork {
 			);
 		}
 		// The final evaluation is never stale, and has its noise already.
-		if (round >= traitsOf(job.spec).rounds) {
-			this.#site.charges.hold(job, round, prepared);
-			return { kind: "contribution", vector: prepared.vector };
-		}
-		const { vector, samplerDistance } = await this.#atSite(
-			job,
-			"weigh",
-			{ prepared: prepared.vector, staleness: round - version, state },
-			[prepared.vector.buffer as ArrayBuffer, ...bufferOf(state, ownsState)],
-		);
+		const weighed = { prepared: prepared.output, staleness: round - version, state };
+		const output =
+			round >= traitsOf(job.spec).rounds
+				? prepared.output
+				: await this.#atSite(job, "weigh", weighed, [
+						...buffersOf(prepared.output),
+						...bufferOf(state, ownsState),
+					]);
 		// Buffered rounds have a single noise level and no correlated noise.
-		this.#site.charges.hold(job, round, {
-			samplerDistance: Math.max(samplerDistance, prepared.samplerDistance),
-		});
-		return { kind: "contribution", vector };
+		this.#site.charges.hold(job, round, { output });
+		return { kind: "contribution", output };
 	}
 
 	async #apply(job: ChargedJob, task: Worked<"apply">): Promise<TrainingTaskResult> {

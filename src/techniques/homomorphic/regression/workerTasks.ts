@@ -1,10 +1,12 @@
 /**
  * Worker tasks of an encrypted regression: they read this organization's columns in the aligned record order.
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Dataset, type Floats, gather } from "../../../data/dataset.ts";
 import { derivedIndicators } from "../../../data/derivation/derivedFeature.ts";
 import { type DatasetSchema, prepareAs } from "../../../data/schema.ts";
+import { recordsOf as localRecordsOf } from "../../../jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
 import { MATRIX_SCALE } from "./gradient.ts";
 import { preconditionerOf } from "./leastSquares.ts";
@@ -42,7 +44,9 @@ export interface EncryptedWorkerTasks {
 }
 
 export const encryptedWorkerTasks: EncryptedWorkerTasks = {
-	async contribute({ spec, records, description, submitted: holdsLabels }, { stage }) {
+	async contribute(job, { stage }) {
+		const { spec, description, submitted: holdsLabels } = job;
+		const records = localRecordsOf(job);
 		if (records?.kind !== "whole" || records.digest === undefined)
 			throw new AlthingError(
 				"workers.protocol",

@@ -2,15 +2,17 @@
  * Divides one epsilon among a study's analyses and their sums, from public values only. The squared inverse noise
  * multipliers of Gaussian mechanisms add up exactly (Dong, Roth, Su 2022, Cor. 3.3).
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { recordCap } from "../../../jobs/keys/recordCap.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../../../privacy/accounting/calibration.ts";
+import { MAX_SIGMA } from "../../../privacy/integerNoise.ts";
+import { MAX_COORDINATE, sensitivityOf } from "../../../privacy/kernel/unitSums.ts";
 import { planNoiseShares } from "../../../privacy/noiseShares.ts";
 import { type SitesChoice, sitesOf } from "../../../privacy/planning/severalSites.ts";
-import { MAX_SIGMA } from "../../../privacy/samplers/tableGaussian.ts";
 import { accountedDelta } from "../../../privacy/slack.ts";
-import { type AnalysisNoise, MAX_COORDINATE, sensitivityOf } from "./noisedSums.ts";
+import type { AnalysisNoise } from "./noisedSums.ts";
 import type { StudyBits } from "./request.ts";
 
 export interface NoiseDemand {

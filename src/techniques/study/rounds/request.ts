@@ -1,5 +1,7 @@
 /** An analysis as the ring sees it: a generator of requests for words, whichever encoding is behind them. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { Draw } from "../../../privacy/kernel/draws.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import type { ExactSum, NoisedSum } from "../contract/analysis.ts";
 import type { Scans } from "../contract/scan.ts";
@@ -27,8 +29,8 @@ export interface Request {
 
 export interface EncodedPart {
 	readonly words: Uint32Array;
-	/** The total variation distance, per word, between the sampled noise and its exact distribution. */
-	readonly samplerDistance: number;
+	/** Empty for an exact sum. */
+	readonly draws: readonly Draw[];
 }
 
 /** Yields requests, receives their totals in the ring, and returns the analysis's result. */

@@ -2,9 +2,10 @@
  * A study in progress. All analyses advance together: a round's vector holds the pending sum of each, one after another,
  * and then zeros. The run is a function of the job and the revealed totals, and keeps nothing about the records.
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
-import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
+import type { Draw } from "../../../privacy/kernel/draws.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { AnalysisAnswer, AnalysisResult, Refusal, StudyAnswer } from "../contract/answer.ts";
 import type { WithWeights } from "../contract/kind.ts";
@@ -73,16 +74,17 @@ export class StudyRun {
 		if (own instanceof Float64Array && own.length !== valueCount)
 			throw new AlthingError("workers.protocol", "a pass computed other sums than the study's round has");
 		const words = new Uint32Array(length);
-		let [samplerDistance, start] = [0, 0];
+		const draws: Draw[] = [];
+		let start = 0;
 		for (const { request, offset } of pending) {
 			const part = request.encode(
 				own instanceof Float64Array ? own.subarray(start, start + request.valueCount) : own,
 			);
 			start += request.valueCount;
 			words.set(part.words, offset);
-			samplerDistance = Math.max(samplerDistance, part.samplerDistance);
+			draws.push(...part.draws);
 		}
-		return { words, samplerDistance };
+		return { words, draws };
 	}
 
 	/** Takes a round's totals. They are untrusted, and whatever an analysis throws refuses that analysis only. */
@@ -134,7 +136,7 @@ export class StudyRun {
 		const { modulusBits, noise } = this.#encoding;
 		return built.mode === "exact"
 			? exactRequests(built.analysis, this.#study.setting.organizations.length, weights, modulusBits)
-			: noisedRequests(built.analysis, noise!.analyses[index]!, tableGaussian, modulusBits);
+			: noisedRequests(built.analysis, noise!.analyses[index]!, modulusBits);
 	}
 
 	#step(index: number, requests: AnalysisRequests, totals?: Uint32Array): void {

@@ -17,14 +17,11 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import type { RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
-import type { LocalContribution } from "../../../jobs/sumRounds.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import { organizationCosts } from "../../../privacy/budget/units.ts";
-import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
+import type { Noise } from "../../../privacy/kernel/noise.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
 import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../privacy/planning/severalSites.ts";
-import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
-import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
 import { MAXIMUM_ROOM } from "./evaluationBudget.ts";
 import { MAX_TEST_RECORDS, WIDE_MARGIN } from "./exactEvaluation.ts";
@@ -144,39 +141,30 @@ function reachAt(scale: number): number {
 	return Math.SQRT2 * scale + Math.sqrt(SUMS) * ROUNDING;
 }
 
-let lastSampler: GaussianSampler | undefined;
-
-/** Building a table takes milliseconds, and a simulation asks for the same one for every participant. */
-function samplerOf(sigma: number): GaussianSampler {
-	if (lastSampler?.sigma !== sigma) lastSampler = tableGaussian(sigma);
-	return lastSampler;
-}
-
 /**
  * One participant's vector, with its noise. Where organizations are protected, each sends its means.
  * @param evaluation of the final model on its held-out records, with losses bounded by {@link LOSS_BOUND}
- * @param words the system's generator, unless a test passes a seeded source
  */
 export function finalContribution(
 	privacy: Privacy,
 	{ scale, sensitivity, sigmaLocal, isWide }: FinalEvaluationPlan,
 	{ lossSum, correct, examples }: Evaluation,
-	words?: FillWords,
-): LocalContribution {
+	noise: Noise,
+): Uint32Array {
 	const unit = protectsOrganizations(privacy) ? scale / Math.max(1, examples) : scale;
 	const sums = [lossSum / LOSS_BOUND, correct, examples - correct].map((sum) => sum * unit);
 	const coarse = isWide ? [] : sums.map((sum) => sum / COARSE_STEP);
 	const integers = Float64Array.from([...sums, ...coarse], Math.round);
-	const sampler = sigmaLocal === 0 ? undefined : samplerOf(sigmaLocal);
 	const isShare = privacy.mechanism === "distributed_gaussian";
-	if (sampler !== undefined)
-		addGaussian(integers, { name: "final evaluation", isShare, sensitivity, sampler }, words);
-	return {
-		vector: isWide ? toWide(integers) : Uint32Array.from(integers),
-		level: 0,
-		samplerDistance: sampler?.totalVariationDistance ?? 0,
-		participations: [],
-	};
+	if (sigmaLocal > 0)
+		noise.add(integers, {
+			name: "final evaluation",
+			reads: ["heldOut"],
+			isShare,
+			sensitivity,
+			sigma: sigmaLocal,
+		});
+	return isWide ? toWide(integers) : Uint32Array.from(integers);
 }
 
 /**

@@ -8,6 +8,7 @@
 import type { JobPlan } from "../../../jobs/jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
 import type { StreamedPart } from "../../../jobs/passes.ts";
+import type { Noised } from "../../../privacy/kernel/opaque.ts";
 import type { Exchange, Exchanged } from "./exchange.ts";
 
 export interface GossipPlan extends JobPlan {
@@ -39,7 +40,6 @@ export interface TrainOwnTask {
 
 export interface OwnModel {
 	/** Parameters, float32 little-endian. */
-	readonly model: Uint8Array;
-	readonly samplerDistance: number;
+	readonly model: Noised<Uint8Array>;
 	readonly metrics: Readonly<Record<string, number>>;
 }

@@ -9,18 +9,21 @@ import type { Dataset } from "../../../data/dataset.ts";
 import { participationSlots } from "../../../data/split/participation.ts";
 import type { StreamedRound } from "../../../jobs/passes.ts";
 import type { Evaluation, Trainer } from "../../../learning/trainer.ts";
+import { PARTITIONS } from "../../../privacy/budget/records.ts";
+import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
 import { type CorrelationHistory, combine } from "../../../privacy/correlatedNoise/encoder.ts";
 import { cycleOf } from "../../../privacy/correlatedNoise/strategy.ts";
+import type { Draw, GaussianMechanism } from "../../../privacy/kernel/draws.ts";
 import { unlessFailed } from "../../../privacy/kernel/failures.ts";
-import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
+import { Noise } from "../../../privacy/kernel/noise.ts";
 import { type FillWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
-import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
-import { forEachBlock, valuesOf, whole } from "../../../privacy/values.ts";
+import { forEachBlock, type Values, type Vector, valuesOf, whole } from "../../../privacy/values.ts";
 import { isMeasuring } from "../automatic/automaticState.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { isClientLevel } from "../job/privacyChoice.ts";
+import { isClientLevel, recordRate } from "../job/privacyChoice.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
+import { usesAllRecords } from "../job/statisticsChoice.ts";
 import { localStepNoise } from "../plan/noise/localNoisePlan.ts";
 import { evaluatesCurve, noiseLevelOf } from "../plan/plan.ts";
 import { rootDataOf } from "../plan/rootData.ts";
@@ -29,7 +32,7 @@ import { METRICS, type RoundNoise } from "../plan/trainingPlan.ts";
 import { encodePublicPart } from "../release/clearUpdate.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
-import { putMetrics, withinRoom } from "../release/metricPacking.ts";
+import { metricSensitivity, putMetrics, withinRoom } from "../release/metricPacking.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
 import { clearChoiceOf } from "../robustness/robustnessChoice.ts";
@@ -53,6 +56,7 @@ export interface Contribution {
 	readonly vector: Uint32Array;
 	/** The update itself, in modes that do not send it through secure aggregation. */
 	readonly publicPart?: Uint8Array;
+	readonly draws: readonly Draw[];
 	/** The index of the plan's noise level, which determines the charge. */
 	readonly level: number;
 	/** Correlated noise: the participations in the vector (see CombinedSum). Otherwise empty. */
@@ -86,14 +90,13 @@ export interface Memory {
 	readonly own?: LocalState | undefined;
 }
 
-/** Computes one participant's contributions to one job, and caches the noise tables between rounds. */
+/** Computes one participant's contributions to one job. */
 export class LocalTrainer {
 	readonly #spec: ResolvedJobSpec;
 	readonly #plan: TrainingPlan;
 	readonly #data: LocalData;
 	readonly #site: LocalContext;
 	readonly #roundingWords: FillWords;
-	readonly #samplers = new Map<number, GaussianSampler>();
 	readonly #localNoise: LocalNoise | undefined;
 	/** With correlated noise, each training example's slot in the cycle. */
 	readonly #slots: Uint32Array | undefined;
@@ -124,26 +127,11 @@ export class LocalTrainer {
 		const { trainer, ownLoop, random } = input;
 		this.#site = { spec, plan, train: data.train, trainer, ownLoop, random };
 		this.#roundingWords = input.roundingWords ?? systemWords;
-		if (spec.privacy.mechanism === "site_gaussian") {
-			const { grid, sigma } = localStepNoise(plan, spec.privacy.clippingNorm, spec.training.localBatch);
-			this.#localNoise = { grid, sampler: this.#sampler(sigma) };
-		}
+		if (spec.privacy.mechanism === "site_gaussian")
+			this.#localNoise = localStepNoise(plan, spec.privacy.clippingNorm, spec.training.localBatch);
 		const slots = input.slots ?? slotsOf(plan, data, input.participationKey);
 		// All rows of a person have the same slot.
 		this.#slots = slots && (data.train.personStarts?.subarray(0, -1).map((start) => slots[start]!) ?? slots);
-		// Build the tables ahead of the first round.
-		for (const { parameterSigma, metricSigma } of plan.noise) {
-			if (parameterSigma > 0) this.#sampler(parameterSigma);
-			if (metricSigma > 0) this.#sampler(metricSigma);
-		}
-	}
-
-	/**
-	 * Bounds the total variation distance per value between the sampled and the exact noise. It is charged to
-	 * delta.
-	 */
-	get samplerDistance(): number {
-		return Math.max(0, ...[...this.#samplers.values()].map((sampler) => sampler.totalVariationDistance));
 	}
 
 	/**
@@ -162,36 +150,42 @@ export class LocalTrainer {
 		const { layout, length, encoding, compression } = this.#plan;
 		const { evaluateEveryRounds, rounds } = this.#spec.training;
 		const level = noiseLevelOf(this.#plan, round, rounds, state);
-		const noise = this.#plan.noise[level]!;
+		const sizes = this.#plan.noise[level]!;
+		const noise = new Noise();
 		const { publicValues } = this.#plan;
 		const compressed =
 			compression === undefined ? undefined : roundCompression(compression, state.compression, round);
 		const own = memory.own ?? INITIAL_LOCAL_STATE;
-		const site = { ...this.#site, compression: compressed, unsent: memory.unsent, own, streamed };
+		const site = { ...this.#site, compression: compressed, unsent: memory.unsent, own, streamed, noise };
 		const { update, weights, ...rest } = await this.#update(site, round, state, memory);
 		const evaluates = round % evaluateEveryRounds === 0;
-		const metrics = evaluatesCurve(this.#spec, this.#plan, round)
-			? this.#metrics(await this.evaluate(round, state, own, streamed), noise)
+		const hasMetrics = evaluatesCurve(this.#spec, this.#plan, round);
+		const metrics = hasMetrics
+			? this.#metrics(await this.evaluate(round, state, own, streamed), sizes)
 			: new Float64Array(METRICS);
 		const vector = new Uint32Array(length);
 		const encoded = vector.subarray(0, layout.update);
-		// The noise share is added before masking.
-		const share = this.#updateNoise(noise);
+		const encode = (values: Vector | Values, grid: typeof encoding) =>
+			// Local DP-SGD has noised the update already.
+			this.#localNoise === undefined
+				? noise.encode(values, grid, updateMechanism(this.#spec, this.#plan, sizes), encoded)
+				: encodeToRing(values, grid, "none", encoded);
 		const shown = new Float64Array(publicValues ?? 0);
 		if (publicValues !== undefined) {
 			update.read(0, shown.subarray(0, update.length));
 			await this.#addRootUpdate(shown, round, state);
-		} else if (compressed === undefined) encodeWithGaussian(update, encoding, share, encoded);
+		} else if (compressed === undefined) encode(update, encoding);
 		else {
 			const values = whole(update);
 			compressed.spread(values);
 			roundStochastically(values, encoding.scale, this.#roundingWords);
-			encodeWithGaussian(values, { ...encoding, scale: 1 }, share, encoded);
+			encode(values, { ...encoding, scale: 1 });
 		}
-		putMetrics(this.#plan, metrics, weights, this.#evaluationNoise(noise), vector);
+		putMetrics(this.#plan, metrics, weights, noise, this.#evaluationNoise(sizes, hasMetrics), vector);
 		const { heldOut } = this.#data;
 		return {
 			vector,
+			draws: noise.draws,
 			level,
 			...rest,
 			...(publicValues === undefined ? {} : { publicPart: encodePublicPart(shown) }),
@@ -238,6 +232,7 @@ export class LocalTrainer {
 		round: number,
 		state: GlobalState,
 		streamed?: StreamedRound,
+		noise = new Noise(),
 	): Promise<{ readonly parameters: Float32Array; readonly metrics: Readonly<Record<string, number>> }> {
 		const { training, aggregation } = this.#spec;
 		const site = {
@@ -246,6 +241,7 @@ export class LocalTrainer {
 			unsent: undefined,
 			own: INITIAL_LOCAL_STATE,
 			streamed,
+			noise,
 		};
 		const { update, weights } = await this.#siteUpdate(site, round, state);
 		// Without privacy, the update is scaled by the participant's weight. Gossip averages equally, so undo
@@ -289,7 +285,7 @@ export class LocalTrainer {
 		round: number,
 		state: GlobalState,
 		{ history, momentum }: Memory,
-	): Promise<Omit<Contribution, "vector" | "level"> & Pick<LocalUpdate, "update" | "weights">> {
+	): Promise<Omit<Contribution, "vector" | "draws" | "level"> & Pick<LocalUpdate, "update" | "weights">> {
 		const { correlation, whole: layout } = this.#plan;
 		const { privacy } = this.#spec;
 		const { own } = site;
@@ -341,34 +337,31 @@ export class LocalTrainer {
 		return withinRoom(this.#plan, figures);
 	}
 
-	#updateNoise({ parameterSigma }: RoundNoise): GaussianNoise | "none" {
-		if (parameterSigma === 0) return "none";
-		const { correlation, encoding } = this.#plan;
-		const share = { name: "update", isShare: true, sampler: this.#sampler(parameterSigma) };
-		if (correlation === undefined) return { ...share, sensitivity: encoding.sensitivity };
-		// A record participates once per cycle, and each participation is spread over several rounds.
-		const cycles = cycleOf(correlation, this.#spec.training.rounds - 1) + 1;
-		return { ...share, pool: "job", sensitivity: encoding.sensitivity * Math.sqrt(cycles) };
-	}
-
-	#evaluationNoise({
-		metricSigma,
-		noiseMultiplier,
-		evaluationMultiplier,
-	}: RoundNoise): GaussianNoise | "none" {
-		if (metricSigma === 0) return "none";
+	#evaluationNoise(
+		{ metricSigma: sigma, metricUnit }: RoundNoise,
+		hasMetrics: boolean,
+	): GaussianMechanism | "none" {
+		if (sigma === 0) return "none";
 		const isShare = this.#spec.privacy.mechanism === "distributed_gaussian";
-		// The noise shares are those of the update, sized for its sensitivity and multiplier.
-		const sigmaCharged = isShare ? noiseMultiplier * this.#plan.encoding.sensitivity : metricSigma;
-		const sensitivity = sigmaCharged / evaluationMultiplier;
-		return { name: "evaluation", isShare, sensitivity, sampler: this.#sampler(metricSigma) };
+		const sensitivity = metricSensitivity(this.#plan, metricUnit);
+		return { name: "evaluation", reads: hasMetrics ? ["heldOut"] : [], isShare, sensitivity, sigma };
 	}
+}
 
-	#sampler(sigma: number): GaussianSampler {
-		const sampler = this.#samplers.get(sigma) ?? tableGaussian(sigma);
-		this.#samplers.set(sigma, sampler);
-		return sampler;
-	}
+/** Describes this participant's share of the noise on the update. */
+export function updateMechanism(
+	spec: ResolvedJobSpec,
+	{ correlation, encoding }: TrainingPlan,
+	{ parameterSigma: sigma }: RoundNoise,
+): GaussianMechanism | "none" {
+	const { privacy, training } = spec;
+	if (sigma === 0 || privacy.mechanism === "none") return "none";
+
+	const reads = usesAllRecords(spec) ? PARTITIONS : (["train"] as const);
+	const share = { name: "update", reads, isShare: true, sensitivity: encoding.sensitivity, sigma };
+	if (correlation === undefined) return { ...share, samplingRate: recordRate(privacy) };
+	// A record participates once per cycle, and each participation is spread over several rounds.
+	return { ...share, participations: cycleOf(correlation, training.rounds - 1) + 1 };
 }
 
 const INDEPENDENT = { participations: [] };

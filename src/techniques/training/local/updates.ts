@@ -10,8 +10,7 @@ import { trainLocallyInPrivate } from "../../../learning/localTraining.ts";
 import type { Model } from "../../../learning/model.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import { unlessFailed } from "../../../privacy/kernel/failures.ts";
-import { addGaussianOnGrid } from "../../../privacy/mechanisms/gaussian.ts";
-import type { GaussianSampler } from "../../../privacy/samplers/tableGaussian.ts";
+import type { Noise } from "../../../privacy/kernel/noise.ts";
 import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
 import { automaticSum, exactSamplingRate } from "../automatic/automaticRound.ts";
 import { type PrivacyChoice, personBounds, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
@@ -38,6 +37,7 @@ export interface RoundContext extends LocalContext {
 	readonly unsent: Float32Array | undefined;
 	/** The local state before the round. */
 	readonly own: LocalState;
+	readonly noise: Noise;
 }
 
 /** Returns the number of training records or, with `unit: person`, persons. */
@@ -59,7 +59,7 @@ export interface LocalUpdate {
 /** The noise of local DP-SGD steps. */
 export interface LocalNoise {
 	readonly grid: EncodingPlan;
-	readonly sampler: GaussianSampler;
+	readonly sigma: number;
 }
 
 /**
@@ -175,10 +175,18 @@ export async function privateLocalUpdate(
 	privacy: Extract<PrivacyChoice, { mechanism: "site_gaussian" }>,
 	round: number,
 	state: GlobalState,
-	{ grid, sampler }: LocalNoise,
+	{ grid, sigma }: LocalNoise,
 ): Promise<LocalUpdate> {
 	const { spec, plan, train, trainer, own, streamed } = site;
 	requireRoom(fitsPublicBatch(spec, trainingExamples(site)));
+	const { samplingRate } = privacy;
+	const mechanism = {
+		name: "local step",
+		reads: ["train"],
+		samplingRate,
+		sensitivity: grid.sensitivity,
+		sigma,
+	} as const;
 	const steps = await undefinedIfDiverged(() =>
 		runLocalSteps(site, round, state, own, (start, rule) =>
 			trainLocallyInPrivate(trainer, start, {
@@ -188,10 +196,9 @@ export async function privateLocalUpdate(
 				expectedBatchSize: spec.training.localBatch,
 				sample: (step) =>
 					streamed === undefined
-						? batchOf(site, sampleExamples(train, privacy.samplingRate))
+						? batchOf(site, sampleExamples(train, samplingRate))
 						: streamed.batches[step]!,
-				addNoise: (sum) =>
-					addGaussianOnGrid(sum, grid, { name: "local step", sensitivity: grid.sensitivity, sampler }),
+				addNoise: (sum) => site.noise.addOnGrid(sum, grid, mechanism),
 			}),
 		),
 	);

@@ -6,20 +6,18 @@
  * Reports and evaluations use the same test set. Gaussian mechanisms compose by 1 / z^2, so multiplying each
  * noise multiplier by sqrt(2) keeps both together within the job's epsilon.
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { Dataset } from "../../../data/dataset.ts";
 import { reportsLosses, type SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
-import type { Trainer } from "../../../learning/trainer.ts";
 import type { PrivacyEvent } from "../../../privacy/accounting/events.ts";
-import { sigmaFor } from "../../../privacy/integerNoise.ts";
-import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
+import { MAX_SIGMA, sigmaFor } from "../../../privacy/integerNoise.ts";
+import type { Noise } from "../../../privacy/kernel/noise.ts";
 import {
 	calibrateEvaluations,
 	releaseEvent,
 	type SitesChoice,
 	sitesOf,
 } from "../../../privacy/planning/severalSites.ts";
-import { MAX_SIGMA, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { NO_IDEA } from "../selection/history.ts";
 
 interface ReportingJob {
@@ -78,29 +76,19 @@ export function reportEvent(plan: ReportPlan): PrivacyEvent {
 	return releaseEvent({ ...plan, ...NOISED_ALONE }, 1, plan.noiseMultiplier);
 }
 
-/** Returns a participant's report for the model that a round starts from. */
-export async function reportLoss(
-	trainer: Trainer,
-	parameters: Float32Array,
-	heldOut: Dataset,
-	plan: ReportPlan,
-	lossBound: number,
-): Promise<ReturnType<typeof noisedReport>> {
-	const { lossSum, examples } = await trainer.evaluate(parameters, heldOut, lossBound);
-	return noisedReport(lossSum / lossBound, examples, plan);
-}
-
-/** @param losses the sum of the examples' losses, each from 0 to 1 */
+/**
+ * Returns a participant's report.
+ * @param losses the sum of the examples' losses, each from 0 to 1
+ */
 export function noisedReport(
 	losses: number,
 	examples: number,
 	{ sigma }: ReportPlan,
-): { readonly report: Uint8Array; readonly samplerDistance: number } {
-	const sampler = tableGaussian(sigma);
+	noise: Noise,
+): Uint8Array {
 	const sums = Float64Array.of(Math.round(losses * UNIT), examples * UNIT);
-	addGaussian(sums, { name: "loss report", sensitivity: SENSITIVITY, sampler });
-	const report = reportOf(sums[0]!, sums[1]!);
-	return { report: Uint8Array.of(report), samplerDistance: sampler.totalVariationDistance };
+	noise.add(sums, { name: "loss report", reads: ["heldOut"], sensitivity: SENSITIVITY, sigma });
+	return Uint8Array.of(reportOf(sums[0]!, sums[1]!));
 }
 
 /** Encodes a noisy sum and count as one byte. */

@@ -6,8 +6,6 @@
  * the update is scaled by 1 / sqrt(1 + staleness) and rounded, and only then receives its noise share.
  */
 import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
-import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
-import { type GaussianSampler, tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import type { TrainingChoice } from "../job/trainingChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 
@@ -36,15 +34,6 @@ export function stalenessWeight(staleness: number): number {
 	return 1 / Math.sqrt(1 + staleness);
 }
 
-/** Noise tables of this process, by standard deviation. */
-const samplers = new Map<number, GaussianSampler>();
-
-function samplerOf(sigma: number): GaussianSampler {
-	const sampler = samplers.get(sigma) ?? tableGaussian(sigma);
-	samplers.set(sigma, sampler);
-	return sampler;
-}
-
 /**
  * Weights a prepared contribution and adds its noise share.
  *
@@ -52,17 +41,16 @@ function samplerOf(sigma: number): GaussianSampler {
  * leaves them at most m apart, so neighboring vectors get no farther apart in L2. Clipping to a norm bound
  * applies only to updates that are not private, or are private already.
  * @param prepared modulo 2^modulusBits, from a plan {@link withoutShares}
- * @param plan the job's plan, with one noise level
+ * @param addShare adds the noise share to the update's integers
  * @param normBound the round's norm bound, if any; it may be lower than when the update was trained
  */
 export function finishContribution(
-	plan: Pick<TrainingPlan, "layout" | "encoding" | "noise">,
+	{ layout, encoding }: Pick<TrainingPlan, "layout" | "encoding">,
 	prepared: Uint32Array,
 	staleness: number,
+	addShare: (update: Int32Array) => void,
 	normBound?: number,
-): { readonly vector: Uint32Array; readonly samplerDistance: number } {
-	const { layout, encoding } = plan;
-	const { parameterSigma } = plan.noise[0]!;
+): Uint32Array {
 	const update = fromRing(prepared.subarray(0, layout.update), encoding.modulusBits);
 	let weight = stalenessWeight(staleness);
 	if (normBound !== undefined) {
@@ -72,19 +60,11 @@ export function finishContribution(
 		if (length > normBound * encoding.scale) weight *= (normBound * encoding.scale) / length;
 	}
 	for (let i = 0; i < update.length; i++) update[i] = Math.round(update[i]! * weight);
-	const samplerDistance = addShare(update, parameterSigma, encoding.sensitivity);
+	addShare(update);
 	const vector = prepared.slice();
 	vector.set(toRing(update, encoding.modulusBits));
 	// Erase the values without noise.
 	update.fill(0);
 	prepared.fill(0);
-	return { vector, samplerDistance };
-}
-
-/** @returns the sampler's total variation distance from the exact distribution */
-function addShare(values: Int32Array, sigma: number, sensitivity: number): number {
-	if (sigma === 0) return 0;
-	const sampler = samplerOf(sigma);
-	addGaussian(values, { name: "update", isShare: true, sensitivity, sampler });
-	return sampler.totalVariationDistance;
+	return vector;
 }

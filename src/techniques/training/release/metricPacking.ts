@@ -2,7 +2,8 @@
 
 import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
 import { decode, fromRing } from "../../../privacy/fixedPoint.ts";
-import { encodeWithGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
+import type { GaussianMechanism } from "../../../privacy/kernel/draws.ts";
+import type { Noise } from "../../../privacy/kernel/noise.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { METRICS } from "../plan/trainingPlan.ts";
 
@@ -10,26 +11,27 @@ type MetricLayout = Pick<TrainingPlan, "encoding" | "figures" | "layout" | "whol
 
 /**
  * @param metrics three real values, in the unit of the plan's noise level
- * @param noise this participant's noise for each evaluation coordinate
+ * @param mechanism this participant's noise for each evaluation coordinate
  * @param vector the encoded vector that the metrics are written into
  */
 export function putMetrics(
 	{ encoding, figures, layout }: MetricLayout,
 	metrics: Float64Array,
 	weights: Float64Array,
-	noise: GaussianNoise | "none",
+	noise: Noise,
+	mechanism: GaussianMechanism | "none",
 	vector: Uint32Array,
 ): void {
 	if (figures.kind === "copies") {
 		const { copies } = figures;
 		const repeated = new Float64Array(METRICS * copies);
 		for (let i = 0; i < METRICS; i++) repeated.fill(metrics[i]!, i * copies, (i + 1) * copies);
-		encodeWithGaussian(repeated, encoding, noise, vector.subarray(layout.metrics, layout.weight));
+		noise.encode(repeated, encoding, mechanism, vector.subarray(layout.metrics, layout.weight));
 		encodeToRing(weights, encoding, "none", vector.subarray(layout.weight));
 		return;
 	}
 	const whole = new Uint32Array(METRICS + weights.length);
-	encodeWithGaussian(metrics, figures.encoding, noise, whole.subarray(0, METRICS));
+	noise.encode(metrics, figures.encoding, mechanism, whole.subarray(0, METRICS));
 	encodeToRing(weights, figures.encoding, "none", whole.subarray(METRICS));
 	const { limbs, limbBits } = figures;
 	for (const [i, value] of whole.entries()) {
@@ -53,6 +55,15 @@ export function withinRoom({ encoding, figures }: MetricLayout, metrics: Float64
 	const room = coordinateBound / scale;
 	const records = metrics.at(-1)!;
 	return records <= room ? metrics : metrics.map((figure) => (figure * room) / records);
+}
+
+/**
+ * Returns the L2 sensitivity of the encoded metrics, in integer units. Rounding adds 1 to each coordinate's.
+ * @param unit the most that one example adds to a metric
+ */
+export function metricSensitivity({ encoding, figures }: MetricLayout, unit: number): number {
+	const [{ scale }, copies] = figures.kind === "copies" ? [encoding, figures.copies] : [figures.encoding, 1];
+	return (unit * scale + 1) * Math.sqrt(METRICS * copies);
 }
 
 /**

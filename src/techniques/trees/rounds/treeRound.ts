@@ -1,9 +1,9 @@
 /** Both ends of a round: a participant's noisy integers, and the next state computed from their sum. */
 
-import type { AppliedSum, LocalContribution, OpenedSum } from "../../../jobs/sumRounds.ts";
-import { addGaussian, type GaussianNoise } from "../../../privacy/mechanisms/gaussian.ts";
+import type { AppliedSum, OpenedSum, RoundOutput } from "../../../jobs/sumRounds.ts";
+import type { Draw } from "../../../privacy/kernel/draws.ts";
+import { Noise } from "../../../privacy/kernel/noise.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
-import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { residuesOf, signedSums } from "../../../privacy/signedSums.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { WIDE_MARGIN } from "../../training/evaluation/exactEvaluation.ts";
@@ -27,22 +27,10 @@ const RECORDS_OF_ORGANIZATION = 1000;
 export class Contributor {
 	readonly #table: Table;
 	readonly #plan: TreePlan;
-	/** The noise of the test metrics and of the step. Empty without noise. */
-	readonly #noise: readonly GaussianNoise[];
 
 	constructor(table: Table, plan: TreePlan) {
 		this.#table = table;
 		this.#plan = plan;
-		const isShare = table.spec.privacy.mechanism === "distributed_gaussian";
-		const noiseOf = (name: string, { sensitivity, sigmaLocal }: PartPlan): GaussianNoise => ({
-			name,
-			isShare,
-			sensitivity,
-			sampler: tableGaussian(sigmaLocal),
-		});
-		this.#noise = table.hasNoise
-			? [noiseOf("evaluation", plan.evaluation), noiseOf("histograms", plan.step)]
-			: [];
 	}
 
 	/**
@@ -62,26 +50,26 @@ export class Contributor {
 	 * @param sums from `RoundSums`
 	 * @param words the system CSPRNG, unless a test passes a named seeded source
 	 */
-	contribute(round: number, sums: Float64Array, words?: FillWords): LocalContribution {
+	contribute(round: number, sums: Float64Array, words?: FillWords): RoundOutput & { readonly draws: Draw[] } {
 		const { training, privacy } = this.#table.spec;
+		const { evaluation, step, final, report } = this.#plan;
+		const noise = new Noise(words);
 		if (isFinalEvaluation(training, round)) {
-			const evaluation = { lossSum: sums[0]! * LOSS_BOUND, correct: sums[1]!, examples: sums[2]! };
-			return finalContribution(privacy, this.#plan.final!, evaluation, words);
+			const totals = { lossSum: sums[0]! * LOSS_BOUND, correct: sums[1]!, examples: sums[2]! };
+			return { vector: finalContribution(privacy, final!, totals, noise), draws: noise.draws };
 		}
+
 		const integers = this.integers(round, sums);
-		const parts = [integers.subarray(0, METRIC_COUNT), integers.subarray(METRIC_COUNT)];
-		for (const [part, noise] of this.#noise.entries()) addGaussian(parts[part]!, noise, words);
-		const reported = this.#plan.report && noisedReport(sums[0]!, sums[2]!, this.#plan.report);
-		return {
-			vector: residuesOf(integers, ringOf(this.#plan).modulusBits),
-			level: 0,
-			samplerDistance: Math.max(
-				reported?.samplerDistance ?? 0,
-				...this.#noise.map(({ sampler }) => sampler.totalVariationDistance),
-			),
-			participations: [],
-			...(reported === undefined ? {} : { publicPart: reported.report }),
-		};
+		if (this.#table.hasNoise) {
+			const isShare = privacy.mechanism === "distributed_gaussian";
+			const sized = ({ sensitivity, sigmaLocal: sigma }: PartPlan) => ({ isShare, sensitivity, sigma });
+			const reads = evaluates(training, round) ? (["heldOut"] as const) : [];
+			noise.add(integers.subarray(0, METRIC_COUNT), { name: "evaluation", reads, ...sized(evaluation) });
+			const sampled = { reads: ["train"], samplingRate: privacy.samplingRate } as const;
+			noise.add(integers.subarray(METRIC_COUNT), { name: "histograms", ...sampled, ...sized(step) });
+		}
+		const reported = report && { publicPart: noisedReport(sums[0]!, sums[2]!, report, noise) };
+		return { vector: residuesOf(integers, ringOf(this.#plan).modulusBits), ...reported, draws: noise.draws };
 	}
 
 	#encoded(values: Float64Array, { scale }: PartPlan): Float64Array {

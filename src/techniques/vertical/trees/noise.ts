@@ -12,11 +12,11 @@
  * probits differ by at most mu. The probit's derivative by the logit is Phi(x) (1 - Phi(x)) / phi(x). A square holds
  * its inscribed disc, so (2 Phi(x) - 1)^2 >= 1 - exp(-x^2 / 2), which bounds the derivative by sqrt(2 pi) / 4. QED.
  */
+import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { sigmaFor } from "../../../privacy/integerNoise.ts";
+import { Noise, samplerDistanceAt } from "../../../privacy/kernel/noise.ts";
 import { exponentialMechanism } from "../../../privacy/mechanisms/exponential.ts";
-import { addGaussian } from "../../../privacy/mechanisms/gaussian.ts";
 import { type FillWords, RandomWords } from "../../../privacy/samplers/randomWords.ts";
-import { tableGaussian } from "../../../privacy/samplers/tableGaussian.ts";
 import { GAIN_SENSITIVITY, LEAF_SENSITIVITY } from "./gradients.ts";
 
 export interface NoiseSizes {
@@ -60,17 +60,22 @@ export function noiseSizes(
 
 /** @throws AlthingError `privacy.bad_sigma` if the noise is too large to sample */
 export function treeNoise({ leafSigma, splitEpsilon, trees }: NoiseSizes, words: FillWords): TreeNoise {
-	const sampler = tableGaussian(leafSigma);
 	const request = { epsilon: splitEpsilon, sensitivity: GAIN_SENSITIVITY, monotone: false };
 	return {
 		leafSigma,
-		samplerDistance: sampler.totalVariationDistance,
+		samplerDistance: samplerDistanceAt(leafSigma),
 		select: exponentialMechanism(request, new RandomWords(words)).select,
 		noised(sums) {
 			const noised = sums.slice();
 			// A row is in one leaf of each tree.
 			const sensitivity = LEAF_SENSITIVITY * Math.sqrt(trees);
-			addGaussian(noised, { name: "leaf", pool: "trees", sensitivity, sampler }, words);
+			new Noise(words).add(noised, {
+				name: "leaf",
+				reads: PARTITIONS,
+				pool: "trees",
+				sensitivity,
+				sigma: leafSigma,
+			});
 			return noised;
 		},
 	};

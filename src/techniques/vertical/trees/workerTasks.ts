@@ -3,11 +3,14 @@
  * published in a later round from the encrypted local state. After a crash or a lost round the node therefore
  * repeats the same bytes, and never reveals a second draw.
  */
+
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../../data/dataset.ts";
+import { recordsOf } from "../../../jobs/kernel/records.ts";
 import type { LocalJob } from "../../../jobs/localJob.ts";
-import type { ContributeTask, LocalContribution, SumTasks } from "../../../jobs/sumRounds.ts";
+import type { ContributeTask, LocalContribution, RoundOutput, SumTasks } from "../../../jobs/sumRounds.ts";
+import { sealByProtocol } from "../../../privacy/kernel/sealing.ts";
 import { type FillWords, RandomWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { alignmentVector } from "../alignment.ts";
 import { boost } from "./boosting.ts";
@@ -23,11 +26,20 @@ type Job = LocalJob<VerticalTreesJob, VerticalTreesPlan>;
 export type Organization = Pick<Job, "spec" | "plan" | "description" | "records" | "submitted">;
 
 export const verticalTreesTasks: SumTasks = {
-	contribute: async (job: Job, task) => ({ result: contribution(job, task, systemWords) }),
+	contribute: async (job: Job, task) => {
+		const { vector, publicPart, samplerDistance, ...rest } = contribution(job, task, systemWords);
+		return { result: { ...rest, output: sealByProtocol({ vector, publicPart }, samplerDistance) } };
+	},
 	apply: async ({ spec, plan }: Job, task) => ({
 		result: { state: nextState(spec, plan, task), metrics: {} },
 	}),
 };
+
+interface Drawn extends Pick<LocalContribution, "own"> {
+	readonly level: number;
+	/** The total variation distance, per value, between the sampled noise and its exact distribution. */
+	readonly samplerDistance: number;
+}
 
 /**
  * The summed vector only confirms the order of the records. Publications are sent alongside it.
@@ -37,8 +49,9 @@ export function contribution(
 	organization: Organization,
 	{ round, state, own }: ContributeTask,
 	words: FillWords,
-): LocalContribution {
-	const { spec, records, submitted: holdsLabels } = organization;
+): RoundOutput & Drawn {
+	const { spec, submitted: holdsLabels } = organization;
+	const records = recordsOf(organization);
 	if (records?.kind !== "whole" || records.digest === undefined)
 		throw new AlthingError("workers.protocol", "a vertical job needs its records in the common order");
 	const publications = publicationsIn(state);
@@ -48,7 +61,6 @@ export function contribution(
 		publicPart: framed(spec, isShown ? undefined : own),
 		level: DRAWN.nothing,
 		samplerDistance: 0,
-		participations: [],
 	};
 	const [first] = publications;
 	const isOwnTurn = holdsLabels === (first === undefined);
@@ -76,7 +88,7 @@ function drawn(
 	dataset: Dataset<Floats>,
 	received: Uint8Array | undefined,
 	words: FillWords,
-): Pick<LocalContribution, "own" | "level" | "samplerDistance"> {
+): Drawn {
 	// The dataset may have been registered again since the job was accepted.
 	const unfit = unfitForTrees(spec, { description, submitted, trainingRows: dataset.rows, heldOutRows: 0 });
 	if (unfit !== undefined) throw new AlthingError(unfit.code, unfit.reason);

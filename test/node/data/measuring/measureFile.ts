@@ -14,10 +14,13 @@ export function measureFile(
 	path: string,
 	request: Pick<MeasuringRequest, "label" | "epsilon" | "delta"> &
 		Partial<Pick<MeasuringRequest, "declared" | "publicRows">>,
-): Promise<{ readonly plan: MeasuringPlan; readonly measure: () => DatasetSchema | undefined }> {
+): Promise<{ readonly plan: MeasuringPlan; readonly measure: () => Promise<DatasetSchema | undefined> }> {
 	return withUndescribedFile({ path }, {}, async ({ header, publicRows, tally }) => {
 		const plan = planMeasuring({ header, publicRows, declared: new Map(), ...request });
 		const tallies = await tally(plan);
-		return { plan, measure: () => schemaOf("table", plan, measureColumns(plan, tallies)) };
+		return {
+			plan,
+			measure: async () => schemaOf("table", plan, await measureColumns(plan, tallies, async () => {})),
+		};
 	});
 }

@@ -25,7 +25,9 @@ async function measure(header: string, rows: readonly string[]) {
 	const path = join(folder, "table.csv");
 	await writeFile(path, `${[header, ...rows].join("\n")}\n`);
 	const measured = await measureFile(path, { label: "y", ...PRIVACY });
-	const schemas = [1, 2, 3, 4, 5].map(() => JSON.stringify(measured.measure()));
+	const schemas = await Promise.all(
+		[1, 2, 3, 4, 5].map(async () => JSON.stringify(await measured.measure())),
+	);
 	const schema = schemas.find((one) => schemas.filter((other) => other === one).length >= 3);
 	return { path, schema: datasetSchemaShape.parse(JSON.parse(schema!)) };
 }

@@ -24,7 +24,11 @@ async function measured(person: string | undefined, planned = person) {
 		const request = { header, publicRows, label: "trend", declared: new Map(), epsilon: 4, delta: 1e-6 };
 		const plan = planMeasuring({ ...request, person: planned });
 		const tallies = await tally(plan);
-		return { publicRows, tallies, schema: schemaOf("visits", plan, measureColumns(plan, tallies)) };
+		return {
+			publicRows,
+			tallies,
+			schema: schemaOf("visits", plan, await measureColumns(plan, tallies, async () => {})),
+		};
 	});
 }
 

@@ -1,4 +1,5 @@
 /** How a node approves a study, and pays for its rounds. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
 import { planJob } from "../../../src/catalog/jobPlan.ts";
 import { charter } from "../judging.ts";
 
@@ -78,22 +80,35 @@ it("a node treats an exact study like any other exact job", async () => {
 it("counts rounds from 1 when it says that the budget does not allow one", async () => {
 	const store = await startedStore();
 	const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 500 };
-	const job = { jobId: "job", spec: PRIVATE, submitter: "us", plan: planJob(PRIVATE, who) };
+	const job = {
+		jobId: "job",
+		spec: PRIVATE,
+		submitter: "us",
+		participation: who,
+		plan: planJob(PRIVATE, who),
+	};
 	const budgets = await budgetsOf(store, 0.01);
 	const charges = new RoundCharges({
 		self: { peer: "us" },
 		budgets,
 		siteStates: new LocalStates(store, "us"),
 	});
-	await expect(charges.charge(job, 0, 0)).rejects.toThrow("round 1 has no contribution");
-	charges.hold(job, 0, { samplerDistance: 0 });
-	await expect(charges.charge(job, 0, 0)).rejects.toThrow("does not allow round 1 of job");
+	const output = sealByProtocol({}, 0);
+	await expect(charges.release(job, 0, 0, output)).rejects.toThrow("round 1 has no contribution");
+	charges.hold(job, 0, { output });
+	await expect(charges.release(job, 0, 0, output)).rejects.toThrow("does not allow round 1 of job");
 });
 
 it("restarts in every round cost a private study nothing more", { tags: "slow" }, async () => {
 	const store = await startedStore();
 	const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 500 };
-	const job = { jobId: "job", spec: PRIVATE, submitter: "us", plan: planJob(PRIVATE, who) };
+	const job = {
+		jobId: "job",
+		spec: PRIVATE,
+		submitter: "us",
+		participation: who,
+		plan: planJob(PRIVATE, who),
+	};
 	const budgets = await budgetsOf(store, 1.1);
 	const planned = budgets.ledger.spentAfter("trial", costsOf(job.plan, undefined)).epsilon;
 	const restarted = () =>
@@ -103,8 +118,9 @@ it("restarts in every round cost a private study nothing more", { tags: "slow" }
 		// The first restart comes between the charge and the message, so its iteration is still open.
 		for (const attempt of [0, 0, 1]) {
 			const charges = restarted();
-			charges.hold(job, round, { samplerDistance: 0 });
-			await charges.charge(job, round, attempt);
+			const output = sealByProtocol({}, 0);
+			charges.hold(job, round, { output });
+			await charges.release(job, round, attempt, output);
 		}
 		await restarted().settle("job", { round, attempt: round % 2, outcome: "released", survivors: ["us"] });
 	}

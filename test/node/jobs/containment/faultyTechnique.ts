@@ -1,7 +1,9 @@
 /** The sample technique, with errors on demand. A job named `fixed` needs all of its participants. */
+
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { SumPlan, SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import { tally as sample } from "../../../samples/tally/technique.ts";
+import { exactContribution } from "../../../src/privacy/kernel/unpaid.ts";
 
 export type Place =
 	| "resolved"
@@ -28,7 +30,7 @@ const LENGTH = 5000;
 const tasks: SumTasks = {
 	contribute: async ({ peer }) => {
 		const vector = pass("contribute", new Uint32Array(LENGTH).fill(1), peer);
-		return { result: { vector, level: 0, samplerDistance: 0, participations: [] } };
+		return { result: exactContribution(vector) };
 	},
 	apply: async ({ peer }, { sum }) => ({
 		result: { state: pass("apply", encodeCanonical({ members: sum[0]! }), peer), metrics: {} },

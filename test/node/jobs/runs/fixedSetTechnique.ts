@@ -1,7 +1,9 @@
 /** A technique with a fixed set and up to four rounds. It finishes with the second, unless the job is named `endless`. */
+
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import { tally as sample } from "../../../samples/tally/technique.ts";
+import { exactContribution } from "../../../src/privacy/kernel/unpaid.ts";
 
 const ROUNDS = 4;
 
@@ -9,7 +11,7 @@ const ROUNDS = 4;
 const tasks: SumTasks = {
 	contribute: async ({ plan, peer }) => {
 		const vector = Uint32Array.of(1 << (plan as string[]).indexOf(peer!), 0);
-		return { result: { vector, level: 0, samplerDistance: 0, participations: [] } };
+		return { result: exactContribution(vector) };
 	},
 	apply: async ({ spec }, { sum, round, state }) => {
 		const finished = round === 1 && spec.name !== "endless";

@@ -1,4 +1,5 @@
 /** What a round's work charges with correlated noise, through retries, refusals and lost workers. */
+
 import { describe, expect, it } from "vitest";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
 import { LocalWork, type LocalWorkOptions } from "../../../../node/jobs/tasks/localWork.ts";
@@ -7,6 +8,8 @@ import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import type { ContributeTask } from "../../../../src/jobs/sumRounds.ts";
 import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
 import { combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";
+import { Receipt } from "../../../../src/privacy/kernel/release.ts";
+import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
 import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
 import { planJob } from "../../../src/catalog/jobPlan.ts";
 import { digitsJob, WHO } from "../../../src/techniques/training/federation.ts";
@@ -22,7 +25,7 @@ const spec = digitsJob({
 	},
 });
 const plan = planJob(spec, WHO);
-const job: ChargedJob = { jobId: "job", spec, plan, submitter: "someone" };
+const job: ChargedJob = { jobId: "job", spec, plan, submitter: "someone", participation: WHO };
 const BEGINNING = { lastRound: undefined };
 
 /** The work over a worker that combines empty sums, and a ledger that notes what it is asked. */
@@ -58,7 +61,7 @@ function openSite() {
 				const combined = combine(correlation!, history, round, new Float64Array(2));
 				return {
 					kind: "site",
-					result: { vector: new Uint32Array(2), level: 0, samplerDistance: 0, ...combined },
+					result: { output: sealByProtocol({ vector: new Uint32Array(2) }, 0), ...combined },
 				};
 			},
 		},
@@ -69,6 +72,7 @@ function openSite() {
 					if (partition !== "train") continue;
 					charged.push({ chargeId, round, cost: (event as { count: number }).count });
 				}
+				return new Receipt([]);
 			},
 			check: async (charges: unknown[]) => {
 				if (refuses && charges.length > 0) throw new Error("budget.exceeded");
@@ -101,14 +105,16 @@ function openSite() {
 type OpenSite = ReturnType<typeof openSite>;
 
 async function round({ work }: OpenSite, number: number, attempts = [0]): Promise<void> {
-	await work.execute(job, BEGINNING, {
+	const made = await work.execute(job, BEGINNING, {
 		kind: "contribute",
 		round: number,
 		generation: 0,
 		state: new Uint8Array(),
 	});
-	for (const attempt of attempts)
-		await work.execute(job, BEGINNING, { kind: "charge", round: number, generation: 0, attempt });
+	for (const attempt of attempts) {
+		const output = made.kind === "contribution" && attempt === 0 ? made.output : undefined;
+		await work.execute(job, BEGINNING, { kind: "charge", round: number, generation: 0, attempt, output });
+	}
 }
 
 const costs = ({ charged }: OpenSite) => charged.map(({ cost }) => cost);

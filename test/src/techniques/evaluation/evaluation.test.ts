@@ -21,6 +21,7 @@ import type { TallyPasses } from "../../../../src/techniques/evaluation/passes.t
 import { evaluations, type ResolvedEvaluationJob } from "../../../../src/techniques/evaluation/technique.ts";
 import { inUnits, VALUE_STEPS } from "../../../../src/techniques/queries/localVector.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { vectorOf } from "../../privacy/kernel/unpaid.ts";
 import { repeated, sitesOf, wideTotal } from "../wideSumsForTests.ts";
 
 const who = { participants: 3, corruption: 0, minimumSurvivors: 3 };
@@ -192,8 +193,8 @@ describe("across sites", () => {
 				state: new Uint8Array(),
 				streamed: { kind: "sums", sums },
 			});
-			sum.set(result.vector.map((value, i) => value + sum[i]!));
-			noise.push(...inUnits(sums, plan).map((exact, i) => result.vector[i]! - exact));
+			sum.set(vectorOf(result).map((value, i) => value + sum[i]!));
+			noise.push(...inUnits(sums, plan).map((exact, i) => vectorOf(result)[i]! - exact));
 		}
 		// A participant knows its own share: the two others make the whole.
 		expect(
@@ -228,8 +229,10 @@ describe("across sites", () => {
 		const vectors: Uint32Array[] = [];
 		while (vectors.length < 10)
 			vectors.push(
-				(await evaluationWorkerTasks.contribute(site, { ...round, streamed: { kind: "sums", sums } })).result
-					.vector,
+				vectorOf(
+					(await evaluationWorkerTasks.contribute(site, { ...round, streamed: { kind: "sums", sums } }))
+						.result,
+				),
 			);
 		const { result } = await evaluationWorkerTasks.apply(site, {
 			...round,

@@ -5,11 +5,12 @@ import { planLocally, withRoomFor } from "../../../../src/techniques/queries/loc
 import { inUnits } from "../../../../src/techniques/queries/localVector.ts";
 import type { QueryPasses } from "../../../../src/techniques/queries/passes.ts";
 import { planQuery, type QueryPlan } from "../../../../src/techniques/queries/plan.ts";
-import { answerIn, answerState, contributeToQuery } from "../../../../src/techniques/queries/queryRound.ts";
+import { answerIn, answerState } from "../../../../src/techniques/queries/queryRound.ts";
 import { parseQuerySpec, type QuerySpec } from "../../../../src/techniques/queries/spec.ts";
 import { streamedSums } from "../../../../src/techniques/queries/streamedSums.ts";
 import { planJob } from "../../catalog/jobPlan.ts";
 import { repeated, sitesOf, wideTotal } from "../wideSumsForTests.ts";
+import { contributeToQuery } from "./contribution.ts";
 import { population } from "./recordsForTests.ts";
 import { VISITS, visitSource } from "./visitsForTests.ts";
 

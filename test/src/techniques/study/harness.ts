@@ -4,7 +4,6 @@
  */
 import { addWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import type { FillWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { type GaussianSampler, tableGaussian } from "../../../../src/privacy/samplers/tableGaussian.ts";
 import type {
 	ExactAnalysis,
 	ExactSum,
@@ -117,16 +116,11 @@ export function runPrivate<Result>(
 	});
 	const steps = (mu: number) => mapped(analysis.steps(mu), watched, options);
 	const { shares, maxLength } = analysis;
-	const requests = noisedRequests(
-		{ shares, maxLength, steps },
-		noiseOf(analysis, tables, options),
-		samplerOf,
-	);
+	const requests = noisedRequests({ shares, maxLength, steps }, noiseOf(analysis, tables, options));
 	return run(requests, tables, seededWordsForTests(options.seed), errors);
 }
 
 const multipliers = new Map<string, number>();
-const samplers = new Map<number, GaussianSampler>();
 
 /** Returns the plan that {@link runPrivate} uses, including the `mu` that `foresee` would get. */
 export function noiseOf(
@@ -148,11 +142,6 @@ export function noiseOf(
 		multipliers.get(key)! / Math.sqrt(budgetShare),
 		who,
 	).analyses[0]!;
-}
-
-function samplerOf(sigma: number): GaussianSampler {
-	if (!samplers.has(sigma)) samplers.set(sigma, tableGaussian(sigma));
-	return samplers.get(sigma)!;
 }
 
 function run<Result>(

@@ -188,7 +188,6 @@ describe("a noised sum", () => {
 		});
 		const coordinate = fc.oneof(fc.double(), fc.double({ min: -2, max: 2 }));
 		const vectors = fc.array(fc.array(coordinate, { minLength: 6, maxLength: 6 }), { minLength: 1 });
-		const sampler = { sigma: 4, totalVariationDistance: 0, fill() {}, forEachBlock() {} };
 		const size = fc.constantFrom(1, 1e3, 3e8, 1e10);
 		fc.assert(
 			fc.property(vectors, fc.constantFrom(1e-100, 1, 1e100), size, (units, bound, largestSize) => {
@@ -199,7 +198,7 @@ describe("a noised sum", () => {
 				const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize };
 				const bits = largestSize < 1e10 ? 32 : 64;
 				const [noise] = planNoise([{ ...analysis, budgetWeight: 1 }], 20, who, bits).analyses;
-				const request = noisedRequests(analysis, noise!, () => sampler, bits).next().value as Request;
+				const request = noisedRequests(analysis, noise!, bits).next().value as Request;
 				for (const rows of [units.length, units.length - 1]) request.encode(tablesOf(rows, 1)[0]!);
 				const [whole, less] = calls.splice(0);
 				const distance = Math.hypot(...whole!.input.map((value, i) => value - less!.input[i]!));
@@ -213,8 +212,8 @@ describe("a noised sum", () => {
 		const analysis = oneNoisedSum(1, 1, () => () => {});
 		const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 1e10 };
 		const noise = planNoise([{ ...analysis, budgetWeight: 1 }], 5, who, 64).analyses[0]!;
-		const sampler = { sigma: 4, totalVariationDistance: 0, fill() {}, forEachBlock() {} };
-		const request = noisedRequests(analysis, noise, () => sampler, 64).next().value as Request;
+		setRecorder({ mechanism: (_, input) => input as never, sample: () => new Int32Array(0) });
+		const request = noisedRequests(analysis, noise, 64).next().value as Request;
 		const encoded = (total: bigint) => fromWide(request.encode(Float64Array.of(Number(total))).words)[0]!;
 		const [unit, all] = [2n ** 36n, 2n ** 36n * 10n ** 10n];
 		expect([encoded(all), encoded(-2n * all)]).toEqual([1e10 * noise.scale, -noise.coordinateBound]);

@@ -1,4 +1,5 @@
 /** Runs a study's worker tasks for all participants in one process, without masks. */
+
 import { wordCount } from "../../../../crypto/masking/wideRing.ts";
 import type { CodedRecords } from "../../../../src/data/dataset.ts";
 import { JobCache } from "../../../../src/jobs/jobCache.ts";
@@ -9,6 +10,7 @@ import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/stud
 import type { StudyRound } from "../../../../src/techniques/study/passes/question.ts";
 import type { StudyPlan } from "../../../../src/techniques/study/rounds/studyPlan.ts";
 import { studyWorkerTasks } from "../../../../src/techniques/study/workerTasks.ts";
+import { vectorOf } from "../../privacy/kernel/unpaid.ts";
 import { addInRing } from "./harness.ts";
 
 /** Makes the passes of a participant that streams its records. */
@@ -43,7 +45,7 @@ export async function runStudy(
 		for (const { job, peer, passes, tasks } of nodes) {
 			const sums = await passes?.({ spec, plan: plan.planned as StudyPlan, peer, state });
 			const task = { round, state, ...(sums && { streamed: { kind: "sums", sums } as const }) };
-			addInRing(sum, (await tasks.contribute(job, task)).result.vector, plan.modulusBits);
+			addInRing(sum, vectorOf((await tasks.contribute(job, task)).result), plan.modulusBits);
 		}
 		falsify?.(sum, round);
 		const { result } = await nodes[0]!.tasks.apply(nodes[0]!.job, {

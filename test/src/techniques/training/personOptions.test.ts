@@ -1,11 +1,13 @@
 /** Under these options too, a person with several equal rows enters the noise exactly as one record does. */
+
 import { afterEach, expect, it } from "vitest";
 import { type Dataset, gather } from "../../../../src/data/dataset.ts";
 import { createTrainer } from "../../../../src/learning/trainer.ts";
+import { Noise } from "../../../../src/privacy/kernel/noise.ts";
 import { setRecorder } from "../../../../src/privacy/mechanisms/recording.ts";
 import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
 import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { reportLoss } from "../../../../src/techniques/training/plan/lossReports.ts";
+import { noisedReport } from "../../../../src/techniques/training/plan/lossReports.ts";
 import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
@@ -54,13 +56,8 @@ async function beforeNoise(unit: "record" | "person", { privacy, training, ...ot
 			new Int32Array(personStarts ? personStarts.length - 1 : rows).map((_, i) => i),
 	});
 	await (spec.training.schedule === "gossip" ? site.ownModel(0, state) : site.contribute(0, state));
-	await reportLoss(
-		trainer,
-		state.parameters,
-		data.heldOut,
-		{ noiseMultiplier: 1, sigma: 400 },
-		plan.lossBound,
-	);
+	const { lossSum, examples } = await trainer.evaluate(state.parameters, data.heldOut, plan.lossBound);
+	noisedReport(lossSum / plan.lossBound, examples, { noiseMultiplier: 1, sigma: 400 }, new Noise());
 	await trainer.dispose();
 	return inputs;
 }

@@ -6,6 +6,7 @@ import {
 	type Tuning,
 	tuningSchema,
 } from "../../../../src/techniques/training/tuning.ts";
+import { opened } from "../../privacy/kernel/unpaid.ts";
 import { digitsJob, digitsSites } from "./federation.ts";
 
 const job = digitsJob({
@@ -41,7 +42,7 @@ describe("tuning at one organization", () => {
 
 	it("tells settings that learn rather than ones that do not", async () => {
 		const [data] = digitsSites(1) as [ReturnType<typeof digitsSites>[number]];
-		const { candidate, score } = await runTuning(plan, data, {});
+		const { candidate, score } = opened(await runTuning(plan, data, {}));
 		// About 360 held-out records: whoever learns gets 200 and more of them, whoever guesses 36.
 		expect(score).toBeGreaterThan(candidate === 0 ? 150 : 0);
 	}, 60_000);

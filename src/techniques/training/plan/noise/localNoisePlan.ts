@@ -3,10 +3,9 @@
 import { AlthingError } from "../../../../../crypto/error.ts";
 import type { Participation } from "../../../../jobs/participation.ts";
 import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
-import { sigmaFor } from "../../../../privacy/integerNoise.ts";
+import { MAX_SIGMA, sigmaFor } from "../../../../privacy/integerNoise.ts";
 import { largestNoiseMultiplier } from "../../../../privacy/noiseShares.ts";
 import { calibrateEvaluations, calibrateSteps } from "../../../../privacy/planning/severalSites.ts";
-import { MAX_SIGMA } from "../../../../privacy/samplers/tableGaussian.ts";
 import { divideEvaluationBudget, releasesEvaluations } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import type { PrivacyChoice } from "../../job/privacyChoice.ts";

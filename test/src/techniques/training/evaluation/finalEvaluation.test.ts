@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { evaluationView } from "../../../../../node/models/evaluationView.ts";
 import type { Participation } from "../../../../../src/jobs/participation.ts";
 import type { Evaluation } from "../../../../../src/learning/trainer.ts";
+import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
 import {
 	finalContribution,
 	finalMetrics,
@@ -40,7 +41,7 @@ function evaluator(
 	const words = seededWordsForTests(1);
 	return (sites: readonly Evaluation[], largestError?: number): RoundMetrics => {
 		const sum = sites
-			.map((site) => finalContribution(privacy, plan, site, words).vector)
+			.map((site) => finalContribution(privacy, plan, site, new Noise(words)))
 			.reduce((left, right) => left.map((value, i) => value + right[i]!));
 		return finalMetrics(plan, { sum, survivors: sites.length }, largestError);
 	};
@@ -106,7 +107,7 @@ describe("the vector", () => {
 					correct: before.correct + score,
 					lossSum: before.lossSum + LOSS_BOUND * loss,
 				};
-				const [a, b] = [before, after].map((one) => finalContribution(NONE, plan, one).vector);
+				const [a, b] = [before, after].map((one) => finalContribution(NONE, plan, one, new Noise()));
 				const moved = Array.from(a!, (value, i) => (b![i]! - value) | 0);
 				expect(Math.hypot(...moved)).toBeLessThanOrEqual(plan.sensitivity);
 			}),
@@ -173,7 +174,7 @@ it("prints no more digits than an interval supports, and says what an older mode
 
 it("has intervals that contain the metrics of ten billion test records", () => {
 	const plan = planFinalEvaluation(SHARED, { ...THREE, participants: 1, minimumSurvivors: 1 }, 3, "maximum");
-	const { vector } = finalContribution(SHARED, plan, held(1e10, 0.8), seededWordsForTests(1));
+	const vector = finalContribution(SHARED, plan, held(1e10, 0.8), new Noise(seededWordsForTests(1)));
 	const metrics = finalMetrics(plan, { sum: vector, survivors: 1 }, undefined);
 	expect(metrics.accuracyLow).toBeLessThan(0.8);
 	expect(metrics.accuracyHigh).toBeGreaterThan(0.8);

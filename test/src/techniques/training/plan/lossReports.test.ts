@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import type { Trainer } from "../../../../../src/learning/trainer.ts";
 import { epsilonBounds } from "../../../../../src/privacy/accounting/accountant.ts";
+import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { totalCharges, trainingCharges } from "../../../../../src/techniques/training/plan/charges.ts";
-import { reportLoss, reportOf } from "../../../../../src/techniques/training/plan/lossReports.ts";
+import { noisedReport, reportOf } from "../../../../../src/techniques/training/plan/lossReports.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
 import { NO_IDEA } from "../../../../../src/techniques/training/selection/history.ts";
 import { WHO } from "../federation.ts";
@@ -79,24 +79,17 @@ describe("a report", () => {
 		expect(reportOf(1000, -4)).toBe(NO_IDEA);
 	});
 
-	const trainer = (examples: number) =>
-		({
-			evaluate: (_: unknown, __: unknown, lossBound: number) =>
-				Promise.resolve({ lossSum: (examples * lossBound) / 4, correct: 0, examples }),
-		}) as unknown as Trainer;
-	const nothing = { features: new Float32Array(0), labels: new Float32Array(0), rows: 0 };
-	const plan = { noiseMultiplier: 10, sigma: 3600 };
+	const reported = (examples: number) =>
+		noisedReport(examples / 4, examples, { noiseMultiplier: 10, sigma: 3600 }, new Noise())[0]!;
 
-	test("of many records is near their mean loss, of few it is noise", { tags: "slow" }, async () => {
+	test("of many records is near their mean loss, of few it is noise", () => {
 		const values = new Set<number>();
 		for (let i = 0; i < 40; i++) {
-			const { report } = await reportLoss(trainer(10_000), new Float32Array(0), nothing as never, plan, 8);
 			// Noise of 3,600 on 2,560,000 moves 63.5 by 0.37 in standard deviation: eight of them, and rounding.
-			expect(Math.abs(report[0]! - 63.5)).toBeLessThan(3.5);
+			expect(Math.abs(reported(10_000) - 63.5)).toBeLessThan(3.5);
 		}
 		// One in ten and more is neither cut off nor without a count: 400 of them are not all alike.
-		for (let i = 0; i < 400; i++)
-			values.add((await reportLoss(trainer(3), new Float32Array(0), nothing as never, plan, 8)).report[0]!);
+		for (let i = 0; i < 400; i++) values.add(reported(3));
 		expect(values.size).toBeGreaterThan(3);
 	});
 });

@@ -1,4 +1,5 @@
 /** Jobs with `training.records: all` and `optimizer: append`: what is asked, stored, charged, disclosed and refused. */
+
 import { describe, expect, it } from "vitest";
 import { metricNotes } from "../../../../../node/models/cardMetrics.ts";
 import { JobCache } from "../../../../../src/jobs/jobCache.ts";
@@ -19,6 +20,7 @@ import {
 import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
 import { training } from "../../../../../src/techniques/training/technique.ts";
 import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
+import { vectorOf } from "../../../privacy/kernel/unpaid.ts";
 import { questioning } from "../local/digitsProcess.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
@@ -74,7 +76,7 @@ async function run(spec: ResolvedJobSpec, values: readonly number[], trainingRow
 	for (let round = 0; round < spec.training.rounds; round++) {
 		const job = { jobId: "job", spec, plan, records } as never;
 		const { result } = await tasks.contribute(job, { round, state: encodeGlobalState(state) } as never);
-		const released = applyRelease({ spec, plan, state, round, sum: result.vector, survivors: 1 });
+		const released = applyRelease({ spec, plan, state, round, sum: vectorOf(result), survivors: 1 });
 		state = released.state;
 		metrics.push(released.metrics);
 	}

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { fromRing, toRing } from "../../../../../src/privacy/fixedPoint.ts";
+import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
 import { privacySchema } from "../../../../../src/techniques/training/job/privacyChoice.ts";
 import { scheduleContradiction } from "../../../../../src/techniques/training/job/scheduleChoice.ts";
 import { trainingSchema } from "../../../../../src/techniques/training/job/trainingChoice.ts";
@@ -13,17 +14,19 @@ import {
 const BITS = 24;
 
 /** A plan whose first four of six coordinates are the update. */
-function planOf(parameterSigma: number) {
-	return {
-		layout: { update: 4, metrics: 4, weight: 5 },
-		encoding: { modulusBits: BITS },
-		noise: [{ parameterSigma }],
-	} as unknown as Parameters<typeof finishContribution>[0];
+const PLAN = {
+	layout: { update: 4, metrics: 4, weight: 5 },
+	encoding: { modulusBits: BITS, scale: 100 },
+} as unknown as Parameters<typeof finishContribution>[0];
+
+function shareOf(sigma: number) {
+	return (update: Int32Array) =>
+		sigma > 0 && new Noise().add(update, { name: "update", reads: [], sensitivity: 1, sigma });
 }
 
 function finished(values: readonly number[], staleness: number, sigma = 0): number[] {
 	const prepared = toRing(Int32Array.from(values), BITS);
-	return [...fromRing(finishContribution(planOf(sigma), prepared, staleness).vector, BITS)];
+	return [...fromRing(finishContribution(PLAN, prepared, staleness, shareOf(sigma)), BITS)];
 }
 
 describe("a contribution that a round takes", () => {
@@ -35,7 +38,7 @@ describe("a contribution that a round takes", () => {
 
 	test("leaves nothing un-noised behind", () => {
 		const prepared = toRing(Int32Array.of(9, 9, 9, 9, 9, 9), BITS);
-		finishContribution(planOf(4), prepared, 1);
+		finishContribution(PLAN, prepared, 1, shareOf(4));
 		expect([...prepared]).toEqual([0, 0, 0, 0, 0, 0]);
 	});
 
@@ -55,9 +58,7 @@ describe("a contribution that a round takes", () => {
 		const values = [3000, -4000, 0, 0, 777, -5];
 		const finish = (staleness: number, bound: number) => {
 			const prepared = toRing(Int32Array.from(values), BITS);
-			const plan = planOf(0);
-			const scaled = { ...plan, encoding: { ...plan.encoding, scale: 100 } };
-			return [...fromRing(finishContribution(scaled, prepared, staleness, bound).vector, BITS)];
+			return [...fromRing(finishContribution(PLAN, prepared, staleness, shareOf(0), bound), BITS)];
 		};
 		expect(finish(0, 50)).toEqual(values);
 		expect(finish(0, 10)).toEqual([600, -800, 0, 0, 777, -5]);

@@ -1,0 +1,23 @@
+/** Opens a task's records. Only the kernel and its plug-ins may import this file. */
+import { AlthingError } from "../../../crypto/error.ts";
+import type { LocalJob, LocalRecords } from "../localJob.ts";
+import type { StreamedPart } from "../passes.ts";
+
+/** Returns the records in memory, if the task has any. */
+export function recordsOf({ records }: Pick<LocalJob, "records">): LocalRecords | undefined {
+	return records as LocalRecords | undefined;
+}
+
+/**
+ * Returns the result of the pass for a task, or undefined if the job's records are in memory.
+ * @throws AlthingError `workers.protocol` if the task has both or neither, which is a bug
+ */
+export function passedFor<Kind extends StreamedPart["kind"]>(
+	{ records }: Pick<LocalJob, "records">,
+	part: StreamedPart | undefined,
+	kind: Kind,
+): Extract<StreamedPart, { kind: Kind }> | undefined {
+	if (records === undefined ? part?.kind === kind : part === undefined)
+		return part as Extract<StreamedPart, { kind: Kind }> | undefined;
+	throw new AlthingError("workers.protocol", "a task has either records or what a pass over them found");
+}

@@ -1,0 +1,116 @@
+/** The kernel's record of the noise in a value, and the privacy events that follow from it. */
+import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
+import type { Partition } from "../budget/records.ts";
+import { organizationCosts, type Protected } from "../budget/units.ts";
+import { effectiveNoiseMultiplier } from "../integerNoise.ts";
+import { slackDelta } from "../noiseShares.ts";
+import { releaseEvent } from "../planning/severalSites.ts";
+import { slackEpsilon } from "../slack.ts";
+
+/** Discrete Gaussian noise on a sum over units of privacy. Sigma and the sensitivity are in integer units. */
+export interface GaussianMechanism {
+	/** The released quantity, such as "update". */
+	readonly name: string;
+	/** The partitions that the sum is over. Empty for public values, such as zeros. */
+	readonly reads: readonly Partition[];
+	readonly sigma: number;
+	/** The L2 bound on one unit's effect at one participant. */
+	readonly sensitivity: number;
+	/** The noise is one participant's share of the noise in a secure sum. */
+	readonly isShare?: boolean;
+	/** The rate of the secret Poisson sample of units; 1 by default. */
+	readonly samplingRate?: number;
+	/** The sensitivity already covers a person at all of their participants. */
+	readonly coversSites?: boolean;
+	/**
+	 * With correlated noise, how often a unit takes part in the job. The sensitivity is then that of one participation over
+	 * all the rounds that it affects.
+	 */
+	readonly participations?: number;
+	/** For the replay audit: see `Mechanism.pool`. */
+	readonly pool?: string;
+}
+
+/** Plain data, so that it can leave a worker thread with its value. */
+export type Draw =
+	| {
+			readonly kind: "gaussian";
+			readonly mechanism: GaussianMechanism;
+			/** The number of runs of the mechanism, and of samples in all of them. */
+			readonly runs: number;
+			readonly samples: number;
+			/** The total variation distance of one sample from the exact distribution. */
+			readonly samplerDistance: number;
+	  }
+	/** A mechanism that derives its own event from its parameters, such as a private selection. */
+	| { readonly kind: "event"; readonly reads: readonly Partition[]; readonly event: PrivacyEvent }
+	/** Values that got no noise. */
+	| { readonly kind: "exact" }
+	/** Noise that a listed protocol accounts for itself. Its charge is not checked. */
+	| { readonly kind: "protocol"; readonly samplerDistance: number };
+
+/** The public facts on which the cost of a draw depends. */
+export interface Setting {
+	/** The guarantee that the job or query states; undefined without differential privacy. */
+	readonly promise: (Protected & { readonly epsilon: number }) | undefined;
+	/** Absent if no noise is shared. */
+	readonly shares?: { readonly honest: number; readonly contributors: number } | undefined;
+	/** With correlated noise, the participations that this release is the first to reveal. */
+	readonly newParticipations?: number;
+}
+
+/**
+ * Returns what the draws cost a unit that the account counts in one partition. An organization is in both partitions, and
+ * a person at several participants may be.
+ * @throws AlthingError `privacy.noise_too_fine`, `privacy.bad_noise_plan`
+ */
+export function eventsIn(partition: Partition, draws: readonly Draw[], setting: Setting): PrivacyEvent[] {
+	const { person, coversOrganization } = setting.promise ?? {};
+	const spansPartitions = coversOrganization === true || (person?.sitesPerPerson ?? 1) > 1;
+
+	return draws.flatMap((draw) => {
+		if (draw.kind === "protocol" || draw.kind === "exact") return [];
+		const { reads } = draw.kind === "event" ? draw : draw.mechanism;
+		if (spansPartitions ? reads.length === 0 : !reads.includes(partition)) return [];
+		return draw.kind === "event" ? draw.event : gaussianEvent(draw, setting);
+	});
+}
+
+function gaussianEvent(
+	{ mechanism, runs }: Extract<Draw, { kind: "gaussian" }>,
+	{ promise, shares, newParticipations = 1 }: Setting,
+): PrivacyEvent {
+	const { isShare, sensitivity, samplingRate = 1, coversSites, participations } = mechanism;
+	const sigma = mechanism.sigma * Math.sqrt(isShare ? (shares?.honest ?? 1) : 1);
+	const noiseMultiplier = effectiveNoiseMultiplier({ sigma, sensitivity });
+	const count = participations === undefined ? runs : newParticipations;
+
+	// Sampling an organization's records does not hide whether the organization took part.
+	if (promise?.coversOrganization)
+		return organizationCosts(selfComposed({ kind: "gaussian", noiseMultiplier }, count))[0]!.event;
+
+	const sites = {
+		mechanism: isShare ? "distributed_gaussian" : "site_gaussian",
+		sitesPerPerson: coversSites ? 1 : promise?.person?.sitesPerPerson,
+	};
+	return selfComposed(releaseEvent(sites, samplingRate, noiseMultiplier), count);
+}
+
+/** Returns the largest total variation distance of any sample from its exact distribution. */
+export function samplerDistanceOf(draws: readonly Draw[]): number {
+	return Math.max(0, ...draws.map((draw) => ("samplerDistance" in draw ? draw.samplerDistance : 0)));
+}
+
+/** Returns the delta that the draws add because their noise is not exactly Gaussian. See {@link slackDelta}. */
+export function slackOf(draws: readonly Draw[], { promise, shares }: Setting): number {
+	const epsilon = slackEpsilon(promise?.epsilon ?? 0);
+	let slack = 0;
+	for (const draw of draws) {
+		if (draw.kind !== "gaussian" || draw.mechanism.reads.length === 0) continue;
+		const { sigma: sigmaLocal, isShare } = draw.mechanism;
+		const maximumContributors = isShare ? (shares?.contributors ?? 1) : 1;
+		const { samples: length, samplerDistance } = draw;
+		slack += slackDelta({ sigmaLocal, length, maximumContributors, samplerDistance, epsilon });
+	}
+	return slack;
+}

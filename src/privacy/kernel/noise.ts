@@ -1,0 +1,186 @@
+/**
+ * Adds noise to integers, and records each draw. The Gaussian is the discrete one (Canonne, Kamath, Steinke 2020). Only
+ * the kernel and its plug-ins may import this file, because it trusts the caller's sensitivity.
+ */
+import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
+import type { Partition } from "../budget/records.ts";
+import { addNoiseOnGrid, encodeToRing } from "../bulkEncoding.ts";
+import type { EncodingPlan } from "../fixedPoint.ts";
+import { MAX_SIGMA } from "../integerNoise.ts";
+import { currentRecorder, type Mechanism, runMechanismInto } from "../mechanisms/recording.ts";
+import { fillDiscreteLaplace } from "../samplers/discreteLaplace.ts";
+import { sampleExactGaussian } from "../samplers/exactGaussian.ts";
+import { type FillWords, RandomWords } from "../samplers/randomWords.ts";
+import { type GaussianSampler, tableGaussian } from "../samplers/tableGaussian.ts";
+import { type Values, type Vector, valuesOf, whole } from "../values.ts";
+import type { Draw, GaussianMechanism } from "./draws.ts";
+
+type Grid = Pick<EncodingPlan, "scale" | "coordinateBound">;
+
+/** Discrete Laplace noise on a sum in which one unit moves `touched` coordinates, each by at most `sensitivity`. */
+export interface LaplaceMechanism {
+	readonly name: string;
+	readonly reads: readonly Partition[];
+	readonly scale: number;
+	readonly sensitivity: number;
+	readonly touched: number;
+}
+
+const EXACT: Draw = { kind: "exact" };
+
+/** The noise of one release. */
+export class Noise {
+	readonly #words: FillWords | undefined;
+	readonly #draws = new Map<object, Draw>();
+
+	/** @param words defaults to the system's generator; tests pass a seeded source */
+	constructor(words?: FillWords) {
+		this.#words = words;
+	}
+
+	get draws(): Draw[] {
+		return [...this.#draws.values()];
+	}
+
+	/** Adds noise to integers in place. @throws AlthingError `privacy.bad_sigma` */
+	add(values: Int32Array | Float64Array, mechanism: GaussianMechanism): void {
+		const sampler = this.#samplerFor(mechanism, values.length);
+		const draw = () => {
+			const samples = new Int32Array(values.length);
+			sampler.fill(samples, this.#words);
+			for (let i = 0; i < values.length; i++) values[i]! += samples[i]!;
+			samples.fill(0);
+		};
+		runMechanismInto(values, declared(mechanism), () => values, draw);
+	}
+
+	/**
+	 * Encodes a real vector into `target` and adds noise, mod 2^modulusBits.
+	 * @param mechanism "none" makes the release an exact one
+	 * @throws AlthingError as {@link encodeToRing}
+	 */
+	encode(
+		given: Vector | Values,
+		encoding: Grid & Pick<EncodingPlan, "modulusBits">,
+		mechanism: GaussianMechanism | "none",
+		target: Uint32Array,
+	): void {
+		if (mechanism === "none") {
+			this.#draws.set(EXACT, EXACT);
+			encodeToRing(given, encoding, mechanism, target);
+			return;
+		}
+
+		const sampler = this.#samplerFor(mechanism, given.length);
+		// Lazy values can be read only once, but a recorder needs a second pass.
+		const values = "read" in given && currentRecorder() !== undefined ? valuesOf(whole(given)) : given;
+		runMechanismInto(
+			target,
+			{ ...declared(mechanism), modulusBits: encoding.modulusBits },
+			() => integersOf(values, encoding),
+			() => encodeToRing(values, encoding, sampler, target, this.#words),
+		);
+	}
+
+	/** Rounds a real vector to the grid, adds noise and scales back, in place. @throws AlthingError `privacy.not_finite` */
+	addOnGrid(values: Float64Array, grid: Grid, mechanism: GaussianMechanism): void {
+		const sampler = this.#samplerFor(mechanism, values.length);
+		runMechanismInto(
+			values,
+			declared(mechanism),
+			() => integersOf(values, grid),
+			() => addNoiseOnGrid(values, grid, sampler, this.#words),
+		);
+	}
+
+	/** Like {@link add}, with the slower sampler whose distribution is exact. */
+	addExactly(values: Float64Array, mechanism: GaussianMechanism, words = new RandomWords(this.#words)): void {
+		this.#count(mechanism, values.length, 0);
+		const draw = () => {
+			for (let i = 0; i < values.length; i++) values[i]! += sampleExactGaussian(mechanism.sigma, words);
+		};
+		runMechanismInto(values, declared(mechanism), () => values, draw);
+	}
+
+	/** Adds exactly sampled noise to integers in place. */
+	addLaplace(values: Float64Array, mechanism: LaplaceMechanism, words = new RandomWords(this.#words)): void {
+		const { name, reads, scale, sensitivity, touched } = mechanism;
+		this.note(reads, laplaceEvent(mechanism));
+		const draw = () => {
+			const samples = new Float64Array(values.length);
+			fillDiscreteLaplace(samples, scale, words);
+			for (let i = 0; i < values.length; i++) values[i]! += samples[i]!;
+		};
+		const recorded = { name, sensitivity: sensitivity * touched, norm: "l1", parameter: scale } as const;
+		runMechanismInto(values, recorded, () => values, draw);
+	}
+
+	/** Records one run of a mechanism of ../mechanisms, which states its own event. */
+	note(reads: readonly Partition[], event: PrivacyEvent): void {
+		const draw = { kind: "event", reads, event } as const;
+		this.#draws.set(draw, draw);
+	}
+
+	#samplerFor(mechanism: GaussianMechanism, samples: number): GaussianSampler {
+		const sampler = samplerOf(mechanism.sigma);
+		this.#count(mechanism, samples, sampler.totalVariationDistance);
+		return sampler;
+	}
+
+	/** Runs of the same mechanism object share a draw, because a round can have 100,000 local steps. */
+	#count(mechanism: GaussianMechanism, samples: number, samplerDistance: number): void {
+		const known = this.#draws.get(mechanism);
+		const before = known?.kind === "gaussian" ? known : { runs: 0, samples: 0 };
+		const totals = { runs: before.runs + 1, samples: before.samples + samples };
+		this.#draws.set(mechanism, { kind: "gaussian", mechanism, ...totals, samplerDistance });
+	}
+}
+
+export function laplaceEvent({ scale, sensitivity, touched }: LaplaceMechanism): PrivacyEvent {
+	const single = { kind: "discreteLaplace", scale, sensitivity } as const;
+	return touched === 1 ? single : selfComposed(single, touched);
+}
+
+/** Returns samples for a protocol that adds them to a sum that no party holds. */
+export function sampleGaussian(sigma: number, length: number): Float64Array {
+	if (sigma > MAX_SIGMA) return sampleGaussianExactly(sigma, length);
+	const samples = new Int32Array(length);
+	samplerOf(sigma).fill(samples);
+	return Float64Array.from(samples);
+}
+
+/** Like {@link sampleGaussian}, from the exact distribution. */
+export function sampleGaussianExactly(sigma: number, length: number): Float64Array {
+	const words = new RandomWords();
+	return Float64Array.from({ length }, () => sampleExactGaussian(sigma, words));
+}
+
+/** Returns the total variation distance of one sample of {@link Noise.add} from the exact distribution. */
+export function samplerDistanceAt(sigma: number): number {
+	return samplerOf(sigma).totalVariationDistance;
+}
+
+/** Enough for the noise levels of several jobs. */
+const KEPT_SAMPLERS = 32;
+const samplers = new Map<number, GaussianSampler>();
+
+/** Building a table takes milliseconds, so the latest ones are kept. */
+function samplerOf(sigma: number): GaussianSampler {
+	const sampler = samplers.get(sigma) ?? tableGaussian(sigma);
+	samplers.delete(sigma);
+	samplers.set(sigma, sampler);
+	if (samplers.size > KEPT_SAMPLERS) samplers.delete(samplers.keys().next().value!);
+	return sampler;
+}
+
+function declared({ name, sigma, sensitivity, isShare, participations, pool }: GaussianMechanism): Mechanism {
+	const mechanism = { name, norm: "l2", parameter: sigma, sensitivity, isShare, pool } as const;
+	if (participations === undefined) return mechanism;
+	return { ...mechanism, pool: "job", sensitivity: sensitivity * Math.sqrt(participations) };
+}
+
+function integersOf(values: Vector | Values, { scale, coordinateBound }: Grid): Int32Array {
+	const residues = new Uint32Array(values.length);
+	encodeToRing(values, { scale, coordinateBound, modulusBits: 32 }, "none", residues);
+	return new Int32Array(residues.buffer);
+}

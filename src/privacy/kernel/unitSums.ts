@@ -1,0 +1,106 @@
+/**
+ * The generic release: a function writes one unit's vector, and the kernel clips, adds and encodes it. Whatever the
+ * function returns or throws, one unit moves the integers by at most {@link sensitivityOf}. README.md has the proof.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import { addTerms, type Layers } from "../../statistics/exactSummation.ts";
+
+/** Writes the vector of the unit with the rows from `start` up to `end` into `vector`, which holds zeros. */
+export type WriteUnit = (start: number, end: number, vector: Float64Array) => void;
+
+export interface UnitSum {
+	readonly length: number;
+	/** The L2 norm to which each unit's vector is clipped. */
+	readonly bound: number;
+}
+
+/** How a total becomes integers. */
+export interface UnitGrid {
+	/** The length of a vector at the clipping bound, in integer units. */
+	readonly scale: number;
+	/** The bound on a participant's coordinates before noise, in integer units. */
+	readonly coordinateBound: number;
+}
+
+/** The steps per clipping bound in which units are added. Equal units round alike, so more units need finer steps. */
+const FINE_SCALE = 2 ** 36;
+/** A 32-bit plan allows for the coarser steps of builds without `large-studies`. */
+const PLANNED_FINE_SCALE = { 32: 2 ** 22, 64: FINE_SCALE } as const;
+/** The sum of this many units is exact in a double. */
+const UNITS_PER_DOUBLE = 2 ** 16;
+/** Up to this size, floating-point error moves a participant's coordinate by at most 1/4. */
+export const MAX_COORDINATE = 2 ** 49;
+/** Covers floating-point error in a norm of up to {@link MAX_LENGTH} coordinates, and in rescaling a total. */
+const MARGIN = 1 + 2 ** -20;
+const MAX_LENGTH = 2 ** 30;
+/** Within this range, underflow cannot hide a relevant part of a norm. */
+const MIN_BOUND = 1e-100;
+const MAX_BOUND = 1e100;
+
+/** Whether the kernel can clip vectors of this length to this bound. */
+export function canClip({ length, bound }: UnitSum): boolean {
+	return (
+		Number.isInteger(length) &&
+		length >= 0 &&
+		length <= MAX_LENGTH &&
+		bound >= MIN_BOUND &&
+		bound <= MAX_BOUND
+	);
+}
+
+/** Bounds the L2 distance between the results of {@link integersOf} with and without one unit. */
+export function sensitivityOf(scale: number, length: number, bits: 32 | 64): number {
+	const rounding = bits === 64 ? 1.5 : 1;
+	return (scale + Math.sqrt(length) * (rounding + scale / (2 * PLANNED_FINE_SCALE[bits]))) * MARGIN;
+}
+
+/**
+ * Adds the clipped vector of each unit to `sums`, exactly. A unit that throws or is not finite counts as zeros.
+ * @param unitStarts each unit's first row, followed by the number of rows
+ * @param writer prepares the function. If it throws, so does every unit
+ * @throws AlthingError `privacy.misuse` unless {@link canClip}
+ */
+export function addUnits(sum: UnitSum, unitStarts: Uint32Array, writer: () => WriteUnit, sums: Layers): void {
+	if (!canClip(sum))
+		throw new AlthingError("privacy.misuse", `A sum's bound must be from ${MIN_BOUND} to ${MAX_BOUND}.`);
+
+	const totals = new Float64Array(sum.length);
+	const vector = new Float64Array(sum.length);
+	const write = writerOrZeros(writer);
+	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
+		try {
+			write(unitStarts[unit]!, unitStarts[unit + 1]!, vector);
+			addClipped(vector, sum.bound, totals);
+		} catch {
+			// The error and its text may depend on the unit.
+		}
+		vector.fill(0);
+		if ((unit + 1) % UNITS_PER_DOUBLE > 0) continue;
+		addTerms(sums, totals);
+		totals.fill(0);
+	}
+	addTerms(sums, totals);
+}
+
+/** Converts the sum of all of this participant's clipped vectors from fine steps to integer units. */
+export function integersOf(totals: Float64Array, { scale, coordinateBound }: UnitGrid): Float64Array {
+	const bound = Math.min(coordinateBound, MAX_COORDINATE);
+	return totals.map((total) => Math.max(-bound, Math.min(bound, Math.round((total / FINE_SCALE) * scale))));
+}
+
+function writerOrZeros(writer: () => WriteUnit): WriteUnit {
+	try {
+		return writer();
+	} catch {
+		return () => {};
+	}
+}
+
+/** Adds a unit's vector in steps of `bound / FINE_SCALE`, unless its norm is not finite. */
+function addClipped(vector: Float64Array, bound: number, totals: Float64Array): void {
+	let squares = 0;
+	for (let i = 0; i < vector.length; i++) squares += vector[i]! * vector[i]!;
+	if (!(squares > 0 && squares < Number.POSITIVE_INFINITY)) return;
+	const factor = FINE_SCALE / Math.max(bound, Math.sqrt(squares));
+	for (let i = 0; i < vector.length; i++) totals[i]! += Math.floor(vector[i]! * factor + 0.5);
+}
