@@ -4,8 +4,9 @@
  */
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import { traitsOf } from "../../src/catalog/techniques.ts";
+import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
 import type { Figure } from "../../src/charts/figure.ts";
+import { disclose, mayDisclose } from "../../src/jobs/disclose.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
@@ -50,6 +51,10 @@ export interface ModelsOptions extends RecordedModelsOptions, NetworkOptions, Tr
 	readonly largestStartBytes?: number;
 }
 
+type Asker = { readonly caller: Pick<CallContext["caller"], "role"> };
+
+/** A call that names no caller gets the least. */
+const LEAST: Asker = { caller: { role: "data_scientist" } };
 const RELEASED_KEPT = 64;
 /** The model id suffix that selects the personal model. */
 const PERSONAL = "-personal";
@@ -102,6 +107,7 @@ export class Models implements ModelService {
 
 	/**
 	 * Returns the parameters of the job's personal network if it has one, and otherwise of the global one.
+	 * They are only for the attached trainer, which holds the records.
 	 * @throws AlthingError `model.not_found`
 	 */
 	async parameters(jobId: string): Promise<Float32Array> {
@@ -122,10 +128,10 @@ export class Models implements ModelService {
 	}
 
 	/** @param params.job the job's id, an unambiguous prefix of it, or the model's id */
-	async show({ job }: { job: string }): Promise<ModelDetail> {
+	async show({ job }: { job: string }, asker = LEAST): Promise<ModelDetail> {
 		const loaded = await this.#recorded.find(job);
 		const { record, spec, model } = loaded;
-		const personal = await model.personalEvaluation();
+		const personal = await personalView(loaded, asker);
 		const signed = await this.#signed(record.jobId);
 		// Every export starts here, so drop cached files that predate the signature.
 		if ("signature" in signed && this.#latest?.key.startsWith(`${record.id}/`) && !this.#latest.isSigned)
@@ -137,7 +143,7 @@ export class Models implements ModelService {
 			card: await model.card({ ...cardFacts(loaded), ...signed }),
 			formats: [...model.formats],
 			...signed,
-			...(personal === undefined ? {} : { personal: { id: `${record.id}${PERSONAL}`, ...personal } }),
+			...(personal === undefined ? {} : { personal }),
 		};
 	}
 
@@ -145,17 +151,18 @@ export class Models implements ModelService {
 	 * Returns a model's exported files.
 	 * @param params.model a model id, job id or unambiguous job id prefix; append `-personal` for the personal
 	 *   model
-	 * @throws AlthingError `model.not_found`, `model.no_personal`, `model.clustered`, `model.wrong_format`
+	 * @throws AlthingError `model.not_found`, `model.no_personal`, `model.clustered`, `model.wrong_format`,
+	 *   `job.not_disclosed`
 	 */
 	async artifacts(
 		params: { model: string; format: ModelFormat },
-		context?: { readonly caller: Pick<CallContext["caller"], "role"> },
+		asker = LEAST,
 	): Promise<readonly ModelFile[]> {
 		const { model, format } = params;
 		const asked = model.endsWith(PERSONAL);
-		// A personal model's card has exact test set metrics, which `model.show` also hides from this role.
-		const showsOwnFigures = !asked || context?.caller.role !== "data_scientist";
-		const variant = showsOwnFigures ? format : `${format}/without-figures`;
+		const { role } = asker.caller;
+		// A personal model is cached only for the role that it was disclosed to.
+		const variant = asked ? `${format}/${role}` : format;
 		if (this.#latest?.key === `${model}/${variant}`) return this.#latest.artifacts;
 		const loaded = await this.#recorded.find(asked ? model.slice(0, -PERSONAL.length) : model);
 		const signed = asked ? {} : await this.#signed(loaded.record.jobId);
@@ -163,30 +170,23 @@ export class Models implements ModelService {
 		const key = `${id}/${variant}`;
 		// After the job ends, a personal model can change while the global one does not.
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
-		const files = await loaded.model.artifacts(
-			format,
-			{ ...cardFacts(loaded), ...signed },
-			asked,
-			showsOwnFigures,
-		);
+		const source = asked ? personalSource(loaded, asker) : loaded.model;
+		const showsOwnFigures = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
+		const files = await source.artifacts(format, { ...cardFacts(loaded), ...signed }, asked, showsOwnFigures);
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
 		this.#latest = { key, isSigned: "signature" in signed, artifacts };
 		return artifacts;
 	}
 
 	/** @param params.personal whether to use the personal model; errors are as for {@link artifacts} */
-	async predict({
-		job,
-		rows,
-		personal = false,
-	}: {
-		job: string;
-		rows: PredictedRow[];
-		personal?: boolean | undefined;
-	}): Promise<Predictions> {
-		const { model, spec } = await this.#recorded.find(job);
-		const predictions = await model.predict(rows, personal);
-		const outside = outsideCohort(rows, spec.data.description);
+	async predict(
+		{ job, rows, personal = false }: { job: string; rows: PredictedRow[]; personal?: boolean | undefined },
+		asker = LEAST,
+	): Promise<Predictions> {
+		const loaded = await this.#recorded.find(job);
+		const source = personal ? personalSource(loaded, asker) : loaded.model;
+		const predictions = await source.predict(rows, personal);
+		const outside = outsideCohort(rows, loaded.spec.data.description);
 		return outside === undefined ? predictions : { ...predictions, outsideCohort: outside };
 	}
 
@@ -252,6 +252,29 @@ export class Models implements ModelService {
 		const found = (await this.#store.models.list()).find((model) => factsOf(model).canonicalHash === hash);
 		return found && (await this.#recorded.load(found));
 	}
+}
+
+/**
+ * Returns the model, for a use of its personal model. The refusal depends only on the job file and the role.
+ * @throws AlthingError `job.not_disclosed`
+ */
+function personalSource({ spec, model }: LoadedModel, { caller }: Asker): LoadedModel["model"] {
+	// Without personalization, the model itself explains that there is none.
+	if (!traitsOf(spec).personalizes) return model;
+	return disclose(disclosureOf(spec), "personal_model", caller.role, model);
+}
+
+/** Even the existence of a personal model or of its evaluation can show that a cohort has a record. */
+async function personalView(
+	{ record, spec, model }: LoadedModel,
+	{ caller }: Asker,
+): Promise<ModelDetail["personal"]> {
+	const statement = disclosureOf(spec);
+	const showsMetrics = mayDisclose(statement, "local_metrics", caller.role);
+	if (!showsMetrics && !mayDisclose(statement, "personal_model", caller.role)) return undefined;
+
+	const evaluation = await model.personalEvaluation();
+	return evaluation && { id: `${record.id}${PERSONAL}`, ...(showsMetrics && evaluation) };
 }
 
 function summaryOf({ record, job, spec }: LoadedModel): ModelSummary {

@@ -7,7 +7,6 @@ import { roundedCount } from "../../src/data/roundedCount.ts";
 import type { NodeEvent } from "../api/call.ts";
 import type { Dataset } from "../api/data/datasets.ts";
 import type { JobDetail, RoundView } from "../api/jobs/jobs.ts";
-import type { ModelDetail } from "../api/jobs/models.ts";
 import type { TrainerView } from "../api/jobs/trainers.ts";
 import { publicSizes } from "../data/publicSize.ts";
 
@@ -52,13 +51,6 @@ export function withoutOwnLoss<Round extends Partial<RoundView>>(round: Round): 
 
 export function withoutOwnLosses(job: JobDetail): JobDetail {
 	return job.localMetrics ? { ...job, history: job.history.map(withoutOwnLoss) } : job;
-}
-
-export function withoutOwnEvaluation(model: ModelDetail): ModelDetail {
-	const { personal } = model;
-	if (personal === undefined) return model;
-	const { id, rounds } = personal;
-	return { ...model, personal: { id, ...(rounds === undefined ? {} : { rounds }) } };
 }
 
 export function withoutLocalMetrics(event: NodeEvent): NodeEvent {

@@ -25,6 +25,7 @@ const AUDIENCES = {
 	members: "all members of the federation",
 	submitter: "the submitter",
 	coordinator: "the round's coordinator",
+	own_data_scientists: "your own data scientists",
 } as const;
 
 const UNITS = {
@@ -53,13 +54,14 @@ export function stateDisclosure(spec: Specification, reader: Reader): StatedDisc
 	};
 }
 
-/** A statement with one more exact item before all others, for an output that only this organization has. */
+/** A statement with this exact item before all others, for an output that only this organization has. */
 export function withExactItem(
 	stated: StatedDisclosure,
 	item: Pick<StatedItem, "id" | "what" | "to">,
 ): StatedDisclosure {
 	const exact: StatedItem = { ...item, protection: "exact", protectionText: EXACT_TEXT, assumes: [] };
-	return { ...stated, summary: `${EXACT_TEXT}: ${item.what}`, items: [exact, ...stated.items] };
+	const others = stated.items.filter(({ id }) => id !== item.id);
+	return { ...stated, summary: `${EXACT_TEXT}: ${item.what}`, items: [exact, ...others] };
 }
 
 function keysText(count: number): string {

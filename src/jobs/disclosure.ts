@@ -7,6 +7,8 @@
 /** The recipients of a disclosed item. */
 export type Audience =
 	| { readonly kind: "participants" | "members" | "submitter" | "coordinator" }
+	/** The data scientists of the organization whose records the item depends on. */
+	| { readonly kind: "own_data_scientists" }
 	/** Particular organizations, by peer id. */
 	| { readonly kind: "peers"; readonly peers: readonly string[] }
 	/** A role in the protocol that the job file does not bind to a peer, such as "the label holder". */
@@ -45,6 +47,12 @@ export interface DisclosedItem {
 	readonly assumes: readonly string[];
 }
 
+/** The role of a node's user. */
+export type NodeRole = "admin" | "data_scientist" | "privacy_officer" | "auditor";
+
+/** The values that a job computes from one organization's records and keeps at its node (see disclose.ts). */
+export type OwnItem = "personal_model" | "local_metrics";
+
 export interface Disclosure {
 	/**
 	 * A label only: it never blocks a job. `experimental` means our own protocol without an outside review, or
@@ -54,6 +62,11 @@ export interface Disclosure {
 	/** Why the status is experimental. */
 	readonly statusReason?: string;
 	readonly items: readonly DisclosedItem[];
+	/**
+	 * The roles that get a value because they can compute its like without any job: by reading the records, or with
+	 * `model.evaluate`. The job reveals nothing new to them, so these are not items and no rule counts them.
+	 */
+	readonly overseers?: { readonly [Item in OwnItem]?: readonly Exclude<NodeRole, "data_scientist">[] };
 }
 
 /** Assumptions that several techniques share. */

@@ -142,7 +142,7 @@ export interface ModelService {
 	): Promise<readonly ModelFile[]>;
 	/**
 	 * Applies the model to rows that follow its schema. Throws `model.bad_input` with the row and column, and
-	 * `model.no_personal` or `model.clustered` as `artifacts` does.
+	 * `model.no_personal`, `model.clustered` or `job.not_disclosed` as `artifacts` does.
 	 */
 	predict(
 		params: { job: string; rows: PredictedRow[]; personal?: boolean | undefined },

@@ -162,7 +162,8 @@ function filesText({ files }: { readonly files: readonly WrittenFile[] }): strin
 }
 
 function personalText({ id, records, personal, common }: NonNullable<ModelDetail["personal"]>): string {
-	if (personal === undefined) return `Personalized model: ${id}, not evaluated yet.`;
+	if (personal === undefined)
+		return `Personalized model: ${id}. It has no metrics yet, or your role may not see them.`;
 	const figures = ({ accuracy, loss, error }: typeof personal) =>
 		error === undefined ? `accuracy ${figure(accuracy)}, loss ${figure(loss)}` : `error ${figure(error)}`;
 	const beside = common === undefined ? "" : `; global model: ${figures(common)}`;

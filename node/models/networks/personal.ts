@@ -3,6 +3,7 @@ import { withExactItem } from "../../../src/catalog/disclosureText.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { parameterCount } from "../../../src/learning/model.ts";
+import { hasNoisedLayers } from "../../../src/techniques/training/disclosure.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { sharedParametersOf } from "../../../src/techniques/training/job/sharedParameters.ts";
@@ -52,12 +53,13 @@ export function personalCardFacts(
 ): ModelCardFacts {
 	const { personalization, privacy } = spec;
 	const isCommon = personalization?.method === "clustered";
+	// A cluster's model is released like any global model.
+	const isCovered = isCommon || hasNoisedLayers(spec);
+	const exact = exactItem(spec, evaluation);
 	return {
 		...facts,
-		// A cluster's model is released like any global model. All other personal models were trained without
-		// noise.
-		privacy: isCommon ? facts.privacy : [],
-		...(facts.disclosure && { disclosure: withExactItem(facts.disclosure, personalItem(isCommon)) }),
+		privacy: isCovered ? facts.privacy : [],
+		...(facts.disclosure && exact && { disclosure: withExactItem(facts.disclosure, exact) }),
 		metrics:
 			evaluation === undefined
 				? {}
@@ -77,7 +79,7 @@ export function personalCardFacts(
 					},
 		limits: [
 			`This is one organization's personal model (personalization.method ${personalization?.method}). It belongs to the organization that wrote this card and was not sent to anyone. Its metrics were computed on that organization's records without noise.`,
-			...(isCommon || privacy.mechanism === "none"
+			...(isCovered || privacy.mechanism === "none"
 				? []
 				: [
 						"The job's epsilon does not cover this model. Store it with the records, and treat sharing it as sharing what was learned from them.",
@@ -87,13 +89,17 @@ export function personalCardFacts(
 	};
 }
 
-function personalItem(isCommon: boolean): Parameters<typeof withExactItem>[1] {
+/** What a personal model's files reveal without noise, if anything. */
+function exactItem(
+	spec: ResolvedJobSpec,
+	evaluation: PersonalEvaluation | undefined,
+): Parameters<typeof withExactItem>[1] | undefined {
+	const to = "anyone who is given these files";
+	if (hasNoisedLayers(spec))
+		return evaluation && { id: "local_metrics", what: "the metrics on this card", to };
+	const isCommon = spec.personalization?.method === "clustered";
 	const what = isCommon ? "which of the global models this organization chose" : "this personal model";
-	return {
-		id: "personal_model",
-		what: `${what}, and any metrics on this card`,
-		to: "anyone who is given these files",
-	};
+	return { id: "personal_model", what: `${what}, and any metrics on this card`, to };
 }
 
 /** Returns the extra limits that personalization adds to the global model's card. */

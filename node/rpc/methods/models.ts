@@ -11,7 +11,6 @@ import {
 	predictedRow,
 	predictions,
 } from "../../api/jobs/models.ts";
-import { withoutOwnEvaluation } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
 
 const personal = z
@@ -45,7 +44,6 @@ export const modelMethods = [
 		result: modelDetail,
 		errors: ["model.not_found"],
 		handler: (context, params) => context.services.models.show(params, context),
-		forDataScientists: withoutOwnEvaluation,
 	}),
 	defineMethod({
 		name: "model.import",
@@ -72,7 +70,13 @@ export const modelMethods = [
 		roles: ["data_scientist"],
 		params: z.strictObject({ job, format: modelFormat, personal }),
 		result: z.object({ model: z.string(), format: modelFormat, files: z.array(modelFile) }),
-		errors: ["model.not_found", "model.no_personal", "model.clustered", "model.wrong_format"],
+		errors: [
+			"model.not_found",
+			"model.no_personal",
+			"model.clustered",
+			"model.wrong_format",
+			"job.not_disclosed",
+		],
 		handler: async (context, { job, format, personal = false }) => {
 			const shown = await context.services.models.show({ job }, context);
 			const id = personal ? `${shown.id}-personal` : shown.id;
@@ -99,6 +103,7 @@ export const modelMethods = [
 			"model.not_finite",
 			"model.no_personal",
 			"model.clustered",
+			"job.not_disclosed",
 		],
 		handler: (context, params) => context.services.models.predict(params, context),
 	}),

@@ -279,13 +279,13 @@ error of the class that is named here.
     \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}.}
+    Errors: \code{model.not_found}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{job.not_disclosed}.}
   \item{\code{node$model$predict(job, rows, personal = NULL)}}{Apply a job's latest model to rows of features.
     \code{job}: text.
     \code{rows}: several: several: any value or named list.
     \code{personal}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}.}
+    Errors: \code{model.not_found}, \code{model.bad_input}, \code{model.not_finite}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
   \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged.
     \code{job}: text.
     \code{dataset}: text.

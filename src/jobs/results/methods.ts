@@ -27,6 +27,7 @@ const AUDIENCES = {
 	members: "all members of the federation",
 	submitter: "the submitter",
 	coordinator: "the coordinator",
+	own_data_scientists: "each organization's own data scientists",
 };
 
 /** Returns `a, b and c`. */

@@ -49,7 +49,7 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 			? [individual(privacy, "own_contribution", "your model after each round of local training", NEIGHBORS)]
 			: [...contributionItems(spec), ...aggregateItems(spec), ...lossReports(privacy, selection)];
 	const conditions = conditionsOf(spec);
-	return statementOf(
+	const statement = statementOf(
 		[
 			...released.map((item) => assuming(item, ...conditions)),
 			// With noise, a diverged update is replaced by zeros instead.
@@ -60,10 +60,33 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 				protection: EXACT,
 				assumes: [],
 			},
+			...personalItems(spec).map((item) => assuming(item, ...conditions)),
 			followsDeclaredSizes(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 		],
 		experimentalBecause(spec),
 	);
+	return { ...statement, overseers: overseersOf() };
+}
+
+/** Whether a personal model consists of local layers that only the job's charged, noisy steps train. */
+export function hasNoisedLayers({ privacy, personalization }: ResolvedJobSpec): boolean {
+	const method = personalization?.method;
+	return privacy.mechanism === "site_gaussian" && (method === "fedper" || method === "fedbn");
+}
+
+/** Data scientists get a personal model only if it is protected as well as the rest of the job. */
+function personalItems(spec: ResolvedJobSpec): DisclosedItem[] {
+	const { privacy, personalization } = spec;
+	if (personalization === undefined || (privacy.mechanism !== "none" && !hasNoisedLayers(spec))) return [];
+	const what =
+		personalization.method === "clustered"
+			? "which of the global models your organization chose"
+			: "your organization's personal model";
+	return [individual(privacy, "personal_model", what, { kind: "own_data_scientists" })];
+}
+
+function overseersOf(): NonNullable<Disclosure["overseers"]> {
+	return { personal_model: ["admin"], local_metrics: ["admin", "privacy_officer", "auditor"] };
 }
 
 /** The losses that participants report for a selection strategy. Each adds all the noise to its own. */
@@ -228,8 +251,9 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 				? "a starting model that was not crafted to single out records"
 				: "a starting model that was not trained on these records, or was charged for separately"),
 		personalization !== undefined &&
-			personalization.method !== "clustered" &&
-			`personal models that stay at their organization: its data scientists can export them${isExact ? "" : ", and epsilon does not cover them"}`,
+			!isExact &&
+			!hasNoisedLayers(spec) &&
+			`${personalization.method === "clustered" ? "choices of a cluster" : "personal models"} that stay at their organization: only its administrators can use them, and epsilon does not cover them`,
 	];
 }
 

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { Role } from "../../../node/api/common.ts";
 import { Models } from "../../../node/models/models.ts";
 import type { FinishedRound } from "../../../node/models/recordedModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
@@ -408,26 +409,30 @@ describe("the organization's own model", () => {
 		common: { loss: 0.5, accuracy: 0.75 },
 	};
 
+	const as = (role: Role) => ({ caller: { role } });
+	const admin = as("admin");
+	const scientist = as("data_scientist");
+
 	test("is exported and predicts by itself, and its card says that epsilon does not cover this model", async () => {
 		const parameters = parametersOf(classes, 9);
 		kept = encodeLocalState({ parameters, evaluation });
 		await finish(0, { spec: ditto });
-		const { id, personal, card } = await models.show({ job: jobId });
+		const { id, personal, card } = await models.show({ job: jobId }, admin);
 		expect(personal).toEqual({ id: `${id}-personal`, ...evaluation });
 		expect(card).not.toContain("one organization's personal model");
-		const [file, , text] = await models.artifacts({ model: `${id}-personal`, format: "safetensors" });
+		const [file, , text] = await models.artifacts({ model: `${id}-personal`, format: "safetensors" }, admin);
 		expect(importSafetensors(file!.bytes).parameters).toEqual(parameters);
 		expect(new TextDecoder().decode(text!.bytes)).toContain("epsilon does not cover this model");
 		const [common] = await models.artifacts({ model: id, format: "safetensors" });
 		expect(importSafetensors(common!.bytes).parameters).toEqual(parametersOf(classes, 0));
 		const rows = [[5, 0]];
-		const { outputs } = await models.predict({ job: jobId, rows, personal: true });
+		const { outputs } = await models.predict({ job: jobId, rows, personal: true }, admin);
 		expect(outputs.flat()).toEqual([...(await predict(classes, parameters, new Float32Array(2)))]);
 	});
 
 	test("is exact on its card, whose figures of held-out records a data scientist does not get", async () => {
 		kept = encodeLocalState({ parameters: parametersOf(classes, 9), evaluation });
-		await finish(0, { spec: ditto });
+		await finish(0, { spec: { ...ditto, privacy: { mechanism: "none" } } });
 		const { id } = await models.show({ job: jobId });
 		const cardFor = async (role: "admin" | "data_scientist") => {
 			const asked = { model: `${id}-personal`, format: "safetensors" } as const;
@@ -474,6 +479,36 @@ describe("the organization's own model", () => {
 		expect(refused).toMatchObject({ code: "model.clustered" });
 	});
 
+	test("of a private job is refused to a data scientist", { tags: "core" }, async () => {
+		await finish(0, { spec: ditto });
+		const { id } = await models.show({ job: jobId });
+		const asked = { model: `${id}-personal`, format: "safetensors" } as const;
+		const refused = { code: "job.not_disclosed", message: expect.stringContaining("Ask an administrator") };
+		// The refusal does not show whether the model exists.
+		kept = undefined;
+		expect(await refusal(models.artifacts(asked, scientist))).toMatchObject(refused);
+
+		kept = encodeLocalState({ parameters: parametersOf(classes, 9), evaluation });
+		// This export stays in the cache.
+		await models.artifacts(asked, admin);
+		expect(await refusal(models.artifacts(asked, scientist))).toMatchObject(refused);
+		expect(await refusal(models.artifacts(asked))).toMatchObject(refused);
+		const predicted = models.predict({ job: jobId, rows: [[1, 1]], personal: true }, scientist);
+		expect(await refusal(predicted)).toMatchObject(refused);
+		expect(await models.show({ job: jobId }, scientist)).not.toHaveProperty("personal");
+	});
+
+	test("of a job without noise is shown to a data scientist, but not its evaluation", {
+		tags: "core",
+	}, async () => {
+		kept = encodeLocalState({ parameters: parametersOf(classes, 9), evaluation });
+		await finish(0, { spec: { ...ditto, privacy: { mechanism: "none" } } });
+		const { id, personal } = await models.show({ job: jobId }, scientist);
+		expect(personal).toEqual({ id: `${id}-personal` });
+		const { outputs } = await models.predict({ job: jobId, rows: [[1, 1]], personal: true }, scientist);
+		expect(outputs).toHaveLength(1);
+	});
+
 	test("is refused where there is none", async () => {
 		await finish(0);
 		expect(await refusal(models.artifacts({ model: `${jobId}-personal`, format: "onnx" }))).toMatchObject({
@@ -481,7 +516,9 @@ describe("the organization's own model", () => {
 			message: expect.stringContaining("does not set personalization.method"),
 		});
 		await finish(1, { spec: ditto });
-		expect(await refusal(models.predict({ job: jobId, rows: [[1, 1]], personal: true }))).toMatchObject({
+		expect(
+			await refusal(models.predict({ job: jobId, rows: [[1, 1]], personal: true }, admin)),
+		).toMatchObject({
 			code: "model.no_personal",
 		});
 	});

@@ -28,7 +28,7 @@ const round = {
 
 /** As a node has them, exact. */
 function exact({ services }: Harness["fakes"]): Services {
-	const { data, jobs, models, trainers } = services;
+	const { data, jobs, trainers } = services;
 	const sized = <T extends Dataset>(set: T): T => ({ ...set, rows: 1437, heldOutRows: 287 });
 	return {
 		...services,
@@ -50,13 +50,6 @@ function exact({ services }: Harness["fakes"]): Services {
 			list: async () => (await trainers.list()).map((trainer) => ({ ...trainer, records: 1437 })),
 			show: async (params) => ({ ...(await trainers.show(params)), records: 1437 }),
 			check: async () => ({ norm: 1, largest: 0.123 }),
-		},
-		models: {
-			...models,
-			show: async (params, context) => ({
-				...(await models.show(params, context)),
-				personal: { id: "m-personal", rounds: 3, records: 287, personal: { loss: 0.1, accuracy: 0.9 } },
-			}),
 		},
 	};
 }
@@ -116,8 +109,6 @@ it("sees the losses of sums, which carry noise, and not those of its own records
 	const roundOf = async (job: string) => (await scientist.call("job.rounds", { job })).history[0];
 	expect(await roundOf("gossip")).not.toHaveProperty("evaluationLoss");
 	expect(await roundOf("synchronous")).toHaveProperty("evaluationLoss");
-	const { personal } = await scientist.call("model.show", { job: "job-0001" });
-	expect(personal).toEqual({ id: "m-personal", rounds: 3 });
 });
 
 it("is told of rounds without them", async () => {

@@ -106,7 +106,7 @@ describe("a training's statement", () => {
 		["digits-8x8", []],
 		["digits-norm-bound", ["update_norm", "aggregate", "held_out_metrics", "divergence"]],
 		["digits-clear", ["own_contribution", "aggregate", "held_out_metrics", "divergence"]],
-		["digits-clustered", ["aggregate", "held_out_metrics", "record_count", "divergence"]],
+		["digits-clustered", ["aggregate", "held_out_metrics", "record_count", "divergence", "personal_model"]],
 		["digits-gossip", ["own_contribution", "divergence"]],
 	])("of %s has the exact items %j", (name, ids) => expect(exactIds(job(name))).toEqual(ids));
 

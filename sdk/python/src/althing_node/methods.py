@@ -2591,7 +2591,7 @@ class ModelMethods(Group):
         """List the files of a job's latest model in a given format, with their hashes and download paths.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.no_personal, model.clustered, model.wrong_format.
+        Errors: model.not_found, model.no_personal, model.clustered, model.wrong_format, job.not_disclosed.
         """
         return self._call("model.export", {"job": job, "format": format, "personal": personal})
 
@@ -2599,7 +2599,7 @@ class ModelMethods(Group):
         """Apply a job's latest model to rows of features.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.bad_input, model.not_finite, model.no_personal, model.clustered.
+        Errors: model.not_found, model.bad_input, model.not_finite, model.no_personal, model.clustered, job.not_disclosed.
         """
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal})
 
