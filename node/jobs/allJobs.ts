@@ -75,6 +75,10 @@ export class AllJobs implements JobService {
 		return this.#with(params).rounds(params);
 	}
 
+	async showsMetrics(params: { job: string }, context: Pick<CallContext, "caller">): Promise<boolean> {
+		return this.#with(params).showsMetrics(params, context);
+	}
+
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
 		return this.#with(params).approve(params, context);
 	}

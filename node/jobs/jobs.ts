@@ -14,7 +14,8 @@ import {
 } from "../../protocols/agreement/index.ts";
 import { type Charter, charterHash, memberOf } from "../../protocols/federation/index.ts";
 import type { NamedMember } from "../../src/audit/memberNames.ts";
-import { traitsOf } from "../../src/catalog/techniques.ts";
+import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
+import { mayDisclose } from "../../src/jobs/disclose.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import { type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -490,6 +491,11 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
 		return this.#reports.rounds(this.find(params.job), params.first);
+	}
+
+	async showsMetrics(params: { job: string }, { caller }: Pick<CallContext, "caller">): Promise<boolean> {
+		const { spec } = this.find(params.job);
+		return !traitsOf(spec).localMetrics || mayDisclose(disclosureOf(spec), "local_metrics", caller.role);
 	}
 
 	/** Answers by policy, or with the refusal that an abort could not send while the job was set aside or had failed. */

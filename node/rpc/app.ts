@@ -19,7 +19,6 @@ import type { Services } from "../api/services.ts";
 import type { CallEntries } from "./auditEntries.ts";
 import type { DashboardOnDemand } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
-import { withoutLocalMetrics } from "./exactValues.ts";
 import {
 	Access,
 	type AccessOptions,
@@ -33,6 +32,7 @@ import { HttpRequest } from "./http/request.ts";
 import { methods } from "./methods/index.ts";
 import { openApiDocument } from "./openapi.ts";
 import type { Method } from "./registry.ts";
+import { withDisclosedRounds } from "./visibility/localMetrics.ts";
 
 /** The part of a pino logger the RPC uses. */
 export interface Log {
@@ -156,7 +156,7 @@ export class RpcApp {
 	}
 
 	async #events(exchange: Authenticated): Promise<Reply> {
-		const { events, calls, limits, stopping } = this.#options;
+		const { services, events, calls, limits, stopping } = this.#options;
 		const { caller, request, listener } = exchange;
 		enter(exchange, { name: "events", roles: readers });
 		await calls?.called(caller, "events");
@@ -177,7 +177,7 @@ export class RpcApp {
 					after,
 					job: request.url.searchParams.get("job") ?? undefined,
 				});
-				return caller.role === "data_scientist" ? mapped(followed, withoutLocalMetrics) : followed;
+				return withDisclosedRounds(followed, { caller, services });
 			},
 			mayContinue: () => this.#access.holds(caller, request, listener),
 			signal: AbortSignal.any([request.signal, stopping]),
@@ -269,10 +269,6 @@ export class RpcApp {
 function enter(exchange: Authenticated, method: Pick<Method, "name" | "roles" | "needsToken">): void {
 	exchange.method = method.name;
 	refuseRole(exchange.caller, method);
-}
-
-async function* mapped<T>(items: AsyncGenerator<T, void, void>, change: (item: T) => T) {
-	for await (const item of items) yield change(item);
 }
 
 function parseEventId(text: string | undefined): number | undefined {

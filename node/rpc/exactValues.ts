@@ -4,9 +4,7 @@
  */
 
 import { roundedCount } from "../../src/data/roundedCount.ts";
-import type { NodeEvent } from "../api/call.ts";
 import type { Dataset } from "../api/data/datasets.ts";
-import type { JobDetail, RoundView } from "../api/jobs/jobs.ts";
 import type { TrainerView } from "../api/jobs/trainers.ts";
 import { publicSizes } from "../data/publicSize.ts";
 
@@ -37,22 +35,4 @@ export function withRoundedRecords(trainer: TrainerView): TrainerView {
 /** Reports only the clipping bound. The largest observed contribution depends on individual records. */
 export function withBoundOnly({ norm }: { readonly norm: number }): { norm: number; largest: number } {
 	return { norm, largest: norm };
-}
-
-/**
- * Removes the metrics of a round without a coordinator. They are not aggregated, so they come from this
- * organization's own test set.
- */
-export function withoutOwnLoss<Round extends Partial<RoundView>>(round: Round): Round {
-	if (round.coordinator !== undefined) return round;
-	const { evaluationLoss: _loss, accuracy: _accuracy, meanError: _error, ...rest } = round;
-	return rest as Round;
-}
-
-export function withoutOwnLosses(job: JobDetail): JobDetail {
-	return job.localMetrics ? { ...job, history: job.history.map(withoutOwnLoss) } : job;
-}
-
-export function withoutLocalMetrics(event: NodeEvent): NodeEvent {
-	return event.type === "job.round" ? { ...event, data: withoutOwnLoss(event.data) } : event;
 }

@@ -8,10 +8,10 @@ import type { Role } from "../api/common.ts";
 import type { LocalMethods, LocalRpc } from "../api/localRpc.ts";
 import type { Services } from "../api/services.ts";
 import type { EventHub } from "../rpc/events.ts";
-import { withoutLocalMetrics } from "../rpc/exactValues.ts";
 import { methods } from "../rpc/methods/index.ts";
 import { type Method, permits } from "../rpc/registry.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
+import { withDisclosedRounds } from "../rpc/visibility/localMetrics.ts";
 
 export interface ServedRpc {
 	readonly services: Services;
@@ -34,10 +34,7 @@ export function localRpc({ services, tokens, events }: ServedRpc, role: Role, si
 			const shown = isScientist && method.forDataScientists ? method.forDataScientists(whole) : whole;
 			return method.result.parse(shown) as LocalMethods[typeof name]["result"];
 		},
-		async *events(until, filter) {
-			for await (const event of events.follow(until, filter))
-				yield isScientist ? withoutLocalMetrics(event) : event;
-		},
+		events: (until, filter) => withDisclosedRounds(events.follow(until, filter), context),
 		async modelFiles(params) {
 			permitted("model.export");
 			return services.models.artifacts(params, context);

@@ -25,6 +25,8 @@ export interface JobService {
 	show(params: { job: string }, context: CallContext): Promise<JobDetail>;
 	status(params: { job: string }): Promise<JobStatus>;
 	rounds(params: { job: string; first: number }): Promise<{ history: RoundView[]; ownFigures: boolean }>;
+	/** Whether the caller may see the metrics of the job's rounds, which in gossip are exact and local. */
+	showsMetrics(params: { job: string }, context: Pick<CallContext, "caller">): Promise<boolean>;
 	approve(params: { job: string }, context: CallContext): Promise<JobSummary>;
 	reject(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;
 	abort(params: { job: string; reason?: string | undefined }, context: CallContext): Promise<JobSummary>;

@@ -77,7 +77,6 @@ export const controlMethods = [
 		name: "compliance.records",
 		summary:
 			"Get a page of stored records of jobs, budgets, executions, participants, sessions or compliance",
-		// Executions may contain exact metrics of this organization's records (see exactValues.ts).
 		...reading,
 		params: schemas.recordsRequest,
 		result: schemas.recordPage,

@@ -8,8 +8,8 @@ import { jobFigure, jobReportFile } from "../../api/jobs/jobReports.ts";
 import { jobCheck, jobStatus } from "../../api/jobs/jobStatus.ts";
 import { jobDetail, jobPlan, jobPlanRequest, jobSummary, roundView } from "../../api/jobs/jobs.ts";
 import type { Services } from "../../api/services.ts";
-import { withoutOwnLoss, withoutOwnLosses } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
+import { withDisclosedMetrics } from "../visibility/localMetrics.ts";
 
 /** A job's id or an unambiguous prefix of it. */
 const job = z.string().min(4).max(128);
@@ -19,7 +19,7 @@ const oneWithReason = z.strictObject({ job, reason: z.string().min(1).max(500).o
 /** Returns a job as `job.show` returns it to the caller's role. */
 async function visibleJob(job: string, context: CallContext & { readonly services: Services }) {
 	const detail = await context.services.jobs.show({ job }, context);
-	return context.caller.role === "data_scientist" ? withoutOwnLosses(detail) : detail;
+	return withDisclosedMetrics(job, detail, context);
 }
 
 export const jobMethods = [
@@ -103,11 +103,10 @@ export const jobMethods = [
 		params: one,
 		result: jobDetail,
 		errors: ["job.not_found"],
-		handler: async (context, params) => {
-			const detail = await context.services.jobs.show(params, context);
+		handler: async (context, { job }) => {
+			const detail = await visibleJob(job, context);
 			return { ...detail, forecast: await context.services.forecasts.checked(detail) };
 		},
-		forDataScientists: withoutOwnLosses,
 	}),
 	defineMethod({
 		name: "job.figures",
@@ -154,11 +153,8 @@ export const jobMethods = [
 				.describe("Whether loss and accuracy are exact values from this organization's own records"),
 		}),
 		errors: ["job.not_found"],
-		handler: (context, params) => context.services.jobs.rounds(params),
-		forDataScientists: (rounds) => ({
-			...rounds,
-			history: rounds.ownFigures ? rounds.history.map(withoutOwnLoss) : rounds.history,
-		}),
+		handler: async (context, params) =>
+			withDisclosedMetrics(params.job, await context.services.jobs.rounds(params), context),
 	}),
 	defineMethod({
 		name: "job.approve",

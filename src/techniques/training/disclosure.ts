@@ -65,7 +65,7 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 		],
 		experimentalBecause(spec),
 	);
-	return { ...statement, overseers: overseersOf() };
+	return { ...statement, overseers: overseersOf(spec) };
 }
 
 /** Whether a personal model consists of local layers that only the job's charged, noisy steps train. */
@@ -85,8 +85,10 @@ function personalItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	return [individual(privacy, "personal_model", what, { kind: "own_data_scientists" })];
 }
 
-function overseersOf(): NonNullable<Disclosure["overseers"]> {
-	return { personal_model: ["admin"], local_metrics: ["admin", "privacy_officer", "auditor"] };
+/** A cohort or a derived column can single out a record, so auditors then get no exact metrics. */
+function overseersOf({ data }: ResolvedJobSpec): NonNullable<Disclosure["overseers"]> {
+	const auditors = data.description.derivation === undefined ? (["auditor"] as const) : [];
+	return { personal_model: ["admin"], local_metrics: ["admin", "privacy_officer", ...auditors] };
 }
 
 /** The losses that participants report for a selection strategy. Each adds all the noise to its own. */

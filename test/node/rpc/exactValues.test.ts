@@ -1,5 +1,6 @@
 /** What the role `data_scientist` does not see of this organization's own records, and the others do. */
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../../node/api/data/datasets.ts";
 import type { JobDetail, RoundView } from "../../../node/api/jobs/jobs.ts";
 import type { Services } from "../../../node/api/services.ts";
@@ -39,6 +40,10 @@ function exact({ services }: Harness["fakes"]): Services {
 		},
 		jobs: {
 			...jobs,
+			showsMetrics: async ({ job }, { caller }) => {
+				if (job === "gone") throw new AlthingError("job.not_found", "There is no such job.");
+				return job !== "gossip" || caller.role !== "data_scientist";
+			},
 			rounds: async ({ job }) => ({ history: [round], ownFigures: job === "gossip" }),
 			show: async (params, context): Promise<JobDetail> => {
 				const localMetrics = params.job === "gossip" || undefined;
@@ -118,9 +123,11 @@ it("is told of rounds without them", async () => {
 	const first = events.next();
 	await connected.promise;
 	one.events.publish({ type: "job.round", job: "gossip", data: round });
-	one.events.publish({ type: "job.round", job: "other", data: { ...round, coordinator: "12D3KooWOther" } });
+	one.events.publish({ type: "job.round", job: "other", data: round });
+	one.events.publish({ type: "job.round", job: "gone", data: round });
 	expect((await first).value?.data).not.toHaveProperty("meanError");
 	expect((await first).value?.data).not.toHaveProperty("accuracy");
 	expect((await events.next()).value?.data).toMatchObject({ accuracy: 0.75 });
+	expect((await events.next()).value?.data).not.toHaveProperty("accuracy");
 	stop.abort();
 });

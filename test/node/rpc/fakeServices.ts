@@ -373,6 +373,7 @@ export function fakeServices(): Fakes {
 			show: async ({ job }) => find(job),
 			check: async () => ({ problems: [] }),
 			status: async ({ job }) => find(job),
+			showsMetrics: async () => true,
 			rounds: async ({ job, first }) => ({ history: find(job).history.slice(first), ownFigures: false }),
 			approve: change("approve"),
 			reject: change("reject"),

@@ -16,13 +16,14 @@ const CLIENT_NOISE = {
 	clippingNorm: 1,
 };
 
-function statementOf(privacy: object, method: string): Disclosure {
+function statementOf(privacy: object, method: string, changes: object = {}): Disclosure {
 	const job = {
 		...shippedJobs().find(({ name }) => name === "digits-clustered"),
 		model: { kind: "multilayer_perceptron", hidden: [4] },
 		training: { rounds: 4, algorithm: "fedavg" },
 		personalization: { method },
 		privacy,
+		...changes,
 	};
 	return disclosureOf(resolveSpecification(checkAnyJob(job)));
 }
@@ -59,5 +60,26 @@ describe("a personal model", () => {
 		const { items, status } = statementOf(NONE, "ditto");
 		const toOthers = items.map((item) => ({ ...item, to: { kind: "participants" } as const }));
 		expect(rolesWith({ status, items: toOthers }, "personal_model")).toEqual([]);
+	});
+});
+
+describe("local metrics", () => {
+	const gossip = resolveSpecification(
+		checkAnyJob(shippedJobs().find(({ name }) => name === "digits-gossip")),
+	);
+
+	it("of gossip are for every role but data scientists", () => {
+		expect(rolesWith(disclosureOf(gossip), "local_metrics")).toEqual(["admin", "privacy_officer", "auditor"]);
+	});
+
+	it("of a cohort are not for auditors", () => {
+		const description = {
+			name: "patients",
+			label: { kind: "class", column: "ill", classes: ["no", "yes"] },
+			features: { scale: "symmetric", columns: { bed: { kind: "number", bounds: [0, 999] } } },
+		};
+		const data = { set: "patients", description, where: "bed < 40" };
+		const statement = statementOf(SITE_NOISE, "ditto", { data });
+		expect(rolesWith(statement, "local_metrics")).toEqual(["admin", "privacy_officer"]);
 	});
 });
