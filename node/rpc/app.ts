@@ -32,7 +32,7 @@ import { HttpRequest } from "./http/request.ts";
 import { methods } from "./methods/index.ts";
 import { openApiDocument } from "./openapi.ts";
 import type { Method } from "./registry.ts";
-import { withDisclosedRounds } from "./visibility/localMetrics.ts";
+import { visibleEvents, visibleResult } from "./visibility/visibility.ts";
 
 /** The part of a pino logger the RPC uses. */
 export interface Log {
@@ -149,10 +149,7 @@ export class RpcApp {
 		const result = await this.#withinTime(exchange, method.timeoutMs ?? limits.callTimeoutMs, (call) =>
 			method.handler({ ...call, services, tokens, dashboard }, params.data),
 		);
-		const { forDataScientists = (whole: unknown) => whole } = method;
-		const shown = exchange.caller.role === "data_scientist" ? forDataScientists(result) : result;
-		// Parsing strips undeclared fields. A result of the wrong shape is a bug in the node.
-		return jsonReply(method.result.parse(shown));
+		return jsonReply(visibleResult(method, result, exchange.caller.role));
 	}
 
 	async #events(exchange: Authenticated): Promise<Reply> {
@@ -177,7 +174,7 @@ export class RpcApp {
 					after,
 					job: request.url.searchParams.get("job") ?? undefined,
 				});
-				return withDisclosedRounds(followed, { caller, services });
+				return visibleEvents(followed, { caller, services });
 			},
 			mayContinue: () => this.#access.holds(caller, request, listener),
 			signal: AbortSignal.any([request.signal, stopping]),

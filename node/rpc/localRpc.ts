@@ -11,7 +11,7 @@ import type { EventHub } from "../rpc/events.ts";
 import { methods } from "../rpc/methods/index.ts";
 import { type Method, permits } from "../rpc/registry.ts";
 import type { TokenStore } from "../rpc/tokens.ts";
-import { withDisclosedRounds } from "../rpc/visibility/localMetrics.ts";
+import { visibleEvents, visibleResult } from "../rpc/visibility/visibility.ts";
 
 export interface ServedRpc {
 	readonly services: Services;
@@ -21,7 +21,6 @@ export interface ServedRpc {
 
 export function localRpc({ services, tokens, events }: ServedRpc, role: Role, signal: AbortSignal): LocalRpc {
 	const context = { caller: { tokenId: "", tokenName: "integration", role }, signal, services, tokens };
-	const isScientist = role === "data_scientist";
 	function permitted(name: string): Method {
 		const method = methods.get(name);
 		if (method !== undefined && permits(method, role)) return method;
@@ -31,10 +30,9 @@ export function localRpc({ services, tokens, events }: ServedRpc, role: Role, si
 		async call(name, params) {
 			const method = permitted(name);
 			const whole = await method.handler(context, method.params.parse(params));
-			const shown = isScientist && method.forDataScientists ? method.forDataScientists(whole) : whole;
-			return method.result.parse(shown) as LocalMethods[typeof name]["result"];
+			return visibleResult(method, whole, role) as LocalMethods[typeof name]["result"];
 		},
-		events: (until, filter) => withDisclosedRounds(events.follow(until, filter), context),
+		events: (until, filter) => visibleEvents(events.follow(until, filter), context),
 		async modelFiles(params) {
 			permitted("model.export");
 			return services.models.artifacts(params, context);

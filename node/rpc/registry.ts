@@ -55,14 +55,13 @@ export interface Method<
 	readonly needsToken?: boolean;
 	/** A strict object: unknown keys are refused. */
 	readonly params: Params;
+	/** A data scientist gets only the fields that visibility/allowList.ts lists. */
 	readonly result: Result;
 	/** The method's error codes, in addition to those that all methods share. */
 	readonly errors?: readonly string[];
 	/** Overrides the server's default time limit. */
 	readonly timeoutMs?: number;
 	handler(context: MethodContext, params: z.output<Params>): Promise<z.input<Result>>;
-	/** Removes exact values of this organization's records from the result for the `data_scientist` role. */
-	readonly forDataScientists?: (result: z.input<Result>) => z.input<Result>;
 }
 
 /** Declares a method. This function exists only for type inference. */

@@ -7,8 +7,8 @@ import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
 import { extended, extension } from "../../api/data/deliveries.ts";
 import { passView } from "../../api/data/passes.ts";
-import { withRoundedCounts } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
+import { withPublicCounts, withPublicValues } from "../visibility/publicValues.ts";
 
 /** A first pass can take hours. */
 const DAY_MS = 86_400_000;
@@ -133,8 +133,9 @@ export const dataMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ datasets: z.array(dataset) }),
-		handler: async (context) => ({ datasets: await context.services.data.list(context) }),
-		forDataScientists: ({ datasets }) => ({ datasets: datasets.map(withRoundedCounts) }),
+		handler: async (context) => ({
+			datasets: (await context.services.data.list(context)).map(withPublicCounts),
+		}),
 	}),
 	defineMethod({
 		name: "data.show",
@@ -143,8 +144,7 @@ export const dataMethods = [
 		params: named,
 		result: datasetDetail,
 		errors: ["data.not_found"],
-		handler: (context, params) => context.services.data.show(params, context),
-		forDataScientists: withRoundedCounts,
+		handler: async (context, params) => withPublicCounts(await context.services.data.show(params, context)),
 	}),
 	defineMethod({
 		name: "data.remove",
@@ -164,8 +164,8 @@ export const dataMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ passes: z.array(passView) }),
-		handler: async (context) => ({ passes: context.services.passes.progress() }),
 		// The sizes of files depend on their records.
-		forDataScientists: () => ({ passes: [] }),
+		handler: async (context) =>
+			withPublicValues({ passes: context.services.passes.progress() }, { passes: [] }),
 	}),
 ] as const;

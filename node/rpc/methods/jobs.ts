@@ -6,10 +6,18 @@ import type { CallContext } from "../../api/call.ts";
 import { jsonObject } from "../../api/common.ts";
 import { jobFigure, jobReportFile } from "../../api/jobs/jobReports.ts";
 import { jobCheck, jobStatus } from "../../api/jobs/jobStatus.ts";
-import { jobDetail, jobPlan, jobPlanRequest, jobSummary, roundView } from "../../api/jobs/jobs.ts";
+import {
+	type JobDetail,
+	jobDetail,
+	jobPlan,
+	jobPlanRequest,
+	jobSummary,
+	roundView,
+} from "../../api/jobs/jobs.ts";
 import type { Services } from "../../api/services.ts";
 import { defineMethod } from "../registry.ts";
 import { withDisclosedMetrics } from "../visibility/localMetrics.ts";
+import { visibleResult } from "../visibility/visibility.ts";
 
 /** A job's id or an unambiguous prefix of it. */
 const job = z.string().min(4).max(128);
@@ -19,7 +27,8 @@ const oneWithReason = z.strictObject({ job, reason: z.string().min(1).max(500).o
 /** Returns a job as `job.show` returns it to the caller's role. */
 async function visibleJob(job: string, context: CallContext & { readonly services: Services }) {
 	const detail = await context.services.jobs.show({ job }, context);
-	return withDisclosedMetrics(job, detail, context);
+	const disclosed = await withDisclosedMetrics(job, detail, context);
+	return visibleResult({ name: "job.show", result: jobDetail }, disclosed, context.caller.role) as JobDetail;
 }
 
 export const jobMethods = [

@@ -1,25 +1,11 @@
 /** The `trainer.*` methods: custom trainers. */
 import { z } from "zod";
-import type { CallContext } from "../../api/call.ts";
 import { shortName } from "../../api/common.ts";
-import type { TrainerView } from "../../api/jobs/trainers.ts";
 import { trainerView } from "../../api/jobs/trainers.ts";
-import type { Services } from "../../api/services.ts";
-import { withBoundOnly, withPublicRecords, withRoundedRecords } from "../exactValues.ts";
 import { defineMethod } from "../registry.ts";
+import { withPublicRecords, withPublicValues } from "../visibility/publicValues.ts";
 
 const named = z.strictObject({ name: shortName });
-
-/**
- * Returns a filter that shows public sizes to data scientists. A rounded count would reveal what a declared
- * capacity hides.
- */
-async function sizedFor(
-	context: CallContext & { readonly services: Services },
-): Promise<(trainer: TrainerView) => TrainerView> {
-	const datasets = context.caller.role === "data_scientist" ? await context.services.data.list(context) : [];
-	return (trainer) => withPublicRecords(trainer, datasets);
-}
 
 export const trainerMethods = [
 	defineMethod({
@@ -49,10 +35,11 @@ export const trainerMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ trainers: z.array(trainerView) }),
-		handler: async (context) => ({
-			trainers: (await context.services.trainers.list()).map(await sizedFor(context)),
-		}),
-		forDataScientists: ({ trainers }) => ({ trainers: trainers.map(withRoundedRecords) }),
+		handler: async (context) => {
+			const datasets = await context.services.data.list(context);
+			const trainers = await context.services.trainers.list();
+			return { trainers: trainers.map((trainer) => withPublicRecords(trainer, datasets)) };
+		},
 	}),
 	defineMethod({
 		name: "trainer.show",
@@ -62,8 +49,10 @@ export const trainerMethods = [
 		result: trainerView,
 		errors: ["trainer.not_found"],
 		handler: async (context, params) =>
-			(await sizedFor(context))(await context.services.trainers.show(params)),
-		forDataScientists: withRoundedRecords,
+			withPublicRecords(
+				await context.services.trainers.show(params),
+				await context.services.data.list(context),
+			),
 	}),
 	defineMethod({
 		name: "trainer.check",
@@ -84,8 +73,11 @@ export const trainerMethods = [
 			"trainer.changed",
 		],
 		timeoutMs: 120_000,
-		handler: (context, params) => context.services.trainers.check(params),
-		forDataScientists: withBoundOnly,
+		handler: async (context, params) => {
+			const checked = await context.services.trainers.check(params);
+			// The largest observed contribution is that of a single record.
+			return withPublicValues(checked, { largest: checked.norm });
+		},
 	}),
 	defineMethod({
 		name: "trainer.remove",

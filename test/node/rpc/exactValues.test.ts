@@ -5,7 +5,8 @@ import type { Dataset } from "../../../node/api/data/datasets.ts";
 import type { JobDetail, RoundView } from "../../../node/api/jobs/jobs.ts";
 import type { Services } from "../../../node/api/services.ts";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
-import { withPublicRecords, withRoundedCounts } from "../../../node/rpc/exactValues.ts";
+import { localRpc } from "../../../node/rpc/localRpc.ts";
+import { withPublicCounts, withPublicRecords } from "../../../node/rpc/visibility/publicValues.ts";
 import { type Harness, startHarness } from "./harness.ts";
 
 let one: Harness;
@@ -87,9 +88,12 @@ it("sees nothing but the public size, also of a trainer's records", () => {
 	const trainer = { name: "ward", folder: "/", code: "", addedAt: round.finishedAt, attached: true };
 	for (const rows of [100, 101]) {
 		const declared = { ...set, rows, heldOutRows: 15, capacity: 200 };
-		expect(withRoundedCounts(declared)).toMatchObject({ rows: 200, heldOutRows: 40 });
-		expect(withPublicRecords({ ...trainer, records: rows }, [declared]).records).toBe(200);
-		expect(withRoundedCounts({ ...set, rows, heldOutRows: 15 })).toMatchObject({
+		expect(withPublicCounts(declared)).toHaveProperty("publicValues", { rows: 200, heldOutRows: 40 });
+		expect(withPublicRecords({ ...trainer, records: rows }, [declared])).toHaveProperty(
+			"publicValues.records",
+			200,
+		);
+		expect(withPublicCounts({ ...set, rows, heldOutRows: 15 })).toHaveProperty("publicValues", {
 			rows: 110,
 			heldOutRows: 20,
 		});
@@ -130,4 +134,25 @@ it("is told of rounds without them", async () => {
 	expect((await events.next()).value?.data).toMatchObject({ accuracy: 0.75 });
 	expect((await events.next()).value?.data).not.toHaveProperty("accuracy");
 	stop.abort();
+});
+
+it.each([
+	["data_scientist", [{ state: "running" }]],
+	["auditor", [{ rows: 1437 }, { state: "running", rows: 1437 }]],
+] as const)("gives an integration with the role %s its events", async (role, expected) => {
+	const stop = new AbortController();
+	const after = one.events.newest;
+	one.events.publish({ type: "job.unclassified", data: { rows: 1437 } });
+	one.events.publish({ type: "job.state", data: { state: "running", rows: 1437 } });
+	const rpc = localRpc(
+		{ services: one.fakes.services, tokens: one.tokens, events: one.events },
+		role,
+		stop.signal,
+	);
+	const seen = [];
+	for await (const { type, data } of rpc.events(stop.signal, { after })) {
+		seen.push(data);
+		if (type === "job.state") stop.abort();
+	}
+	expect(seen).toEqual(expected);
 });

@@ -4,11 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { CallContext } from "../../../../node/api/call.ts";
+import { type DatasetDetail, datasetDetail } from "../../../../node/api/data/datasets.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { dataUsed } from "../../../../node/data/auditEntries.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { accountOf, splitIdOf } from "../../../../node/data/registered.ts";
-import { withRoundedCounts } from "../../../../node/rpc/exactValues.ts";
+import { withPublicCounts } from "../../../../node/rpc/visibility/publicValues.ts";
+import { visibleResult } from "../../../../node/rpc/visibility/visibility.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { personCount } from "../../../../src/data/persons/drawRows.ts";
 
@@ -75,7 +77,9 @@ it("shows others nothing of a person with 1,000 rows", { tags: "slow" }, async (
 	const seenByOthers = async () => {
 		const caller = { tokenId: "t", tokenName: "t", role: "data_scientist" } as const;
 		const context: CallContext = { caller, signal: new AbortController().signal };
-		const { addedAt: _, ...shown } = withRoundedCounts(await datasets.show({ name: "large" }, context));
+		const whole = withPublicCounts(await datasets.show({ name: "large" }, context));
+		const method = { name: "data.show", result: datasetDetail };
+		const { addedAt: _, ...shown } = visibleResult(method, whole, caller.role) as DatasetDetail;
 		const { trainingRows, heldOutRows, stream } = datasets.forAdmission("large")!;
 		const entry = dataUsed(datasets.require("large"), "job", {});
 		return { shown, trainingRows, heldOutRows, stream, entry, total: datasets.totalRecords() };

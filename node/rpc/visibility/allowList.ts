@@ -1,0 +1,203 @@
+/**
+ * Every field of an RPC result or event that a data scientist gets. visibility.ts withholds all others.
+ *
+ * A field may be shown if it does not depend on this organization's records, or if a job's disclosure statement or a
+ * charge covers it.
+ *
+ * | Entry | Meaning |
+ * |---|---|
+ * | `name` | Shown: a string, number or boolean, or a list of them |
+ * | `name{ ... }` | An object or a list of objects, with the entries of its own fields |
+ * | `*name` | Shown whole: free-form JSON, whose contents this list cannot check |
+ * | `~name` | Exact, so the handler's public value replaces it (publicValues.ts) |
+ * | `-name` | Exact, and withheld |
+ */
+
+const MEMBER = "peer organization";
+const COST = "epsilon delta";
+const MESSAGE = "code message";
+const RANGE = "deliveries{ first last }";
+const UPGRADE = "upgrade{ who to }";
+const SIGNATURE = "signature{ statement signature publicKey }";
+const REVIEW = "differences{ key before after risk } warnings refusal";
+const PENDING = `requestId kind subject sponsor reason organization requestedAt expiresAt approvals rejections
+	approvalsNeeded *declaration changes review{ ${REVIEW} }`;
+const FILES = "files{ name sizeBytes } sealedAt note";
+const OPENING = `id ${FILES} state reason needed agreed{ ${MEMBER} } waiting{ ${MEMBER} } refused{ ${MEMBER} reason } key`;
+const ASKED_OPENING = `id asker organization ${FILES}`;
+
+const DATASET = `name path description ~rows ~heldOutRows ~persons ~heldOutPersons features classes sheet streamed
+	safeHarbor addedAt`;
+const FORMAT = "decimal dateFormat missingValues";
+const DIFFERENCES = "differences{ part expected found }";
+const TRAINER = "name folder code addedAt start{ command directory } attached ~records unit *model";
+const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerPerson requiredUnit
+	byUnit{ unit epsilon } epsilonSpent method epsilonDelegated epsilonRemaining epsilonLifetime exactResults
+	period{ number startedAt endsAt } delegated frozen expiresAt analysts{ analyst name epsilon epsilonSpent }
+	openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
+const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier noiseToSignal";
+
+const JOB = `id name technique techniqueTitle tracked singleOrganization dataset state decision proposer createdAt
+	round rounds finishesEarly reason`;
+const DISCLOSURE = `disclosure{ summary status statusReason
+	items{ id what details to protection protectionText assumes } keysQueried keysQueriedText }`;
+const BUDGET = "budget{ epsilonBefore epsilonAfter epsilonLimit unit delta }";
+const FORECAST =
+	"measure value band basis restsOn trials participants trainingRecords simulatedRecords madeAt";
+/** The statement's `held_out_metrics`. localMetrics.ts has already removed those of this organization alone. */
+const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval meanError meanErrorInterval
+	meanErrorMargin tooNoisy lossTooNoisy`;
+const ROUND = `round attempt term coordinator cohort survivors excluded leftOut trainingLoss ${METRICS} epsilonSpent
+	bytesSent bytesReceived seconds finishedAt`;
+const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;
+const CELL = "interval value *list";
+const TABLE = `title columns rows{ ${CELL} }`;
+const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivation{ label value }
+	result{ caption warnings{ ${MESSAGE} } values{ label value{ ${CELL} } } tables{ ${TABLE} } summary details{ ${TABLE} }
+		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes } methods }`;
+const SCHEDULE = `name *spec every owner nextAt yearlyLimit{ ${COST} } committed{ ${COST} } yearEndsAt
+	problem{ ${MESSAGE} } missed runs{ ${COST} submittedAt job state }`;
+const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson`;
+const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } score scoreInterval reason`;
+
+/** By method. */
+export const RESULT_FIELDS: Readonly<Record<string, string>> = {
+	"node.status": `${MEMBER} version startedAt dataDirectory addresses backend ready
+		federation{ id name charterVersion } connectedPeers runningJobs queuedJobs
+		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
+	"peer.list": `peers{ ${MEMBER} member connected rttMs lastSeenAt addresses bytesIn bytesOut software build
+		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice } }`,
+	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self } corruption
+		quorum mayBeDown protection pending{ ${PENDING} } *rules ${SIGNATURE}`,
+	"federation.charter": `version charter ${SIGNATURE}`,
+	"federation.rules": "charterVersion file",
+	"federation.preview": `${REVIEW} charterVersion approvalsNeeded`,
+	"keys.show": `key{ epoch generation charterVersion threshold holders{ ${MEMBER} self ready }
+			publicKeys{ signing sealing beacon } since refreshAt }
+		making{ epoch newKey threshold } renewal{ reason since overdue } repairs{ ${MEMBER} since } keyless
+		conflict{ epoch reason } convicted{ ${MEMBER} what proof }`,
+	"opening.request": OPENING,
+	"opening.withdraw": OPENING,
+	"opening.list": `own{ ${OPENING} } waiting{ ${ASKED_OPENING} }`,
+	"dashboard.link": "url role expiresAt",
+	"mlflow.status": "url experiment jobs{ job name state rounds run model reason }",
+
+	"data.list": `datasets{ ${DATASET} }`,
+	"data.show": `${DATASET} reading columns{ name kind } *records jobs
+		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining }
+		stated{ ${FORMAT} *formats } mapped warnings -formats -mapping -summary`,
+	"data.passes": "~passes",
+	"data.offers": `members{ ${MEMBER} self known connected } datasets{ name reference{ ${MEMBER} self }
+		parts{ part value } holders{ ${MEMBER} self published warning unit ${DIFFERENCES} *schema } }`,
+	"trainer.list": `trainers{ ${TRAINER} }`,
+	"trainer.show": TRAINER,
+	"trainer.check": "norm ~largest",
+	"processing.show": `purpose legalBasis subjects categories specialCategories specialCondition retainUntil transfers
+		hipaaPermission sponsor`,
+	"erasure.list":
+		"jobs{ job name state how through model heldBy exportedFiles retraining{ job state } entries }",
+	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
+
+	"job.submit": `${JOB} ${DISCLOSURE} notices`,
+	"job.check": `notices problems{ ${MESSAGE} key line } *spec
+		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
+		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
+			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,
+	"job.keys": "-keys",
+	"job.plan": `forecast{ ${FORECAST} } noForecast notices protocol isChosen participants records roundTripMs
+		megabitsPerSecond protocols{ protocol seconds cpuSeconds bytes rounds refused }`,
+	"job.list": `jobs{ ${JOB} }`,
+	"job.show": `${JOB} submittedBy decidedBy *spec term coordinator neighbours{ peer weight } spectralGap
+		participants{ ${MEMBER} decision reason ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
+		${DISCLOSURE} keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
+		forecast{ ${FORECAST} outcome{ value interval releasedBy verdict } }
+		secureSum{ participants cohorts assumedCorrupt quorum minimumSurvivors graph shareHolders threshold
+			maskedNeighbours windowSurvivors }
+		model *answer presentation{ ${PRESENTATION} }`,
+	// Both are made from what `job.show` gives the caller.
+	"job.figures": "figures{ title caption svg section }",
+	"job.report": "name mediaType base64",
+	"job.status": `${JOB} now{ step message round seconds coordinator members{ ${MEMBER} connected awaited part } }`,
+	"job.rounds": `${ROUNDS} ownFigures`,
+	"job.abort": JOB,
+	"job.resume": JOB,
+	"schedule.add": `${SCHEDULE} ${DISCLOSURE} notices`,
+	"schedule.list": `schedules{ ${SCHEDULE} }`,
+	"schedule.show": SCHEDULE,
+	"schedule.remove": SCHEDULE,
+
+	"model.list": `models{ ${MODEL} }`,
+	// A personal model has `rounds` only if the test set has a record.
+	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats
+		personal{ id -rounds -records -personal -common }`,
+	"model.export": "model format files{ name mediaType sizeBytes sha256 path }",
+	"model.predict": "names outputs classes outsideCohort",
+	"model.proposeEvaluation": JOB,
+
+	"query.ask": `id *answer charged{ ${COST} } ${RANGE}`,
+	"query.release": `id answers{ kind answer error95 } person{ rowsPerPerson sitesPerPerson } warnings{ ${MESSAGE} }
+		charged{ ${COST} } ${RANGE}`,
+	"tuning.start": TUNING,
+	"tuning.show": TUNING,
+	"budget.show": `budgets{ ${ACCOUNT} dataset epsilonPlanned chargeCount changes{ at by change }
+		charges{ at job round mechanism partition unit sitesPerPerson state analyst deliveries epsilonAfter } }`,
+	"budget.tree": `accounts{ ${ACCOUNT} }`,
+	"budget.report": `rows{ dataset job spender purpose mechanism partition unit charges released held refunded firstAt
+			lastAt ${COST} method executions durationMs *metrics }
+		totals{ dataset unit epsilonSpent method epsilonPlanned delta }`,
+	"budget.clock": "clock trusted jumped",
+	"privacy.plan": `phases{ name rounds noiseMultiplier sigma epsilonAlone } ${COST} loss`,
+	"privacy.cost": "before after cost fits largestRounds",
+	"privacy.forecast": "epsilonLimit epsilonSpent recentCharges exhaustedAt course{ at epsilon }",
+	"privacy.exhaustion": "accounts{ account exhaustedAt limitedBy }",
+	"privacy.optimize": `best{ ${OPERATING_POINT} } meetsLimit excess wouldMeet{ records epsilon }
+		frontier{ ${OPERATING_POINT} epsilon }`,
+};
+
+const FAULT = `peer ${MESSAGE} proof`;
+
+/** The fields of `data`, by the type of event. An event of any other type is withheld. */
+export const EVENT_FIELDS: Readonly<Record<string, string>> = {
+	"job.proposed": "message name submitter",
+	"job.approval_wanted": "message name",
+	"job.response": "message peer accept reason",
+	"job.state": "state reason",
+	// The statement's `intersection`.
+	"job.aligned": "message records",
+	"job.coordinator": "message round term coordinator certified",
+	"job.stage": "message round attempt stage",
+	"job.retry": "message round attempt reason peer",
+	"job.waits": "message round reason",
+	"job.skipped": "message from to",
+	"job.withdrawn": `${MESSAGE} round reason`,
+	"job.fault": FAULT,
+	"job.round": `${ROUND} outcome stateHash cpuSeconds rounds`,
+	"job.evaluated": `${ROUND} message`,
+	"job.epsilon_exceeded": "message epsilonSpent",
+	"job.personal": "message",
+	"data.offers": "message peer",
+	"peer.connected": "peer",
+	"peer.disconnected": "peer",
+	"federation.charter": "version members hash",
+	"federation.pending": `requests{ ${PENDING} }`,
+	"federation.joined": "version",
+	"federation.refused": "by code reason",
+	"federation.left": "version expelledFor",
+	"federation.fork": "version suspects",
+	"federation.fault": FAULT,
+	"federation.signed": "message kind version jobId signature publicKey",
+	"keys.epoch": "epoch threshold holders hasShare",
+	"keys.repair": "peer epoch",
+	"keys.fault": FAULT,
+	"opening.asked": `message ${ASKED_OPENING}`,
+	"opening.progress": `message ${OPENING}`,
+	"opening.withdrawn": "message asker id",
+	"audit.fault": FAULT,
+	"audit.alarm": "message peer reason",
+	"audit.disputed": "message peer omitted invented",
+	"compliance.control": "message control state before",
+	"alert.firing": "alert",
+	"alert.resolved": "alert",
+	"alert.delivery": "route delivered",
+	"stream.gap": "requested oldest",
+};
