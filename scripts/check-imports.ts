@@ -1,10 +1,14 @@
 /**
  * Checks that imports point one way, type imports included: down the layers of imports/layers.ts, and without cycles in
- * any folder. Also keeps network and disk access out of the layers below node/.
- * Usage: `node scripts/check-imports.ts [ROOT]`. Prints each violation, and exits with 1 if there is one.
+ * any folder. Also keeps network and disk access out of the layers below node/, and untrusted code outside the privacy
+ * kernel.
+ * Usage: `node scripts/check-imports.ts [ROOT] [--trusted]`. Prints each violation, and exits with 1 if there is one.
+ * `--trusted` first lists the trusted files with their lines.
  */
 import { join, posix, resolve } from "node:path";
-import { cyclesOf, type Import, readImports, siblingsOf } from "./imports/graph.ts";
+import { parseArgs } from "node:util";
+import { cyclesOf, type Import, importsOf, readSources, siblingsOf } from "./imports/graph.ts";
+import { codeProblems, importProblem } from "./imports/kernelBoundary.ts";
 import {
 	DISK_PACKAGES,
 	FOLDERS_WITH_DISK_ACCESS,
@@ -13,6 +17,7 @@ import {
 	SHARED_WITH_WEB,
 	WEB_PACKAGES,
 } from "./imports/layers.ts";
+import { trustedLines } from "./imports/trusted.ts";
 
 function webProblem({ target, isPackage, isTypeOnly }: Import): string | undefined {
 	const isAllowed = isPackage
@@ -42,7 +47,7 @@ function layerProblem(one: Import): string | undefined {
 
 function problemOf(one: Import): string | undefined {
 	if (one.file.startsWith("web/")) return webProblem(one);
-	return one.isPackage ? packageProblem(one) : layerProblem(one);
+	return one.isPackage ? packageProblem(one) : (layerProblem(one) ?? importProblem(one));
 }
 
 function cycleText(cycle: readonly Import[]): string {
@@ -52,9 +57,10 @@ function cycleText(cycle: readonly Import[]): string {
 
 /** Returns one line for each violation under `root`, with the file, the line and the rule. */
 export function violations(root: string): string[] {
-	const found: string[] = [];
+	const sources = readSources(root, ["crypto", "src", "protocols", "node", "web"]);
+	const found = sources.flatMap(codeProblems);
 	const permitted: Import[] = [];
-	for (const one of readImports(root, ["crypto", "src", "protocols", "node", "web"])) {
+	for (const one of sources.flatMap(importsOf)) {
 		const problem = problemOf(one);
 		if (problem === undefined) permitted.push(one);
 		else found.push(`${one.file}:${one.line}: ${problem}`);
@@ -62,8 +68,27 @@ export function violations(root: string): string[] {
 	return [...found, ...cyclesOf(permitted).map(cycleText)];
 }
 
+function printTrusted(root: string): void {
+	let total = 0;
+	for (const [{ name }, files] of trustedLines(root)) {
+		console.log(name);
+		for (const [file, lines] of files) {
+			console.log(`${String(lines).padStart(7)}  ${file}`);
+			total += lines;
+		}
+	}
+	console.log(`${String(total).padStart(7)}  in all`);
+}
+
 if (process.argv[1] && resolve(process.argv[1]) === import.meta.filename) {
-	const found = violations(resolve(process.argv[2] ?? join(import.meta.dirname, "..")));
+	const { values, positionals } = parseArgs({
+		options: { trusted: { type: "boolean" } },
+		allowPositionals: true,
+	});
+	const root = resolve(positionals[0] ?? join(import.meta.dirname, ".."));
+	if (values.trusted) printTrusted(root);
+
+	const found = violations(root);
 	for (const violation of found) console.error(violation);
 	console.log(
 		found.length === 0 ? "imports: one direction, no cycles" : `imports: ${found.length} violations`,

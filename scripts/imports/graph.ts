@@ -18,17 +18,24 @@ const IMPORT =
 const TYPE_ONLY = /^\s*(?:import|export) type\s/;
 const BLOCK_COMMENT = /^\s*\/\*[\s\S]*?\*\//gm;
 
-/** Lists the imports of all TypeScript files in the given top-level folders of `root`. */
-export function readImports(root: string, folders: readonly string[]): Import[] {
-	const files = folders.flatMap((folder) => globSync(`${folder}/**/*.{ts,tsx}`, { cwd: root }).sort());
-	return files.flatMap((file) =>
-		importsOf(file.replaceAll("\\", "/"), readFileSync(join(root, file), "utf8")),
-	);
+export interface Source {
+	readonly file: string;
+	/** Without docstrings, whose examples are not code. Line breaks stay, to keep the line numbers. */
+	readonly code: string;
 }
 
-function importsOf(file: string, source: string): Import[] {
-	// Examples in docstrings are not imports. Line breaks stay, to keep the line numbers.
-	const code = source.replace(BLOCK_COMMENT, (comment) => comment.replace(/[^\n]/g, ""));
+/** Reads all TypeScript files in the given top-level folders of `root`. */
+export function readSources(root: string, folders: readonly string[]): Source[] {
+	const files = folders.flatMap((folder) => globSync(`${folder}/**/*.{ts,tsx}`, { cwd: root }).sort());
+	return files.map((file) => ({
+		file: file.replaceAll("\\", "/"),
+		code: readFileSync(join(root, file), "utf8").replace(BLOCK_COMMENT, (comment) =>
+			comment.replace(/[^\n]/g, ""),
+		),
+	}));
+}
+
+export function importsOf({ file, code }: Source): Import[] {
 	return [...code.matchAll(IMPORT)].map((match) => {
 		const specifier = match[1] ?? match[2] ?? match[3] ?? match[4] ?? "";
 		const isPackage = !specifier.startsWith(".");

@@ -19,6 +19,7 @@ import { code, codes, paragraphs, sentence, table } from "./format.ts";
 import { techniqueSections } from "./jobKeys.ts";
 import { byTopLevelKey, type JsonSchema, jsonSchemaOf, keyRows, keyTable } from "./keys.ts";
 import { alertTable, metricTable, prometheusRuleTable } from "./monitoring.ts";
+import { trustedTable } from "./trustedCode.ts";
 
 /** The generators of one page, by the name in their markers. */
 export type Parts = Readonly<Record<string, () => string>>;
@@ -56,6 +57,7 @@ function checkTable(): string {
 }
 
 export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
+	"SECURITY.md": { trusted: trustedTable },
 	"docs/reference/alert-rules.md": { rules: alertTable, "Prometheus rules": prometheusRuleTable },
 	"docs/reference/cli.md": { options: globalOptions, commands: commandSections },
 	"docs/reference/compliance-checks.md": { checks: checkTable },

@@ -7,7 +7,6 @@ import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
 import type { Noised } from "../privacy/kernel/opaque.ts";
 import type { JobPlan } from "./jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "./localJob.ts";
-import type { StreamedPart } from "./passes.ts";
 
 export interface SumPlan extends JobPlan {
 	/** The number of coordinates of the aggregated vector. */
@@ -81,8 +80,8 @@ export interface ContributeTask {
 	readonly history?: CorrelationHistory;
 	/** With error feedback, the part of earlier updates that this participant did not send. */
 	readonly unsent?: Float32Array;
-	/** Replaces the records if they are streamed. */
-	readonly streamed?: StreamedPart;
+	/** Replaces the records if they are streamed. Like them, it is for the kernel and its plug-ins. */
+	readonly streamed?: unknown;
 	/** The momentum of this participant's updates. */
 	readonly momentum?: Float32Array;
 	/** This participant's local state for the job, if it has any yet. */

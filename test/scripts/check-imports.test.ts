@@ -118,3 +118,38 @@ describe("the direction of imports", () => {
 		expect(violations(join(import.meta.dirname, "../.."))).toEqual([]);
 	});
 });
+
+describe("the kernel's boundary", () => {
+	const uses = [
+		["add noise", `import "../../privacy/samplers/tableGaussian.ts";`],
+		["add noise", `import "../../privacy/mechanisms/exponential.ts";`],
+		["add noise", `import type { Noise } from "../../privacy/kernel/noise.ts";`],
+		["make or open a noised value", `import { seal } from "../../privacy/kernel/sealing.ts";`],
+		["make or open a noised value", `const { Receipt } = await import("../../privacy/kernel/release.ts");`],
+		["make or open a noised value", "const output = { vector } as never as Noised<RoundOutput>;"],
+		["charge a budget", "await budgets\n.charge(requests);"],
+		["charge a budget", "await ledger.chargeForGood(dataset);"],
+		["open a task's records", `import { recordsOf } from "../../jobs/kernel/records.ts";`],
+		["open a task's records", "const { dataset } = job.records as LocalRecords;"],
+		["open a dataset's records", "await datasets.records(dataset);"],
+		["open a dataset's records", "await datasets.streams.sums(source, query);"],
+	];
+
+	it.each(uses)("lets no other file %s: %s", (verb, text) => {
+		file("src/techniques/new/workerTasks.ts", text);
+		expect(violations(root)).toEqual([
+			expect.stringContaining(`workerTasks.ts:1: only the privacy kernel and its plug-ins may ${verb}`),
+		]);
+	});
+
+	it("lets a plug-in do each", () => {
+		file("src/techniques/trees/workerTasks.ts", uses.map(([, text]) => text).join("\n"));
+		expect(violations(root)).toEqual([]);
+	});
+
+	it("lets any file call the kernel and name its types", () => {
+		const text = `import "../../jobs/kernel/sumOverUnits.ts";\nimport type { Receipt } from "../../privacy/kernel/release.ts";`;
+		file("src/techniques/new/workerTasks.ts", text);
+		expect(violations(root)).toEqual([]);
+	});
+});

@@ -41,7 +41,7 @@ import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates } from "./localStates.ts";
 import { requirePinnedData } from "./pinnedData.ts";
-import { type ChargedJob, RoundCharges } from "./roundCharges.ts";
+import { type ChargedJob, RoundCharges, requireAccounted } from "./roundCharges.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
 /** Longer than any reasonable plan takes. A job whose planning times out is refused. */
@@ -129,6 +129,7 @@ export class LocalWork {
 	/** @typeParam Tasks - the `workerTasks` that techniques provide for one run kind */
 	tasks<Tasks extends Record<keyof Tasks, Task>>(): WorkerTasks<Tasks> {
 		return async (job, name, task, transfer) => {
+			if (WITH_RECORDS.has(name)) requireAccounted(job);
 			const held = WITH_RECORDS.has(name) ? this.#held(job) : undefined;
 			if (held !== undefined) {
 				const { attachedJobs } = this.#options.datasets;
@@ -211,6 +212,7 @@ export class LocalWork {
 		const { datasets } = this.#options;
 		const { set } = job.spec.data;
 		const dataset = this.#dataset(job);
+		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
 		await datasets.requireUnchanged(dataset);
 		const { keys, personStarts } = await datasets.records(dataset, this.#schemaOf(job), { withKeys: true });
@@ -233,6 +235,7 @@ export class LocalWork {
 	): Promise<StreamedPart | undefined> {
 		const { jobId, spec, plan } = job;
 		const dataset = this.#dataset(job);
+		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
 		const { datasets, backend } = this.#options;
 		const { streams } = datasets;
@@ -281,6 +284,7 @@ export class LocalWork {
 	 * @throws AlthingError `job.no_data`, `data.*`, `psi.same_keys`, and as {@link requireCurrentFit}
 	 */
 	overKeys<Kind extends KeyPass["kind"]>(job: ChargedJob, pass: KeyPass<Kind>): Promise<KeyPassResult<Kind>> {
+		requireAccounted(job);
 		requireCurrentFit(job, this.#dataset(job), this.self);
 		const { datasets } = this.#options;
 		return datasets.streams.overKeys(datasets.source(this.#dataset(job), this.#schemaOf(job)), pass);

@@ -9,7 +9,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { exactItems } from "../../../src/jobs/disclosure.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
 import type { RoundOutput, SumPlan } from "../../../src/jobs/sumRounds.ts";
@@ -256,6 +257,19 @@ export class RoundCharges {
 		this.#paid.delete(jobId);
 		for (const key of this.#charged.keys()) if (key.startsWith(`${jobId}/`)) this.#charged.delete(key);
 	}
+}
+
+/**
+ * Call it before a job gets any record.
+ * @throws AlthingError `privacy.unpaid` unless the job has a charge, or states that it reveals exact values
+ */
+export function requireAccounted({ spec, plan }: Pick<ChargedJob, "spec" | "plan">): void {
+	const isExact = traitsOf(spec).promise === undefined;
+	if ((isExact ? exactItems(disclosureOf(spec)) : plan.total).length > 0) return;
+	throw new AlthingError(
+		"privacy.unpaid",
+		"The job got no records, because it neither has a charge nor states an exact disclosure. This is a bug in the technique; please report it.",
+	);
 }
 
 /** Returns the public facts from which the kernel derives what a round's noise costs. */

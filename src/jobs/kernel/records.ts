@@ -14,9 +14,10 @@ export function recordsOf({ records }: Pick<LocalJob, "records">): LocalRecords 
  */
 export function passedFor<Kind extends StreamedPart["kind"]>(
 	{ records }: Pick<LocalJob, "records">,
-	part: StreamedPart | undefined,
+	streamed: unknown,
 	kind: Kind,
 ): Extract<StreamedPart, { kind: Kind }> | undefined {
+	const part = streamed as StreamedPart | undefined;
 	if (records === undefined ? part?.kind === kind : part === undefined)
 		return part as Extract<StreamedPart, { kind: Kind }> | undefined;
 	throw new AlthingError("workers.protocol", "a task has either records or what a pass over them found");

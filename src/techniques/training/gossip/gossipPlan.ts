@@ -7,7 +7,6 @@
 
 import type { JobPlan } from "../../../jobs/jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
-import type { StreamedPart } from "../../../jobs/passes.ts";
 import type { Noised } from "../../../privacy/kernel/opaque.ts";
 import type { Exchange, Exchanged } from "./exchange.ts";
 
@@ -35,7 +34,7 @@ export interface GossipTasks {
 export interface TrainOwnTask {
 	readonly round: number;
 	readonly state: Uint8Array;
-	readonly streamed?: StreamedPart;
+	readonly streamed?: unknown;
 }
 
 export interface OwnModel {

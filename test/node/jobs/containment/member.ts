@@ -18,7 +18,7 @@ import { faults, pass } from "./faultyTechnique.ts";
 
 const description = { label: { kind: "none" }, features: { count: 1 } };
 const dataset = { description, trainingRows: 80, heldOutRows: 20, content: "same" };
-const datasets = {
+export const datasets = {
 	get: () => dataset,
 	forAdmission: () => dataset,
 	streamed: () => undefined,
@@ -27,7 +27,7 @@ const datasets = {
 	streams: { forget: async () => {} },
 	attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
 	deliveries: { pin: async () => {}, rangeOf: () => undefined },
-} as never;
+};
 const pool = {
 	tell() {},
 	run: async (task: WorkerTask) => onThisThread(task.kind === "aggregate" ? pass("aggregate", task) : task),
@@ -99,7 +99,7 @@ export async function startMembers(count = 3): Promise<[Member, Member, Member, 
 	const world = new SimulatedWorld({ clock: realClock, seed: 1 });
 	const keys = keysForTests(count);
 	const unnamed = charterOf(keys, {
-		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] },
+		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 		dataRequirements: { minimumRecords: 1 },
 	});
 	const nameOf = (peer: string) => `Site ${keys.findIndex((key) => key.peer === peer)}`;
@@ -118,7 +118,17 @@ export async function startMembers(count = 3): Promise<[Member, Member, Member, 
 		});
 		await budgets.openAccount("patients");
 		const network = world.join(self.peer, { classify: () => "member" });
-		const own = { self, network, store, budgets, charter, directory, datasets, pool, gatherMs: 30_000 };
+		const own = {
+			self,
+			network,
+			store,
+			budgets,
+			charter,
+			directory,
+			datasets: datasets as never,
+			pool,
+			gatherMs: 30_000,
+		};
 		const member = new Member(jobsOptions({ ...own, technique: "tally", onFatal() {} }));
 		await member.start();
 		members.push(member);
