@@ -1,5 +1,7 @@
 /** A job without a coordinator between whole nodes: private, killed and taken up again, paid for release by release. */
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createRpcClient } from "../../node/rpc/client.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 150_000;
@@ -36,6 +38,18 @@ function gossipJob(name: string, privacy: object): Record<string, unknown> {
 
 const PRIVATE = { mechanism: "site_gaussian", epsilon: 6, delta: 1e-6, samplingRate: 0.5 };
 
+/** Whether a role finds an accuracy in `job.show` and in `job.rounds`. */
+async function seesMetrics(
+	node: FleetNode,
+	job: string,
+	role: "auditor" | "data_scientist",
+): Promise<boolean[]> {
+	const { token } = await node.call("token.create", { name: role.replace("_", "-"), role });
+	const client = createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	const answers = [await client.call("job.show", { job }), await client.call("job.rounds", { job })];
+	return answers.map(({ history }) => history.some(({ accuracy }) => accuracy !== undefined));
+}
+
 describe("a gossip job", () => {
 	it("ends at every node with a model of its own, one paid release a round, over a kill", {
 		timeout: TEST_MS,
@@ -53,6 +67,8 @@ describe("a gossip job", () => {
 			expect(coordinator).toBeUndefined();
 			expect(history.at(-1)?.epsilonSpent).toBeLessThanOrEqual(6);
 		}
+		expect(await seesMetrics(first, id, "auditor")).toEqual([true, true]);
+		expect(await seesMetrics(first, id, "data_scientist")).toEqual([false, false]);
 		const hashes = await Promise.all(fleet.nodes.map((node) => node.modelHash(id)));
 		expect(new Set(hashes).size).toBe(4);
 		const { budgets } = await first.call("budget.show", { dataset: SET });
