@@ -5,6 +5,7 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
+import type { BlankSizes } from "../../src/data/blankRecords.ts";
 import { roundedCount, roundingUnit } from "../../src/data/roundedCount.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData.ts";
@@ -48,6 +49,21 @@ export function publicSizes(dataset: Counted): Sizes {
 		return { trainingRows: roundedCount(trainingRowsOf(dataset)), heldOutRows: roundedCount(heldOutRows) };
 	const heldOut = Math.floor(HELD_OUT_FRACTION * capacity);
 	return { trainingRows: capacity - heldOut, heldOutRows: heldOut };
+}
+
+/**
+ * Returns the sizes to which the work on a cohort is padded: the whole dataset's, rounded up. A capacity can be far too
+ * large to rehearse, and does not hide the running time of any other job either.
+ */
+export function paddedSizes(dataset: Counted): BlankSizes {
+	const [exact, stated] = [exactSizes(dataset), publicSizes(dataset)];
+	const sizeOf = (part: keyof Sizes) => {
+		const units = Math.min(roundedCount(exact[part]), stated[part]);
+		return dataset.persons === undefined
+			? { rows: units }
+			: { rows: Math.max(units, roundedCount(dataset[part])), persons: units };
+	};
+	return { train: sizeOf("trainingRows"), heldOut: sizeOf("heldOutRows") };
 }
 
 /** Returns a dataset as job admission sees it (`OwnRecords`): with its public sizes in place of the exact ones. */

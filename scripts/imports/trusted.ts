@@ -74,7 +74,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		duty: "States the sensitivity of updates and metrics, with correlated noise too.",
 		paths: [
 			...under("src/techniques/training/", "workerTasks evaluation/finalEvaluation automatic/automaticRound"),
-			...under("src/techniques/training/local/", "contribution updates"),
+			...under("src/techniques/training/local/", "contribution updates rehearsal"),
 			...under("src/techniques/training/plan/", "lossReports noise/localNoisePlan noise/sharedNoiseBound"),
 			...under("src/techniques/training/release/", "bufferedRounds metricPacking"),
 			...under("src/privacy/correlatedNoise/", "encoder strategy"),

@@ -1,5 +1,6 @@
 /** A job as a worker thread receives it, and the form of a task's result. */
 
+import type { BlankSizes } from "../data/blankRecords.ts";
 import type { Dataset, Floats } from "../data/dataset.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import type { SplitDataset } from "../data/split/partition.ts";
@@ -20,6 +21,8 @@ export interface LocalJob<Spec extends Specification = Specification, Plan = unk
 	 * needs none.
 	 */
 	readonly records?: unknown;
+	/** Present in a private job with a cohort or derived columns, whose work must take as long as on these sizes. */
+	readonly paddedTo?: BlankSizes | undefined;
 	/** Whether this organization submitted the job. */
 	readonly submitted: boolean;
 	/** This organization's peer id, as in `Participation.organizations`. */

@@ -8,6 +8,7 @@ import { setTimeout } from "node:timers/promises";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { blankLike } from "../../../src/data/blankRecords.ts";
 import { isEffective } from "../../../src/data/schema.ts";
 import { checkSpecification } from "../../../src/jobs/specification.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
@@ -29,13 +30,12 @@ import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { chargedTo, withoutSpent } from "../../data/deliveries/selection.ts";
 import { rangeField } from "../../data/delivery.ts";
-import { publicSizes } from "../../data/publicSize.ts";
+import { paddedSizes, publicSizes } from "../../data/publicSize.ts";
 import { jobErrorOf } from "../../jobs/runs/failures.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
 import { checkNetworkJob } from "../networkJob.ts";
-import { blankLike } from "./blankRecords.ts";
 import type { TuningResult, TuningTask } from "./tuningTasks.ts";
 
 export interface TuningsOptions {
@@ -185,7 +185,7 @@ export class Tunings implements TuningService {
 		const work = { plan, records, backend };
 		const options = { timeoutMs: RUN_TIMEOUT_MS };
 		// The rehearsal's duration is revealed, so it must not depend on the size of a cohort.
-		const rehearsal = isEffective(description) ? blankLike(records, data) : records;
+		const rehearsal = isEffective(description) ? blankLike(records, paddedSizes(data)) : records;
 		const rehearsed = await this.#pool.run({ kind: "rehearse", ...work, records: rehearsal }, options);
 		const { tookMs } = rehearsed as Extract<TuningResult, { kind: "rehearse" }>;
 		const longestMs = Math.min(LONGEST_WAIT_MS, plan.maxTrials * tookMs);

@@ -8,6 +8,7 @@ import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import { ShuffleWindow } from "../../../src/data/batches/shuffleWindow.ts";
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
 import { inputCount } from "../../../src/data/features/featureEncoder.ts";
+import { isEffective } from "../../../src/data/schema.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import { diverged, trainOverEpochs } from "../../../src/learning/localTraining.ts";
 import {
@@ -34,6 +35,7 @@ import type { TrainingPlan } from "../../../src/techniques/training/plan/trainin
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { gradientSums, lossSums } from "./modelSums.ts";
+import { type ModelWork, PaddedModel } from "./paddedModel.ts";
 import { PersonEvaluation } from "./personEvaluation.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
 import type { ShardedSet } from "./shardedSet.ts";
@@ -54,7 +56,7 @@ export class JobStream {
 	readonly #roundsAPass: number;
 	/** The size of the shuffle window, or 0 for jobs without local epochs. */
 	readonly #windowRows: number;
-	#trainer: Promise<EngineTrainer> | undefined;
+	#model: Promise<PaddedModel> | undefined;
 	readonly #planned: PlannedRounds | undefined;
 	#turn: Promise<unknown> = Promise.resolve();
 	/** The cached test set, if it fits. */
@@ -104,9 +106,36 @@ export class JobStream {
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
 	round(round: number, state: GlobalState, own: LocalState = INITIAL_LOCAL_STATE): Promise<StreamedRound> {
-		const answer = this.#turn.then(() => this.#round(round, state, own));
+		const answer = this.#turn.then(() => this.#paddedRound(round, state, own));
 		this.#turn = answer.catch(() => {});
 		return answer;
+	}
+
+	async #paddedRound(round: number, state: GlobalState, own: LocalState): Promise<StreamedRound> {
+		const work = this.#modelWork(round);
+		const compute = () => this.#round(round, state, own);
+		return work.length === 0 ? await compute() : await (await this.#openModel()).pad(work, compute);
+	}
+
+	/** Returns the steps to which this thread pads a round. Only a private job with a cohort has any. */
+	#modelWork(round: number): ModelWork[] {
+		const { spec, plan, records, shards } = this.#options;
+		if (spec.privacy.mechanism === "none" || !isEffective(records.description)) return [];
+
+		const { trainingRows, heldOutRows } = registeredSizes(records);
+		const { localBatch, localEpochs } = spec.training;
+		const isFinal = isFinalEvaluation(spec.training, round);
+		const inBlocks = { batchRows: BLOCK_ROWS, passes: 1 };
+		const work: ModelWork[] = [];
+		// A folder's shards compute their sums on other threads.
+		const evaluatesHere = shards === undefined || this.#byPerson !== undefined || this.#fitsHeldOut();
+		if ((isFinal || evaluatesCurve(spec, plan, round)) && evaluatesHere)
+			work.push({ kind: "evaluate", rows: heldOutRows, ...inBlocks });
+		if (!isFinal && this.#work.kind === "gradient" && shards === undefined)
+			work.push({ kind: "gradient", rows: trainingRows, ...inBlocks });
+		if (!isFinal && this.#work.kind === "epochs")
+			work.push({ kind: "gradient", rows: trainingRows, batchRows: localBatch, passes: localEpochs });
+		return work;
 	}
 
 	async #round(round: number, state: GlobalState, own: LocalState): Promise<StreamedRound> {
@@ -145,7 +174,7 @@ export class JobStream {
 		this.#byPerson?.close();
 		this.#heldOut?.features.fill(0);
 		this.#heldOut = undefined;
-		await (await this.#trainer?.catch(() => undefined))?.dispose();
+		await (await this.#model?.catch(() => undefined))?.trainer.dispose();
 	}
 
 	/**
@@ -248,19 +277,31 @@ export class JobStream {
 		};
 	}
 
-	#training(): Promise<EngineTrainer> {
-		const { plan, backend } = this.#options;
-		this.#trainer ??= createTrainer({ model: plan.model, backend, threads: 1 });
-		return this.#trainer;
+	async #training(): Promise<EngineTrainer> {
+		return (await this.#openModel()).trainer;
 	}
 
-	/** Allocates a cache for the test set if it fits in a quarter of the batch memory. */
-	#roomForHeldOut(): { readonly rows: Rows; add(block: Rows): void } | undefined {
+	#openModel(): Promise<PaddedModel> {
+		const { plan, backend } = this.#options;
+		const { model } = plan;
+		this.#model ??= createTrainer({ model, backend, threads: 1 }).then(
+			(trainer) => new PaddedModel(trainer, model),
+		);
+		return this.#model;
+	}
+
+	/** Whether the test set fits in a quarter of the batch memory. */
+	#fitsHeldOut(): boolean {
 		const { records, batchMemoryMiB } = this.#options;
-		const { heldOutRows } = records;
-		const width = inputCount(records.description);
-		if (registeredSizes(records).heldOutRows * 4 * (width + 1) > (batchMemoryMiB * 2 ** 20) / 4)
-			return undefined;
+		const rowBytes = 4 * (inputCount(records.description) + 1);
+		return registeredSizes(records).heldOutRows * rowBytes <= (batchMemoryMiB * 2 ** 20) / 4;
+	}
+
+	/** Allocates a cache for the test set if it fits. */
+	#roomForHeldOut(): { readonly rows: Rows; add(block: Rows): void } | undefined {
+		if (!this.#fitsHeldOut()) return undefined;
+		const { heldOutRows, description } = this.#options.records;
+		const width = inputCount(description);
 		const features = new Float32Array(heldOutRows * width);
 		const labels = new Float32Array(heldOutRows);
 		let at = 0;

@@ -1,8 +1,10 @@
 /** Sums a model's gradients or losses over the blocks of a pass. */
 
 import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
+import { isEffective } from "../../../src/data/schema.ts";
 import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
 import { createTrainer, type EngineTrainer } from "../../../src/learning/trainer.ts";
+import { warmUp } from "../../../src/learning/warmUp.ts";
 import { unlessFailed } from "../../../src/privacy/kernel/failures.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob } from "./jobRecords.ts";
 import type { MapTask } from "./streamTasks.ts";
@@ -41,6 +43,13 @@ export async function modelSumsOf(
 			task.kind === "losses"
 				? lossSums(trainer, parameters, task.lossBound)
 				: gradientSums(trainer, parameters);
+		if (isEffective(shard.records.description)) {
+			// Otherwise only a shard with a record of the cohort would spend time compiling.
+			const zeros = new Float32Array(parameters.length);
+			await warmUp(model, (batch) =>
+				task.kind === "losses" ? trainer.evaluate(zeros, batch, 1) : trainer.gradientSum(zeros, batch),
+			);
+		}
 		await passOfJob(shard, { every: [every] });
 		if (total instanceof EvaluationTotal) {
 			const { lossSum, correct, examples } = total.rounded();

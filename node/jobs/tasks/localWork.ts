@@ -11,7 +11,7 @@ import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/cata
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import type { LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/localJob.ts";
@@ -29,7 +29,7 @@ import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
-import { withPublicSizes } from "../../data/publicSize.ts";
+import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
@@ -393,12 +393,15 @@ export class LocalWork {
 		// A party that only computes needs no dataset.
 		const brings = traitsOf(spec).bringsRecords?.(this.self) ?? true;
 		const dataset = brings ? this.#registered({ spec }) : undefined;
+		const description = (brings ? this.#schemaOf(job) : spec.data.description) as DatasetSchema;
+		const isPadded = brings && traitsOf(spec).promise !== undefined && isEffective(description);
 		return {
 			jobId,
 			spec,
 			plan: plan.planned,
 			planHash: toHex(plan.hash),
-			description: (brings ? this.#schemaOf(job) : spec.data.description) as DatasetSchema,
+			description,
+			paddedTo: isPadded ? paddedSizes(this.#dataset(job)) : undefined,
 			submitted: submitter === this.self,
 			peer: this.self,
 			splitKey: dataset?.splitKey ?? new Uint8Array(),

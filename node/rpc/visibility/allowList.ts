@@ -171,7 +171,8 @@ export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	"job.skipped": "message from to",
 	"job.withdrawn": `${MESSAGE} round reason`,
 	"job.fault": FAULT,
-	"job.round": `${ROUND} outcome stateHash cpuSeconds rounds`,
+	// Padding hides a cohort's running time, but not its processor time.
+	"job.round": `${ROUND} outcome stateHash -cpuSeconds rounds`,
 	"job.evaluated": `${ROUND} message`,
 	"job.epsilon_exceeded": "message epsilonSpent",
 	"job.personal": "message",

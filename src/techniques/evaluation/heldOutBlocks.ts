@@ -57,7 +57,7 @@ export async function* rowBlocks(records: HeldOutRecords): AsyncIterable<HeldOut
 }
 
 /**
- * Yields the test set in blocks of whole persons.
+ * Yields the test set in blocks of whole persons. The last is empty.
  * @param maxRows the number of rows to draw of a person who has more; all rows by default
  */
 export async function* personBlocks(records: HeldOutRecords, maxRows?: number): AsyncIterable<HeldOutBlock> {
@@ -68,6 +68,12 @@ export async function* personBlocks(records: HeldOutRecords, maxRows?: number): 
 		for (const block of boundedBlocks(group, maxRows ?? group.rows, PERSON_BLOCK_ROWS))
 			yield shaped(block, testSet.shaper);
 	testSet.requireWhole();
+	// So that the model is compiled and run even if the cohort is empty.
+	yield {
+		...roomFor(PREDICTED_ROWS, source.columns.length, testSet.shaper.width),
+		rows: 0,
+		personStarts: Uint32Array.of(0),
+	};
 }
 
 function shaped(block: PersonBlock, shaper: RecordShaper): HeldOutBlock {

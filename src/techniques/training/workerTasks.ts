@@ -7,6 +7,7 @@ import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
 import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
+import type { StreamedRound } from "../../jobs/passes.ts";
 import type {
 	AppliedSum,
 	ApplyTask,
@@ -19,7 +20,7 @@ import type {
 	WeighTask,
 } from "../../jobs/sumRounds.ts";
 import { float32ToBytes } from "../../learning/littleEndian.ts";
-import { createTrainer, type Trainer } from "../../learning/trainer.ts";
+import { createTrainer } from "../../learning/trainer.ts";
 import { historyBuffers } from "../../privacy/correlatedNoise/encoder.ts";
 import { Noise } from "../../privacy/kernel/noise.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";
@@ -41,6 +42,7 @@ import {
 	INITIAL_LOCAL_STATE,
 	type LocalState,
 } from "./local/localState.ts";
+import { type LocalSite, Rehearsal } from "./local/rehearsal.ts";
 import { noisedReport } from "./plan/lossReports.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
@@ -58,10 +60,9 @@ import type { LocalVectors } from "./robustness/shares/sharedRule.ts";
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
 
 /** A cached job with its data loaded and its graphs compiled. */
-interface OpenSite extends CachedJob {
-	readonly data: LocalData;
-	readonly trainer: Trainer;
-	readonly siteTrainer: LocalTrainer;
+interface OpenSite extends CachedJob, LocalSite {
+	/** Present if the work must be padded. */
+	readonly rehearsal: Rehearsal | undefined;
 }
 
 const NONE = {
@@ -83,17 +84,27 @@ export function trainingWorkerTasks(
 	return {
 		contribute: (job: Job, task: ContributeTask) =>
 			sites.use(job, open(job), async (site) => {
-				const contribution = await contribute(site, job, task);
+				const { round, state } = task;
+				const streamed = passedFor(job, task.streamed, "round")?.round;
+				const contribution = await onSite(site, round, streamed, (one, part) =>
+					contribute(one, job, one === site ? task : { round, state }, part),
+				);
 				attached?.releaseAnswers();
 				if (task.ownsState === true) releaseMemory(task.state);
 				return contribution;
 			}),
 
 		personalize: (job: Job, { rounds, state, own }: PersonalizeTask): Promise<LocalOutcome<Uint8Array>> =>
-			sites.use(job, open(job), async ({ siteTrainer }) => {
+			sites.use(job, open(job), async (site) => {
 				const { plan } = job;
 				const common = decodeGlobalState(state, globalParameterCount(plan));
-				return { result: encodeLocalState(await siteTrainer.finish(rounds, common, ownState(plan, own))) };
+				const finish = ({ siteTrainer }: LocalSite) =>
+					siteTrainer.finish(
+						rounds,
+						common,
+						ownState(plan, siteTrainer === site.siteTrainer ? own : undefined),
+					);
+				return { result: encodeLocalState(await onSite(site, undefined, undefined, finish)) };
 			}),
 
 		async weigh(
@@ -158,15 +169,14 @@ export function trainingWorkerTasks(
 		},
 
 		trainOwn: (job: Job, { round, state, streamed }: TrainOwnTask): Promise<LocalOutcome<OwnModel>> =>
-			sites.use(job, open(job), async ({ siteTrainer }) => {
+			sites.use(job, open(job), async (site) => {
 				const common = decodeGlobalState(state, job.plan.parameterCount);
-				const noise = new Noise();
-				const { parameters, metrics } = await siteTrainer.ownModel(
-					round,
-					common,
-					passedFor(job, streamed, "round")?.round,
-					noise,
-				);
+				const train = async ({ siteTrainer }: LocalSite, part: StreamedRound | undefined) => {
+					const noise = new Noise();
+					return { ...(await siteTrainer.ownModel(round, common, part, noise)), noise };
+				};
+				const part = passedFor(job, streamed, "round")?.round;
+				const { parameters, metrics, noise } = await onSite(site, round, part, train);
 				const model = float32ToBytes(parameters);
 				return {
 					result: { model: seal(model, noise.draws), metrics },
@@ -187,12 +197,15 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 	const data = usesAllRecords(spec) ? unsplit(parts) : parts;
 	const { backend, threads } = job;
 	const trainer = attached ?? (await createTrainer({ model: plan.model, backend, threads }));
+	const roundPlan = spec.training.schedule === "buffered" ? withoutShares(plan) : plan;
+	const paddedTo = attached === undefined ? job.paddedTo : undefined;
 	return {
 		data,
 		trainer,
+		rehearsal: paddedTo && new Rehearsal(spec, roundPlan, { data, trainer }, paddedTo),
 		siteTrainer: new LocalTrainer({
 			spec,
-			plan: spec.training.schedule === "buffered" ? withoutShares(plan) : plan,
+			plan: roundPlan,
 			data,
 			trainer,
 			ownLoop: attached,
@@ -203,6 +216,17 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 		bytes: 4 * (plan.model.inputs + 1) * (data.train.rows + data.heldOut.rows) + 8 * plan.length,
 		close: () => trainer.dispose(),
 	};
+}
+
+/** Runs a task on the job's records, padded if it must be. */
+function onSite<Result>(
+	site: OpenSite,
+	round: number | undefined,
+	streamed: StreamedRound | undefined,
+	task: (site: LocalSite, streamed: StreamedRound | undefined) => Promise<Result>,
+): Promise<Result> {
+	const work = () => task(site, streamed);
+	return site.rehearsal?.pad(round, streamed, task, work) ?? work();
 }
 
 /** Merges a trainer's record indices into one training set. */
@@ -217,16 +241,16 @@ function unsplit({ train, heldOut }: LocalData): LocalData {
 }
 
 async function contribute(
-	{ siteTrainer, trainer, data }: OpenSite,
+	{ siteTrainer, trainer, data }: LocalSite,
 	job: Job,
 	task: ContributeTask,
+	streamed: StreamedRound | undefined,
 ): Promise<LocalOutcome<LocalContribution>> {
 	const { spec, plan } = job;
 	const { round, history, unsent, momentum } = task;
 	const state = decodeGlobalState(task.state, globalParameterCount(plan));
 	if (plan.model.tensors === undefined) await requireAnswers(trainer, state.parameters, spec);
 	const before = ownState(plan, task.own);
-	const streamed = passedFor(job, task.streamed, "round")?.round;
 	const noise = new Noise();
 	if (isFinalEvaluation(spec.training, round)) {
 		const evaluation = await siteTrainer.evaluate(round, state, before, streamed);
@@ -249,12 +273,14 @@ async function contribute(
 		output.publicPart = noisedReport(lossSum / plan.lossBound, examples, plan.report, noise);
 	}
 
+	// Storing the state takes time, so with a cohort it must not matter whether any record changed it.
+	const isStored = own !== before || (job.paddedTo !== undefined && spec.personalization !== undefined);
 	const moved = [vector, contribution.momentum, contribution.unsent];
 	return {
 		result: {
 			...contribution,
 			output: seal(output, [...draws, ...noise.draws]),
-			...(own === before ? {} : { own: encodeLocalState(own) }),
+			...(isStored && { own: encodeLocalState(own) }),
 		},
 		transfer: [
 			...historyBuffers(contribution.history),

@@ -1,12 +1,15 @@
 /** Takes a generated job from its file to its reports on this thread, without daemons. */
+
 import type { CallContext } from "../../../node/api/call.ts";
 import { jobDetail } from "../../../node/api/jobs/jobs.ts";
 import { jobResultText } from "../../../node/cli/jobs/resultText.ts";
+import { paddedSizes } from "../../../node/data/publicSize.ts";
 import { runMapTask } from "../../../node/data/streaming/mapTasks.ts";
 import { JobReports } from "../../../node/jobs/reporting/jobReports.ts";
 import { ownSchema } from "../../../src/catalog/ownSchema.ts";
 import { presentJob, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
+import { isEffective } from "../../../src/data/schema.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { StreamedPart } from "../../../src/jobs/passes.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
@@ -85,6 +88,8 @@ async function readPart(
 		description,
 		submitted: own.submitted,
 		peer: own.peer!,
+		paddedTo:
+			traitsOf(spec).promise && isEffective(description) ? paddedSizes(registered as never) : undefined,
 		splitKey: set.splitKey,
 		backend: "onnx",
 		threads: 1,

@@ -39,7 +39,7 @@ export interface Influence {
 }
 
 /**
- * @throws AlthingError `trainer.not_clipped` with both values, `trainer.bad_answer`, `trainer.away`,
+ * @throws AlthingError `trainer.not_clipped`, `trainer.bad_answer`, `trainer.away`,
  *   `trainer.silent`
  */
 export async function measureInfluence(
@@ -64,8 +64,9 @@ export async function measureInfluence(
 	if (largest <= norm * (1 + ROUNDING)) return { norm, largest };
 	throw new AlthingError(
 		"trainer.not_clipped",
-		`one record moves the trainer's sum by ${largest.toPrecision(3)}, but its gradient is clipped to ${norm}. Either records influence each other, as under a batch mean, or they are not clipped separately. No privacy guarantee would hold`,
-		{ norm, largest },
+		// The distance comes from the records, and data scientists see this error.
+		`one record moves the trainer's sum by more than the clipping norm of ${norm}. Either records influence each other, as under a batch mean, or they are not clipped separately. No privacy guarantee would hold`,
+		{ norm },
 	);
 }
 
@@ -88,7 +89,7 @@ export async function requireSameSums(
 	if (other >= length / APART && other <= length * APART) return;
 	throw new AlthingError(
 		"trainer.other_sum",
-		`the trainer's sum of gradients has a length of ${other.toPrecision(3)}, but its clipped sum has ${length.toPrecision(3)} when nothing is clipped. Both must be sums over the records, not means`,
+		`the trainer's sum of gradients is much ${other < length ? "shorter" : "longer"} than its clipped sum when nothing is clipped. Both must be sums over the records, not means`,
 	);
 }
 

@@ -1,0 +1,72 @@
+/** Pads the time that a pass spends in the model to what the whole dataset would take. Reading takes as long for any cohort. */
+import { blankRows } from "../../../src/data/blankRecords.ts";
+import type { Model } from "../../../src/learning/model.ts";
+import type { Batch, EngineTrainer } from "../../../src/learning/trainer.ts";
+import { warmUp } from "../../../src/learning/warmUp.ts";
+import { Padding, padded } from "../../../src/privacy/kernel/padding.ts";
+
+/** Work that a round does on every row of a partition. */
+export interface ModelWork {
+	readonly kind: "evaluate" | "gradient";
+	/** The rows of the whole dataset's partition, and how many of them one step takes. */
+	readonly rows: number;
+	readonly batchRows: number;
+	readonly passes: number;
+}
+
+export class PaddedModel {
+	/** Counts the time of its steps. */
+	readonly trainer: EngineTrainer;
+	readonly #model: Model;
+	readonly #padding = new Padding();
+	readonly #warm = new Set<ModelWork["kind"]>();
+	#spentMs = 0;
+
+	constructor(trainer: EngineTrainer, model: Model) {
+		this.#model = model;
+		this.trainer = {
+			parameterCount: trainer.parameterCount,
+			backend: trainer.backend,
+			clippedGradientSum: (...given) => this.#timed(() => trainer.clippedGradientSum(...given)),
+			gradientSum: (...given) => this.#timed(() => trainer.gradientSum(...given)),
+			evaluate: (...given) => this.#timed(() => trainer.evaluate(...given)),
+			scoreRows: (...given) => this.#timed(() => trainer.scoreRows(...given)),
+			predict: (...given) => this.#timed(() => trainer.predict(...given)),
+			dispose: () => trainer.dispose(),
+		};
+	}
+
+	/** Runs a round, whose steps are at most those of `work`. */
+	async pad<Result>(work: readonly ModelWork[], round: () => Promise<Result>): Promise<Result> {
+		if (!Padding.isOn || work.length === 0) return await round();
+
+		let rehearsedMs = 0;
+		for (const one of work)
+			rehearsedMs += one.passes * Math.ceil(one.rows / one.batchRows) * (await this.#stepMs(one));
+		return await padded(rehearsedMs, round, () => this.#spentMs);
+	}
+
+	async #stepMs({ kind, rows, batchRows }: ModelWork): Promise<number> {
+		const { trainer } = this;
+		const step = (batch: Batch) => {
+			const parameters = new Float32Array(trainer.parameterCount);
+			return kind === "evaluate"
+				? trainer.evaluate(parameters, batch, 1)
+				: trainer.gradientSum(parameters, batch);
+		};
+		if (!this.#warm.has(kind)) await warmUp(this.#model, step);
+		this.#warm.add(kind);
+
+		const size = { rows: Math.min(rows, batchRows) };
+		return await this.#padding.rehearsedMs(kind, () => step(blankRows(this.#model.inputs, size)));
+	}
+
+	async #timed<Result>(step: () => Promise<Result>): Promise<Result> {
+		const startedMs = performance.now();
+		try {
+			return await step();
+		} finally {
+			this.#spentMs += performance.now() - startedMs;
+		}
+	}
+}
