@@ -1,7 +1,8 @@
 /** What the audit runs: a federation, its tables, and what a data scientist does there. */
+import type { Pair, Split } from "../harness/neighbours.ts";
 import type { Membership } from "../harness/nodes.ts";
 import type { Run } from "../harness/run.ts";
-import type { Tables } from "./tables.ts";
+import type { Table, Tables } from "./tables.ts";
 
 export interface Case extends Membership {
 	readonly name: string;
@@ -12,6 +13,11 @@ export interface Case extends Membership {
 	readonly sites: 1 | 2;
 	/** Each neighbor must move the input of a mechanism. Otherwise the job may have ignored what was added. */
 	readonly mustMove: boolean;
+	/**
+	 * The job may be refused, fail, stall or ignore what was added. If it does so on both datasets, the neighbor is
+	 * reported as skipped instead of as a finding.
+	 */
+	readonly mayFail: boolean;
 	/** The job joins the nodes' records by key, and discloses their intersection. */
 	readonly isJoined: boolean;
 	/** 2 where the unit of privacy is an organization: changing one record replaces that unit. */
@@ -22,6 +28,8 @@ export interface Case extends Membership {
 	readonly isSlow: boolean;
 	/** Names of the neighbours that apply; all by default. */
 	readonly only?: RegExp;
+	/** Makes the neighbors from the changed node's table, in place of the usual ones. */
+	readonly pairs?: (table: Table, split: Split) => Promise<Pair[]>;
 	/** False where the case starts from a file that is not registered yet. */
 	readonly isRegistered: boolean;
 	/** The job file, where the case is one job. @param peers by node */
@@ -40,6 +48,7 @@ const USUAL = {
 	changed: 0,
 	sites: 1,
 	mustMove: false,
+	mayFail: false,
 	isJoined: false,
 	steps: 1,
 	movesShares: true,

@@ -40,6 +40,16 @@ export const cohortCases: readonly Case[] = [
 			privacy: { mechanism: "site_gaussian" },
 		}),
 	),
+	// Local training throws in round 2, but only if the cohort has a record. The update is too small to move an input.
+	cohortCase(
+		"vanishing learning rate",
+		job("differential_privacy", {
+			model: { kind: "logistic_regression" },
+			training: { algorithm: "fedavg", rounds: 2, localLearningRate: 5e-324, localLearningRateDecay: 0.5 },
+			privacy: { ...shared, unit: "client" },
+		}),
+		{ members: 1, steps: 2, mustMove: false },
+	),
 	cohortCase("trees", TREES),
 	cohortCase(
 		"streamed trees",

@@ -1,8 +1,10 @@
 /** The replay audit of one case: record on a dataset, replay on each neighbour, compare. */
+import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import { ALL_TECHNIQUES, disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Case } from "../cases/case.ts";
 import type { Table, Tables } from "../cases/tables.ts";
+import { undercharges } from "./charges.ts";
 import { compareTapes, type Distances } from "./distances.ts";
 import { exemptions } from "./exemptions.ts";
 import { distinguishing } from "./facts.ts";
@@ -28,6 +30,8 @@ export interface CaseReport {
 	/** The same, of the jobs whose unit of privacy is the person. */
 	readonly personTechniques: readonly number[];
 	readonly findings: readonly { readonly neighbour: string; readonly what: readonly string[] }[];
+	/** The neighbors without a finding that moved no input, which only a case that `mayFail` can have. */
+	readonly skipped: readonly { readonly neighbour: string; readonly why: string }[];
 }
 
 /**
@@ -40,7 +44,7 @@ const WIDE_COLUMNS = 200;
 
 export class Audit {
 	readonly #stage: { readonly nodes: Nodes; readonly mlflow: MlflowListener };
-	readonly #pairs = new Map<Tables, Map<string, Pair[]>>();
+	readonly #pairs = new WeakMap<Tables, Map<string, Pair[]>>();
 
 	constructor(nodes: Nodes, mlflow: MlflowListener) {
 		this.#stage = { nodes, mlflow };
@@ -48,11 +52,31 @@ export class Audit {
 
 	/** @param choose the pairs to run, of all that the case has */
 	async of(audited: Case, choose: (pairs: readonly Pair[]) => readonly Pair[]): Promise<CaseReport> {
+		try {
+			return await this.#compare(audited, choose);
+		} catch (error) {
+			return {
+				name: audited.name,
+				neighbours: 0,
+				mechanisms: 0,
+				largestRatio: 0,
+				runs: 0,
+				sessions: [],
+				techniques: [],
+				personTechniques: [],
+				findings: [{ neighbour: "the audit could not run", what: [`${(error as Error).stack}`] }],
+				skipped: [],
+			};
+		}
+	}
+
+	async #compare(audited: Case, choose: (pairs: readonly Pair[]) => readonly Pair[]): Promise<CaseReport> {
 		const pairs = choose(
 			(await this.#pairsOf(audited)).filter(({ name }) => audited.only?.test(name) ?? true),
 		);
 		const recordings = new Map<Table, [Run, ...Run[]]>();
 		const findings: CaseReport["findings"][number][] = [];
+		const skipped: CaseReport["skipped"][number][] = [];
 		let [largestRatio, mechanisms, runs] = [0, 0, 0];
 		const run = (pair: Pair, recorded?: Run) => {
 			runs++;
@@ -77,15 +101,18 @@ export class Audit {
 				else theirs.push(await run(pair, recorded));
 			}
 			// A job that is refused on both datasets would pass without showing anything.
-			const refusals = pair.name === "across a cap" ? [] : recorded.refusals.slice(0, 1);
+			const refusals = audited.mayFail || pair.name === "across a cap" ? [] : recorded.refusals.slice(0, 1);
 			const isIdle = audited.mustMove && distances.largestRatio === 0;
 			const what = [
 				...refusals,
 				...(isIdle ? ["no input moves"] : []),
 				...distances.violations,
+				...(audited.steps === 2 ? undercharges(recorded.tape, audited.changed, recorded.charges, 2) : []),
 				...differences(),
 			];
 			if (what.length > 0) findings.push({ neighbour: pair.name, what });
+			else if (audited.mayFail && !movesLastJob(recorded, theirs[0]!))
+				skipped.push({ neighbour: pair.name, why: recorded.refusals[0] ?? "no input moves" });
 			largestRatio = Math.max(largestRatio, distances.largestRatio);
 			mechanisms = Math.max(mechanisms, recorded.tape.calls.get(audited.changed)?.length ?? 0);
 		}
@@ -103,6 +130,7 @@ export class Audit {
 			techniques: techniquesOf(specs),
 			personTechniques: techniquesOf(specs.filter((spec) => traitsOf(spec).promise?.person)),
 			findings,
+			skipped,
 		};
 	}
 
@@ -117,6 +145,7 @@ export class Audit {
 
 	async #newPairs(audited: Case): Promise<Pair[]> {
 		const { tables, changed, isJoined, sites } = audited;
+		if (audited.pairs !== undefined) return await this.#splitting(audited, changed, audited.pairs);
 		const { person, key } = (await tables(changed)).description;
 		if (person === undefined)
 			return await this.#splitting(audited, changed, isJoined ? keepingIntersection : addOrRemove);
@@ -155,6 +184,18 @@ export class Audit {
 			await this.#stage.nodes.stop();
 		}
 	}
+}
+
+/** An earlier job, such as the training of an evaluated model, does not show that the last one has read the unit. */
+function movesLastJob(recorded: Run, replayed: Run): boolean {
+	const inputsAt = ({ tape }: Run, node: number) =>
+		tape.calls
+			.get(node)
+			?.slice(recorded.earlierCalls.get(node))
+			.map(({ input }) => input);
+	return [...recorded.tape.calls.keys()].some(
+		(node) => !isDeepStrictEqual(inputsAt(recorded, node), inputsAt(replayed, node)),
+	);
 }
 
 function distancesOf({ changed, sites, steps }: Case, pair: Pair, recorded: Run, replayed: Run): Distances {

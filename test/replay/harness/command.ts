@@ -6,7 +6,7 @@ import type { CaseReport } from "./audit.ts";
 const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
 
 /** @param options as README.md lists them */
-export function replayAudit(...options: readonly string[]): Promise<CaseReport[]> {
+export function replayAudit<Report = CaseReport>(...options: readonly string[]): Promise<Report[]> {
 	const args = ["--import", path("../process/prepare.ts"), path("../main.ts"), "--json", ...options];
 	return new Promise((resolve, reject) => {
 		execFile(process.execPath, args, { maxBuffer: 2 ** 28 }, (error, stdout) => {

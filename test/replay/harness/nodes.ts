@@ -10,6 +10,7 @@ import { startDaemon } from "../../../node/daemon/daemon.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import { techniqueNames } from "../../../src/catalog/techniques.ts";
+import { characteristicsAt } from "../../generated/generator/admission.ts";
 import type { Table } from "../cases/tables.ts";
 import { world } from "../process/network.ts";
 import { nodeContext } from "../process/nodeContext.ts";
@@ -123,7 +124,7 @@ export class Nodes {
 		await mkdir(directory, { recursive: true, mode: 0o700 });
 		await createKeystore({ directory, passphrase: PASSPHRASE, cost: WEAK_PASSPHRASE_COST_FOR_TESTS });
 		const configuration = {
-			organization: { name: `Org ${index}` },
+			organization: { name: `Org ${index}`, characteristics: characteristicsAt(index) },
 			health: { port: 0 },
 			policy: {
 				autoApproveJobs: true,

@@ -12,6 +12,7 @@ import type { Case } from "../cases/case.ts";
 import { firstUnits, type Table } from "../cases/tables.ts";
 import { nodeContext } from "../process/nodeContext.ts";
 import { observed, sampling } from "../process/taps.ts";
+import { type Charge, chargeSchema } from "./charges.ts";
 import { Facts } from "./facts.ts";
 import type { MlflowListener } from "./mlflow.ts";
 import { clientOf, type Node, type Nodes, register, until, writeTable } from "./nodes.ts";
@@ -20,6 +21,10 @@ import { Tape } from "./tape.ts";
 const ENDED = ["completed", "failed", "aborted", "rejected"];
 /** Records or persons of the nodes whose dataset stays the same. */
 const OTHER_UNITS = 80;
+/** A node whose keys are unusable leaves the approval to its operator, who gives it after this long. */
+const APPROVAL_MS = 5000;
+/** All members are up and approve, so a job that stays proposed or waiting for this long will not go on. */
+const STALL_MS = 20_000;
 
 export class Run {
 	readonly facts = new Facts();
@@ -30,12 +35,18 @@ export class Run {
 	readonly refusals: string[] = [];
 	/** The kinds of session in which a node sent a masked input. */
 	readonly sessions = new Set<"full" | "fast">();
+	/** Of the node whose dataset changes. */
+	readonly charges: Charge[] = [];
+	/** By node, the number of mechanisms that ran before the last job. */
+	earlierCalls: ReadonlyMap<number, number> = new Map();
 	nodes: readonly Node[] = [];
 	/** A data scientist at each node. */
 	readonly #scientists: RpcClient[] = [];
+	readonly #mayStall: boolean;
 
-	private constructor(tape: Tape) {
+	private constructor(tape: Tape, mayStall: boolean) {
 		this.tape = tape;
+		this.#mayStall = mayStall;
 	}
 
 	/**
@@ -49,7 +60,7 @@ export class Run {
 		recorded?: Run,
 	): Promise<Run> {
 		const replay = recorded && { of: recorded.tape, movesShares: audited.movesShares && audited.members > 1 };
-		const run = new Run(new Tape(() => nodeContext.getStore() ?? -1, replay));
+		const run = new Run(new Tape(() => nodeContext.getStore() ?? -1, replay), audited.mayFail);
 		run.nodes = await nodes.start(audited);
 		try {
 			mlflow.facts = run.facts;
@@ -97,12 +108,21 @@ export class Run {
 		return await this.#proposed((scientist) => scientist.call("job.submit", { spec }));
 	}
 
+	/** As {@link job}, for a text that the node checks and completes with its defaults. */
+	async jobFile(file: string): Promise<string | undefined> {
+		const { spec, problems = [] } = (await this.ask("job.check", { file })) ?? {};
+		this.refusals.push(...problems.map(({ message }) => message));
+		if (spec === undefined) return undefined;
+		return await this.#proposed((scientist) => scientist.call("job.submit", { spec }));
+	}
+
 	/** Proposes the evaluation of a trained model and observes that job. */
 	async evaluation(params: ParamsOf<"model.proposeEvaluation">): Promise<void> {
 		await this.#proposed((scientist) => scientist.call("model.proposeEvaluation", params));
 	}
 
 	async #proposed(propose: (scientist: RpcClient) => Promise<{ id: string }>): Promise<string | undefined> {
+		this.earlierCalls = new Map([...this.tape.calls].map(([node, { length }]) => [node, length]));
 		let job: string;
 		try {
 			job = (await propose(this.#scientists[0]!)).id;
@@ -119,8 +139,8 @@ export class Run {
 	/** Waits for the end of a job, and observes it and its model. */
 	async observeJob(job: string): Promise<void> {
 		const label = `job ${this.specs.length}`;
-		for (const [index, node] of this.nodes.entries()) {
-			const detail = await untilEnded(node, job);
+		const details = await Promise.all(this.nodes.map((node) => untilEnded(node, job, this.#mayStall)));
+		for (const [index, detail] of details.entries()) {
 			if (index === 0) this.specs.push(detail.spec as never);
 			if (detail.state !== "completed") this.refusals.push(`${detail.state}: ${detail.reason}`);
 			this.refusals.push(...refusedAnalyses(detail));
@@ -152,8 +172,10 @@ export class Run {
 		for (let from = 0; ; ) {
 			const { entries } = await admin.call("audit.entries", { from, limit: 1000 });
 			// Position and salt follow from the order in which concurrent entries were written.
-			for (const { index: _index, salt: _salt, ...entry } of entries)
+			for (const { index: _index, salt: _salt, ...entry } of entries) {
 				this.facts.add(`audit ${entry.type}`, entry);
+				if (entry.type === "budget.charged") this.charges.push(chargeSchema.parse(entry.facts));
+			}
 			if (entries.length < 1000) break;
 			from += entries.length;
 		}
@@ -185,11 +207,21 @@ function refusedAnalyses({ answer }: JobDetail): string[] {
 	return analyses.flatMap((analysis) => ("refused" in analysis ? [analysis.refused.reason] : []));
 }
 
-async function untilEnded({ admin }: Node, job: string): Promise<JobDetail> {
+async function untilEnded({ admin }: Node, job: string, mayStall: boolean): Promise<JobDetail> {
+	let activeMs = performance.now();
+	let isAsked = false;
 	const show = () => admin.call("job.show", { job }).catch(() => undefined);
 	return await until(`the end of job ${job}`, async () => {
 		const detail = await show();
-		return detail !== undefined && ENDED.includes(detail.state) && detail;
+		if (detail === undefined) return false;
+		if (detail.state !== "proposed" && detail.state !== "waiting") activeMs = performance.now();
+		const idleMs = mayStall ? performance.now() - activeMs : 0;
+		// The approval is in the audit log, so it is compared. It fails if the node has already decided.
+		if (detail.state === "proposed" && idleMs > APPROVAL_MS && !isAsked) {
+			isAsked = true;
+			await admin.call("job.approve", { job }).catch(() => undefined);
+		}
+		return (ENDED.includes(detail.state) || idleMs > STALL_MS) && detail;
 	}).catch(async (error) => {
 		throw new Error(`${error.message}: ${(await show())?.reason}`);
 	});

@@ -1,0 +1,43 @@
+/**
+ * Checks the charges of a job per organization. One record may move its inputs by twice the declared sensitivity, so
+ * each partition must be charged for that. Gaussian mechanisms compose as in privacyLoss.ts.
+ */
+import { z } from "zod";
+import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
+import type { Tape } from "./tape.ts";
+
+/** The facts of the audit entry `budget.charged`. */
+export const chargeSchema = z.object({ partition: z.string(), event: z.custom<PrivacyEvent>() });
+export type Charge = z.infer<typeof chargeSchema>;
+
+/** Of the audit's own floating-point arithmetic. */
+const ROUNDING = 1e-9;
+
+/** @param steps the sensitivities by which the audit lets an input of this node move */
+export function undercharges(tape: Tape, node: number, charges: readonly Charge[], steps: number): string[] {
+	const allowed = steps * Math.sqrt(declaredMuSquared(tape, node));
+
+	return ["train", "heldOut"].flatMap((name) => {
+		const events = charges.filter(({ partition }) => partition === name).map(({ event }) => event);
+		const charged = Math.sqrt(muSquared({ kind: "composed", events }));
+		if (allowed <= charged * (1 + ROUNDING)) return [];
+		return [`a record in "${name}" can lose ${(allowed / charged).toFixed(3)} times what is charged`];
+	});
+}
+
+/** Counts the noise shares of all nodes, which gives the lowest loss that a charge could be for. */
+function declaredMuSquared({ calls }: Tape, node: number): number {
+	const pools = new Map<string, number>();
+	for (const [index, { mechanism }] of (calls.get(node) ?? []).entries()) {
+		const { name, pool = `call ${index}`, sensitivity, parameter, isShare } = mechanism;
+		pools.set(`${name}/${pool}`, (sensitivity / parameter) ** 2 / (isShare ? calls.size : 1));
+	}
+	return [...pools.values()].reduce((sum, term) => sum + term, 0);
+}
+
+function muSquared(event: PrivacyEvent): number {
+	if (event.kind === "gaussian") return event.noiseMultiplier ** -2;
+	if (event.kind === "selfComposed") return event.count * muSquared(event.event);
+	if (event.kind === "composed") return event.events.reduce((sum, inner) => sum + muSquared(inner), 0);
+	throw new Error(`The audit cannot check a ${event.kind} charge per organization.`);
+}
