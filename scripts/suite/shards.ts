@@ -155,9 +155,9 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "audits",
-		minutes: 3,
-		tests: ["{adversary,conformance,replay}/**", "daemon/replayAudit"],
-		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,replay}"],
+		minutes: 4,
+		tests: ["{adversary,conformance,replay}/**", "daemon/replay{Audit,Generated}"],
+		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,generated,replay}"],
 	},
 	{ name: "generated", minutes: 3, tests: ["generated/**"], sources: ["src", "node/jobs", "test/generated"] },
 	{

@@ -63,7 +63,7 @@ describe.each(
 });
 
 it("finds the faults that are planted as controls", async () => {
-	const [displaced, counted, perRow] = await replayAudit("--controls");
+	const [displaced, counted, perRow, failing] = await replayAudit("--controls");
 	expect(displaced?.largestRatio).toBeCloseTo(Math.SQRT2, 2);
 	expect(displaced?.findings[0]?.what[0]).toMatch(/moves by 1\.41\d sensitivities/);
 	expect(counted?.findings[0]?.what).toEqual([
@@ -72,4 +72,7 @@ it("finds the faults that are planted as controls", async () => {
 	]);
 	expect(perRow?.largestRatio).toBeGreaterThan(10);
 	expect(perRow?.findings[0]?.what[0]).toMatch(/^the input of "update" at node 0 moves by/);
+	expect(failing?.findings[0]?.what).toEqual(
+		expect.arrayContaining(["- node 0 job 0.state = completed", "+ node 0 job 0.state = failed"]),
+	);
 }, 300_000);

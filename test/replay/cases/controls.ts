@@ -1,9 +1,12 @@
 /** Faults planted in the product for the length of a case. The audit must find each, or it proves nothing. */
 
+import { AlthingError } from "../../../crypto/error.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import { recordsOf } from "../../../src/jobs/kernel/records.ts";
 import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
+import { casesOf } from "../generated/cases.ts";
+import { writtenJob } from "../generated/jobs.ts";
 import { RECORD_CAP } from "../harness/neighbours.ts";
 import { type Case, caseOf, jobCase } from "./case.ts";
 import { clinic, withPersons } from "./tables.ts";
@@ -47,6 +50,15 @@ const perPerson = {
 	privacy: { ...histogram.privacy, unit: "person", samplingRate: 0.5, clippingNorm: 0.1 },
 };
 
+const [emptyCohort] = casesOf(
+	writtenJob({
+		technique: "differential_privacy",
+		model: { kind: "logistic_regression" },
+		training: { algorithm: "fedavg", rounds: 2 },
+		privacy: { ...histogram.privacy, unit: "client" },
+	}),
+);
+
 export const CONTROLS: readonly Case[] = [
 	planted(
 		jobCase("a cap lets one record displace another", tables, histogram, { only: /cap/ }),
@@ -87,6 +99,17 @@ export const CONTROLS: readonly Case[] = [
 				const parts = await real.apply(this, given);
 				const personStarts = Uint32Array.from({ length: parts.train.rows + 1 }, (_, row) => row);
 				return { ...parts, train: { ...parts.train, personStarts } };
+			},
+	),
+	planted(
+		{ ...emptyCohort!, name: "a job fails unless its cohort is empty", only: /^training/ },
+		Datasets.prototype,
+		"parts",
+		(real) =>
+			async function (this: Datasets, ...given) {
+				const parts = await real.apply(this, given);
+				if (parts.train.rows > 0) throw new AlthingError("learning.invalid_argument", "A planted error.");
+				return parts;
 			},
 	),
 ];
