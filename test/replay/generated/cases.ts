@@ -27,6 +27,8 @@ export function casesOf(job: PrivateJob): Case[] {
 	const tables: Tables = async (node) =>
 		node !== changed && hasCompany ? withMarkedSpares(tableAt(shape, node)) : tableAt(shape, node);
 	const unit = drawUnit(dice, shape, job.file, traits.promise?.person !== undefined);
+	const { where, at } = job.file.data as Data;
+	const hasCohort = (where ?? at?.[PEERS[changed]!]?.where) !== undefined;
 	const options: CaseOptions = {
 		members,
 		changed,
@@ -34,7 +36,8 @@ export function casesOf(job: PrivateJob): Case[] {
 		mayFail: true,
 		steps: traits.promise?.coversOrganization ? 2 : 1,
 		movesShares: sumsAllShares(job),
-		pairs: (table, split) => (isJoined ? replacedUnit : addedUnit)(table, split, unit),
+		pairs: async (table, split) =>
+			isJoined ? replacedUnit(table, unit, hasCohort) : await addedUnit(table, split, unit),
 		...(traits.evaluates && { only: /held-out/ }),
 	};
 

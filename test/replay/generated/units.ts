@@ -148,14 +148,17 @@ function withDay(unit: Unit, attempt: number): Unit {
 	return unit.map((cells) => new Map([...cells, ["seen", `${2030 + attempt}-01-01`]]));
 }
 
-/** A job over joined records discloses the intersection, so the unit replaces a common one that is in the cohort. */
-export async function replacedUnit(table: Table, _split: Split, unit: Unit): Promise<Pair[]> {
+/**
+ * A job over joined records discloses the intersection, so the unit replaces a common one that is in the cohort.
+ * @param hasCohort marks the replaced unit too. If the mark is the table's only column, nothing then differs
+ */
+export function replacedUnit(table: Table, unit: Unit, hasCohort: boolean): Pair[] {
 	const [first] = table.rows as [Row];
 	const others = table.rows.filter(([key]) => key !== first[0]);
 	// Other values may move a record to the other part, which a declared capacity hides. A person's part is fixed.
 	const registration = table.description.person === undefined ? { capacity: 2 * UNITS } : {};
 	const withRows = (rows: Row[]) => ({ ...table, registration, rows: [...rows, ...others] });
 
-	const dataset = withRows([withMark(table, first)]);
+	const dataset = withRows([hasCohort ? withMark(table, first) : first]);
 	return [{ name: "common unit", dataset, neighbour: withRows(rowsOf(table, unit, first[0]!)), steps: 2 }];
 }
