@@ -143,8 +143,14 @@ it("sees every draw of noise: samplers are called by mechanisms alone", () => {
 		const isSampler = file.startsWith("src/privacy/samplers/") || file === "src/privacy/bulkEncoding.ts";
 		return !isSampler && draws.test(source) && !source.includes("runMechanism");
 	});
-	// harness/hiddenMechanisms.ts declares these two.
-	expect(unrecorded.sort()).toEqual([
+	expect(unrecorded).toEqual([]);
+
+	// The kernel does not record the samples that it hands out. harness/hiddenMechanisms.ts declares these two.
+	const takers = globSync("{src,node,protocols}/**/*.ts").filter((file) =>
+		/\bsampleGaussian(?:Exactly)?\(/.test(readFileSync(file, "utf8")),
+	);
+	expect(takers.sort()).toEqual([
+		"src/privacy/kernel/noise.ts",
 		"src/techniques/mpc/workerTasks.ts",
 		"src/techniques/psi/countNoise.ts",
 	]);

@@ -89,8 +89,8 @@ describe.each(Object.entries(jobs))("%s", (_, job) => {
 	const totals = totalCharges(job, plan);
 
 	it("is charged within the job's epsilon, and not far below it", () => {
-		for (const { event } of totals) {
-			const { upper } = epsilonBounds(event, job.privacy.mechanism === "none" ? 0 : 1e-6);
+		for (const { event, stated = event } of totals) {
+			const { upper } = epsilonBounds(stated, job.privacy.mechanism === "none" ? 0 : 1e-6);
 			expect(upper).toBeLessThanOrEqual(8);
 			expect(upper).toBeGreaterThan(8 * 0.97);
 		}
@@ -231,8 +231,8 @@ describe("organizations as the unit", () => {
 		const plan = planTraining(job, WHO);
 		const { noiseMultiplier, evaluationMultiplier } = plan.noise[0]!;
 		const both = composed(gaussian(noiseMultiplier), gaussian(evaluationMultiplier));
-		expect(chargesOf(job, plan, 0).map(({ event }) => event)).toEqual([both, both]);
-		expect(chargesOf(job, plan, 1).map(({ event }) => event)).toEqual([
+		expect(chargesOf(job, plan, 0).map(({ stated }) => stated)).toEqual([both, both]);
+		expect(chargesOf(job, plan, 1).map(({ stated }) => stated)).toEqual([
 			gaussian(noiseMultiplier),
 			gaussian(noiseMultiplier),
 		]);

@@ -94,7 +94,10 @@ describe("a private job for tables", () => {
 		for (const total of plan.total) {
 			const own = charges.filter(({ partition }) => partition === total.partition);
 			const delta = PRIVATE.delta - sumOf(own.map(({ extraDelta }) => extraDelta));
-			for (const event of [composed(...own.map((charge) => charge.event)), total.event]) {
+			for (const event of [
+				composed(...own.map((charge) => charge.stated ?? charge.event)),
+				total.stated ?? total.event,
+			]) {
 				const { upper } = pldEpsilon(event, delta, { tolerance: 4e-4, upperOnly: true });
 				expect(upper).toBeLessThanOrEqual(PRIVATE.epsilon);
 				expect(upper).toBeGreaterThan(0.99 * PRIVATE.epsilon);
