@@ -23,7 +23,7 @@ const MAGIC = Buffer.from("ALTHSUM1");
  * Increment this whenever a condenser's output changes, because a node may run from a checkout between
  * releases. test/node/budget/summaries.test.ts detects such changes.
  */
-const STATES = 6;
+const STATES = 7;
 /** Includes Node's version, because the content uses Node's structured clone format. */
 const WRITER = `${VERSION}, states ${STATES}, Node ${process.version}`;
 /**

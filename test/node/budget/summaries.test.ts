@@ -101,5 +101,5 @@ it("states are what summaries of the present format have", () => {
 	expect(
 		toHex(sha256(new TextEncoder().encode(text))),
 		"Raise STATES in node/store/journalSummary.ts, then put the new hash here: summaries of older code must not be read as if they were today's.",
-	).toBe("e779a0a6f578e759d7eb0e586de4eb1f327d51dd40a33a611091a8eb50ba6ddb");
+	).toBe("87d45de863db19b33a70fc41bc63ae312a25316248484712c97b55d25b3f58dd");
 });

@@ -108,8 +108,14 @@ export class OneNode {
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },
 			} as never,
 			budgets: {
-				ledger: { affords: () => true, account: () => undefined, chargesOf: () => [], history: () => [] },
-				commitments: { add() {}, leaveRoomFor: () => true },
+				ledger: {
+					affords: () => true,
+					account: () => undefined,
+					chargesOf: () => [],
+					history: () => [],
+					tokenOf() {},
+				},
+				commitments: { add() {}, besides: () => [], leaveRoomFor: () => true },
 			} as never,
 			siteStates: { settle: async () => {} } as never,
 			evaluatedModels: { withDerivation: async (spec: unknown) => spec } as never,

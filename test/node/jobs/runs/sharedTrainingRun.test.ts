@@ -1,4 +1,5 @@
 /** Nodes that train on shares together: through the real thread, ledger and disk, with one that sends wrong updates. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +16,10 @@ import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
 import { JobCache } from "../../../../src/jobs/jobCache.ts";
+import type { RoundOutput } from "../../../../src/jobs/sumRounds.ts";
 import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
+import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
+import { seal, unseal } from "../../../../src/privacy/kernel/sealing.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
 import { jobsOptions, onThisThread } from "../jobsOptions.ts";
@@ -52,11 +56,9 @@ function working(attacks: boolean) {
 		const { result } = done;
 		if (attacks && isCheating && task.name === "shareUpdate") (result.votes as Float64Array)[7] = 2;
 		if (!attacks || task.name !== "contribute") return done;
-		const update = float32FromBytes(result.publicPart as Uint8Array);
-		return {
-			kind: "site",
-			result: { ...result, publicPart: float32ToBytes(update.map((value) => -9 * value)) },
-		};
+		const { value, draws } = unseal(result.output as Noised<RoundOutput>);
+		const publicPart = float32ToBytes(float32FromBytes(value.publicPart!).map((one) => -9 * one));
+		return { kind: "site", result: { ...result, output: seal({ ...value, publicPart }, draws) } };
 	};
 }
 

@@ -94,7 +94,10 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 			},
 			charter: () => charterOf(keys, rules),
 			limits: { messageBytes: 2 ** 26 },
-			budgets: { ledger: { account: () => ({}), affords: () => true } },
+			budgets: {
+				ledger: { account: () => ({}), affords: () => true, tokenOf() {} },
+				commitments: { besides: () => [] },
+			},
 			datasets: {
 				get: () => undefined,
 				forAdmission: () => ({ trainingRows: 100, heldOutRows: 0, description }),
