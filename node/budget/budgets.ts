@@ -367,7 +367,7 @@ export class Budgets {
 	 * Charges and immediately finalizes a release that cannot be refunded, such as the answer to a local query.
 	 * @param id names the release; the charge IDs are `id/partition`
 	 * @param protects whom the release protects; by default, each record
-	 * @throws AlthingError `policy.unit`, or as {@link charge}
+	 * @throws AlthingError `policy.unit`, or as {@link charge}; `budget.exceeded` also if accepted jobs need the budget
 	 */
 	async chargeForGood(
 		dataset: string,
@@ -391,7 +391,23 @@ export class Budgets {
 			deliveries,
 			analyst,
 		}));
-		const receipt = await this.charge(withUnit(requests, protects));
+		const inUnit = withUnit(requests, protects);
+		const planned = { jobId: id, dataset, analyst, costs: inUnit };
+		const accepted = this.commitments.besides(id);
+		if (
+			accepted.length > 0 &&
+			this.ledger.affords(dataset, inUnit, planned) &&
+			!this.ledger.affordsAfter(accepted, planned)
+		)
+			throw new AlthingError(
+				"budget.exceeded",
+				`Nothing was charged or released, because unfinished jobs need what is left of the privacy budget of dataset "${dataset}", or of your limit on it. Lower epsilon, abort one of them, or ask a privacy officer to raise the limit.`,
+				{ dataset },
+			);
+
+		const receipt = await this.charge(inUnit).catch((error) => {
+			throw withoutJob(error, id);
+		});
 		for (const { chargeId } of requests) await this.finalise(chargeId);
 		return receipt;
 	}
@@ -510,4 +526,13 @@ function forPeopleInSeveral({ epsilon, delta }: { readonly epsilon: number; read
 		epsilonLimit: decimal(SETS_OF_A_PERSON * epsilon),
 		deltaLimit: Math.min(0.5, decimal(SETS_OF_A_PERSON * delta)),
 	};
+}
+
+/** Rewords the ledger's refusal of a round for a release that has no job. */
+function withoutJob(error: unknown, id: string): unknown {
+	if (!(error instanceof AlthingError) || error.code !== "budget.exceeded") return error;
+	const message = error.message
+		.replace(`round 0 of job ${id}`, "this request")
+		.replace(/Once a privacy officer .*/, "Lower epsilon, or ask a privacy officer to raise the limit.");
+	return new AlthingError(error.code, message, error.facts, { cause: error });
 }

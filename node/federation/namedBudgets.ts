@@ -64,7 +64,7 @@ export class NamedBudgets extends LocalBudgetService {
 		const analysts = new Map(budgets.ledger.history().map(({ jobId, analyst }) => [jobId, analyst]));
 		const rows: BudgetReport["rows"] = [];
 		for (const row of report.rows) {
-			const analyst = analysts.get(row.job);
+			const analyst = budgets.ledger.tokenOf(row.job) ?? analysts.get(row.job);
 			const spender = analyst === undefined ? undefined : (organizations.get(analyst) ?? analyst);
 			// A charge without a job has an id such as `query-...`.
 			const purpose = (await store.jobs.get(row.job))?.name ?? /^[a-z]+(?=-)/.exec(row.job)?.[0];

@@ -27,6 +27,7 @@ import type { ReleasedModel } from "../threshold/requests/statements.ts";
 import { cardFacts } from "./card.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
 import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";
+import { incompleteModelWarning } from "./networks/personal.ts";
 import {
 	type FinishedRound,
 	isReleased,
@@ -187,7 +188,12 @@ export class Models implements ModelService {
 		const source = personal ? personalSource(loaded, asker) : loaded.model;
 		const predictions = await source.predict(rows, personal);
 		const outside = outsideCohort(rows, loaded.spec.data.description);
-		return outside === undefined ? predictions : { ...predictions, outsideCohort: outside };
+		const warning = personal ? undefined : incompleteModelWarning(loaded.spec);
+		return {
+			...predictions,
+			...(outside !== undefined && { outsideCohort: outside }),
+			...(warning && { warning }),
+		};
 	}
 
 	/** Returns the figures that explain a job's model. There are none without a model, or for a network. */

@@ -9,8 +9,8 @@ interface Power {
 	readonly orTypes?: boolean;
 	/** Matches code that uses it through an object, which no import shows. */
 	readonly code?: RegExp;
-	/** The folder that implements it. */
-	readonly home?: string;
+	/** The folders that implement it. */
+	readonly homes?: readonly string[];
 }
 
 const POWERS: readonly Power[] = [
@@ -27,32 +27,37 @@ const POWERS: readonly Power[] = [
 		modules: /^src\/privacy\/kernel\/(?:sealing|release)\.ts$/,
 		code: /\bas\s+(?:Noised|Released|Sealed)</g,
 	},
-	{ verb: "charge a budget", code: /\bbudgets\s*\.charge\b|\.(?:chargeForGood|prepareCharges)\b/g },
+	{ verb: "charge a budget", code: /\bbudgets\s*\??\.charge\b|\.(?:chargeForGood|prepareCharges)\b/g },
 	{
 		verb: "open a task's records",
 		modules: /^src\/jobs\/kernel\/records\.ts$/,
-		code: /\bas\s+(?:LocalRecords|StreamedPart)\b/g,
+		code: /\bas\s+(?:LocalRecords|StreamedPart)\b|\b(?:job\.records|streamed)\s+as\b/g,
 	},
 	{
 		verb: "open a dataset's records",
-		code: /\bdatasets\s*\.(?:records|parts|streamed)\(|\bstreams\s*\.(?:sums|tally|study|histograms|round|figures|overKeys|reaches)\(/g,
-		home: "node/data/",
+		code: /\bdatasets\s*\??\.(?:records|parts|streamed)\(|\bstreams\s*\??\.(?:records|collect|sums|tally|study|histograms|round|figures|overKeys|reaches)\(/g,
+		modules: /^node\/data\/sources\/openLocation\.ts$/,
+		// The CLI reads the operator's own files.
+		homes: ["node/data/", "node/cli/data/"],
 	},
 ];
 
 const refusal = ({ verb }: Power) =>
 	`only the privacy kernel and its plug-ins may ${verb} (scripts/imports/trusted.ts)`;
 
+function mayUse(file: string, { homes = [] }: Power): boolean {
+	return isTrusted(file) || homes.some((home) => file.startsWith(home));
+}
+
 export function importProblem({ file, target, isTypeOnly }: Import): string | undefined {
 	const power = POWERS.find(({ modules, orTypes }) => modules?.test(target) && (orTypes || !isTypeOnly));
-	return power === undefined || isTrusted(file) ? undefined : refusal(power);
+	return power === undefined || mayUse(file, power) ? undefined : refusal(power);
 }
 
 /** Returns one line for each use of a power in the code of an untrusted file. */
 export function codeProblems({ file, code }: Source): string[] {
-	if (isTrusted(file)) return [];
 	return POWERS.flatMap((power) => {
-		if (power.code === undefined || (power.home !== undefined && file.startsWith(power.home))) return [];
+		if (power.code === undefined || mayUse(file, power)) return [];
 		const lines = [...code.matchAll(power.code)].map(({ index }) => code.slice(0, index).split("\n").length);
 		return lines.map((line) => `${file}:${line}: ${refusal(power)}`);
 	});

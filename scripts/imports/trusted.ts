@@ -15,7 +15,7 @@ function under(folder: string, names: string): string[] {
 	return names.split(" ").map((name) => `${folder}${name}${name.endsWith("/") ? "" : ".ts"}`);
 }
 
-export const TRUSTED: readonly TrustedPart[] = [
+const TRUSTED: readonly TrustedPart[] = [
 	{
 		name: "Kernel",
 		duty: "Clips and adds units, records each draw of noise, and releases a value only if a durable charge covers its draws.",

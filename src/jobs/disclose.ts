@@ -8,7 +8,7 @@ import type { Disclosure, NodeRole, OwnItem } from "./disclosure.ts";
 
 const REFUSALS: Record<OwnItem, string> = {
 	personal_model:
-		"this job's personal model or choice of cluster, because it can reveal single records and the job's epsilon does not cover it. Ask an administrator, or train local layers with personalization.method fedper or fedbn under privacy.mechanism site_gaussian",
+		"this job's personal model or choice of cluster, because it can reveal single records and the job's epsilon does not cover it. Ask an administrator, or train local layers with personalization.method fedper or fedbn under privacy.mechanism site_gaussian (docs/explanation/non-iid-data.md has an example)",
 	local_metrics:
 		"exact metrics of this organization's records, because they can reveal single records. Ask a privacy officer",
 };

@@ -45,12 +45,6 @@ export interface StreamedRound {
 	readonly evaluation?: Evaluation;
 }
 
-/** Returns the buffers of a pass's result, to transfer them to another thread. */
-export function streamedBuffers(part: StreamedPart | undefined): ArrayBuffer[] {
-	if (part === undefined) return [];
-	return part.kind === "sums" ? [part.sums.buffer as ArrayBuffer] : roundBuffers(part.round);
-}
-
 /** Returns the buffers of a round's input, to transfer them to another thread. */
 export function roundBuffers({ batches, gradient, trained }: StreamedRound): ArrayBuffer[] {
 	const arrays = batches.flatMap(({ features, labels }) => [features, labels]);

@@ -131,7 +131,9 @@ describe("the kernel's boundary", () => {
 		["charge a budget", "await ledger.chargeForGood(dataset);"],
 		["open a task's records", `import { recordsOf } from "../../jobs/kernel/records.ts";`],
 		["open a task's records", "const { dataset } = job.records as LocalRecords;"],
-		["open a dataset's records", "await datasets.records(dataset);"],
+		["open a task's records", "const { dataset } = job.records as { dataset: Dataset };"],
+		["open a dataset's records", "await datasets?.records(dataset);"],
+		["open a dataset's records", "await streams.collect(set);"],
 		["open a dataset's records", "await datasets.streams.sums(source, query);"],
 	];
 

@@ -104,6 +104,8 @@ export const predictions = z.object({
 	 * job has no `data.where`, or a row has no readable cell for one of its columns.
 	 */
 	outsideCohort: count.optional(),
+	/** Present if the model lacks the layers that each organization trained for itself. */
+	warning: z.string().optional(),
 });
 
 export type ModelFormat = z.infer<typeof modelFormat>;

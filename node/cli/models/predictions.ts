@@ -45,8 +45,13 @@ export function printPredictions(request: Request, personal: boolean): Promise<v
 		// Pin the model, so that a job that is still training does not score one file with two models.
 		const model = opened.count > perCall ? opened.modelId : job;
 		async function* answers(): AsyncIterable<Predictions> {
-			for await (const rows of inCalls(opened, perCall))
-				yield await node.call("model.predict", { job: model, rows, personal });
+			let isFirst = true;
+			for await (const rows of inCalls(opened, perCall)) {
+				const answer = await node.call("model.predict", { job: model, rows, personal });
+				if (isFirst && answer.warning !== undefined) out.note(`warning: ${answer.warning}`);
+				isFirst = false;
+				yield answer;
+			}
 		}
 		await (out.json ? printJson(answers(), opened, out) : printTable(answers(), opened.count, out));
 	});

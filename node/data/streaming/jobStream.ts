@@ -134,7 +134,7 @@ export class JobStream {
 		if (!isFinal && this.#work.kind === "gradient" && shards === undefined)
 			work.push({ kind: "gradient", rows: trainingRows, ...inBlocks });
 		if (!isFinal && this.#work.kind === "epochs")
-			work.push({ kind: "gradient", rows: trainingRows, batchRows: localBatch, passes: localEpochs });
+			work.push({ kind: "descent", rows: trainingRows, batchRows: localBatch, passes: localEpochs });
 		return work;
 	}
 
@@ -208,7 +208,7 @@ export class JobStream {
 			batchRows: spec.training.localBatch,
 			width: inputCount(records.description),
 		};
-		const trainer = await this.#training();
+		const model = await this.#openModel();
 		let finite = true;
 		const unlessDiverged = async <T>(train: () => Promise<T>): Promise<T | undefined> => {
 			if (!finite) return undefined;
@@ -217,8 +217,12 @@ export class JobStream {
 			return outcome?.result;
 		};
 		const trained = await unlessDiverged(() =>
-			trainOverEpochs(trainer, start, rule, async (epoch, take) => {
-				const window = new ShuffleWindow(size, (batch) => unlessDiverged(() => take(batch)), words);
+			trainOverEpochs(model.trainer, start, rule, async (epoch, take) => {
+				const window = new ShuffleWindow(
+					size,
+					(batch) => unlessDiverged(() => model.timed(() => take(batch))),
+					words,
+				);
 				try {
 					const every: EveryRecord = { part: "train", rows: BLOCK_ROWS, take: (block) => window.add(block) };
 					await passOfJob(this.#options, {
@@ -229,11 +233,11 @@ export class JobStream {
 				} finally {
 					window.wipe();
 				}
-				// Skip the remaining epochs.
-				if (!finite) throw diverged();
+				// A private job makes every pass, or a quick round would show that some record diverged.
+				if (!finite && spec.privacy.mechanism === "none") throw diverged();
 			}),
 		);
-		return trained ?? "diverged";
+		return (finite ? trained : undefined) ?? "diverged";
 	}
 
 	/**

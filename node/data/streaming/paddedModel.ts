@@ -1,5 +1,7 @@
 /** Pads the time that a pass spends in the model to what the whole dataset would take. Reading takes as long for any cohort. */
+
 import { blankRows } from "../../../src/data/blankRecords.ts";
+import { trainOverEpochs } from "../../../src/learning/localTraining.ts";
 import type { Model } from "../../../src/learning/model.ts";
 import type { Batch, EngineTrainer } from "../../../src/learning/trainer.ts";
 import { warmUp } from "../../../src/learning/warmUp.ts";
@@ -7,12 +9,14 @@ import { Padding, padded } from "../../../src/privacy/kernel/padding.ts";
 
 /** Work that a round does on every row of a partition. */
 export interface ModelWork {
-	readonly kind: "evaluate" | "gradient";
+	readonly kind: "evaluate" | "gradient" | "descent";
 	/** The rows of the whole dataset's partition, and how many of them one step takes. */
 	readonly rows: number;
 	readonly batchRows: number;
 	readonly passes: number;
 }
+
+const ONE_STEP = { epochs: 1, batchSize: 1, learningRate: 1e-12, momentum: 0.5 };
 
 export class PaddedModel {
 	/** Counts the time of its steps. */
@@ -27,11 +31,11 @@ export class PaddedModel {
 		this.trainer = {
 			parameterCount: trainer.parameterCount,
 			backend: trainer.backend,
-			clippedGradientSum: (...given) => this.#timed(() => trainer.clippedGradientSum(...given)),
-			gradientSum: (...given) => this.#timed(() => trainer.gradientSum(...given)),
-			evaluate: (...given) => this.#timed(() => trainer.evaluate(...given)),
-			scoreRows: (...given) => this.#timed(() => trainer.scoreRows(...given)),
-			predict: (...given) => this.#timed(() => trainer.predict(...given)),
+			clippedGradientSum: (...given) => this.timed(() => trainer.clippedGradientSum(...given)),
+			gradientSum: (...given) => this.timed(() => trainer.gradientSum(...given)),
+			evaluate: (...given) => this.timed(() => trainer.evaluate(...given)),
+			scoreRows: (...given) => this.timed(() => trainer.scoreRows(...given)),
+			predict: (...given) => this.timed(() => trainer.predict(...given)),
 			dispose: () => trainer.dispose(),
 		};
 	}
@@ -50,9 +54,9 @@ export class PaddedModel {
 		const { trainer } = this;
 		const step = (batch: Batch) => {
 			const parameters = new Float32Array(trainer.parameterCount);
-			return kind === "evaluate"
-				? trainer.evaluate(parameters, batch, 1)
-				: trainer.gradientSum(parameters, batch);
+			if (kind === "evaluate") return trainer.evaluate(parameters, batch, 1);
+			if (kind === "gradient") return trainer.gradientSum(parameters, batch);
+			return trainOverEpochs(trainer, parameters, ONE_STEP, (_, take) => take(batch));
 		};
 		if (!this.#warm.has(kind)) await warmUp(this.#model, step);
 		this.#warm.add(kind);
@@ -61,12 +65,14 @@ export class PaddedModel {
 		return await this.#padding.rehearsedMs(kind, () => step(blankRows(this.#model.inputs, size)));
 	}
 
-	async #timed<Result>(step: () => Promise<Result>): Promise<Result> {
+	/** Counts a step as the model's time, once even if it calls the trainer. */
+	async timed<Result>(step: () => Promise<Result>): Promise<Result> {
+		const beforeMs = this.#spentMs;
 		const startedMs = performance.now();
 		try {
 			return await step();
 		} finally {
-			this.#spentMs += performance.now() - startedMs;
+			this.#spentMs = beforeMs + performance.now() - startedMs;
 		}
 	}
 }

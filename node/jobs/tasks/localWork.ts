@@ -4,7 +4,7 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { ownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
@@ -13,6 +13,7 @@ import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import { recordBuffers } from "../../../src/jobs/kernel/records.ts";
 import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
 import type { LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/localJob.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
@@ -46,6 +47,9 @@ import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts
 
 /** Longer than any reasonable plan takes. A job whose planning times out is refused. */
 const PLAN_TIMEOUT_MS = 60_000;
+
+/** A padded task holds two rehearsals and its slot, so that a job that fits the whole dataset also fits a cohort. */
+const PADDED_TIME_LIMITS = 4;
 
 export interface LocalWorkOptions extends KeyQuotaOptions {
 	readonly self: { readonly peer: PeerId };
@@ -128,7 +132,8 @@ export class LocalWork {
 
 	/** @typeParam Tasks - the `workerTasks` that techniques provide for one run kind */
 	tasks<Tasks extends Record<keyof Tasks, Task>>(): WorkerTasks<Tasks> {
-		return async (job, name, task, transfer) => {
+		return async (job, name, task, given = []) => {
+			const transfer = [...given, ...recordBuffers(task as object)];
 			if (WITH_RECORDS.has(name)) requireAccounted(job);
 			const held = WITH_RECORDS.has(name) ? this.#held(job) : undefined;
 			if (held !== undefined) {
@@ -139,7 +144,9 @@ export class LocalWork {
 			}
 			const records = WITH_RECORDS.has(name) ? await this.#recordsOf(job) : undefined;
 			const worked = { kind: "site", job: { ...this.#siteJob(job), records }, name, task } as const;
-			return answerOf(await this.run(job, worked, transfer), "site").result as never;
+			const isPadded = WITH_RECORDS.has(name) && worked.job.paddedTo !== undefined;
+			const running = isPadded ? this.#runPadded(job, worked, transfer) : this.run(job, worked, transfer);
+			return answerOf(await running, "site").result as never;
 		};
 	}
 
@@ -148,11 +155,31 @@ export class LocalWork {
 		{ jobId }: Pick<ChargedJob, "jobId">,
 		task: WorkerTask,
 		transfer: readonly ArrayBuffer[] = [],
+		timeoutMs = this.#options.taskTimeoutMs,
 	): Promise<WorkerResult> {
-		const { pool, taskTimeoutMs: timeoutMs } = this.#options;
+		const { pool } = this.#options;
 		return this.uses.count(jobId, (onMeasured) =>
 			pool.run(task, { group: jobId, timeoutMs, transfer, onMeasured }),
 		);
+	}
+
+	/** @throws AlthingError `workers.timeout`, with the way out */
+	async #runPadded(
+		job: ChargedJob,
+		task: WorkerTask,
+		transfer: readonly ArrayBuffer[],
+	): Promise<WorkerResult> {
+		try {
+			return await this.run(job, task, transfer, PADDED_TIME_LIMITS * this.#options.taskTimeoutMs);
+		} catch (error) {
+			if (!hasCode(error, "workers.timeout")) throw error;
+			throw new AlthingError(
+				"workers.timeout",
+				"A round took too long. A private job on a cohort takes as long as on the whole dataset, so that its duration hides the cohort. Train fewer epochs or a smaller model, or register the cohort as a dataset of its own.",
+				{},
+				{ cause: error },
+			);
+		}
 	}
 
 	/**
@@ -223,10 +250,20 @@ export class LocalWork {
 	/**
 	 * Streams the records for one round, on the job's own thread.
 	 * @param onAway called when the trainer that holds the records is detached and is being waited for
-	 * @returns undefined if the records are in memory or held by a trainer
+	 * @returns a task's `streamed`; undefined if the records are in memory or held by a trainer
 	 * @throws AlthingError `data.cannot_stream`, `job.no_data`, and as {@link requireCurrentFit}
 	 */
 	async streamed(
+		job: ChargedJob,
+		round: number,
+		state: Uint8Array,
+		own?: Uint8Array,
+		onAway?: () => void,
+	): Promise<unknown> {
+		return await this.#pass(job, round, state, own, onAway);
+	}
+
+	async #pass(
 		job: ChargedJob,
 		round: number,
 		state: Uint8Array,

@@ -13,7 +13,7 @@ import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
-import type { RoundOutput, SumPlan } from "../../../src/jobs/sumRounds.ts";
+import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
 import { withUnit } from "../../../src/privacy/budget/units.ts";
@@ -280,11 +280,6 @@ export function settingOf(
 	const honest = participation.minimumSurvivors - knownShares(participation);
 	const shares = { honest, contributors: participation.participants };
 	return { promise: traitsOf(spec).promise, shares, newParticipations };
-}
-
-/** Returns the buffers to transfer with an output, so that no copy without its noise share stays behind. */
-export function buffersOf(output: Noised<RoundOutput>): ArrayBuffer[] {
-	return [unseal(output).value.vector.buffer as ArrayBuffer];
 }
 
 /** Renumbers the round in a ledger error. The ledger counts from 0, but messages count from 1. */

@@ -114,3 +114,11 @@ export function globalModelLimits({ personalization }: ResolvedJobSpec): string[
 			]
 		: [];
 }
+
+/** Warns of predictions with a global model whose local layers were never trained. */
+export function incompleteModelWarning(spec: object): string | undefined {
+	const { personalization } = spec as Pick<ResolvedJobSpec, "personalization">;
+	return keepsOwnLayers(personalization)
+		? "Some layers of this global model are untrained, because each organization trained its own. Use the personal model (--personal)."
+		: undefined;
+}

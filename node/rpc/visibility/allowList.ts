@@ -131,7 +131,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats
 		personal{ id -rounds -records -personal -common }`,
 	"model.export": "model format files{ name mediaType sizeBytes sha256 path }",
-	"model.predict": "names outputs classes outsideCohort",
+	"model.predict": "names outputs classes outsideCohort warning",
 	"model.proposeEvaluation": JOB,
 
 	"query.ask": `id *answer charged{ ${COST} } ${RANGE}`,

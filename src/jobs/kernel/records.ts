@@ -1,7 +1,11 @@
 /** Opens a task's records. Only the kernel and its plug-ins may import this file. */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Noised } from "../../privacy/kernel/opaque.ts";
+import { unseal } from "../../privacy/kernel/sealing.ts";
 import type { LocalJob, LocalRecords } from "../localJob.ts";
-import type { StreamedPart } from "../passes.ts";
+import { roundBuffers, type StreamedPart } from "../passes.ts";
+import type { RoundOutput } from "../sumRounds.ts";
 
 /** Returns the records in memory, if the task has any. */
 export function recordsOf({ records }: Pick<LocalJob, "records">): LocalRecords | undefined {
@@ -21,4 +25,17 @@ export function passedFor<Kind extends StreamedPart["kind"]>(
 	if (records === undefined ? part?.kind === kind : part === undefined)
 		return part as Extract<StreamedPart, { kind: Kind }> | undefined;
 	throw new AlthingError("workers.protocol", "a task has either records or what a pass over them found");
+}
+
+/** Returns the buffers of what a task has from the records, to move them to its thread and leave no copy without noise. */
+export function recordBuffers(task: object): ArrayBuffer[] {
+	const { streamed, prepared } = task as { streamed?: StreamedPart; prepared?: Noised<RoundOutput> };
+	return prepared === undefined
+		? streamedBuffers(streamed)
+		: [unseal(prepared).value.vector.buffer as ArrayBuffer];
+}
+
+function streamedBuffers(part: StreamedPart | undefined): ArrayBuffer[] {
+	if (part === undefined) return [];
+	return part.kind === "sums" ? [part.sums.buffer as ArrayBuffer] : roundBuffers(part.round);
 }

@@ -25,7 +25,7 @@ export interface SumOverUnits extends UnitSum, UnitGrid {
 	readonly modulusBits: 32 | 64;
 	/** This participant's noise share, in integer units. Absent for an exact sum. */
 	readonly sigmaLocal?: number | undefined;
-	/** Writes a unit's vector into zeros. It is clipped afterwards, and counts as zeros if this throws. */
+	/** Writes a unit's vector into zeros, and keeps no state between units. The vector is clipped, or zeros if this throws. */
 	write(unit: Unit, vector: Float64Array): void;
 }
 
@@ -46,7 +46,7 @@ export function sumOverUnits(job: Pick<LocalJob, "records">, sum: SumOverUnits):
 		sum.write({ features: own, labels: labels.slice(start, end), rows: end - start }, vector);
 	};
 	const layers = emptyLayers(sum.length);
-	addUnits(sum, unitStarts, () => write, layers);
+	addUnits(sum, unitStarts, write, layers);
 	const integers = integersOf(roundedSums(layers), sum);
 
 	const noise = new Noise();

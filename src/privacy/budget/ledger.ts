@@ -665,7 +665,7 @@ export class BudgetLedger {
 				analyst === undefined ? "The privacy budget" : `The limit of ${analyst} on the privacy budget`;
 			throw new AlthingError(
 				"budget.exceeded",
-				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow round ${record.round} of job ${record.jobId}: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. Raise the limit or end the job.`,
+				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow round ${record.round} of job ${record.jobId}: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. Once a privacy officer raises the limit, \`althing job resume\` continues the job.`,
 				{
 					account: account.id,
 					dataset: record.dataset,

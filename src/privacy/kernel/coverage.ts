@@ -5,7 +5,7 @@ import type { Cost } from "../budget/balances.ts";
 import { PARTITIONS, type Partition } from "../budget/records.ts";
 import { eventKey } from "../budget/spending.ts";
 import { partitionsOf } from "../budget/units.ts";
-import { type Draw, eventsIn, type Setting, slackOf } from "./draws.ts";
+import { type Draw, eventsIn, type Setting, slackIn } from "./draws.ts";
 
 /** Covers floating-point error between a plan's noise multiplier and the one that its sigma gives back. */
 const TOLERANCE = 1 + 2 ** -36;
@@ -25,14 +25,22 @@ export function requireCovered(draws: readonly Draw[], costs: readonly Cost[], s
 	);
 }
 
-/** Raises each cost's direct delta to the slack of the draws, if the plan allowed for less. */
+/** Raises each partition's direct delta to the slack of the draws, if the plan allowed for less. */
 export function withSlack<Charge extends Cost>(
 	costs: readonly Charge[],
 	draws: readonly Draw[],
 	setting: Setting,
 ): Charge[] {
-	const slack = slackOf(draws, setting);
-	return costs.map((cost) => (cost.extraDelta * TOLERANCE < slack ? { ...cost, extraDelta: slack } : cost));
+	const raised = [...costs];
+	for (const partition of PARTITIONS) {
+		const own = raised.filter((cost) => partitionsOf(cost).includes(partition));
+		const allowed = own.reduce((sum, { extraDelta }) => sum + extraDelta, 0);
+		const slack = slackIn(partition, draws, setting);
+		const [first] = own;
+		if (first !== undefined && allowed * TOLERANCE < slack)
+			raised[raised.indexOf(first)] = { ...first, extraDelta: first.extraDelta + (slack - allowed) };
+	}
+	return raised;
 }
 
 /**

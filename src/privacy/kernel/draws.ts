@@ -65,15 +65,19 @@ export interface Setting {
  * @throws AlthingError `privacy.noise_too_fine`, `privacy.bad_noise_plan`
  */
 export function eventsIn(partition: Partition, draws: readonly Draw[], setting: Setting): PrivacyEvent[] {
-	const { person, coversOrganization } = setting.promise ?? {};
-	const spansPartitions = coversOrganization === true || (person?.sitesPerPerson ?? 1) > 1;
+	return drawsIn(partition, draws, setting).map((draw) =>
+		draw.kind === "event" ? draw.event : gaussianEvent(draw, setting),
+	);
+}
 
-	return draws.flatMap((draw) => {
-		if (draw.kind === "protocol" || draw.kind === "exact") return [];
-		const { reads } = draw.kind === "event" ? draw : draw.mechanism;
-		if (spansPartitions ? reads.length === 0 : !reads.includes(partition)) return [];
-		return draw.kind === "event" ? draw.event : gaussianEvent(draw, setting);
-	});
+function drawsIn(partition: Partition, draws: readonly Draw[], { promise }: Setting) {
+	const spansPartitions = promise?.coversOrganization === true || (promise?.person?.sitesPerPerson ?? 1) > 1;
+	return draws
+		.filter((draw) => draw.kind === "event" || draw.kind === "gaussian")
+		.filter((draw) => {
+			const { reads } = draw.kind === "event" ? draw : draw.mechanism;
+			return spansPartitions ? reads.length > 0 : reads.includes(partition);
+		});
 }
 
 function gaussianEvent(
@@ -102,11 +106,12 @@ export function samplerDistanceOf(draws: readonly Draw[]): number {
 }
 
 /** Returns the delta that the draws add because their noise is not exactly Gaussian. See {@link slackDelta}. */
-export function slackOf(draws: readonly Draw[], { promise, shares }: Setting): number {
+export function slackIn(partition: Partition, draws: readonly Draw[], setting: Setting): number {
+	const { promise, shares } = setting;
 	const epsilon = slackEpsilon(promise?.epsilon ?? 0);
 	let slack = 0;
-	for (const draw of draws) {
-		if (draw.kind !== "gaussian" || draw.mechanism.reads.length === 0) continue;
+	for (const draw of drawsIn(partition, draws, setting)) {
+		if (draw.kind !== "gaussian") continue;
 		const { sigma: sigmaLocal, isShare } = draw.mechanism;
 		const maximumContributors = isShare ? (shares?.contributors ?? 1) : 1;
 		const { samples: length, samplerDistance } = draw;

@@ -5,7 +5,10 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { addTerms, type Layers } from "../../statistics/exactSummation.ts";
 
-/** Writes the vector of the unit with the rows from `start` up to `end` into `vector`, which holds zeros. */
+/**
+ * Writes the vector of the unit with the rows from `start` up to `end` into `vector`, which holds zeros. It must keep no
+ * state between units, not even when it throws.
+ */
 export type WriteUnit = (start: number, end: number, vector: Float64Array) => void;
 
 export interface UnitSum {
@@ -57,16 +60,14 @@ export function sensitivityOf(scale: number, length: number, bits: 32 | 64): num
 /**
  * Adds the clipped vector of each unit to `sums`, exactly. A unit that throws or is not finite counts as zeros.
  * @param unitStarts each unit's first row, followed by the number of rows
- * @param writer prepares the function. If it throws, so does every unit
  * @throws AlthingError `privacy.misuse` unless {@link canClip}
  */
-export function addUnits(sum: UnitSum, unitStarts: Uint32Array, writer: () => WriteUnit, sums: Layers): void {
+export function addUnits(sum: UnitSum, unitStarts: Uint32Array, write: WriteUnit, sums: Layers): void {
 	if (!canClip(sum))
 		throw new AlthingError("privacy.misuse", `A sum's bound must be from ${MIN_BOUND} to ${MAX_BOUND}.`);
 
 	const totals = new Float64Array(sum.length);
 	const vector = new Float64Array(sum.length);
-	const write = writerOrZeros(writer);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
 		try {
 			write(unitStarts[unit]!, unitStarts[unit + 1]!, vector);
@@ -86,14 +87,6 @@ export function addUnits(sum: UnitSum, unitStarts: Uint32Array, writer: () => Wr
 export function integersOf(totals: Float64Array, { scale, coordinateBound }: UnitGrid): Float64Array {
 	const bound = Math.min(coordinateBound, MAX_COORDINATE);
 	return totals.map((total) => Math.max(-bound, Math.min(bound, Math.round((total / FINE_SCALE) * scale))));
-}
-
-function writerOrZeros(writer: () => WriteUnit): WriteUnit {
-	try {
-		return writer();
-	} catch {
-		return () => {};
-	}
 }
 
 /** Adds a unit's vector in steps of `bound / FINE_SCALE`, unless its norm is not finite. */

@@ -263,6 +263,6 @@ function unfit(spec: ResolvedJobSpec, own: OwnRecords): Unfit | undefined {
 	if (other !== undefined || followsDeclaredSizes(spec) || fitsPublicBatch(spec, rows)) return other;
 	return {
 		code: "job.batch_too_small",
-		reason: "this participant alone samples more than the job's public batch size",
+		reason: `this participant alone samples more than the job's public batch size. Raise training.${spec.privacy.mechanism === "site_gaussian" ? "localBatch" : "expectedBatch"} to at least the sampling rate times the largest training set`,
 	};
 }

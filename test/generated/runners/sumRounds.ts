@@ -97,13 +97,16 @@ async function contribute(
 
 	const { draws } = unseal(output);
 	const newCycles = participations.length;
-	const costs = plan.charges({ round, level, samplerDistance: samplerDistanceOf(draws), newCycles });
+	const costs = withUnit(
+		plan.charges({ round, level, samplerDistance: samplerDistanceOf(draws), newCycles }),
+		promise,
+	);
 	const setting = settingOf({ spec: job.spec as never, participation: who }, newCycles);
 	// The kernel would raise a charge that allows for too little slack, and the job would cost more than it states.
 	if (withSlack(costs, draws, setting).some((cost, i) => cost !== costs[i]))
 		throw new Error("A charge allows for less slack than its noise needs");
 	try {
-		return new Receipt(withUnit(costs, promise)).release(output, setting);
+		return new Receipt(costs).release(output, setting);
 	} catch (cause) {
 		// Without its type, so that it does not count as a clean failure.
 		throw new Error("A charge does not cover its noise", { cause });

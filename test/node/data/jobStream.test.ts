@@ -320,6 +320,15 @@ describe("a job's stream", () => {
 		expect((await stream.round(1, state)).trained).toBe("diverged");
 	});
 
+	it("makes every pass of a private job, even after it has diverged", async () => {
+		const job = epochs({ localEpochs: 4, localBatch: 100 });
+		const privacy = { mechanism: "distributed_gaussian", unit: "client", epsilon: 1, delta: 1e-6 };
+		const { stream, state, passes } = opened({ ...job, privacy });
+		const wild = { ...state, parameters: state.parameters.map((_, i) => (i % 2 === 0 ? 1 : -1) * 3e38) };
+		expect((await stream.round(0, wild)).trained).toBe("diverged");
+		expect(passes()).toBe(4);
+	});
+
 	it("completes the pass of a gradient that fails", async () => {
 		const { stream, state } = opened(epochs({ algorithm: "fedsgd", optimizer: "sgd" }));
 		const wild = { ...state, parameters: state.parameters.map((_, i) => (i % 2 === 0 ? 1 : -1) * 3e38) };

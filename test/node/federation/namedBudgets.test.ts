@@ -54,9 +54,28 @@ it("reports who spent the budget for what", async () => {
 	const cost = { partition: "train", event: gaussian(4), extraDelta: 0 } as const;
 	await budgets.chargeForGood("patients", "query-0a1b", "carol", [cost]);
 	await budgets.chargeForGood("patients", "0c2d", "12D3KooWNorth", [cost]);
+	await budgets.recordSubmitter("4e5f", "carol");
+	await budgets.chargeForGood("patients", "4e5f", "12D3KooWSelf", [cost]);
 	const { rows } = await office.report({});
 	expect(rows.map(({ spender, purpose }) => [spender, purpose])).toEqual([
 		["carol", "query"],
 		["North Clinic", undefined],
+		["carol", undefined],
 	]);
+});
+
+it("refuses a query that would leave too little for an accepted job", async () => {
+	const costs = [{ partition: "train", event: gaussian(5), extraDelta: 0 }] as const;
+	const ask = (id: string) => budgets.chargeForGood("patients", id, "carol", costs);
+	await limit("carol", 1);
+	let mayRun = true;
+	budgets.commitments.add(
+		{ jobId: "job", dataset: "patients", analyst: "12D3KooWSelf", token: "carol", costs },
+		() => mayRun,
+	);
+	await expect(ask("query-1")).rejects.toThrow("unfinished jobs need what is left");
+
+	mayRun = false;
+	await ask("query-2");
+	await expect(ask("query-3")).rejects.toThrow(/does not allow this request: .* Lower epsilon/);
 });

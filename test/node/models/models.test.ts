@@ -507,6 +507,22 @@ describe("the organization's own model", () => {
 		expect(personal).toEqual({ id: `${id}-personal` });
 		const { outputs } = await models.predict({ job: jobId, rows: [[1, 1]], personal: true }, scientist);
 		expect(outputs).toHaveLength(1);
+		expect(await models.predict({ job: jobId, rows: [[1, 1]] })).not.toHaveProperty("warning");
+	});
+
+	test("is recommended for predictions if the global model has untrained layers", {
+		tags: "core",
+	}, async () => {
+		const asked = { job: jobId, rows: [[1, 1]] };
+		const spec: ResolvedJobSpec = {
+			...classes,
+			model: { kind: "multilayer_perceptron", hidden: [2], activation: "tanh" },
+			training: { ...classes.training, algorithm: "fedavg" },
+			privacy: { mechanism: "none" },
+			personalization: { method: "fedper", ownLayers: 1 },
+		};
+		await finish(0, { spec });
+		expect((await models.predict(asked)).warning).toContain("--personal");
 	});
 
 	test("is refused where there is none", async () => {

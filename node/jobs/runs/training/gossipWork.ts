@@ -4,7 +4,6 @@ import {
 	type GossipTaskResult,
 	roundsReleased,
 } from "../../../../protocols/gossip/index.ts";
-import { streamedBuffers } from "../../../../src/jobs/passes.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import type { GossipTasks } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
@@ -25,12 +24,11 @@ export class GossipWork {
 			case "train": {
 				const { round, state } = task;
 				const streamed = await this.#site.streamed(job, round, state);
-				const { model, metrics } = await this.#atSite(
-					job,
-					"trainOwn",
-					{ round, state, ...(streamed === undefined ? {} : { streamed }) },
-					streamedBuffers(streamed),
-				);
+				const { model, metrics } = await this.#atSite(job, "trainOwn", {
+					round,
+					state,
+					...(streamed === undefined ? {} : { streamed }),
+				});
 				this.#site.charges.hold(job, round, { output: model });
 				return { kind: "trained", model, metrics };
 			}

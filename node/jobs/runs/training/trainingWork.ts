@@ -13,7 +13,6 @@ import {
 } from "../../../../protocols/training/index.ts";
 import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { streamedBuffers } from "../../../../src/jobs/passes.ts";
 import type { RoundOutput, SumTasks } from "../../../../src/jobs/sumRounds.ts";
 import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
 import { type CorrelationHistory, historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
@@ -21,7 +20,6 @@ import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
-import { buffersOf } from "../../tasks/roundCharges.ts";
 import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
@@ -142,7 +140,7 @@ export class TrainingWork {
 				...(momentum === undefined ? {} : { momentum }),
 				...(own === undefined ? {} : { own }),
 			},
-			[...historyBuffers(history), ...streamedBuffers(streamed), ...bufferOf(state, ownsState)],
+			[...historyBuffers(history), ...bufferOf(state, ownsState)],
 		);
 		this.#site.charges.hold(job, round, result);
 		if (result.momentum !== undefined) this.#momenta.after(jobId, round, result.momentum);
@@ -161,7 +159,7 @@ export class TrainingWork {
 			job,
 			"contribute",
 			{ round: version, state, ...(streamed === undefined ? {} : { streamed }) },
-			[...streamedBuffers(streamed), ...bufferOf(state, ownsState)],
+			bufferOf(state, ownsState),
 		);
 		// A participant that cannot pay offers nothing, so it does not occupy a buffer slot.
 		await this.#site.charges.checkBudget(job, version, output);
@@ -187,10 +185,7 @@ export class TrainingWork {
 		const output =
 			round >= traitsOf(job.spec).rounds
 				? prepared.output
-				: await this.#atSite(job, "weigh", weighed, [
-						...buffersOf(prepared.output),
-						...bufferOf(state, ownsState),
-					]);
+				: await this.#atSite(job, "weigh", weighed, bufferOf(state, ownsState));
 		// Buffered rounds have a single noise level and no correlated noise.
 		this.#site.charges.hold(job, round, { output });
 		return { kind: "contribution", output };

@@ -1124,6 +1124,7 @@ class Predictions(TypedDict):
     outputs: List[List[float]]
     classes: NotRequired[List[Any]]
     outsideCohort: NotRequired[int]
+    warning: NotRequired[str]
 
 
 class ModelEvaluateBy21(TypedDict):

@@ -3,6 +3,7 @@
 import { wordCount } from "../../../../crypto/masking/wideRing.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { Noise } from "../../../privacy/kernel/noise.ts";
+import type { WriteUnit } from "../../../privacy/kernel/unitSums.ts";
 import {
 	addUnits,
 	canClip,
@@ -13,6 +14,7 @@ import {
 import { residuesOf, signedSums } from "../../../privacy/signedSums.ts";
 import type { NoisedSum, PrivateAnalysis } from "../contract/analysis.ts";
 import { type Scan, type Scans, scanTable } from "../contract/scan.ts";
+import type { StudyTable } from "../contract/table.ts";
 import { type Request, type Requests, requirePlanned, type StudyBits, unusableTotals } from "./request.ts";
 
 /** The encoding and noise of one analysis. All but `mu` are in integer units. */
@@ -48,8 +50,7 @@ export function* noisedRequests<Result>(
 
 function requestOf(sum: NoisedSum, planned: AnalysisNoise, sigma: number, bits: StudyBits): Request {
 	function* scans(): Scans<Float64Array> {
-		const add: Scan["add"] = (block, { sums }) =>
-			addUnits(sum, block.unitStarts, () => sum.local(block), sums);
+		const add: Scan["add"] = (block, { sums }) => addUnits(sum, block.unitStarts, writerOf(sum, block), sums);
 		return (yield { sums: sum.length, add }).sums;
 	}
 	return {
@@ -64,5 +65,25 @@ function requestOf(sum: NoisedSum, planned: AnalysisNoise, sigma: number, bits: 
 			noise.add(integers, { name: "study", reads: PARTITIONS, isShare: true, sensitivity, sigma });
 			return { words: residuesOf(integers, bits), draws: noise.draws };
 		},
+	};
+}
+
+/** If preparing fails, one record may be the cause. Each unit is then prepared alone, so that only that one is lost. */
+function writerOf(sum: NoisedSum, table: StudyTable): WriteUnit {
+	try {
+		return sum.local(table);
+	} catch {
+		return (start, end, vector) => sum.local(unitOf(table, start, end))(0, end - start, vector);
+	}
+}
+
+function unitOf(table: StudyTable, start: number, end: number): StudyTable {
+	return {
+		rows: end - start,
+		values: (column) => table.values(column).subarray(start, end),
+		// A count over the table would make this unit depend on the others.
+		outside: () => 0,
+		unitStarts: Uint32Array.of(0, end - start),
+		organization: table.organization,
 	};
 }

@@ -1,4 +1,5 @@
 /** Pads a private job's work on a cohort to the time that it would take on the whole dataset. */
+
 import { type BlankSizes, blankLike, blankRows } from "../../../data/blankRecords.ts";
 import type { StreamedRound } from "../../../jobs/passes.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
@@ -7,7 +8,9 @@ import { Padding, padded } from "../../../privacy/kernel/padding.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { MEASURING_ROUNDS } from "../job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { clusterPhase } from "../job/personalizationChoice.ts";
 import { personBounds } from "../job/privacyChoice.ts";
+import { maxSampleSize } from "../plan/recordReach.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { LocalTrainer } from "./contribution.ts";
 import type { LocalData } from "./localData.ts";
@@ -44,8 +47,8 @@ export class Rehearsal {
 		const isStreamed = cohort.data.train.columns.length === 0;
 		const data = isStreamed ? cohort.data : blankLike(cohort.data, sizes);
 		const trainer = warming(cohort.trainer, plan.model, personBounds(spec.privacy)?.rowsPerPerson);
-		const cycle = plan.correlation?.minimumSeparation;
-		const slots = cycle === undefined ? undefined : evenSlots(data.train, cycle);
+		// Unused, because the batches are given.
+		const slots = new Uint32Array(data.train.rows);
 		this.#blank = {
 			data,
 			trainer,
@@ -66,35 +69,41 @@ export class Rehearsal {
 	): Promise<Result> {
 		// Without batches, the pass has done the work and padded it.
 		if (!Padding.isOn || streamed?.batches.length === 0) return await work();
-		const onBlanks = () => rehearse(this.#blank, streamed && this.#blankRound(streamed));
+		const onBlanks = () => rehearse(this.#blank, this.#blankRound(streamed !== undefined));
 		return await padded(await this.#padding.rehearsedMs(this.#kindOf(round), onBlanks), work);
 	}
 
 	/** Rounds of one kind do the same work. */
 	#kindOf(round: number | undefined): string {
-		const { training } = this.#spec;
+		const { training, personalization } = this.#spec;
 		if (round === undefined) return "after";
 		if (isFinalEvaluation(training, round)) return "final";
 		const phase = this.#plan.columns === undefined ? 0 : Math.min(round, MEASURING_ROUNDS);
-		return `${phase}/${round % training.evaluateEveryRounds === 0}`;
+		return `${phase}/${clusterPhase(personalization, training, round)}/${round % training.evaluateEveryRounds === 0}`;
 	}
 
-	#blankRound({ batches }: StreamedRound): StreamedRound {
-		const work = streamedWork(this.#spec, this.#plan.localSteps);
-		const { sampling, rowsPerPerson } = work as Extract<typeof work, { kind: "batches" }>;
-		const { rows, persons } = this.#sizes.train;
-		const trainingRows = rowsPerPerson === undefined ? rows : (persons ?? rows);
-		const examples = Math.ceil(
-			trainingRows * (sampling.kind === "poisson" ? sampling.rate : 1 / sampling.separation),
-		);
+	/** Returns the largest batches that a round can sample, because a random sample could be smaller than the cohort's. */
+	#blankRound(isStreamed: boolean): StreamedRound | undefined {
+		const { training, privacy } = this.#spec;
+		const work = streamedWork({ training, privacy }, this.#plan.localSteps);
+		if (typeof work === "string" || work.kind !== "batches") return undefined;
+
+		const { sampling, stepsPerRound, rowsPerPerson } = work;
+		const { rows, persons = rows } = this.#sizes.train;
+		const trainingRows = rowsPerPerson === undefined ? rows : persons;
+		const rate = sampling.kind === "poisson" ? sampling.rate : 1 / sampling.separation;
+		const examples = Math.min(trainingRows, Math.floor(maxSampleSize(trainingRows * rate)));
 		const rowsEach = Math.min(rowsPerPerson ?? 1, Math.ceil(rows / Math.max(1, trainingRows)));
 
-		const size = { rows: examples * rowsEach, persons: rowsPerPerson && examples };
-		const batch = blankRows(this.#plan.model.inputs, size);
+		const batch = blankRows(this.#plan.model.inputs, {
+			rows: examples * rowsEach,
+			persons: rowsPerPerson && examples,
+		});
+		const evaluation = { lossSum: 0, correct: 0, examples: 0 };
 		return {
 			trainingRows,
-			batches: batches.map(() => batch),
-			evaluation: { lossSum: 0, correct: 0, examples: 0 },
+			batches: Array.from({ length: stepsPerRound }, () => batch),
+			...(isStreamed && { evaluation }),
 		};
 	}
 }
@@ -103,12 +112,4 @@ function still(spec: ResolvedJobSpec): ResolvedJobSpec {
 	const { training, personalization } = spec;
 	const personal = personalization && { personalization: { ...personalization, learningRate: STILL } };
 	return { ...spec, ...personal, training: { ...training, localLearningRate: STILL } };
-}
-
-/** Equal records would all hash to one slot of the cycle. */
-function evenSlots({ rows, personStarts }: LocalData["train"], cycle: number): Uint32Array {
-	const slots = Uint32Array.from({ length: rows }, (_, row) => row % cycle);
-	for (let person = 0; person + 1 < (personStarts?.length ?? 0); person++)
-		slots.fill(person % cycle, personStarts![person], personStarts![person + 1]);
-	return slots;
 }

@@ -6,6 +6,8 @@ import type { Budgets } from "../../../../node/budget/budgets.ts";
 import type { Datasets } from "../../../../node/data/datasets.ts";
 import type { Logger } from "../../../../node/logging/logger.ts";
 import type { MechanismExecution, Store } from "../../../../node/store/index.ts";
+import type { Cost } from "../../../../src/privacy/budget/balances.ts";
+import { Receipt } from "../../../../src/privacy/kernel/release.ts";
 import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
 
 const context = { caller: { tokenName: "ann" } } as CallContext;
@@ -31,7 +33,9 @@ function opened(changes: object = {}): Tunings {
 			},
 		} as unknown as Store,
 		datasets: { requireInMemory: () => data, parts: async () => records } as unknown as Datasets,
-		budgets: { chargeForGood: async () => undefined } as unknown as Budgets,
+		budgets: {
+			chargeForGood: async (_: string, __: string, ___: string, costs: Cost[]) => new Receipt(costs),
+		} as unknown as Budgets,
 		backend: "onnx",
 		log: { error: (facts: unknown) => expect.fail(String(facts)) } as unknown as Logger,
 		...changes,

@@ -96,13 +96,10 @@ describe("a charge", () => {
 	});
 
 	it("is raised to the slack of its noise, and never lowered", () => {
-		const [raised, kept] = withSlack(
-			[costOf(gaussian(Z)), { ...costOf(gaussian(Z)), extraDelta: 1e-9 }],
-			drawn(),
-			PRIVATE,
-		);
-		expect(raised!.extraDelta).toBeGreaterThan(0);
-		expect(kept!.extraDelta).toBe(1e-9);
+		const slackOf = (extraDelta: number) =>
+			withSlack([{ ...costOf(gaussian(Z)), extraDelta }], drawn(), PRIVATE)[0]!.extraDelta;
+		expect(slackOf(0)).toBeGreaterThan(0);
+		expect(slackOf(1e-9)).toBe(1e-9);
 	});
 });
 
