@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
-import { type Charter, enlarges } from "../../../protocols/federation/index.ts";
+import { type Charter, corruptionOf, enlarges } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { floorViolation } from "./charterFloor.ts";
@@ -42,13 +42,23 @@ export function refusalByAmendment(
 export function requireAmendedRules(job: ProposedJob, current: Charter): void {
 	const refusal = refusalByAmendment(job, current);
 	if (refusal !== undefined) throw refusal;
+
 	const raised = raisedRule(job, current);
-	if (raised === undefined) return;
-	throw new AlthingError(
-		"job.rules_changed",
-		`the job was proposed before an amendment raised the charter's ${raised}. Submit it again`,
-		{ rule: raised },
-	);
+	if (raised !== undefined)
+		throw new AlthingError(
+			"job.rules_changed",
+			`the job was proposed before an amendment raised the charter's ${raised}. Submit it again`,
+			{ rule: raised },
+		);
+
+	// Growth raises f without changing a rule.
+	const [planned, assumed] = [corruptionOf(job.charter), corruptionOf(current)];
+	if (planned < assumed)
+		throw new AlthingError(
+			"job.rules_changed",
+			`the job was proposed before the federation grew, and withstands ${planned} corrupt members where the charter now assumes ${assumed}. Submit it again`,
+			{ rule: "assumedCorruptFraction" },
+		);
 }
 
 function raisedRule({ spec, charter: { rules: own } }: ProposedJob, { rules }: Charter): string | undefined {

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
+import { requireAmendedRules } from "../../../../node/jobs/admission/amendedRules.ts";
 import { digitsJob } from "../../../src/techniques/training/federation.ts";
-import { judge } from "../judging.ts";
+import { charter, judge, organizations, spec } from "../judging.ts";
 
 const OPEN = { requireDifferentialPrivacy: false, techniques: ["none"] };
 const exact = () =>
@@ -41,6 +42,17 @@ it.each([{ minimumCohort: 4 }, { minimumSurvivorFraction: 0.9 }, { assumedCorrup
 	"a job that was planned before %j must be submitted again",
 	async (amended) => expect(await judge({ amended })).toMatchObject({ code: "job.rules_changed" }),
 );
+
+it("refuses a job from before the federation grew, if f has risen", () => {
+	const grown = (before: number, now: number) => () =>
+		requireAmendedRules(
+			{ spec: spec(), charter: charter({}, organizations(before)) },
+			charter({}, organizations(now)),
+		);
+	for (const check of [grown(4, 5), grown(9, 10), grown(3, 10)])
+		expect(check).toThrow("before the federation grew");
+	for (const check of [grown(3, 4), grown(5, 9), grown(5, 4)]) expect(check).not.toThrow();
+});
 
 it("accepts a job that meets the amended rules", async () => {
 	const amended = {
