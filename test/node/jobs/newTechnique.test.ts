@@ -1,4 +1,5 @@
 /** A technique that is a value and a line in the list: nodes run its jobs from the file to the answer. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,6 +21,7 @@ import { type BeaconOccasion, beaconName } from "../../../node/threshold/request
 import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
 import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
 import { parseAnyJob } from "../../../src/catalog/specification.ts";
+import { blankRows } from "../../../src/data/blankRecords.ts";
 import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";
 import { FEDERATION, jobsOptions, log } from "./jobsOptions.ts";
@@ -81,7 +83,7 @@ async function openNode(self: SigningKey, records: number) {
 				forAdmission: () => dataset,
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
-				records: async () => ({ rows: records }),
+				records: async () => blankRows(1, { rows: records }),
 				streams: { forget: async () => {} },
 				attachedJobs: { forget: async () => {}, named: async (job: unknown) => job },
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },
