@@ -77,7 +77,14 @@ function adapted({ file, table }: PrivateJob, changed: number, cohort: Cohort): 
 			!table.hasPersons &&
 			privacy?.samplingRate !== undefined && { privacy: { samplingRate: 1 } }),
 	};
-	return merged({ ...file, data }, changes);
+	return merged({ ...withoutDropout(file), data }, changes);
+}
+
+/** Masks are drawn by position in the batch, so an added unit would give the others different ones. */
+function withoutDropout(file: Mapping): Mapping {
+	const still = (_: string, value: Mapping | null) =>
+		value?.kind === "dropout" ? { ...value, rate: 1e-12 } : value;
+	return JSON.parse(JSON.stringify(file), still);
 }
 
 /** Runs the job with this federation's members, and with a model that it trains first if the job evaluates one. */
