@@ -16,7 +16,13 @@ function beginRound(registered: object, job: object = {}): Promise<unknown> {
 	const dataset = { path: "/digits.csv", description: spec.data.description, heldOutRows: 0, ...registered };
 	const datasets = { get: () => dataset, streamed: () => undefined };
 	const site = new LocalWork({ self: { peer: "a" }, datasets, store: { collection() {} } } as never);
-	const charged = { jobId: "job", spec, submitter: "b", plan: { passes: { kind: "rounds" } }, ...job };
+	const charged = {
+		jobId: "job",
+		spec,
+		submitter: "b",
+		plan: { passes: { kind: "rounds" }, total: [{}] },
+		...job,
+	};
 	return site.streamed(charged as unknown as ChargedJob, 0, new Uint8Array());
 }
 
