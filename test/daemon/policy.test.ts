@@ -231,7 +231,8 @@ describe("a budget", () => {
 		const details = await everywhere(job, "completed");
 		const others = details[0]?.history.at(-1);
 		expect(others?.survivors).not.toContain(node.peer);
-		expect(await spent(node)).toBeLessThanOrEqual(
+		// The limit was set to the spent figure, which is computed anew here and can differ in its last bit.
+		expect((await spent(node)) * (1 - 1e-12)).toBeLessThanOrEqual(
 			(await node.call("budget.show", { dataset: SET })).budgets[0]?.epsilon ?? 0,
 		);
 		await expect(setBudget(node, (await spent(node)) / 2)).rejects.toMatchObject({
