@@ -42,7 +42,7 @@ export class PaddedModel {
 
 	/** Runs a round, whose steps are at most those of `work`. */
 	async pad<Result>(work: readonly ModelWork[], round: () => Promise<Result>): Promise<Result> {
-		if (!Padding.isOn || work.length === 0) return await round();
+		if (!Padding.isOn) return await round();
 
 		let rehearsedMs = 0;
 		for (const one of work)

@@ -24,7 +24,6 @@ export class Contribution {
 	#generation = 0;
 	#source: Source | undefined;
 	#computing = false;
-	#isComputed = false;
 	/** Until its first charge. */
 	#noised: Noised<RoundOutput> | undefined;
 	#released: Kept | undefined;
@@ -44,7 +43,6 @@ export class Contribution {
 		this.#generation = generation;
 		this.#source = source;
 		this.#computing = false;
-		this.#isComputed = false;
 		this.#noised = undefined;
 		this.#released = undefined;
 		this.#withdrawn = false;
@@ -84,9 +82,12 @@ export class Contribution {
 		return this.#absent ? this.#wantedBy : undefined;
 	}
 
+	get #isComputed(): boolean {
+		return this.#noised !== undefined || this.#released !== undefined;
+	}
+
 	computed(output: Noised<RoundOutput>): void {
 		this.#noised = output;
-		this.#isComputed = true;
 		this.#absent = false;
 	}
 
