@@ -33,6 +33,7 @@ import { rangeField } from "../../data/delivery.ts";
 import { paddedSizes, publicSizes } from "../../data/publicSize.ts";
 import { jobErrorOf } from "../../jobs/runs/failures.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { processorClock } from "../../monitoring/processorClock.ts";
 import type { Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
 import { checkNetworkJob } from "../networkJob.ts";
@@ -190,6 +191,8 @@ export class Tunings implements TuningService {
 		const { tookMs } = rehearsed as Extract<TuningResult, { kind: "rehearse" }>;
 		const longestMs = Math.min(LONGEST_WAIT_MS, plan.maxTrials * tookMs);
 		let ms = Date.now() + longestMs;
+		// The processor time in another job's rounds would show the number of trials.
+		void processorClock.hide(() => setTimeout(longestMs, undefined, { ref: false }));
 		await record({ state: "running", toldAt: new Date(ms).toISOString() });
 		const { tuned } = (await this.#pool.run({ kind: "run", ...work }, options)) as Extract<
 			TuningResult,

@@ -1,5 +1,7 @@
 /** Measures each round's traffic and time at this node, from one {@link RoundMeter.take} to the next. */
+
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { processorClock } from "../../monitoring/processorClock.ts";
 import type { Packet } from "../../network/port.ts";
 
 /** The resources that a round used at this node. */
@@ -7,6 +9,7 @@ export interface RoundUsage {
 	readonly bytesSent: number;
 	readonly bytesReceived: number;
 	readonly seconds: number;
+	/** Of the whole process: see processorClock.ts. */
 	readonly cpuSeconds: number;
 	/** Absent in jobs without a coordinator. */
 	readonly coordinator?: PeerId;
@@ -18,7 +21,7 @@ export class RoundMeter {
 	#bytesSent = 0;
 	#bytesReceived = 0;
 	#sinceMs: number;
-	#cpu = process.cpuUsage();
+	#processorMs = processorClock.nowMs;
 
 	constructor(nowMs: () => number) {
 		this.#nowMs = nowMs;
@@ -34,17 +37,16 @@ export class RoundMeter {
 	}
 
 	take(): RoundUsage {
-		const { user, system } = process.cpuUsage(this.#cpu);
 		const usage = {
 			bytesSent: this.#bytesSent,
 			bytesReceived: this.#bytesReceived,
 			seconds: (this.#nowMs() - this.#sinceMs) / 1000,
-			cpuSeconds: (user + system) / 1e6,
+			cpuSeconds: (processorClock.nowMs - this.#processorMs) / 1000,
 		};
 		this.#bytesSent = 0;
 		this.#bytesReceived = 0;
 		this.#sinceMs = this.#nowMs();
-		this.#cpu = process.cpuUsage();
+		this.#processorMs = processorClock.nowMs;
 		return usage;
 	}
 }

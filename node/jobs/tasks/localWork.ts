@@ -34,6 +34,7 @@ import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
+import { processorClock } from "../../monitoring/processorClock.ts";
 import type { Collection } from "../../store/index.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
@@ -170,12 +171,13 @@ export class LocalWork {
 		transfer: readonly ArrayBuffer[],
 	): Promise<WorkerResult> {
 		try {
-			return await this.run(job, task, transfer, PADDED_TIME_LIMITS * this.#options.taskTimeoutMs);
+			const timeoutMs = PADDED_TIME_LIMITS * this.#options.taskTimeoutMs;
+			return await processorClock.hide(() => this.run(job, task, transfer, timeoutMs));
 		} catch (error) {
 			if (!hasCode(error, "workers.timeout")) throw error;
 			throw new AlthingError(
 				"workers.timeout",
-				"A round took too long. A private job on a cohort takes as long as on the whole dataset, so that its duration hides the cohort. Train fewer epochs or a smaller model, or register the cohort as a dataset of its own.",
+				"A round took too long. A private job on a cohort takes as long as on the whole dataset, so that its duration hides the cohort. Train fewer epochs or a smaller model, register the cohort as a dataset of its own, or raise limits.taskSeconds in node.yaml.",
 				{},
 				{ cause: error },
 			);
@@ -260,7 +262,8 @@ export class LocalWork {
 		own?: Uint8Array,
 		onAway?: () => void,
 	): Promise<unknown> {
-		return await this.#pass(job, round, state, own, onAway);
+		const pass = () => this.#pass(job, round, state, own, onAway);
+		return await (isOnCohort(job.spec, job.spec.data.description) ? processorClock.hide(pass) : pass());
 	}
 
 	async #pass(
@@ -431,7 +434,7 @@ export class LocalWork {
 		const brings = traitsOf(spec).bringsRecords?.(this.self) ?? true;
 		const dataset = brings ? this.#registered({ spec }) : undefined;
 		const description = (brings ? this.#schemaOf(job) : spec.data.description) as DatasetSchema;
-		const isPadded = brings && traitsOf(spec).promise !== undefined && isEffective(description);
+		const isPadded = brings && isOnCohort(spec, description);
 		return {
 			jobId,
 			spec,
@@ -446,4 +449,9 @@ export class LocalWork {
 			threads: 1,
 		};
 	}
+}
+
+/** Whether a private job's submitter chooses the records that it works on. */
+function isOnCohort(spec: ResolvedSpecification, description: DatasetSchema | undefined): boolean {
+	return traitsOf(spec).promise !== undefined && description !== undefined && isEffective(description);
 }

@@ -171,8 +171,8 @@ export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	"job.skipped": "message from to",
 	"job.withdrawn": `${MESSAGE} round reason`,
 	"job.fault": FAULT,
-	// Padding hides a cohort's running time, but not its processor time.
-	"job.round": `${ROUND} outcome stateHash -cpuSeconds rounds`,
+	// processorClock.ts keeps the work on a cohort out of `cpuSeconds`.
+	"job.round": `${ROUND} outcome stateHash cpuSeconds rounds`,
 	"job.evaluated": `${ROUND} message`,
 	"job.epsilon_exceeded": "message epsilonSpent",
 	"job.personal": "message",
