@@ -6,8 +6,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { addTerms, type Layers } from "../../statistics/exactSummation.ts";
 
 /**
- * Writes the vector of the unit with the rows from `start` up to `end` into `vector`, which holds zeros. It must keep no
- * state between units, not even when it throws.
+ * Writes the vector of the unit with the rows from `start` up to `end` into `vector`, which holds zeros. The vector must
+ * not depend on earlier units.
  */
 export type WriteUnit = (start: number, end: number, vector: Float64Array) => void;
 

@@ -68,13 +68,25 @@ function requestOf(sum: NoisedSum, planned: AnalysisNoise, sigma: number, bits: 
 	};
 }
 
-/** If preparing fails, one record may be the cause. Each unit is then prepared alone, so that only that one is lost. */
+/**
+ * A failure may be caused by one record, and may leave that record's values in the writer's buffers. From then on each unit
+ * is prepared alone, so that only the failing one is lost.
+ */
 function writerOf(sum: NoisedSum, table: StudyTable): WriteUnit {
+	let shared: WriteUnit | undefined;
 	try {
-		return sum.local(table);
+		shared = sum.local(table);
 	} catch {
-		return (start, end, vector) => sum.local(unitOf(table, start, end))(0, end - start, vector);
+		// The error may depend on a record.
 	}
+	return (start, end, vector) => {
+		const write = shared;
+		if (write === undefined) return sum.local(unitOf(table, start, end))(0, end - start, vector);
+
+		shared = undefined;
+		write(start, end, vector);
+		shared = write;
+	};
 }
 
 function unitOf(table: StudyTable, start: number, end: number): StudyTable {

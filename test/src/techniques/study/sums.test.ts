@@ -222,6 +222,26 @@ describe("a noised sum", () => {
 		expect(fromWide(words)[0]).toBe(499 * noise.scale);
 	});
 
+	test("keeps a failed unit's values out of the later units", () => {
+		setRecorder({ mechanism: (_, input) => input as never, sample: () => new Int32Array(0) });
+		const analysis = oneNoisedSum(1, 1, (table) => {
+			let scratch = 0;
+			return (start, _, vector) => {
+				const x = table.values("x")[start]!;
+				scratch += x;
+				if (x === 1) throw new Error("an analysis failed before it cleared its buffer");
+				vector.fill(scratch);
+				scratch -= x;
+			};
+		});
+		const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 1000 };
+		const noise = planNoise([{ ...analysis, budgetWeight: 1 }], 5, who, 64).analyses[0]!;
+		const values = Float64Array.from({ length: 500 }, (_, row) => Number(row === 7));
+		const [table] = splitStudy([{ name: "x", kind: "number", bounds: [0, 1], values }], { sites: 1 }).tables;
+		const { words } = (noisedRequests(analysis, noise, 64).next().value as Request).encode(table!);
+		expect(fromWide(words)[0]).toBe(0);
+	});
+
 	test("keeps its sensitivity beside ten billion units, whose total no double holds", () => {
 		const analysis = oneNoisedSum(1, 1, () => () => {});
 		const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 1e10 };
