@@ -393,21 +393,15 @@ export class Budgets {
 		}));
 		const inUnit = withUnit(requests, protects);
 		const planned = { jobId: id, dataset, analyst, costs: inUnit };
-		const accepted = this.commitments.besides(id);
-		if (
-			accepted.length > 0 &&
-			this.ledger.affords(dataset, inUnit, planned) &&
-			!this.ledger.affordsAfter(accepted, planned)
-		)
+		const fitsBeside = this.ledger.affordsAfter(this.commitments.besides(id), planned);
+		if (!fitsBeside && this.ledger.affords(dataset, inUnit, planned))
 			throw new AlthingError(
 				"budget.exceeded",
 				`Nothing was charged or released, because unfinished jobs need what is left of the privacy budget of dataset "${dataset}", or of your limit on it. Lower epsilon, abort one of them, or ask a privacy officer to raise the limit.`,
 				{ dataset },
 			);
 
-		const receipt = await this.charge(inUnit).catch((error) => {
-			throw withoutJob(error, id);
-		});
+		const receipt = await this.charge(inUnit);
 		for (const { chargeId } of requests) await this.finalise(chargeId);
 		return receipt;
 	}
@@ -526,13 +520,4 @@ function forPeopleInSeveral({ epsilon, delta }: { readonly epsilon: number; read
 		epsilonLimit: decimal(SETS_OF_A_PERSON * epsilon),
 		deltaLimit: Math.min(0.5, decimal(SETS_OF_A_PERSON * delta)),
 	};
-}
-
-/** Rewords the ledger's refusal of a round for a release that has no job. */
-function withoutJob(error: unknown, id: string): unknown {
-	if (!(error instanceof AlthingError) || error.code !== "budget.exceeded") return error;
-	const message = error.message
-		.replace(`round 0 of job ${id}`, "this request")
-		.replace(/Once a privacy officer .*/, "Lower epsilon, or ask a privacy officer to raise the limit.");
-	return new AlthingError(error.code, message, error.facts, { cause: error });
 }

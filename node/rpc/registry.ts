@@ -34,7 +34,7 @@ export interface DashboardService {
 }
 
 /** A handler's context: the call, the daemon's services and the token store. */
-interface MethodContext extends CallContext {
+export interface MethodContext extends CallContext {
 	readonly services: Services;
 	readonly tokens: TokenStore;
 	/** Absent in calls from within the daemon. */

@@ -143,9 +143,7 @@ export class RoundCharges {
 		// A technique's bug must not cost budget.
 		requireCovered(draws, requests, setting);
 
-		const receipt = await this.#options.budgets.charge(this.#ofDeliveries(job, requests)).catch((error) => {
-			throw withOneBasedRound(error, round);
-		});
+		const receipt = await this.#options.budgets.charge(this.#ofDeliveries(job, requests));
 		this.#charged.set(`${jobId}/${round}`, contribution);
 		// A DP-SGD step on a vertical job's local model is one noise draw, even if its round is void.
 		const standing = traitsOf(spec).siteState === "standing";
@@ -184,13 +182,8 @@ export class RoundCharges {
 	async checkBudget(job: ChargedJob, round: number, output: Noised<unknown>): Promise<void> {
 		const samplerDistance = samplerDistanceOf(unseal(output).draws);
 		const release = { round, level: 0, samplerDistance, newCycles: 0 };
-		try {
-			await this.#options.budgets.check(
-				this.#ofDeliveries(job, chargeRequests(job, release, `${job.jobId}/${round}/check`, 0)),
-			);
-		} catch (error) {
-			throw withOneBasedRound(error, round);
-		}
+		const requests = chargeRequests(job, release, `${job.jobId}/${round}/check`, 0);
+		await this.#options.budgets.check(this.#ofDeliveries(job, requests));
 	}
 
 	/**
@@ -259,17 +252,22 @@ export class RoundCharges {
 	}
 }
 
+/** The plans that have passed, because building a statement in every round is slow. */
+const accounted = new WeakSet<JobPlan>();
+
 /**
  * Call it before a job gets any record.
  * @throws AlthingError `privacy.unpaid` unless the job has a charge, or states that it reveals exact values
  */
 export function requireAccounted({ spec, plan }: Pick<ChargedJob, "spec" | "plan">): void {
+	if (accounted.has(plan)) return;
 	const isExact = traitsOf(spec).promise === undefined;
-	if ((isExact ? exactItems(disclosureOf(spec)) : plan.total).length > 0) return;
-	throw new AlthingError(
-		"privacy.unpaid",
-		"The job got no records, because it neither has a charge nor states an exact disclosure. This is a bug in the technique; please report it.",
-	);
+	if ((isExact ? exactItems(disclosureOf(spec)) : plan.total).length === 0)
+		throw new AlthingError(
+			"privacy.unpaid",
+			"The job got no records, because it neither has a charge nor states an exact disclosure. This is a bug in the technique; please report it.",
+		);
+	accounted.add(plan);
 }
 
 /** Returns the public facts from which the kernel derives what a round's noise costs. */
@@ -280,13 +278,6 @@ export function settingOf(
 	const honest = participation.minimumSurvivors - knownShares(participation);
 	const shares = { honest, contributors: participation.participants };
 	return { promise: traitsOf(spec).promise, shares, newParticipations };
-}
-
-/** Renumbers the round in a ledger error. The ledger counts from 0, but messages count from 1. */
-function withOneBasedRound(error: unknown, round: number): unknown {
-	if (!(error instanceof AlthingError)) return error;
-	const message = error.message.replace(`round ${round} of`, `round ${round + 1} of`);
-	return new AlthingError(error.code, message, error.facts, { cause: error });
 }
 
 function chargeRequests(

@@ -2,10 +2,15 @@
 import { z } from "zod";
 import { shortName } from "../../api/common.ts";
 import { trainerView } from "../../api/jobs/trainers.ts";
-import { defineMethod } from "../registry.ts";
+import { defineMethod, type MethodContext } from "../registry.ts";
 import { withPublicRecords, withPublicValues } from "../visibility/publicValues.ts";
 
 const named = z.strictObject({ name: shortName });
+
+/** Only a data scientist gets the public sizes of the trainers' datasets. */
+async function datasetsFor(context: MethodContext) {
+	return context.caller.role === "data_scientist" ? await context.services.data.list(context) : [];
+}
 
 export const trainerMethods = [
 	defineMethod({
@@ -36,7 +41,7 @@ export const trainerMethods = [
 		params: z.strictObject({}),
 		result: z.object({ trainers: z.array(trainerView) }),
 		handler: async (context) => {
-			const datasets = await context.services.data.list(context);
+			const datasets = await datasetsFor(context);
 			const trainers = await context.services.trainers.list();
 			return { trainers: trainers.map((trainer) => withPublicRecords(trainer, datasets)) };
 		},
@@ -49,10 +54,7 @@ export const trainerMethods = [
 		result: trainerView,
 		errors: ["trainer.not_found"],
 		handler: async (context, params) =>
-			withPublicRecords(
-				await context.services.trainers.show(params),
-				await context.services.data.list(context),
-			),
+			withPublicRecords(await context.services.trainers.show(params), await datasetsFor(context)),
 	}),
 	defineMethod({
 		name: "trainer.check",

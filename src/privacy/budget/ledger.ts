@@ -210,7 +210,7 @@ export class BudgetLedger {
 		if (known?.dead.includes(record.attempt)) {
 			throw new AlthingError(
 				"budget.dead_attempt",
-				`Attempt ${record.attempt} of round ${record.round} of job ${record.jobId} was refunded and cannot be released. Use a new attempt.`,
+				`Attempt ${record.attempt} of round ${record.round + 1} of job ${record.jobId} was refunded and cannot be released. Use a new attempt.`,
 				{ chargeId: record.chargeId, attempt: record.attempt },
 			);
 		}
@@ -665,7 +665,7 @@ export class BudgetLedger {
 				analyst === undefined ? "The privacy budget" : `The limit of ${analyst} on the privacy budget`;
 			throw new AlthingError(
 				"budget.exceeded",
-				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow round ${record.round} of job ${record.jobId}: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. Once a privacy officer raises the limit, \`althing job resume\` continues the job.`,
+				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow this release: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. A privacy officer can raise the limit.`,
 				{
 					account: account.id,
 					dataset: record.dataset,

@@ -77,5 +77,5 @@ it("refuses a query that would leave too little for an accepted job", async () =
 
 	mayRun = false;
 	await ask("query-2");
-	await expect(ask("query-3")).rejects.toThrow(/does not allow this request: .* Lower epsilon/);
+	await expect(ask("query-3")).rejects.toThrow(/does not allow this release: .* can raise the limit/);
 });

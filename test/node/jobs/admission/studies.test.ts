@@ -96,7 +96,7 @@ it("counts rounds from 1 when it says that the budget does not allow one", async
 	const output = sealByProtocol({}, 0);
 	await expect(charges.release(job, 0, 0, output)).rejects.toThrow("round 1 has no contribution");
 	charges.hold(job, 0, { output });
-	await expect(charges.release(job, 0, 0, output)).rejects.toThrow("does not allow round 1 of job");
+	await expect(charges.release(job, 0, 0, output)).rejects.toThrow("does not allow this release");
 });
 
 it("restarts in every round cost a private study nothing more", { tags: "slow" }, async () => {
