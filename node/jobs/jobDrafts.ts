@@ -14,6 +14,7 @@ import type { JsonObject } from "../api/common.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { foreseen } from "./admission/foresight.ts";
 import { requireMessageRoom } from "./admission/resourceLimits.ts";
+import { withSumProtection } from "./admission/sumProtection.ts";
 import { requireEnoughUpgraded } from "./admission/upgrades.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
@@ -49,7 +50,7 @@ export class JobDrafts {
 		const own = datasets.get(checked.data.set);
 		const spec = withChosenPrivacy(checked, job, own?.description, charter.rules.privacyFloor);
 		const proposed = await evaluatedModels.withDerivation(asProposed(spec));
-		const asked = resolveSpecification(proposed, own?.description);
+		const asked = withSumProtection(resolveSpecification(proposed, own?.description), charter);
 		const who = this.#parts.decisions.expected(asked, charter);
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
 		const first = await this.#parts.work.plan(asked, who, self.peer);

@@ -44,6 +44,7 @@ import { RoundsInFlight } from "./roundsInFlight.ts";
 import { organizationOf } from "./runs/jobEvents.ts";
 import { channelOf } from "./runs/run.ts";
 import { Runs } from "./runs/runs.ts";
+import { settlementOf } from "./runs/settlement.ts";
 import { type Absence, Absences } from "./runtime/absences.ts";
 import { AttendedClock } from "./runtime/attendedClock.ts";
 import { Departures } from "./runtime/departures.ts";
@@ -615,8 +616,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const { jobId, spec } = job;
 		const kind = this.#runs.of(spec);
 		const written = await this.#recordsOf(channelOf(kind, jobId));
-		if (written.length > 0)
-			await this.#recovery.recoverJob(jobId, kind, written, traitsOf(spec).cohortSize !== undefined);
+		if (written.length > 0) await this.#recovery.recoverJob(jobId, kind, written, settlementOf(spec));
 	}
 
 	/** @throws AlthingError `job.ended` */

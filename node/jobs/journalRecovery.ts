@@ -1,9 +1,9 @@
 /** Crash recovery: reconciles round history, budget charges and audit entries with the journal at startup. */
 import { isStoreFailure } from "../store/index.ts";
-import { hasCohorts } from "../store/jobRecords/cohortJobs.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { RunKind } from "./runs/run.ts";
 import type { Runs } from "./runs/runs.ts";
+import { recordedSettlement, type Settlement } from "./runs/settlement.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
 import type { JobStates } from "./state/jobStates.ts";
 import type { RecordKeeping } from "./state/recordKeeping.ts";
@@ -41,7 +41,7 @@ export class JournalRecovery {
 			if (run === undefined) continue;
 			try {
 				const agreement = this.#options.records.get(`agreement/${run.jobId}`) ?? [];
-				await this.recoverJob(run.jobId, run.kind, written, hasCohorts(agreement));
+				await this.recoverJob(run.jobId, run.kind, written, recordedSettlement(agreement));
 			} catch (error) {
 				if (isStoreFailure(error)) throw error;
 				this.#options.log.error({ job: run.jobId, err: error }, "could not reconcile a job with the journal");
@@ -58,10 +58,10 @@ export class JournalRecovery {
 		jobId: string,
 		kind: RunKind,
 		written: readonly Uint8Array[],
-		isCohortJob: boolean,
+		settlement: Settlement,
 	): Promise<void> {
 		const { keeping, states, entries, history } = this.#parts;
-		const recovered = await kind.recover(jobId, written, isCohortJob);
+		const recovered = await kind.recover(jobId, written, settlement);
 
 		await keeping.recover(recovered);
 		// A job may have failed between a round's certificate and its audit entry.

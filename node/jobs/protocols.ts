@@ -21,6 +21,7 @@ import { ALL_TECHNIQUES, asProposed } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/jobs/jobs.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
+import { withSumProtection } from "./admission/sumProtection.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
@@ -94,7 +95,7 @@ export class Protocols {
 		);
 		const own = datasets.get(checked.data.set)?.description;
 		const chosen = withChosenPrivacy(checked, job, own, charter().rules.privacyFloor);
-		const spec = resolveSpecification(asProposed(chosen), own);
+		const spec = withSumProtection(resolveSpecification(asProposed(chosen), own), charter());
 		return { spec, who: requireCharter(spec, charter()), notices };
 	}
 

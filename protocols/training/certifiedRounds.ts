@@ -15,6 +15,8 @@ export interface CertifiedRound {
 	 * recorded decision, in which case any iteration may have.
 	 */
 	readonly opened: number | undefined;
+	/** Whether the records hold the decision that names `opened`. Otherwise only the round's result does. */
+	readonly isVerified: boolean;
 	/** The iterations of which nothing was, or ever will be, unmasked. */
 	readonly unopened: readonly number[];
 }
@@ -50,7 +52,7 @@ export class CertifiedRounds {
 			}
 			case "result":
 				// Format 1 has no records of a cohort's decision, only of its dead attempts.
-				return this.#certify(promise.content, false);
+				return this.#certify(promise.content, false).map((round) => ({ ...round, isVerified: true }));
 			case "certified":
 				return this.#certify(promise.result.content);
 			case "computed":
@@ -86,7 +88,9 @@ export class CertifiedRounds {
 		const dead = this.#dead.get(round) ?? [];
 		// In a cohort tree, a node contributes to its cohort's sum.
 		const cohort = this.#cohorts.get(round) ?? (hasCohorts ? [] : undefined);
-		const own = cohort === undefined ? attempt : decisionIn(cohort)?.value.sum?.iteration;
+		const { sum, givenUp } = decisionIn(cohort ?? this.#decisions.get(round) ?? [])?.value ?? {};
+		const decided = sum?.iteration ?? (cohort === undefined ? givenUp : undefined);
+		const own = decided ?? (cohort === undefined ? attempt : undefined);
 		// Format 1 names attempt 0 for a tree. The cohort's own attempt is the one after its dead ones.
 		const opened = own === undefined ? undefined : Math.max(own, ...dead.map((one) => one + 1));
 		const last = lastIteration(cohort ?? this.#decisions.get(round) ?? []);
@@ -95,7 +99,7 @@ export class CertifiedRounds {
 		for (const [hash, known] of this.#computed) if (known.round <= round) this.#computed.delete(hash);
 		for (const known of [this.#decisions, this.#cohorts, this.#dead])
 			for (const one of [...known.keys()]) if (one <= round) known.delete(one);
-		return [...implied, { content, opened, unopened }];
+		return [...implied, { content, opened, isVerified: decided !== undefined, unopened }];
 	}
 }
 

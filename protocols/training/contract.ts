@@ -115,6 +115,8 @@ export type TrainingOutput =
 			 * missed its cohort's decision, in which case any iteration may have.
 			 */
 			readonly opened: number | undefined;
+			/** Whether `opened` comes from a decision that this node verified. Only then may other iterations be refunded. */
+			readonly isVerified: boolean;
 			/**
 			 * The participants asked to contribute. For a buffered round, or one that this node missed, its
 			 * survivors.

@@ -2,12 +2,13 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
-import type { JobCapability } from "../jobs/capabilities.ts";
+import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
 import type { JobOutcome, Presentation } from "../jobs/results/presentation.ts";
+import { hasSumsOfTwo, withPartner } from "../jobs/smallSums.ts";
 import type { Specification } from "../jobs/specification.ts";
 import type { Technique } from "../jobs/technique.ts";
 import type { JobTraits } from "../jobs/traits.ts";
@@ -48,14 +49,17 @@ export function traitsOf(spec: Specification): JobTraits {
 
 /** The capabilities that a member needs to read and run a resolved job. */
 export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
-	return techniqueOf(spec).capabilities?.(spec) ?? [];
+	const common = capabilitiesWhere({ "small-federations": spec.aggregation.assumedCorrupt !== undefined });
+	return [...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common];
 }
 
 /** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */
 export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
-	const { promise, comparesKeys, alignment, choices, fixedSet } = technique.traits(spec);
-	const stated = technique.disclosure(spec);
+	const traits = technique.traits(spec);
+	const { promise, comparesKeys, alignment, choices, fixedSet } = traits;
+	const whole = technique.disclosure(spec);
+	const stated = hasSumsOfTwo(spec, traits) ? withPartner(whole) : whole;
 	const own = choices ? withTestedKeys(stated) : stated;
 	const statement =
 		choices || spec.data.description?.derivation

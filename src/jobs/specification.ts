@@ -18,6 +18,7 @@ export interface Specification {
 	};
 	readonly aggregation: {
 		readonly minimumSurvivors?: number | undefined;
+		readonly assumedCorrupt?: 1 | undefined;
 		readonly phaseTimeoutMs: number;
 		readonly contributionTimeoutMs?: number | undefined;
 	};

@@ -12,13 +12,18 @@ import { registerFederationRules } from "./federationRules.ts";
 export function registerFederation(program: Command, bind: Bind): void {
 	const federation = program.command("federation").description("create, join and govern a federation");
 
-	bind<{ rules?: string }>(
+	bind<{ rules?: string; twoMembers?: boolean }>(
 		federation
 			.command("create <name>")
 			.description("create a federation with this node as its first member")
-			.option("--rules <file>", "YAML file with charter rules, such as the minimum cohort and privacy floor"),
+			.option("--rules <file>", "YAML file with charter rules, such as the minimum cohort and privacy floor")
+			.option(
+				"--two-members",
+				"let two organizations train, query and run studies; each learns the other's totals",
+			),
 		async ({ client, out }, [name = ""], options) => {
-			const rules = options.rules === undefined ? {} : await readObject(options.rules);
+			const file = options.rules === undefined ? {} : await readObject(options.rules);
+			const rules = options.twoMembers ? { ...file, minimumCohort: 2, sumsOfTwo: true } : file;
 			const view = await (await client()).call("federation.create", { name, rules });
 			out.result(view, (value) => federationText(value, out));
 		},

@@ -60,6 +60,10 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 					? "The federation gives up its threshold key: nothing is signed, and leaders can influence the beacon."
 					: undefined,
 		},
+		sumsOfTwo: {
+			unstated: false,
+			risk: ifLooser([false, true], "Two members can run jobs in which each learns the other's totals."),
+		},
 		"thresholdKey.threshold": { risk: ifLower("Fewer members can sign and decrypt for the federation.") },
 		"thresholdKey.refreshDays": {
 			unstated: DEFAULT_REFRESH_DAYS,

@@ -46,6 +46,12 @@ export const rulesFileSchema = rulesSchema.extend({
 		.describe(
 			"The number of members beyond which nobody can join. Above 256, the federation is large: it has no threshold key, and runs neither client selection nor gossip. This cannot be undone.",
 		),
+	sumsOfTwo: z
+		.boolean()
+		.default(false)
+		.describe(
+			"Lets a federation of two train, and run queries and studies. Each member learns the other's totals: with the whole noise, or exactly in a job without differential privacy. It needs `minimumCohort: 2`, and has no effect from three members on.",
+		),
 	basedOnVersion: z
 		.int()
 		.min(1)
@@ -119,6 +125,7 @@ function merged(before: Rules, given: Values): Values {
 		values.set(key, value === DEFAULT ? statedValue(defaults, key) : value);
 	}
 	if (values.get("maximumMembers") === DEFAULT_MAX_MEMBERS) values.delete("maximumMembers");
+	if (values.get("sumsOfTwo") === false) values.delete("sumsOfTwo");
 	if (given.has(SWITCH)) applySwitch(values, given);
 	return values;
 }

@@ -15,6 +15,7 @@ import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
+import { requireSumProtection } from "./sumProtection.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
 
 /**
@@ -31,6 +32,8 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 		const dataset = input.dataset(spec.data.set);
 		const ownSize = declaredSize(spec, dataset, input.self);
 		const who = sizedFor(requireCharter(spec, charter), ownSize);
+		// Growth changes what the sums must withstand, so naming an earlier version must not help.
+		for (const version of [charter, input.currentCharter ?? charter]) requireSumProtection(spec, version);
 		const refusal =
 			refusalByPolicy(spec, policy) ??
 			(bringsRecords ? refusalByData(input) : undefined) ??

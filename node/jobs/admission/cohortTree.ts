@@ -5,7 +5,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { cohortShapes, MAX_COHORTS } from "../../../protocols/aggregation/hierarchy/index.ts";
-import { type Charter, corruptionOf } from "../../../protocols/federation/index.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
@@ -40,10 +40,9 @@ export function cohortTreeOf(
  */
 export function cohortParticipation(
 	tree: NonNullable<TrainingJobOptions["tree"]>,
-	charter: Charter,
+	corruption: number,
 	participants: number,
 ): Participation {
-	const corruption = Math.min(corruptionOf(charter), participants);
 	const shapes = cohortShapes({ ...tree, members: participants, corruption });
 	return {
 		participants,

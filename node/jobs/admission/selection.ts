@@ -11,6 +11,7 @@ import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protoco
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
 import {
 	type Characteristics,
@@ -19,6 +20,7 @@ import {
 	type SelectionChoice,
 } from "../../../src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import { PAIR } from "../../../src/jobs/smallSums.ts";
 import type { JobTraits } from "../../../src/jobs/traits.ts";
 import { REPORT_BYTES } from "../../../src/techniques/training/plan/lossReports.ts";
 import {
@@ -30,6 +32,7 @@ import {
 } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
+import { corruptionIn, isPair, runsSumsOfTwo } from "./sumProtection.ts";
 
 /** Returns only the declared characteristic that the job's selection uses, so that no other is revealed. */
 export function declaredFor(
@@ -54,7 +57,8 @@ export function charterMinimumOf(
 export function minParticipantsOf(spec: ResolvedSpecification, charter: Charter): number {
 	const { sums, fixedSet } = traitsOf(spec);
 	const stated = fixedSet ? (spec.aggregation.minimumSurvivors ?? 0) : 0;
-	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : MIN_ADDING, stated);
+	const adding = isPair(charter) ? PAIR : MIN_ADDING;
+	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : adding, stated);
 }
 
 /** Names the participants in the plan of a job with a fixed set. The plan hashes of other jobs do not cover them. */
@@ -73,12 +77,7 @@ export function organizationsOf(
 export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter): void {
 	const { sums, selection, contributors } = traitsOf(spec);
 	if (sums === "none") return;
-	if (charter.members.length < MIN_ADDING)
-		throw new AlthingError(
-			"job.too_few_parties",
-			`This job needs ${MIN_ADDING} or more organizations, but the federation has ${charter.members.length}. With two, each could derive the other's contribution from the sum. Use technique secure_mpc or homomorphic_encryption instead.`,
-			{ members: charter.members.length },
-		);
+	if (charter.members.length < MIN_ADDING) requirePairCanRun(spec, charter);
 	const corruption = corruptionOf(charter);
 	const asked = contributors(charter.members.length);
 	requireSafeCohort({
@@ -87,6 +86,27 @@ export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter)
 		corruption,
 		minimumSurvivors: charterMinimumOf(spec, charter, charter.members.length),
 	});
+}
+
+/** @throws AlthingError `job.too_few_parties` */
+function requirePairCanRun(spec: ResolvedSpecification, charter: Charter): void {
+	const members = charter.members.length;
+	const refuse = (why: string) => {
+		const message = `This job needs ${MIN_ADDING} or more organizations, but the federation has ${members}. ${why}`;
+		throw new AlthingError("job.too_few_parties", message, { members });
+	};
+	if (!isPair(charter))
+		refuse(
+			`Two can run it if their charter has minimumCohort: 2 and sumsOfTwo: true, which \`althing federation create --two-members\` sets. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
+		);
+
+	const { sums, selection, alignment } = traitsOf(spec);
+	if (alignment !== undefined)
+		refuse("For columns at two organizations, use technique homomorphic_encryption.");
+	if (selection !== undefined || sums === "buffered")
+		refuse(
+			"With two, both contribute to every round: remove selection, and use training.schedule synchronous.",
+		);
 }
 
 /**
@@ -103,9 +123,11 @@ export function participationOf(
 ): Participation {
 	if (techniqueOf(spec).alone) return { participants: 1, corruption: 0, minimumSurvivors: 1 };
 	const tree = cohortTreeOf(spec, charter, participants);
-	if (tree !== undefined) return cohortParticipation(tree, charter, participants);
-	const corruption = Math.min(corruptionOf(charter), participants);
-	const least = minSafeSurvivors(corruption);
+	if (tree !== undefined)
+		return cohortParticipation(tree, corruptionIn(spec, charter, participants), participants);
+	const corruption = corruptionIn(spec, charter, participants);
+	const isOfTwo = runsSumsOfTwo(spec, charter);
+	const least = isOfTwo ? PAIR : minSafeSurvivors(corruption);
 	const asked = spec.aggregation.minimumSurvivors ?? charterMinimumOf(spec, charter, participants);
 	// A job that started under a lower minimum continues with the current one. {@link requireSafeChoice}
 	// refuses new jobs that ask for less.
@@ -113,7 +135,8 @@ export function participationOf(
 	const minimumSurvivors = Math.max(least, asked, traits.fixedSet ? participants : 0);
 	const { selection: choice, sums } = traits;
 	const contributors = Math.min(participants, Math.max(least, traits.contributors(participants)));
-	if (sums !== "none") requireSafeCohort({ contributors, corruption, minimumSurvivors });
+	if (sums !== "none")
+		requireSafeCohort({ contributors, corruption: isOfTwo ? 0 : corruption, minimumSurvivors });
 	if (participants > MAX_COMPLETE_COHORT && needsCompleteGraph(traits)) {
 		throw new AlthingError(
 			"job.cohort_too_large",

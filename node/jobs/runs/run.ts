@@ -3,6 +3,7 @@
  * runtime starts it, delivers its messages and stops it. A restarted run resumes from its write-ahead
  * records.
  */
+
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import type { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
@@ -21,6 +22,7 @@ import type { Network, Packet } from "../../network/port.ts";
 import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";
 import type { JobEventData } from "./jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";
+import type { Settlement } from "./settlement.ts";
 
 /**
  * Opens the runs of one protocol. There is one instance per node, because its in-memory job state outlives
@@ -31,11 +33,8 @@ export interface RunKind {
 	readonly name: string;
 	/** @throws AlthingError if the journal's records are inconsistent */
 	open(job: StartedJob, node: RunSurroundings): Promise<Run>;
-	/**
-	 * Reconciles the ledger with the job's journal records at startup, before any run opens.
-	 * @param hasCohorts whether the job has `aggregation.cohortSize`
-	 */
-	recover(jobId: string, records: readonly Uint8Array[], hasCohorts: boolean): Promise<Recovered>;
+	/** Reconciles the ledger with the job's journal records at startup, before any run opens. */
+	recover(jobId: string, records: readonly Uint8Array[], settlement: Settlement): Promise<Recovered>;
 	/**
 	 * Returns those of the participants that are gone for good without which the job cannot finish. If absent, it needs
 	 * them all.

@@ -13,6 +13,7 @@ import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
+import { isPrivateWithoutMasks } from "../../../src/jobs/smallSums.ts";
 import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import type { ChargeRequest, ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
@@ -69,6 +70,9 @@ export class RoundCharges {
 	/** For each job, the names of the participations that are already charged. */
 	readonly #paid = new Map<string, Set<string>>();
 
+	/** For each job, the latest round that was charged. */
+	readonly #latestRounds = new Map<string, number>();
+
 	constructor(options: RoundChargesOptions) {
 		this.#options = options;
 	}
@@ -85,14 +89,18 @@ export class RoundCharges {
 	 * end, which it cannot without this node.
 	 */
 	#chargedBefore({ jobId, spec }: ChargedJob, round: number): string | undefined {
-		if (!traitsOf(spec).fixedSet) return undefined;
+		const traits = traitsOf(spec);
+		// Peers can cause a further vector without a restart, and a partner needs no unmasking to read one.
+		if (!traits.fixedSet || this.#charged.has(`${jobId}/${round}`) || isPrivateWithoutMasks(spec, traits))
+			return undefined;
 		const held = this.#options.budgets.ledger.chargesOf(jobId, round).find(({ state }) => state === "held");
 		return held?.chargeId.slice(0, held.chargeId.lastIndexOf(`/${held.partition}`));
 	}
 
 	/**
 	 * Durably charges a held contribution, and returns it for sending.
-	 * @throws AlthingError `budget.exceeded`, `budget.unit`, `budget.no_contribution`, `privacy.unpaid`
+	 * @throws AlthingError `budget.exceeded`, `budget.unit`, `budget.no_contribution`, `budget.repeated_round`,
+	 *   `privacy.unpaid`
 	 */
 	async release<Value>(
 		job: ChargedJob,
@@ -134,6 +142,8 @@ export class RoundCharges {
 			);
 		}
 
+		this.#requireNew(job, round, contribution);
+
 		const { chargeId, draws, level = 0, participations = [], own } = contribution;
 		const paid = this.#paidFor(job);
 		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
@@ -145,12 +155,38 @@ export class RoundCharges {
 
 		const receipt = await this.#options.budgets.charge(this.#ofDeliveries(job, requests));
 		this.#charged.set(`${jobId}/${round}`, contribution);
+		this.#latestRounds.set(jobId, round);
 		// A DP-SGD step on a vertical job's local model is one noise draw, even if its round is void.
 		const standing = traitsOf(spec).siteState === "standing";
 		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
 		contribution.pays = pays;
 		for (const name of pays) paid.add(name);
 		return { receipt, setting };
+	}
+
+	/**
+	 * Keeps a job within its epsilon whatever its other participants say, and whatever the protocol has believed.
+	 * @throws AlthingError `budget.repeated_round`
+	 */
+	#requireNew({ jobId, spec }: ChargedJob, round: number, contribution: HeldContribution): void {
+		const traits = traitsOf(spec);
+		if (traits.sums === "none" || traits.promise === undefined) return;
+
+		const latest =
+			this.#latestRounds.get(jobId) ??
+			this.#options.budgets.ledger.history(jobId).reduce((most, one) => Math.max(most, one.round), 0);
+		if (round < latest)
+			throw new AlthingError(
+				"budget.repeated_round",
+				`Nothing was released for round ${round + 1}, because this node has already contributed to round ${latest + 1}. If the job does not catch up by itself, another participant is cheating: abort it.`,
+			);
+
+		const sent = this.#charged.get(`${jobId}/${round}`) ?? contribution;
+		if (sent !== contribution && isPrivateWithoutMasks(spec, traits))
+			throw new AlthingError(
+				"budget.repeated_round",
+				`Nothing was released, because a second contribution to round ${round + 1} would exceed the job's epsilon. If the job waits for it, either abort the job, or restart this node to pay for the round twice.`,
+			);
 	}
 
 	/**
@@ -248,6 +284,7 @@ export class RoundCharges {
 
 	forget(jobId: string): void {
 		this.#paid.delete(jobId);
+		this.#latestRounds.delete(jobId);
 		for (const key of this.#charged.keys()) if (key.startsWith(`${jobId}/`)) this.#charged.delete(key);
 	}
 }

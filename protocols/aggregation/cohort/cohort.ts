@@ -13,6 +13,7 @@ import {
 } from "../../../crypto/primitives/merkle.ts";
 import { subsetProof, verifySubset } from "../../../crypto/primitives/merkleSubset.ts";
 import type { PeerId } from "../../contract.ts";
+import type { Electorate } from "../../decision/index.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import { type Advert, type Bundle, EDGE_BYTES, type InputMeta } from "../wire/messages.ts";
 import { DOMAIN, sessionId } from "../wire/sessionId.ts";
@@ -20,7 +21,7 @@ import { canonical, isAuthentic, statementHash } from "../wire/statements.ts";
 import { type Admission, admissionFlaw } from "./admission.ts";
 import type { CohortGraph } from "./cohortGraph.ts";
 
-/** With two members, a single share would be the secret itself. */
+/** With two members, a single share is the secret itself. */
 const SMALLEST_ROSTER = 3;
 
 /** A node's view of a session once the roster is fixed. */
@@ -55,9 +56,17 @@ export interface TreePart {
 	readonly proof: readonly Uint8Array[];
 }
 
-/** Returns the minimum roster size for a given survivor threshold. */
-export function smallestRoster(minimumSurvivors: number): number {
-	return Math.max(SMALLEST_ROSTER, minimumSurvivors);
+/**
+ * Returns the minimum roster size. Only an electorate of two has rosters of two, whose masks hide nothing from the partner.
+ * @param voters the size of the electorate
+ */
+export function smallestRoster(minimumSurvivors: number, voters = SMALLEST_ROSTER): number {
+	return Math.max(Math.min(SMALLEST_ROSTER, voters), minimumSurvivors);
+}
+
+/** Returns the minimum roster size of a session. */
+export function rosterMinimumOf(config: { minimumSurvivors: number; electorate: Electorate }): number {
+	return smallestRoster(config.minimumSurvivors, config.electorate.members.length);
 }
 
 /** Returns why an advert is invalid, or undefined. */
@@ -78,11 +87,11 @@ export function rosterOf(
 	adverts: ReadonlyMap<PeerId, Advert>,
 	graph: CohortGraph,
 	sidPre: Uint8Array,
-	minimumSurvivors: number,
+	minimumSize: number,
 ): { readonly roster: Roster; readonly tree: MerkleTree } {
 	const tree = cohortTree(graph, adverts, advertLeaf);
 	const members = [...adverts.keys()].sort();
-	return { roster: newRoster(graph, sidPre, members, tree.root, adverts, minimumSurvivors), tree };
+	return { roster: newRoster(graph, sidPre, members, tree.root, adverts, minimumSize), tree };
 }
 
 /**
@@ -100,7 +109,7 @@ export function shownRoster(
 	graph: CohortGraph,
 	sidPre: Uint8Array,
 	admission: Admission,
-	minimumSurvivors: number,
+	minimumSize: number,
 ): Roster {
 	const members = decodeMembers(graph.members, shown.members);
 	if (members === undefined) throw badRoster("The roster's members cannot be read.");
@@ -118,7 +127,7 @@ export function shownRoster(
 		throw badRoster("The roster does not list exactly the keys of this node's neighbors.");
 	if (!provesPart(graph, neighbourhoodOf(graph, self), adverts, advertLeaf, shown))
 		throw badRoster("The roster's entries are not in its tree.");
-	return newRoster(graph, sidPre, members, shown.root, adverts, minimumSurvivors);
+	return newRoster(graph, sidPre, members, shown.root, adverts, minimumSize);
 }
 
 function newRoster(
@@ -127,11 +136,10 @@ function newRoster(
 	members: readonly PeerId[],
 	treeRoot: Uint8Array,
 	adverts: ReadonlyMap<PeerId, Advert>,
-	minimumSurvivors: number,
+	minimumSize: number,
 ): Roster {
-	const needed = smallestRoster(minimumSurvivors);
-	if (members.length < needed) {
-		throw badRoster(`The roster has ${members.length} members; at least ${needed} are required.`);
+	if (members.length < minimumSize) {
+		throw badRoster(`The roster has ${members.length} members; at least ${minimumSize} are required.`);
 	}
 	const rosterRoot = rosterRootOf(encodeMembers(graph.members, members), treeRoot);
 	return {

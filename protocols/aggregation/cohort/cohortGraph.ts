@@ -134,9 +134,9 @@ class CompleteGraph implements CohortGraph {
 		return this.holderIndex(member, other);
 	}
 
-	/** Returns t = floor(n/2)+1, which is safe in combination with the single certificate. */
+	/** Returns t = floor(n/2)+1, which is safe in combination with the single certificate. In a pair, the one holder suffices. */
 	threshold(rosterSize: number): number {
-		return Math.floor(rosterSize / 2) + 1;
+		return Math.min(Math.floor(rosterSize / 2) + 1, rosterSize - 1);
 	}
 
 	thinSpot(): undefined {

@@ -6,6 +6,7 @@ import { isModulusBits, type ModulusBits } from "../../../crypto/masking/ringPac
 import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
 import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { isPeerId, type SigningKey } from "../../../crypto/primitives/identity.ts";
+import { PAIR } from "../../../src/jobs/smallSums.ts";
 import { MIN_PROJECTED_COORDINATES } from "../../../src/techniques/training/robustness/leakageBound.ts";
 import { MIN_HONEST, minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import type { PeerId, RandomBytes } from "../../contract.ts";
@@ -129,7 +130,7 @@ export function checkConfig(config: AggregationConfig): void {
 	const refuse = (why: string): never => {
 		throw new AlthingError("aggregation.bad_configuration", `The aggregation session cannot start: ${why}.`);
 	};
-	if (n < 3 || n > MAX_COHORT) refuse(`a cohort has 3 to ${MAX_COHORT} members, not ${n}`);
+	if (n < PAIR || n > MAX_COHORT) refuse(`a cohort has ${PAIR} to ${MAX_COHORT} members, not ${n}`);
 	if (!checkedMembers.has(electorate.members)) {
 		for (const [i, member] of electorate.members.entries()) {
 			if (!isPeerId(member)) refuse(`${member.slice(0, 64)} is not a peer id`);
@@ -158,7 +159,9 @@ export function checkConfig(config: AggregationConfig): void {
 	// ones. The corrupt members must be unable to reconstruct secrets or to isolate a single honest input. On a
 	// ring, the graph parameters ensure the former.
 	const { corruption } = electorate;
-	const least = cohort.graph === "complete" ? minSafeSurvivors(corruption) : corruption + MIN_HONEST;
+	const safe = cohort.graph === "complete" ? minSafeSurvivors(corruption) : corruption + MIN_HONEST;
+	// A pair cannot hide anything from each other. Its sums rely on noise, or are stated to reveal both inputs.
+	const least = n === PAIR ? PAIR : safe;
 	if (!Number.isInteger(minimumSurvivors) || minimumSurvivors < least || minimumSurvivors > n) {
 		refuse(
 			`minimumSurvivors must be ${least} to ${n} where ${corruption} may be corrupt, not ${minimumSurvivors}`,

@@ -26,10 +26,10 @@ import {
 	neighbourhoodOf,
 	partOfTree,
 	type Roster,
+	rosterMinimumOf,
 	rosterOf,
 	type Sharing,
 	shareSetHashOf,
-	smallestRoster,
 } from "../cohort/cohort.ts";
 import { soundOpenedShare } from "../participant/contributor.ts";
 import type { Context } from "../runtime/context.ts";
@@ -108,7 +108,7 @@ export class Collection {
 
 	/** Whether enough adverts have arrived for a roster. */
 	get rosterPossible(): boolean {
-		return this.#adverts.size >= smallestRoster(this.#context.config.minimumSurvivors);
+		return this.#adverts.size >= rosterMinimumOf(this.#context.config);
 	}
 
 	/**
@@ -130,7 +130,7 @@ export class Collection {
 		const { capacity = this.#adverts.size } = config.buffer ?? {};
 		const taken = fillBuffer([...this.#adverts.values()], sidPre, capacity, config.idleSeats);
 		const adverts = new Map(taken.map((advert) => [advert.author, advert]));
-		const { roster, tree } = rosterOf(adverts, graph, sidPre, config.minimumSurvivors);
+		const { roster, tree } = rosterOf(adverts, graph, sidPre, rosterMinimumOf(config));
 		this.#rosterTree = tree;
 		this.roster = roster;
 		this.#without.bundle = new Set(roster.members);

@@ -2,6 +2,7 @@
  * Lets members outside the roster evaluate input validation from all adverts and sharings. They must be able
  * to vote, because the roster may be smaller than a quorum.
  */
+
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { decodeMembers } from "../../memberSet.ts";
 import {
@@ -9,6 +10,7 @@ import {
 	bundleFlaw,
 	bundleLeaf,
 	cohortTree,
+	rosterMinimumOf,
 	rosterOf,
 	type Sharing,
 	shareSetHashOf,
@@ -38,10 +40,10 @@ export function observedSharing(
 ): Sharing | undefined {
 	const adverts = new Map(shown.adverts.map((advert) => [advert.author, advert]));
 	const cohort = decodeMembers(graph.members, members);
-	const { minimumSurvivors } = config;
-	if (cohort === undefined || adverts.size < Math.max(3, minimumSurvivors)) return undefined;
+	const minimumSize = rosterMinimumOf(config);
+	if (cohort === undefined || adverts.size < minimumSize) return undefined;
 	if (shown.adverts.some((advert) => advertFlaw(advert, sidPre, admission) !== undefined)) return undefined;
-	const { roster } = rosterOf(adverts, graph, sidPre, minimumSurvivors);
+	const { roster } = rosterOf(adverts, graph, sidPre, minimumSize);
 	if (!equalBytes(roster.rosterRoot, rosterRoot)) return undefined;
 	const bundles = new Map(shown.bundles.map((bundle) => [bundle.author, bundle]));
 	if (bundles.size !== cohort.length || cohort.some((member) => !bundles.has(member))) return undefined;

@@ -32,6 +32,7 @@ import {
 	provesPart,
 	type Roster,
 	rosterMates,
+	rosterMinimumOf,
 	type Sharing,
 	shareSetHashOf,
 	shownRoster,
@@ -259,7 +260,7 @@ export class Contributor {
 	#checkedRoster(message: MessageOf<"roster">, out: Outbox): Roster | undefined {
 		const { config, sidPre, coordinator, graph, self, admission } = this.#context;
 		try {
-			const roster = shownRoster(message, self, graph, sidPre, admission, config.minimumSurvivors);
+			const roster = shownRoster(message, self, graph, sidPre, admission, rosterMinimumOf(config));
 			if (equalBytes(roster.rosterRoot, message.header.rosterRoot)) return roster;
 			out.fault(
 				coordinator,

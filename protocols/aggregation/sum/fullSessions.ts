@@ -101,9 +101,12 @@ export class FullSessions {
 	}
 
 	canSum(iteration: number): boolean {
-		const { rulesOf } = this.#options;
+		const { rulesOf, electorate } = this.#options;
 		if (rulesOf === undefined) return false;
-		return this.#decision.alive.size >= smallestRoster(rulesOf(iteration).minimumSurvivors);
+		return (
+			this.#decision.alive.size >=
+			smallestRoster(rulesOf(iteration).minimumSurvivors, electorate.members.length)
+		);
 	}
 
 	/** In buffered rounds, offers the input that was ready before the session started. */

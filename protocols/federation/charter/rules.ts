@@ -93,6 +93,7 @@ export const rulesSchema = z.strictObject({
 		.describe("Requirements on each participant's dataset."),
 	// No schema defaults here: they would change the hash of existing charters.
 	maximumMembers: z.int().gt(DEFAULT_MAX_MEMBERS).max(MAX_MEMBERS).optional(),
+	sumsOfTwo: z.literal(true).optional(),
 	thresholdKey: z
 		.strictObject({
 			threshold: z

@@ -16,7 +16,7 @@ import { type RoundResult, resultHash } from "../result.ts";
 import { STATE_PART_BYTES } from "../stateParts.ts";
 import type { StateOffer } from "./partTransfer.ts";
 import { StateFetch } from "./stateFetch.ts";
-import { Vouching, type Wanted } from "./vouching.ts";
+import { isDoubtful, Vouching, type Wanted } from "./vouching.ts";
 
 /** The interval between repeated requests. */
 export const ASK_MS = 1000;
@@ -103,7 +103,8 @@ export class CatchUp {
 		const { head, certified } = this.#standing();
 		const { members, corruption } = this.#electorate;
 		const proven = this.#proven;
-		if (proven !== undefined && proven.round > certified.round && !equalBytes(proven.hash, head.previous))
+		const isNews = proven !== undefined && proven.round > certified.round && proven.round >= head.round;
+		if (isNews && !equalBytes(proven.hash, head.previous))
 			return { hash: proven.hash, holders: members.filter((peer) => peer !== this.#job.self) };
 		return this.#vouching.choose(head, certified.round >= head.round, corruption);
 	}
@@ -130,7 +131,7 @@ export class CatchUp {
 	/** Takes an offer of the missing state. After the first, all other holders are asked for theirs at once. */
 	offered(out: Collector, from: PeerId, offer: StateOffer, nowMs: number): void {
 		const wanted = this.#chooseWanted();
-		if (wanted === undefined || !equalBytes(wanted.hash, resultHash(offer.content))) return;
+		if (wanted === undefined || !this.#wants(offer.content)) return;
 		this.fetch.keepOnly(wanted.hash);
 		const isFirst = !this.fetch.hasOffer && this.fetch.awaits(from);
 		this.fetch.offered(out, from, offer, nowMs);
@@ -189,7 +190,13 @@ export class CatchUp {
 
 	#wants(content: RoundResult): boolean {
 		const wanted = this.#chooseWanted();
-		return wanted !== undefined && equalBytes(wanted.hash, resultHash(content));
+		if (wanted === undefined || !equalBytes(wanted.hash, resultHash(content))) return false;
+
+		// Peers only claim the round of an uncertified result. Believing them would let them repeat a round.
+		const { head, certified } = this.#standing();
+		const mayReplace =
+			this.proofOf(wanted.hash) !== undefined || isDoubtful(head, certified.round >= head.round);
+		return content.round + 1 >= head.round + (mayReplace ? 0 : 1);
 	}
 }
 

@@ -21,6 +21,11 @@ export interface Wanted {
 	readonly holders: readonly PeerId[];
 }
 
+/** Whether another result may replace the head. A node that unmasked the last sum itself ignores claims that it was lost. */
+export function isDoubtful(head: Checkpoint, isCertified: boolean): boolean {
+	return !isCertified && head.last?.outcome !== "released";
+}
+
 export class Vouching {
 	readonly #positions = new Map<PeerId, Position>();
 	/** The number of positions in each round. */
@@ -58,9 +63,8 @@ export class Vouching {
 
 	/** @param corruption f, the number of participants that may be corrupt */
 	choose(head: Checkpoint, isCertified: boolean, corruption: number): Wanted | undefined {
-		// A node that unmasked the last sum itself ignores claims that it was lost.
-		const isDoubtful = !isCertified && head.last?.outcome !== "released";
-		const own = `${toHex(head.previous)} ${isDoubtful} ${corruption}`;
+		const mayReplace = isDoubtful(head, isCertified);
+		const own = `${toHex(head.previous)} ${mayReplace} ${corruption}`;
 		if (own !== this.#own) {
 			this.#own = own;
 			this.#chosen = undefined;
@@ -68,9 +72,9 @@ export class Vouching {
 			this.#keptUntilPoll = 0;
 		}
 		// Every report leads here, so the usual case must not read all positions.
-		const candidates = this.#countFrom(isDoubtful ? head.round : head.round + 1);
+		const candidates = this.#countFrom(mayReplace ? head.round : head.round + 1);
 		if (this.#chosen === undefined && candidates <= corruption) return undefined;
-		const named = this.#namedBeyond(head, isDoubtful);
+		const named = this.#namedBeyond(head, mayReplace);
 		const vouched = named.find(({ holders }) => holders.length > corruption);
 		const chosen = this.#chosen ?? vouched;
 		if (chosen === undefined) return undefined;
@@ -83,10 +87,10 @@ export class Vouching {
 	}
 
 	/** Returns the results that would extend or replace the head, each with the peers that name it now. */
-	#namedBeyond(head: Checkpoint, isDoubtful: boolean): Wanted[] {
+	#namedBeyond(head: Checkpoint, mayReplace: boolean): Wanted[] {
 		const named = new Map<string, { hash: Uint8Array; holders: PeerId[] }>();
 		for (const [peer, { round, from }] of this.#positions) {
-			const isRival = isDoubtful && round === head.round && !equalBytes(from, head.previous);
+			const isRival = mayReplace && round === head.round && !equalBytes(from, head.previous);
 			if (round <= head.round && !isRival) continue;
 			const key = toHex(from);
 			const result = named.get(key) ?? { hash: from, holders: [] };

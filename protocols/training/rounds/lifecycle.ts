@@ -242,6 +242,7 @@ export class RoundLifecycle {
 			resultHash: resultHash(content),
 			generation: round?.start.generation ?? chain.head.generation,
 			opened: rounds.openedIn(content),
+			isVerified: rounds.decidedIn(content.round) !== undefined,
 			invited:
 				round !== undefined && outcome === "released" ? round.rules.askedIn(attempt, survivors) : survivors,
 		});

@@ -117,7 +117,13 @@ export class OpenRounds {
 
 	/** Returns the iteration that included this node's input. A tree's result names the root's attempt, not the cohort's. */
 	openedIn({ round, attempt }: RoundResult): number | undefined {
-		return this.#rounds.get(round)?.sum.opened ?? (this.#options.tree === undefined ? attempt : undefined);
+		return this.decidedIn(round) ?? (this.#options.tree === undefined ? attempt : undefined);
+	}
+
+	/** Returns the iteration that a round's decision names, if this node has verified that decision itself. */
+	decidedIn(round: number): number | undefined {
+		const sum = this.#rounds.get(round)?.sum;
+		return sum?.opened ?? (this.#options.tree === undefined ? sum?.value?.givenUp : undefined);
 	}
 
 	/** Closes a round whose starting checkpoint was replaced. The votes that this node cast in it still bind it. */

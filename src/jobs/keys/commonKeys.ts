@@ -27,6 +27,13 @@ export const minimumSurvivors = z
 		"The minimum number of contributions in a revealed sum. The default and lower limit is the charter's fraction of the participants, or of the selected participants if the job has `selection`. Above 128 participants, it also determines how many neighbors each participant masks with.",
 	);
 
+export const assumedCorrupt = z
+	.literal(1)
+	.optional()
+	.describe(
+		"The number of corrupt participants that the sums withstand if the charter's f is 0. The submitting node sets it, unless the charter lets two of three participants form a sum.",
+	);
+
 export const cohortSize = z
 	.int()
 	.min(3)

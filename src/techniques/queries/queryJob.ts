@@ -2,6 +2,7 @@
 import { z } from "zod";
 import type { DatasetSchema } from "../../data/schema.ts";
 import {
+	assumedCorrupt,
 	cohortSize,
 	jobDescription,
 	jobName,
@@ -18,7 +19,9 @@ export const queryJobSchema = z.strictObject({
 	description: jobDescription,
 	data: describedData,
 	query: federatedQuerySchema,
-	aggregation: z.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs, sumBits }).prefault({}),
+	aggregation: z
+		.strictObject({ minimumSurvivors, assumedCorrupt, cohortSize, phaseTimeoutMs, sumBits })
+		.prefault({}),
 });
 
 export type QueryJob = z.infer<typeof queryJobSchema>;

@@ -9,7 +9,13 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { keyedUnitKeys } from "../../jobs/keyedPersons.ts";
 import { modelColumnKeys, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
-import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
+import {
+	assumedCorrupt,
+	jobDescription,
+	jobName,
+	minimumSurvivors,
+	phaseTimeoutMs,
+} from "../../jobs/keys/commonKeys.ts";
 import { alignedKeys, maximumRecords, oneRowPerPerson } from "../psi/alignment.ts";
 
 const MIN_NORM = 1e-100;
@@ -105,7 +111,7 @@ export const verticalJobSchema = z.strictObject({
 			errorNorm: norm.default(16).describe("The L2 bound on one record's error at the cut layer."),
 		}),
 	]),
-	aggregation: z.strictObject({ minimumSurvivors, phaseTimeoutMs }).prefault({}),
+	aggregation: z.strictObject({ minimumSurvivors, assumedCorrupt, phaseTimeoutMs }).prefault({}),
 });
 
 export type VerticalJob = z.infer<typeof verticalJobSchema>;

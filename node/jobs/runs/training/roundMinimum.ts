@@ -1,19 +1,23 @@
 /** How many participants a round of secure aggregation needs. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { AssignedCohort } from "../../../../protocols/aggregation/hierarchy/index.ts";
 import { quorum } from "../../../../protocols/decision/index.ts";
-import { type Charter, corruptionOf } from "../../../../protocols/federation/index.ts";
+import type { Charter } from "../../../../protocols/federation/index.ts";
+import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
 import { participationOf } from "../../admission/selection.ts";
+import { corruptionIn } from "../../admission/sumProtection.ts";
 import type { Lineup } from "../run.ts";
 
 /** Returns the number that can both decide a sum and fill it. */
 export function neededForRound(
+	spec: ResolvedSpecification,
 	charter: Charter,
 	participants: readonly PeerId[],
 	minimumSurvivors: number,
 ): number {
-	const corruption = Math.min(corruptionOf(charter), participants.length);
+	const corruption = corruptionIn(spec, charter, participants.length);
 	return Math.max(quorum({ members: participants, corruption }), minimumSurvivors);
 }
 
@@ -26,7 +30,7 @@ export function lackedForRounds(
 		const { minimumSurvivors, cohorts } = participationOf(spec, charter, participants.length);
 		// Only the run knows who is in which cohort.
 		if (cohorts !== undefined) return [];
-		return participants.length - gone.length < neededForRound(charter, participants, minimumSurvivors)
+		return participants.length - gone.length < neededForRound(spec, charter, participants, minimumSurvivors)
 			? gone
 			: [];
 	} catch (error) {

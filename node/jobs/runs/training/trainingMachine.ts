@@ -2,7 +2,7 @@
 
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
-import { type Charter, charterHash, corruptionOf } from "../../../../protocols/federation/index.ts";
+import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
 import { type JobParticipants, storedState, TrainingJob } from "../../../../protocols/training/index.ts";
 import { type Capability, lackedBy } from "../../../../protocols/version.ts";
 import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
@@ -11,6 +11,7 @@ import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { cohortTreeOf } from "../../admission/cohortTree.ts";
 import { patientTiming, selectionFor } from "../../admission/selection.ts";
+import { corruptionIn } from "../../admission/sumProtection.ts";
 import { isTransient } from "../failures.ts";
 import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
 
@@ -30,7 +31,7 @@ export function participantsOf(
 ): JobParticipants & ReturnType<typeof selectionFor> {
 	return {
 		configHash: plan.hash,
-		electorate: { members, corruption: Math.min(corruptionOf(charter), members.length) },
+		electorate: { members, corruption: corruptionIn(spec, charter, members.length) },
 		joined: inOrderOfJoining(start),
 		...selectionFor(spec, start, participation),
 		minimumSurvivors: participation.minimumSurvivors,

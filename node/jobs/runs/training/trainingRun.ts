@@ -1,4 +1,5 @@
 /** Runs a job whose rounds use secure aggregation and BFT consensus (protocols/training). */
+
 import type { ByteParts } from "../../../../crypto/encoding/byteParts.ts";
 import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
@@ -44,6 +45,7 @@ import {
 	type StartedJob,
 	storedFor,
 } from "../run.ts";
+import { settlementOf } from "../settlement.ts";
 import { failureOf, outOfRounds, waitReason } from "./fixedSet.ts";
 import { lackedForCohorts, lackedForRounds, neededForRound } from "./roundMinimum.ts";
 import { roundOverlap } from "./roundOverlap.ts";
@@ -61,7 +63,7 @@ export function trainingRuns(site: LocalWork): RunKind {
 	return {
 		name: NAME,
 		open: (job, node) => TrainingRun.open(job as StartedJob<SumPlan>, node, work),
-		recover: (jobId, records, hasCohorts) => work.recover(jobId, records, hasCohorts),
+		recover: (jobId, records, settlement) => work.recover(jobId, records, settlement),
 		lacks: lackedForRounds,
 		forget: (jobId) => work.forget(jobId),
 	};
@@ -193,7 +195,7 @@ class TrainingRun implements Run {
 		if (traitsOf(this.#started.spec).fixedSet)
 			return waitReason(charter, awayAmong(participants, this.#node));
 		const connected = connectedAmong(participants, this.#node);
-		const needed = neededForRound(charter, participants, participation.minimumSurvivors);
+		const needed = neededForRound(this.#started.spec, charter, participants, participation.minimumSurvivors);
 		if (connected >= needed) return undefined;
 		return `${connected} of ${participants.length} participants are connected, and ${needed} are needed; the job resumes automatically`;
 	}
@@ -422,18 +424,14 @@ class TrainingRun implements Run {
 		await onEvent({ kind: "continues" });
 	}
 
-	async #onRound({
-		content,
-		generation,
-		opened,
-		invited,
-	}: Extract<TrainingOutput, { kind: "round" }>): Promise<void> {
+	async #onRound(round: Extract<TrainingOutput, { kind: "round" }>): Promise<void> {
+		const { content, generation, invited } = round;
 		const { onEvent } = this.#node;
 		const { spec, jobId } = this.#started;
 		const { participation, plan } = this.#plannedFor(generation);
 		const { coordinator = this.#machine.coordinator, attempt, outcome, survivors } = content;
 		const usage = { ...this.#channel.usage(), coordinator, term: attempt };
-		const charges = await this.#work.settle(jobId, { ...content, attempt: opened });
+		const charges = await this.#work.settle(jobId, round, settlementOf(spec));
 		const { length, modulusBits, wrapProbability } = plan;
 		await onEvent({ kind: "continues", round: content.round });
 		await onEvent({

@@ -3,6 +3,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { aggregateInPieces } from "../../../../protocols/aggregation/index.ts";
 import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/tasks/pieces.ts";
+import type { CertifiedRound } from "../../../../protocols/training/certifiedRounds.ts";
 import {
 	CertifiedRounds,
 	type JobState,
@@ -22,6 +23,7 @@ import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
+import type { Settlement } from "../settlement.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
 
 /** Tasks within these sizes run on the event loop, which costs less than handing them to a thread. */
@@ -236,11 +238,21 @@ export class TrainingWork {
 	}
 
 	/**
-	 * Settles the charges of a certified round.
-	 * @param content with the attempt that included this node's input
+	 * Settles the charges of a certified round. A refund needs masks that protect the input, and this node's own evidence
+	 * that they stayed on.
 	 */
-	settle(jobId: string, content: SettledRound): Promise<readonly ChargeView[]> {
-		return this.#site.charges.settle(jobId, content);
+	settle(
+		jobId: string,
+		{
+			content,
+			opened,
+			isVerified,
+		}: Pick<CertifiedRound, "opened" | "isVerified"> & { content: SettledRound },
+		{ keepsCharges }: Pick<Settlement, "keepsCharges">,
+	): Promise<readonly ChargeView[]> {
+		const { charges } = this.#site;
+		const decided = { ...content, attempt: opened };
+		return isVerified && !keepsCharges ? charges.settle(jobId, decided) : charges.finalise(jobId, decided);
 	}
 
 	/**
@@ -249,13 +261,13 @@ export class TrainingWork {
 	 * @param records the job's write-ahead records, in order
 	 * @returns the certified rounds, and the charges of the last one
 	 */
-	async recover(jobId: string, records: readonly Uint8Array[], hasCohorts: boolean): Promise<Recovered> {
+	async recover(jobId: string, records: readonly Uint8Array[], settlement: Settlement): Promise<Recovered> {
 		const rounds: RoundResult[] = [];
-		const certified = new CertifiedRounds(hasCohorts);
+		const certified = new CertifiedRounds(settlement.hasCohorts);
 		for (const promise of records.map(decodeWriteAhead))
 			for (const round of certified.take(promise)) {
 				const { content, opened } = round;
-				await this.#site.charges.settle(jobId, { ...content, attempt: opened });
+				await this.settle(jobId, round, settlement);
 				rounds.push({ ...content, attempt: opened ?? content.attempt });
 			}
 		const last = rounds.at(-1);

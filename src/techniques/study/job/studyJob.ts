@@ -1,7 +1,13 @@
 /** The job file of a study. */
 import { z } from "zod";
 import type { DatasetSchema } from "../../../data/schema.ts";
-import { jobDescription, jobName, minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
+import {
+	assumedCorrupt,
+	jobDescription,
+	jobName,
+	minimumSurvivors,
+	phaseTimeoutMs,
+} from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import {
 	type PersonBounds,
@@ -56,6 +62,7 @@ export const studyJobSchema = z.strictObject({
 			minimumSurvivors: minimumSurvivors.describe(
 				"The minimum number of organizations that the study starts with. Every sum holds all that started it. By default, a quorum. The start waits for every member's answer, unless that member has been offline since the proposal.",
 			),
+			assumedCorrupt,
 			phaseTimeoutMs,
 			contributionTimeoutMs: contributionTimeoutMs.describe(
 				"How long a round waits for the slowest organization's passes before it exchanges keys again. At most a day. `phaseTimeoutMs` applies by default, or if it is longer.",

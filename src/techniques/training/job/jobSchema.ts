@@ -1,6 +1,7 @@
 /** The keys of a training job's file, with their defaults. Unknown keys are refused. */
 import { z } from "zod";
 import {
+	assumedCorrupt,
 	cohortSize,
 	jobDescription,
 	minimumSurvivors,
@@ -30,6 +31,7 @@ export const contributionTimeoutMs = z
 
 const aggregationSchema = z.strictObject({
 	minimumSurvivors,
+	assumedCorrupt,
 	cohortSize,
 	phaseTimeoutMs,
 	contributionTimeoutMs,

@@ -26,11 +26,13 @@ const MAX_VALIDATED = 128;
  * @throws AlthingError `job.invalid`
  */
 export function requireValidatable(
-	spec: Pick<ResolvedJobSpec, "robustness" | "training">,
+	spec: Pick<ResolvedJobSpec, "robustness" | "training" | "aggregation">,
 	{ participants, corruption, minimumSurvivors }: Participation,
 ): void {
 	if (!validatesInputs(spec)) return;
-	if (spec.training.schedule === "buffered" && participants - corruption < minimumSurvivors) {
+	// Where the charter assumes no corrupt member, one that cheats may stop the job.
+	const mayStall = spec.aggregation.assumedCorrupt !== undefined;
+	if (spec.training.schedule === "buffered" && !mayStall && participants - corruption < minimumSurvivors) {
 		const least = minimumSurvivors + corruption;
 		throw new AlthingError(
 			"job.invalid",

@@ -5,6 +5,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { normalizedText } from "../../../data/features/text.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import {
+	assumedCorrupt,
 	cohortSize,
 	jobDescription,
 	minimumSurvivors,
@@ -222,7 +223,14 @@ export const treeJobSchema = z.strictObject({
 		.optional()
 		.describe("Selects the participants that contribute to each round. By default, all contribute."),
 	aggregation: z
-		.strictObject({ minimumSurvivors, cohortSize, phaseTimeoutMs, contributionTimeoutMs, sumBits })
+		.strictObject({
+			minimumSurvivors,
+			assumedCorrupt,
+			cohortSize,
+			phaseTimeoutMs,
+			contributionTimeoutMs,
+			sumBits,
+		})
 		.prefault({}),
 });
 

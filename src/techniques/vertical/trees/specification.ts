@@ -5,7 +5,7 @@ import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { keyedUnitKeys } from "../../../jobs/keyedPersons.ts";
-import { minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
+import { assumedCorrupt, minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";
 
@@ -74,7 +74,9 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 				"The part of epsilon spent on randomized labels. Defaults to 70% of epsilon, capped at 2 + ln(classes - 1).",
 			),
 	}),
-	aggregation: z.strictObject({ minimumSurvivors, phaseTimeoutMs, contributionTimeoutMs }).prefault({}),
+	aggregation: z
+		.strictObject({ minimumSurvivors, assumedCorrupt, phaseTimeoutMs, contributionTimeoutMs })
+		.prefault({}),
 });
 
 export type VerticalTreesJob = z.infer<typeof verticalTreesSchema>;

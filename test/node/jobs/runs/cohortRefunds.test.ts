@@ -103,6 +103,8 @@ async function chargedSite({ peer, records }: ReturnType<typeof simulated>) {
 	return { budgets, work: new TrainingWork(site), differences, states };
 }
 
+const SETTLEMENT = { hasCohorts: true, keepsCharges: false };
+
 describe.each([
 	["stays linked", ["refunded", "released"]],
 	["loses its link", ["held", "released"]],
@@ -118,14 +120,14 @@ describe.each([
 		const { peer, output } = round();
 		expect(output.content).toMatchObject({ outcome: "released", survivors: expect.arrayContaining([peer]) });
 		const { work, states, differences } = await chargedSite(round());
-		await work.settle("job", { ...output.content, attempt: output.opened });
+		await work.settle("job", output, SETTLEMENT);
 		expect(states()).toEqual(expected);
 		expect(await differences()).toEqual([]);
 	});
 
 	it("settles the same from its journal at a start", async () => {
 		const { work, states } = await chargedSite(round());
-		await work.recover("job", round().records, true);
+		await work.recover("job", round().records, SETTLEMENT);
 		expect(states()).toEqual(expected);
 	});
 
@@ -145,7 +147,7 @@ it("refunds nothing at a start for a void round of which the site has no record 
 	const content = { ...restarted.output.content, outcome: "void" as const, attempt: 1, survivors: [] };
 	const records = [encodeWriteAhead({ kind: "certified", result: { content, proof } }).record];
 	const { budgets, work, states, differences } = await chargedSite({ ...restarted, records });
-	await work.recover("job", records, true);
+	await work.recover("job", records, SETTLEMENT);
 	expect(states()).toEqual(["held", "held"]);
 	await budgets.refund("charge-0", 0);
 	expect(await differences()).toEqual(["refund_without_proof"]);

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
+import type { SettledRound } from "../../../../node/jobs/tasks/localStates.ts";
 import { LocalWork, type LocalWorkOptions } from "../../../../node/jobs/tasks/localWork.ts";
 import type { ChargedJob } from "../../../../node/jobs/tasks/roundCharges.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
@@ -164,7 +165,7 @@ describe("rounds with correlated noise", () => {
 	it("take no charge back that later rounds rely on", async () => {
 		const run = openSite();
 		await round(run, 0);
-		await run.work.settle("job", { round: 0, outcome: "released", attempt: 1, survivors: [] });
+		await settle(run.work, { round: 0, outcome: "released", attempt: 1, survivors: [] });
 		expect(run.refunded).toEqual([]);
 	});
 
@@ -178,10 +179,14 @@ describe("rounds with correlated noise", () => {
 	});
 });
 
+function settle(work: TrainingWork, content: SettledRound) {
+	return work.settle("job", { content, opened: content.attempt, isVerified: true }, { keepsCharges: false });
+}
+
 it("settles what the site keeps at every certified round, asked to contribute to the next or not", async () => {
 	const { work, settled } = openSite();
 	for (const number of [0, 1, 2])
-		await work.settle("job", {
+		await settle(work, {
 			round: number,
 			attempt: 0,
 			outcome: number === 1 ? "void" : "released",

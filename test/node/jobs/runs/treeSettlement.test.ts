@@ -73,7 +73,10 @@ it("makes the cohort's second attempt final, keeps what went with it, and the au
 	}
 	for (const { record } of [dead, result]) await store.journal.append("training/job", record);
 
-	const settled = await work.recover("job", [dead.record, result.record], true);
+	const settled = await work.recover("job", [dead.record, result.record], {
+		hasCohorts: true,
+		keepsCharges: false,
+	});
 	expect(settled.charges.map(({ chargeId }) => chargeId)).toEqual(["job/0/update/train"]);
 	expect(await siteStates.latest("job")).toEqual(new Uint8Array([1]));
 	const { differences } = await new LocalBudgetService({

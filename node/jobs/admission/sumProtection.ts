@@ -1,0 +1,78 @@
+/**
+ * Makes a job on secure sums withstand one corrupt participant, even if the charter's f is 0. The job itself says so,
+ * because jobs that started without this must keep their sessions. The charter keeps its f and its quorum: three members
+ * could otherwise never expel one.
+ */
+import { AlthingError } from "../../../crypto/error.ts";
+import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { hasSumsOfTwo, PAIR } from "../../../src/jobs/smallSums.ts";
+import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
+
+type Protection = Pick<ResolvedSpecification["aggregation"], "assumedCorrupt" | "minimumSurvivors">;
+
+/** Returns f, the number of a job's participants that may be corrupt. */
+export function corruptionIn(spec: ResolvedSpecification, charter: Charter, participants: number): number {
+	return Math.min(Math.max(corruptionOf(charter), spec.aggregation.assumedCorrupt ?? 0), participants);
+}
+
+/** Whether the federation has two members and a charter that lets them compute sums. */
+export function isPair({ members, rules }: Charter): boolean {
+	return members.length === PAIR && rules.sumsOfTwo === true;
+}
+
+/** Whether a job's sums may hold two contributions. */
+export function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean {
+	if (isPair(charter)) return true;
+
+	const { fixedSet, cohortSize, contributors } = traitsOf(spec);
+	if (fixedSet || cohortSize !== undefined || (spec.aggregation.minimumSurvivors ?? PAIR) > PAIR)
+		return false;
+	// The charter must allow two of three. A submitter who selects only two does not get around it.
+	return minimumSurvivorsOf(charter, Math.max(MIN_ADDING, contributors(charter.members.length))) === PAIR;
+}
+
+/** Writes into a new job what its sums withstand under a charter. */
+export function withSumProtection(spec: ResolvedSpecification, charter: Charter): ResolvedSpecification {
+	if (!needsProtection(spec, charter)) return spec;
+	return { ...spec, aggregation: { ...spec.aggregation, ...protectionOf(spec, charter) } };
+}
+
+/**
+ * Checks a job that this organization has not accepted yet. Without this check, a submitter could leave the keys out.
+ * @throws AlthingError `job.weak_sums`
+ */
+export function requireSumProtection(spec: ResolvedSpecification, charter: Charter): void {
+	if (!needsProtection(spec, charter)) return;
+
+	const { assumedCorrupt, minimumSurvivors } = spec.aggregation;
+	const needed = { assumedCorrupt, minimumSurvivors, ...protectionOf(spec, charter) };
+	if (needed.assumedCorrupt === assumedCorrupt && needed.minimumSurvivors === minimumSurvivors) return;
+	const why =
+		needed.assumedCorrupt === assumedCorrupt && needed.minimumSurvivors === PAIR
+			? "does not state that its sums can hold two contributions"
+			: "would not withstand one member that cheats";
+	throw new AlthingError(
+		"job.weak_sums",
+		`the job ${why}. Submit it again from a node with a current release`,
+	);
+}
+
+/** Whether a job runs with sums of two. One that asks for them where f is above 0 runs with the safe minimum. */
+export function runsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean {
+	return corruptionOf(charter) === 0 && hasSumsOfTwo(spec, traitsOf(spec));
+}
+
+function needsProtection(spec: ResolvedSpecification, charter: Charter): boolean {
+	return corruptionOf(charter) === 0 && traitsOf(spec).sums !== "none" && techniqueOf(spec).alone !== true;
+}
+
+function protectionOf(spec: ResolvedSpecification, charter: Charter): Protection {
+	const { minimumSurvivors } = spec.aggregation;
+	if (isPair(charter)) return { assumedCorrupt: 1, minimumSurvivors: minimumSurvivors ?? PAIR };
+	// With f = 1, all three would have to vote, and the charter allows one to be away.
+	if (allowsSumsOfTwo(spec, charter) && spec.aggregation.assumedCorrupt === undefined)
+		return { minimumSurvivors: PAIR };
+	return { assumedCorrupt: 1, ...(minimumSurvivors === PAIR && { minimumSurvivors: MIN_ADDING }) };
+}

@@ -1,0 +1,33 @@
+/** The properties of a job that decide whether the unopened attempts of its rounds can be refunded. */
+import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { proposalAmong } from "../../../protocols/agreement/index.ts";
+import { checkSignedJob, type ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { isPrivateWithoutMasks } from "../../../src/jobs/smallSums.ts";
+import { hasCohorts } from "../../store/jobRecords/cohortJobs.ts";
+
+export interface Settlement {
+	readonly hasCohorts: boolean;
+	/** Whether every vector that has left stays charged. */
+	readonly keepsCharges: boolean;
+}
+
+export function settlementOf(spec: ResolvedSpecification): Settlement {
+	const traits = traitsOf(spec);
+	return { hasCohorts: traits.cohortSize !== undefined, keepsCharges: isPrivateWithoutMasks(spec, traits) };
+}
+
+/**
+ * Like {@link settlementOf}, before the job is opened. A job that cannot be read gets no refund.
+ * @param agreement the journal records of the job's agreement
+ */
+export function recordedSettlement(agreement: readonly Uint8Array[]): Settlement {
+	const proposal = proposalAmong(agreement);
+	try {
+		if (proposal !== undefined) return settlementOf(checkSignedJob(decodeCanonical(proposal.spec)));
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+	}
+	return { hasCohorts: hasCohorts(agreement), keepsCharges: true };
+}

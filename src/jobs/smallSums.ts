@@ -1,0 +1,49 @@
+/** What follows for a job whose sums may hold only two contributions. */
+import { ASSUMPTIONS, type DisclosedItem, type Disclosure } from "./disclosure.ts";
+import type { Specification } from "./specification.ts";
+import type { JobTraits } from "./traits.ts";
+
+/** The size of a sum from which each contributor can work out the other's contribution. */
+export const PAIR = 2;
+
+/** The ids of the items that describe a job's sums. */
+const SUMS = new Set(["aggregate", "held_out_metrics"]);
+
+/** Whether a job states that its sums may hold two contributions. No node accepts such a job unless it does. */
+export function hasSumsOfTwo({ aggregation }: Specification, traits: JobTraits): boolean {
+	const { sums, cohortSize, fixedSet } = traits;
+	if (sums === "none" || cohortSize !== undefined || aggregation.minimumSurvivors !== PAIR) return false;
+	// A fixed set sums over all participants, and builds without `assumedCorrupt` needed three.
+	return !fixedSet || aggregation.assumedCorrupt !== undefined;
+}
+
+/**
+ * Whether each contribution to a sum carries the whole noise, and its guarantee does not rely on its mask. Every vector
+ * that leaves the node then counts as released.
+ */
+export function isPrivateWithoutMasks(spec: Specification, traits: JobTraits): boolean {
+	const { promise, sums } = traits;
+	if (promise === undefined || sums === "none") return false;
+	return promise.mechanism === "site_gaussian" || hasSumsOfTwo(spec, traits);
+}
+
+/** Begins a statement with what the partner in a sum of two learns. */
+export function withPartner(statement: Disclosure): Disclosure {
+	const summed = statement.items.find(({ id }) => SUMS.has(id));
+	if (summed === undefined) return statement;
+
+	const isExact = summed.protection.kind === "exact";
+	const partner: DisclosedItem = {
+		...summed,
+		id: "own_totals",
+		what: `your organization's own totals${isExact ? "" : ", with the whole noise"}, because your partner in a sum of two can subtract its own`,
+		assumes: [],
+	};
+	// Each contribution has the whole noise, so no number of corrupt members can remove it.
+	const items = statement.items.map((item) =>
+		item.protection.kind === "differential_privacy"
+			? { ...item, assumes: item.assumes.filter((one) => one !== ASSUMPTIONS.fewCorrupt) }
+			: item,
+	);
+	return { ...statement, items: [partner, ...items] };
+}
