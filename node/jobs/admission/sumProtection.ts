@@ -10,7 +10,7 @@ import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { hasSumsOfTwo, PAIR } from "../../../src/jobs/smallSums.ts";
 import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
 
-type Protection = Pick<ResolvedSpecification["aggregation"], "assumedCorrupt" | "minimumSurvivors">;
+type ProtectionKeys = Pick<ResolvedSpecification["aggregation"], "assumedCorrupt" | "minimumSurvivors">;
 
 /** Returns f, the number of a job's participants that may be corrupt. */
 export function corruptionIn(spec: ResolvedSpecification, charter: Charter, participants: number): number {
@@ -36,7 +36,7 @@ export function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): 
 /** Writes into a new job what its sums withstand under a charter. */
 export function withSumProtection(spec: ResolvedSpecification, charter: Charter): ResolvedSpecification {
 	if (!needsProtection(spec, charter)) return spec;
-	return { ...spec, aggregation: { ...spec.aggregation, ...protectionOf(spec, charter) } };
+	return { ...spec, aggregation: { ...spec.aggregation, ...keysFor(spec, charter) } };
 }
 
 /**
@@ -47,7 +47,7 @@ export function requireSumProtection(spec: ResolvedSpecification, charter: Chart
 	if (!needsProtection(spec, charter)) return;
 
 	const { assumedCorrupt, minimumSurvivors } = spec.aggregation;
-	const needed = { assumedCorrupt, minimumSurvivors, ...protectionOf(spec, charter) };
+	const needed = { assumedCorrupt, minimumSurvivors, ...keysFor(spec, charter) };
 	if (needed.assumedCorrupt === assumedCorrupt && needed.minimumSurvivors === minimumSurvivors) return;
 	const why =
 		needed.assumedCorrupt === assumedCorrupt && needed.minimumSurvivors === PAIR
@@ -68,7 +68,7 @@ function needsProtection(spec: ResolvedSpecification, charter: Charter): boolean
 	return corruptionOf(charter) === 0 && traitsOf(spec).sums !== "none" && techniqueOf(spec).alone !== true;
 }
 
-function protectionOf(spec: ResolvedSpecification, charter: Charter): Protection {
+function keysFor(spec: ResolvedSpecification, charter: Charter): ProtectionKeys {
 	const { minimumSurvivors } = spec.aggregation;
 	if (isPair(charter)) return { assumedCorrupt: 1, minimumSurvivors: minimumSurvivors ?? PAIR };
 	// With f = 1, all three would have to vote, and the charter allows one to be away.

@@ -1,6 +1,7 @@
 /** Summarizes a charter's threat model for operators. */
+import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
 import { quorum } from "../../decision/index.ts";
-import { type Charter, corruptionAt, electorateOf } from "./charter.ts";
+import { type Charter, corruptionAt, electorateOf, minimumSurvivorsOf } from "./charter.ts";
 import { MAX_MEMBERS, memberLimitOf } from "./rules.ts";
 
 /**
@@ -20,9 +21,19 @@ function guaranteeOf(charter: Charter): string {
 	const { corruption } = electorate;
 	const members = electorate.members.length;
 	if (corruption === 0)
-		return "This federation assumes no corrupt member: it is protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude";
+		return `${sumsOf(charter)}. Otherwise this federation assumes no corrupt member: its charter, key, MPC and PSI are protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude`;
 	const stalled = members - corruption < quorum(electorate) ? "block every decision" : "stall a job";
 	return `This federation is protected against up to ${corruptMembers(corruption)} of ${members}, who can submit false data or ${stalled} but cannot forge a decision or break a job's disclosure statement while its other assumptions hold`;
+}
+
+/** Jobs on secure sums do better than the charter's f = 0 (node/jobs/admission/sumProtection.ts). */
+function sumsOf(charter: Charter): string {
+	const members = charter.members.length;
+	if (members === 2 && charter.rules.sumsOfTwo)
+		return "In training, queries and studies, epsilon holds against a partner that cheats, but each learns the other's totals";
+	if (minimumSurvivorsOf(charter, MIN_ADDING) < MIN_ADDING)
+		return "In training, queries and studies, epsilon holds against one member that cheats, but a sum of two reveals each contribution to the other contributor";
+	return "From three members on, training, queries and studies keep contributions secret and epsilon intact against one member that cheats";
 }
 
 function remedyOf(charter: Charter): string {

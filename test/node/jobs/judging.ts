@@ -67,6 +67,8 @@ export async function judge(
 		rules?: object;
 		/** The rules in force, if they were amended after the proposal. */
 		amended?: object;
+		/** The number of members, and their number now if the federation has grown since the proposal. */
+		members?: readonly [number, number?];
 		policy?: Partial<JobPolicy>;
 		rows?: number | undefined;
 		limit?: number;
@@ -89,10 +91,11 @@ export async function judge(
 		},
 		{ at: new Date(0).toISOString(), by: "test" },
 	);
+	const [members = keys.length, grown = members] = overrides.members ?? [];
 	const verdict = await judgeJob({
 		spec: overrides.spec ?? spec(),
-		charter: charter(overrides.rules),
-		currentCharter: charter(overrides.amended ?? overrides.rules),
+		charter: charter(overrides.rules, keys.slice(0, members)),
+		currentCharter: charter(overrides.amended ?? overrides.rules, keys.slice(0, grown)),
 		policy: { ...POLICY, ...overrides.policy },
 		messageBytes: overrides.messageBytes ?? 2 ** 26,
 		ledger,

@@ -19,10 +19,15 @@ function charterOf(members: number, rules: object = {}): Charter {
 	return { members: named, rules: rulesSchema.parse(rules) } as Charter;
 }
 
-test("the default charter of four members says that it assumes no corrupt member", () => {
+test("the default charter of four members says which jobs withstand a cheater", () => {
 	expect(protectionOf(charterOf(4))).toBe(
-		"This federation assumes no corrupt member: it is protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude; to withstand 1 corrupt member, grow to 5 members or amend assumedCorruptFraction to 0.25.",
+		"From three members on, training, queries and studies keep contributions secret and epsilon intact against one member that cheats. Otherwise this federation assumes no corrupt member: its charter, key, MPC and PSI are protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude; to withstand 1 corrupt member, grow to 5 members or amend assumedCorruptFraction to 0.25.",
 	);
+});
+
+test("a charter with sums of two says what they reveal", () => {
+	expect(protectionOf(charterOf(2, { sumsOfTwo: true }))).toContain("each learns the other's totals");
+	expect(protectionOf(charterOf(3, { minimumSurvivorFraction: 0.6 }))).toContain("a sum of two reveals");
 });
 
 test.each([

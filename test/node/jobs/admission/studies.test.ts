@@ -77,7 +77,7 @@ it("a node treats an exact study like any other exact job", async () => {
 	expect(await answerTo(EXACT, store, { exactDisclosures: "require_approval" })).toBe("ask");
 });
 
-it("counts rounds from 1 when it says that the budget does not allow one", async () => {
+it("refuses a round without a contribution, or without the budget for it", async () => {
 	const store = await startedStore();
 	const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 500 };
 	const job = {

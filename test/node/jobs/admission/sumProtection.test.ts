@@ -1,0 +1,89 @@
+/** What the sums of a small federation withstand, and that a submitter cannot ask for less. */
+import { describe, expect, test } from "vitest";
+import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
+import { withSumProtection } from "../../../../node/jobs/admission/sumProtection.ts";
+import { capabilitiesOf, disclosureOf } from "../../../../src/catalog/techniques.ts";
+import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { charter, judge, keys, spec } from "../judging.ts";
+
+const PAIR = { minimumCohort: 2, sumsOfTwo: true };
+const TWO_OF_THREE = { minimumSurvivorFraction: 0.6 };
+
+function proposed(members: number, rules: object = {}, job = spec()) {
+	const own = charter(rules, keys.slice(0, members));
+	const stated = withSumProtection(job, own) as typeof job;
+	return { stated, who: requireCharter(stated, own) };
+}
+
+const selecting = (size: number, aggregation = {}) =>
+	resolveJobSpec(checkJobSpec({ ...spec({ aggregation }), selection: { strategy: "uniform", size } }));
+
+describe("a new job", () => {
+	test.each([3, 4])("withstands one cheater among %i, with the same survivors", async (members) => {
+		const { stated, who } = proposed(members);
+		expect(who).toEqual({ participants: members, corruption: 1, minimumSurvivors: members });
+		expect(capabilitiesOf(stated)).toContain("small-federations");
+		expect(await judge({ spec: stated, members: [members] })).toEqual({ decision: "accept" });
+	});
+
+	test.each([3, 4])("costs %i members the same as with f = 0", (members) => {
+		const { stated, who } = proposed(members);
+		expect(planJob(stated, who).total).toEqual(planJob(spec(), { ...who, corruption: 0 }).total);
+	});
+
+	test("is unchanged where the charter's f is 1", () => {
+		expect(proposed(5).stated).toEqual(spec());
+	});
+
+	test("has sums of three, although it selects two", () => {
+		for (const job of [selecting(2), selecting(2, { minimumSurvivors: 2 })])
+			expect(proposed(4, {}, job).who).toMatchObject({ corruption: 1, minimumSurvivors: 3 });
+	});
+
+	test("keeps the sums of two that the charter allows, and says so first", () => {
+		const { stated, who } = proposed(3, TWO_OF_THREE);
+		expect(who).toMatchObject({ corruption: 0, minimumSurvivors: 2 });
+		expect(disclosureOf(stated).items[0]).toMatchObject({ id: "own_totals", protection: { epsilon: 4 } });
+	});
+});
+
+describe("a member refuses a job", () => {
+	test.each([
+		["without the key", 3, {}, {}],
+		["with sums of two under the default charter", 4, {}, { assumedCorrupt: 1, minimumSurvivors: 2 }],
+		["that does not state its sums of two", 3, TWO_OF_THREE, {}],
+		["of a pair without the key", 2, PAIR, { minimumSurvivors: 2 }],
+	])("%s", async (_, members, rules, aggregation) => {
+		const job = members === 4 ? selecting(2, aggregation) : spec({ aggregation });
+		expect(await judge({ spec: job, rules, members: [members] })).toMatchObject({ code: "job.weak_sums" });
+	});
+
+	test("of a pair that does not state its sums of two", async () => {
+		const job = spec({ aggregation: { assumedCorrupt: 1 } });
+		expect(await judge({ spec: job, rules: PAIR, members: [2] })).toMatchObject({ decision: "refuse" });
+	});
+
+	test("for two that names the charter from before a third joined", async () => {
+		const { stated } = proposed(2, PAIR);
+		expect(await judge({ spec: stated, rules: PAIR, members: [2] })).toEqual({ decision: "accept" });
+		expect(await judge({ spec: stated, rules: PAIR, members: [2, 3] })).toMatchObject({
+			code: "job.weak_sums",
+		});
+	});
+});
+
+describe("two members", () => {
+	test("need the rule, which a low minimumCohort does not imply", () => {
+		expect(() => proposed(2, { minimumCohort: 2 })).toThrow(/sumsOfTwo: true.*--two-members/);
+	});
+
+	test("cannot select participants", () => {
+		expect(() => proposed(2, PAIR, selecting(2))).toThrow("remove selection");
+	});
+
+	test("assume nothing about each other for epsilon", () => {
+		const { items } = disclosureOf(proposed(2, PAIR).stated);
+		expect(items.flatMap(({ assumes }) => assumes)).toEqual([]);
+	});
+});

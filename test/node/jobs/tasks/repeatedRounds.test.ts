@@ -1,0 +1,97 @@
+/** A node pays for every vector that leaves it, whatever the protocol has been made to believe. */
+import { describe, expect, test } from "vitest";
+import { Budgets } from "../../../../node/budget/budgets.ts";
+import { settlementOf } from "../../../../node/jobs/runs/settlement.ts";
+import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
+import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import type { Specification } from "../../../../src/jobs/specification.ts";
+import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
+import { spec } from "../judging.ts";
+
+const OF_TWO = { assumedCorrupt: 1, minimumSurvivors: 2 };
+const SITE_NOISE = { ...spec(), privacy: { ...spec().privacy, mechanism: "site_gaussian" } };
+
+function study(aggregation = {}) {
+	const analyses = [{ kind: "table_one", columns: ["digit"] }];
+	const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
+	const job = { name: "study", technique: "study", data: spec().data, privacy, analyses, aggregation };
+	return resolveSpecification(checkAnyJob(job));
+}
+
+async function node(spec: Specification) {
+	const journal = { append: async () => 0 };
+	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 100, delta: 1e-5 } });
+	await budgets.openAccount(spec.data.set);
+	const plan = { charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }] };
+	const participation = { participants: 3, minimumSurvivors: 3, corruption: 1 };
+	const job = { jobId: "job", spec, submitter: "us", participation, plan } as never;
+	const siteStates = { settle: async () => {} } as never;
+	const opened = () => new RoundCharges({ self: { peer: "us" }, budgets, siteStates });
+	let charges = opened();
+	return {
+		restart: () => {
+			charges = opened();
+		},
+		async contribute(round: number, attempt = 0) {
+			const output = sealByProtocol({}, 0);
+			charges.hold(job, round, { output });
+			await charges.release(job, round, attempt, output);
+		},
+		/** Reports a sum of the others in attempt 1. */
+		settle(isVerified: boolean) {
+			const content = { round: 0, outcome: "released" as const, attempt: 1, survivors: [] };
+			const work = new TrainingWork({ charges, tasks: () => {} } as never);
+			return work.settle("job", { content, opened: 1, isVerified }, settlementOf(spec));
+		},
+		states: () => budgets.ledger.history("job").map(({ state }) => state),
+	};
+}
+
+describe("an input that is not in the sum", () => {
+	test.each([
+		["is refunded after a decision that the node verified", spec(), true, "refunded"],
+		["stays charged if only a result says so", spec(), false, "held"],
+		["stays charged with site_gaussian", SITE_NOISE, true, "held"],
+		["stays charged in a pair", spec({ aggregation: OF_TWO }), true, "held"],
+	])("%s", async (_, job, isVerified, state) => {
+		const own = await node(job);
+		await own.contribute(0);
+		await own.settle(isVerified);
+		expect(own.states()).toEqual([state]);
+	});
+});
+
+test("a node never contributes to an earlier round, even after a restart", async () => {
+	const own = await node(spec());
+	await own.contribute(3);
+	await expect(own.contribute(2)).rejects.toMatchObject({ code: "budget.repeated_round" });
+	own.restart();
+	await expect(own.contribute(2)).rejects.toMatchObject({ code: "budget.repeated_round" });
+	await own.contribute(4);
+	expect(own.states()).toHaveLength(2);
+});
+
+test("a study's charge pays for a second vector only after the node's own restart", async () => {
+	const own = await node(study());
+	await own.contribute(0);
+	own.restart();
+	await own.contribute(0, 1);
+	expect(own.states()).toHaveLength(1);
+	await own.contribute(0, 2);
+	expect(own.states()).toHaveLength(2);
+});
+
+test.each([
+	["site_gaussian", SITE_NOISE],
+	["a pair's training", spec({ aggregation: OF_TWO })],
+	["a pair's study", study(OF_TWO)],
+])("peers get one vector a round with %s, and a restart is paid for", async (_, job) => {
+	const own = await node(job);
+	await own.contribute(0);
+	await expect(own.contribute(0, 1)).rejects.toMatchObject({ code: "budget.repeated_round" });
+	own.restart();
+	await own.contribute(0, 1);
+	expect(own.states()).toEqual(["held", "held"]);
+});
