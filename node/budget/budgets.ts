@@ -10,7 +10,7 @@ import { decimal } from "../../src/privacy/budget/account.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
-import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
+import type { BudgetLedger, PlannedJob } from "../../src/privacy/budget/ledger.ts";
 import {
 	type ChildrenRule,
 	entryOf,
@@ -265,12 +265,23 @@ export class Budgets {
 	 * Durably charges all requests or none. Only the receipt releases what they pay for.
 	 * @throws AlthingError as {@link BudgetLedger.prepareCharges}, `store.journal_failed`
 	 */
-	async charge(requests: readonly ChargeRequest[]): Promise<Receipt> {
+	charge(requests: readonly ChargeRequest[]): Promise<Receipt> {
+		return this.#charge(requests, () => {});
+	}
+
+	/** @param requireRoom runs right before the charge, with no other charge or renewal in between */
+	async #charge(requests: readonly ChargeRequest[], requireRoom: () => void): Promise<Receipt> {
 		await this.#whenPriced(requests, (stamp, latest) => {
+			requireRoom();
 			const entries = this.ledger.prepareCharges(requests, stamp, latest);
 			return Promise.all(entries.map((entry) => this.#write(entry)));
 		});
-		return new Receipt(requests);
+		return new Receipt(requests, () => this.#requireNoRollback());
+	}
+
+	#requireNoRollback(): void {
+		const { rollback } = this;
+		if (rollback !== undefined) throw rollback;
 	}
 
 	/** Throws the errors that {@link charge} would throw, without charging anything. */
@@ -293,8 +304,7 @@ export class Budgets {
 			this.ledger.learn(query, await this.#tight(query, requests[0]?.jobId ?? NODE));
 		}
 		try {
-			const { rollback } = this;
-			if (rollback !== undefined) throw rollback;
+			this.#requireNoRollback();
 			return this.#byClock(requests, decide);
 		} catch (error) {
 			for (const { analyst: actor, jobId: job, dataset, round } of requests.slice(0, 1)) {
@@ -393,17 +403,22 @@ export class Budgets {
 		}));
 		const inUnit = withUnit(requests, protects);
 		const planned = { jobId: id, dataset, analyst, costs: inUnit };
-		const fitsBeside = this.ledger.affordsAfter(this.commitments.besides(id), planned);
-		if (!fitsBeside && this.ledger.affords(dataset, inUnit, planned))
-			throw new AlthingError(
-				"budget.exceeded",
-				`Nothing was charged or released, because unfinished jobs need what is left of the privacy budget of dataset "${dataset}", or of your limit on it. Lower epsilon, abort one of them, or ask a privacy officer to raise the limit.`,
-				{ dataset },
-			);
-
-		const receipt = await this.charge(inUnit);
+		await this.commitments.restored;
+		const receipt = await this.#charge(inUnit, () => this.#requireRoomForJobs(planned));
 		for (const { chargeId } of requests) await this.finalise(chargeId);
 		return receipt;
+	}
+
+	#requireRoomForJobs(release: PlannedJob): void {
+		const { jobId, dataset, costs } = release;
+		const fitsBeside = this.ledger.affordsAfter(this.commitments.besides(jobId), release);
+		// The ledger words the refusal of a release that does not fit by itself.
+		if (fitsBeside || !this.ledger.affords(dataset, costs, release)) return;
+		throw new AlthingError(
+			"budget.exceeded",
+			`Nothing was charged or released, because unfinished jobs need what is left of the privacy budget of dataset "${dataset}", or of your limit on it. Lower epsilon, abort one of them, or ask a privacy officer to raise the limit.`,
+			{ dataset },
+		);
 	}
 
 	/** Makes a job count against the limits of the token that submits it. Call it before the job is proposed. */

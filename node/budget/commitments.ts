@@ -14,6 +14,7 @@ interface Commitment {
 export class Commitments {
 	readonly #ledger: BudgetLedger;
 	readonly #byJob = new Map<string, Commitment>();
+	#restored: Promise<unknown> = Promise.resolve();
 
 	constructor(ledger: BudgetLedger) {
 		this.#ledger = ledger;
@@ -24,6 +25,20 @@ export class Commitments {
 		this.#dropEnded();
 		const account = this.#ledger.account(job.dataset)?.id;
 		if (account !== undefined) this.#byJob.set(job.jobId, { job, account, mayRun });
+	}
+
+	has(jobId: string): boolean {
+		return this.#byJob.has(jobId);
+	}
+
+	/** Resolves once the jobs that were accepted before the node started are counted again. */
+	get restored(): Promise<unknown> {
+		return this.#restored;
+	}
+
+	/** Makes {@link restored} wait for work that never rejects. */
+	awaitRestoring(work: Promise<unknown>): void {
+		this.#restored = Promise.all([this.#restored, work]);
 	}
 
 	/** Returns the accepted jobs that may still run, except one. */

@@ -266,6 +266,8 @@ export class JobDecisions {
 		const { submitter } = proposal;
 		const dataset = pinnedIfPresent(datasets, job);
 		const plan = await this.#parts.work.plan(spec, this.expected(spec, charter, dataset), submitter);
+		// A job that has resumed meanwhile is counted for its real participants.
+		if (this.#options.budgets.commitments.has(jobId)) return;
 		this.#commit(plannedJob({ jobId, spec, submitter, self: self.peer }, plan, dataset));
 	}
 
@@ -343,6 +345,7 @@ export class JobDecisions {
 			};
 		}
 		const planner: Planner = async (planned, who) => plan ?? this.#parts.work.plan(planned, who, submitter);
+		await budgets.commitments.restored;
 		const accepted = () => budgets.commitments.besides(jobId);
 		const token = job.token ?? budgets.ledger.tokenOf(jobId);
 		const asked = { spec, charter, policy, plan: planner, submitter, token, self: self.peer, accepted };

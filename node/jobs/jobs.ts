@@ -193,15 +193,16 @@ export class Jobs implements Omit<JobService, "check"> {
 		return jobs;
 	}
 
-	/** Counts the costs of accepted jobs that are not running. A running job's are counted when it is planned. */
+	/** Counts the costs of accepted jobs. Planning them takes time, so new releases wait and the node's start does not. */
 	#restoreCommitments(): void {
-		for (const job of this.#jobs.values()) void this.#restoreCommitment(job);
+		const restoring = [...this.#jobs.values()].map((job) => this.#restoreCommitment(job));
+		this.#options.budgets.commitments.awaitRestoring(Promise.all(restoring));
 	}
 
 	/** Never rejects, because the job meets the same error when it starts. */
 	async #restoreCommitment(job: JobRuntime): Promise<void> {
 		const { jobId, agreement } = job;
-		if (!agreement.ownResponse?.accept || !this.#mayRun(jobId) || this.#states.isRunning(jobId)) return;
+		if (!agreement.ownResponse?.accept || !this.#mayRun(jobId)) return;
 
 		await this.#decisions.restoreCommitment(job).catch((error: unknown) => {
 			this.#options.log.debug({ job: jobId, err: error }, "could not plan an accepted job");

@@ -143,7 +143,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "analyses",
 		minutes: 4,
-		tests: ["daemon/{persons,psi,query,study,trees,vertical,wideSums}"],
+		tests: ["daemon/{persons,psi,query,study,trees,twoMembers,vertical,wideSums}"],
 		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting"],
 		needs: ["python"],
 	},
@@ -163,7 +163,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "robustness",
 		minutes: 4,
-		tests: ["daemon/{clear,cohortTree,normBound,reputation,selection*}"],
+		tests: ["daemon/{clear,cohortTree*,normBound,reputation,selection*}"],
 		sources: ["protocols/aggregation", "src/techniques/training/{robustness,selection}"],
 	},
 	{
@@ -179,7 +179,10 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "jobs",
 		minutes: 5,
-		tests: ["daemon/{crashes,drain,largeState,lateJoiners,manyJobs}", "node/{jobs,workers}/**"],
+		tests: [
+			"daemon/{budgetRestarts,crashes,drain,largeState,lateJoiners,manyJobs}",
+			"node/{jobs,workers}/**",
+		],
 		sources: [
 			"node/{budget,daemon,jobs,workers,machineDriver.ts}",
 			"protocols/{agreement,training}",

@@ -8,7 +8,7 @@
  * caller accounts for them.
  */
 
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { discard, inDoubles, type Vector } from "../privacy/values.ts";
 import { type Batch, takeRows } from "./batch.ts";
@@ -76,14 +76,24 @@ export async function trainOverEpochs(
 	requireCount("number of epochs", plan.epochs);
 	requireCount("local batch size", plan.batchSize);
 	const parameters = start.slice();
-	const descent = new Descent(plan, parameters);
+	let descent = new Descent(plan, parameters);
 	let steps = 0;
-	for (let number = 0; number < plan.epochs; number++) {
-		await epoch(number, async (batch) => {
+	let failure: AlthingError | undefined;
+	const take: TakeBatch = async (batch) => {
+		try {
 			await plainStep(trainer, descent, parameters, batch);
-			steps += 1;
-		});
-	}
+		} catch (error) {
+			if (!hasCode(error, "learning.not_finite")) throw error;
+			// The remaining steps run all the same, or a quick round would show that some record diverged.
+			failure ??= error as AlthingError;
+			parameters.set(start);
+			descent = new Descent(plan, parameters);
+		}
+		steps += 1;
+	};
+
+	for (let number = 0; number < plan.epochs; number++) await epoch(number, take);
+	if (failure !== undefined) throw failure;
 	return { delta: difference(parameters, start), steps };
 }
 

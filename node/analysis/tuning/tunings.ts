@@ -140,6 +140,9 @@ export class Tunings implements TuningService {
 		const { dataset, epsilon, delta, outcome, hiddenUntil, deliveries } =
 			execution.parameters as unknown as Recorded;
 		const common = { id, dataset, charged: { epsilon, delta }, ...(deliveries && { deliveries }) };
+		const { rollback } = this.#options.budgets;
+		if (hiddenUntil !== undefined && rollback !== undefined)
+			return { ...common, state: "failed", reason: rollback.message };
 		if (hiddenUntil !== undefined && Date.parse(hiddenUntil) > Date.now())
 			return { ...common, state: "running", toldAt: hiddenUntil };
 		if (outcome.state !== "running" || this.#running.has(id)) return { ...common, ...outcome };
@@ -167,7 +170,7 @@ export class Tunings implements TuningService {
 			});
 			if (toldAt === undefined) return;
 			await setTimeout(toldAt.ms - Date.now(), undefined, { signal: this.#stopping.signal });
-			await record(toldAt.outcome);
+			if (this.#options.budgets.rollback === undefined) await record(toldAt.outcome);
 		} catch (error) {
 			// If the node stopped during the wait, the outcome is stored and is revealed at its scheduled time.
 			if (!this.#stopping.signal.aborted)

@@ -9,14 +9,20 @@ import { unseal } from "./sealing.ts";
 /** Proves that costs were charged durably. It pays for one release. */
 export class Receipt {
 	#costs: readonly Cost[] | undefined;
+	readonly #requireValid: () => void;
 
-	/** @param costs already in the journal */
-	constructor(costs: readonly Cost[]) {
+	/**
+	 * @param costs already in the journal
+	 * @param requireValid throws if the ledger has since proved to be rolled back
+	 */
+	constructor(costs: readonly Cost[], requireValid = () => {}) {
 		this.#costs = costs;
+		this.#requireValid = requireValid;
 	}
 
 	/** @throws AlthingError `privacy.unpaid` if the costs do not cover the value's noise, or have paid for another value */
 	release<Value>(noised: Noised<Value>, setting: Setting): Released<Value> {
+		this.#requireValid();
 		const costs = this.#costs;
 		this.#costs = undefined;
 		if (costs === undefined)

@@ -244,3 +244,24 @@ test("three sites' summed clipped gradients train the common model as pooled dat
 	}
 	expect(await accuracy(parameters, clusters(400, 2))).toBeGreaterThan(0.9);
 });
+
+test("training that diverges on one record takes all its steps before it fails", async () => {
+	const real = await createTrainer({ model, backend: "onnx", threads: 1 });
+	const finiteSteps: boolean[] = [];
+	const counting = {
+		gradientSum: (parameters, batch) => {
+			finiteSteps.push(parameters.every(Number.isFinite));
+			return real.gradientSum(parameters, batch);
+		},
+	} as Trainer;
+	const data = clusters(40, 3);
+	data.features.fill(3e38, 0, 8);
+
+	const plan = { epochs: 3, batchSize: 4, learningRate: 1e30 };
+	await expect(trainLocally(counting, common, data, plan)).rejects.toMatchObject({
+		code: "learning.not_finite",
+	});
+	await real.dispose();
+	expect(finiteSteps).toHaveLength(30);
+	expect(finiteSteps.filter(Boolean).length).toBeGreaterThanOrEqual(15);
+});
