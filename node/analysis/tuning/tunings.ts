@@ -33,7 +33,7 @@ import { rangeField } from "../../data/delivery.ts";
 import { paddedSizes, publicSizes } from "../../data/publicSize.ts";
 import { jobErrorOf } from "../../jobs/runs/failures.ts";
 import type { Logger } from "../../logging/logger.ts";
-import { processorClock } from "../../monitoring/processorClock.ts";
+import { processorClock } from "../../workers/processorClock.ts";
 import type { Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
 import { checkNetworkJob } from "../networkJob.ts";

@@ -1,7 +1,7 @@
 /** Measures each round's traffic and time at this node, from one {@link RoundMeter.take} to the next. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { processorClock } from "../../monitoring/processorClock.ts";
+import { processorClock } from "../../workers/processorClock.ts";
 import type { Packet } from "../../network/port.ts";
 
 /** The resources that a round used at this node. */

@@ -34,7 +34,7 @@ import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
-import { processorClock } from "../../monitoring/processorClock.ts";
+import { processorClock } from "../../workers/processorClock.ts";
 import type { Collection } from "../../store/index.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
