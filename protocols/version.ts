@@ -32,6 +32,10 @@ const NODE_CAPABILITIES = [
 
 export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];
 
+/** The capabilities that an operator can turn off. A node that does not announce one may be up to date. */
+export const OPTIONAL_CAPABILITIES = ["fast-rounds"] as const satisfies Capability[];
+export type OptionalCapability = (typeof OPTIONAL_CAPABILITIES)[number];
+
 /** What a node speaks, as its hello states it. */
 export interface Spoken {
 	/** The oldest version. Builds from before ranges read only this field, and demand their own version in it. */

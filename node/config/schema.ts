@@ -233,6 +233,12 @@ const policy = z
 			.describe(
 				"Require two callers for `althing compliance retrain`. The first call is logged and fails with `policy.second_person`. A caller with a different token name must repeat it within 7 days, with the same starting model. One approval covers one attempt. The node distinguishes tokens, not people, and the rule does not apply to `job submit`.",
 			),
+		fastRounds: z
+			.boolean()
+			.optional()
+			.describe(
+				"With `false`, this node takes no part in fast rounds of secure aggregation. Every job that it participates in then runs full rounds at all participants: eight round trips instead of two. By default, it takes part.",
+			),
 		autoApproveJobs: z
 			.boolean()
 			.default(false)

@@ -197,7 +197,13 @@ function createThresholdKey(
 	return { keys, keyUses };
 }
 
-function networkOptions({ config: { network }, directory, registry, connector, certificate }: NodeContext) {
+function networkOptions({
+	config: { network, policy },
+	directory,
+	registry,
+	connector,
+	certificate,
+}: NodeContext) {
 	return {
 		listen: [...network.listen, ...network.webSocket.listen],
 		...(network.announce.length > 0 ? { announce: network.announce } : {}),
@@ -211,6 +217,7 @@ function networkOptions({ config: { network }, directory, registry, connector, c
 			maxConnections: network.limits.maximumConnections,
 		},
 		relay: network.relay,
+		withheld: policy.fastRounds === false ? (["fast-rounds"] as const) : [],
 		connector,
 		certificate,
 		dataDirectory: directory,

@@ -5,7 +5,9 @@
  * Both pass the contract tests in `test/node/network/contract.ts`. The network treats message bodies as
  * opaque bytes.
  */
+
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { OptionalCapability } from "../../protocols/version.ts";
 
 /** A message of at most {@link MAX_MESSAGE_BYTES} with an optional large payload. */
 export interface Packet {
@@ -70,7 +72,7 @@ export interface PeerRelease {
 	readonly capabilities?: readonly string[] | undefined;
 	/** The newest protocol version that both nodes speak. */
 	readonly protocolVersion?: number | undefined;
-	/** This node's capabilities that the peer lacks. */
+	/** This node's capabilities that the peer lacks, except optional ones. */
 	readonly lacks?: readonly string[] | undefined;
 	/** The peer's capabilities that this node lacks. */
 	readonly lackedHere?: readonly string[] | undefined;
@@ -81,6 +83,8 @@ export interface PeerRelease {
 }
 
 export interface Versions {
+	/** The capabilities that this node's operator has turned off. */
+	readonly withheld?: readonly OptionalCapability[];
 	of(peer: PeerId): PeerRelease;
 	/**
 	 * Whether to drop a peer's `UnreadMessage` without a fault, because its hello announced something that this build

@@ -163,7 +163,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "robustness",
 		minutes: 4,
-		tests: ["daemon/{clear,cohortTree*,normBound,reputation,selection*}"],
+		tests: ["daemon/{clear,cohortTree*,fastTurnedOff,normBound,reputation,selection*}"],
 		sources: ["protocols/aggregation", "src/techniques/training/{robustness,selection}"],
 	},
 	{

@@ -120,7 +120,7 @@ export class Libp2pNetwork implements Network {
 		const nameOf = (peer: PeerId): string =>
 			options.membership.members().find((member) => member.peer === peer)?.organization ?? peer;
 		const ours = { ...SPOKEN, softwareVersion: options.softwareVersion, build: buildId() };
-		this.versions = new PeerVersions({ ours, log, nameOf, nowMs: this.#nowMs });
+		this.versions = new PeerVersions({ ours, withheld: options.withheld, log, nameOf, nowMs: this.#nowMs });
 		this.failures = new LinkFailures({ log, nameOf, isRelay: (peer) => this.relays.uses(peer) });
 		this.#conduct = new Conduct({
 			limits,
@@ -435,7 +435,7 @@ export class Libp2pNetwork implements Network {
 
 	#hello(): Hello {
 		return {
-			...this.versions.ours,
+			...this.versions.announced,
 			federation: this.#names.tag,
 			charterVersion: this.#options.charterVersion(),
 			messagesPerSecond: this.#limits.messagesPerSecond,

@@ -1,6 +1,8 @@
 /** Options and default limits of the libp2p network. */
+
 import type { Registry } from "prom-client";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { OptionalCapability } from "../../../protocols/version.ts";
 import type { Connector } from "../../outbound/connector.ts";
 import type { ServerCertificate } from "../../outbound/serverCertificate.ts";
 
@@ -123,5 +125,7 @@ export interface NetworkOptions {
 	readonly metrics?: Registry;
 	/** Sent to peers in the hello. */
 	readonly softwareVersion: string;
+	/** The capabilities that the hello leaves out. */
+	readonly withheld?: readonly OptionalCapability[];
 	readonly charterVersion: () => number;
 }

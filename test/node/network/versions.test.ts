@@ -62,6 +62,24 @@ it("only a newer peer is excused, within an allowance that a new hello does not 
 	expect(versions.excuses("newer")).toBe(false);
 });
 
+it("a withheld capability makes neither side outdated, and excuses no peer", () => {
+	const log = { warn: () => undefined } as never;
+	const off = new PeerVersions({
+		ours: SAME,
+		withheld: ["fast-rounds"],
+		log,
+		nameOf: String,
+		nowMs: () => 0,
+	});
+	off.heard("on", SAME);
+	const { versions: on } = hearing({ off: off.announced });
+
+	expect(on.of("off").capabilities).toEqual(SAME.capabilities!.filter((name) => name !== "fast-rounds"));
+	for (const release of [on.of("off"), off.of("on")])
+		expect(release).toMatchObject({ lacks: [], lackedHere: [] });
+	expect([on.excuses("off"), off.excuses("on")]).toEqual([false, false]);
+});
+
 it("a published schema with an unknown key is unread, and a broken list is not", () => {
 	expect(() => decodeOffers(encodeCanonical([{ name: "a", schema: { novel: 1 } }]))).toThrow(UnreadMessage);
 	expect(() => decodeOffers(Uint8Array.of(0xff))).toThrow(

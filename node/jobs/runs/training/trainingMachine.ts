@@ -80,9 +80,13 @@ export function machineOf(
 		random: randomBytes,
 		timing: patientTiming(spec, timing),
 		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
+		// A node that has turned fast rounds off speaks them with nobody. It keeps the option, because it may have paid for a
+		// fast session before its restart, and must then send no second input to that iteration.
 		fast: {
 			isSpokenBy: (peer) =>
-				versions === undefined || lackedBy<Capability>(versions.of(peer), ["fast-rounds"]).length === 0,
+				versions === undefined ||
+				(!versions.withheld?.includes("fast-rounds") &&
+					lackedBy<Capability>(versions.of(peer), ["fast-rounds"]).length === 0),
 		},
 		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,
 	});

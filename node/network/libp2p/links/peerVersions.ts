@@ -1,6 +1,13 @@
 /** Tracks what each peer speaks, reports which side must upgrade, and excuses the messages of newer peers. */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { commonVersion, isAheadOf, lackedBy, newestOf } from "../../../../protocols/version.ts";
+import {
+	commonVersion,
+	isAheadOf,
+	lackedBy,
+	newestOf,
+	OPTIONAL_CAPABILITIES,
+	type OptionalCapability,
+} from "../../../../protocols/version.ts";
 import type { PeerRelease, Versions } from "../../port.ts";
 import { buildText, upgradeNotes } from "../../upgrades.ts";
 import { TokenBucket } from "../limits/tokenBucket.ts";
@@ -12,7 +19,9 @@ const EXCUSED_PER_SECOND = 20;
 const EXCUSED_AT_ONCE = 500;
 
 interface Deps {
+	/** All that this build speaks. Peers are compared with it, so that a withheld capability makes none of them newer. */
 	readonly ours: SpokenVersion;
+	readonly withheld?: readonly OptionalCapability[] | undefined;
 	readonly log: NetworkLog;
 	readonly nameOf: (peer: PeerId) => string;
 	readonly nowMs: () => number;
@@ -33,8 +42,14 @@ export class PeerVersions implements Versions {
 		this.#deps = deps;
 	}
 
-	get ours(): SpokenVersion {
-		return this.#deps.ours;
+	get withheld(): readonly OptionalCapability[] {
+		return this.#deps.withheld ?? [];
+	}
+
+	/** What this node's hello states. */
+	get announced(): SpokenVersion {
+		const { ours } = this.#deps;
+		return { ...ours, capabilities: without(ours.capabilities, this.withheld) };
 	}
 
 	/** Records a peer's hello, and warns if its release is new and incompatible. */
@@ -54,7 +69,7 @@ export class PeerVersions implements Versions {
 	of(peer: PeerId): PeerRelease {
 		const heard = this.#heard.get(peer);
 		if (heard === undefined) return {};
-		const { ours } = this;
+		const { ours } = this.#deps;
 		const { said, sentUnread } = heard;
 		const { softwareVersion: software, build, capabilities = [] } = said;
 		const named = { software, ...(build !== undefined && { build }), capabilities };
@@ -70,7 +85,7 @@ export class PeerVersions implements Versions {
 		return {
 			...named,
 			protocolVersion,
-			lacks: lackedBy(said, ours.capabilities),
+			lacks: lackedBy(said, without(ours.capabilities, OPTIONAL_CAPABILITIES)),
 			lackedHere: lackedBy(ours, capabilities),
 			...(sentUnread && { sentUnread }),
 		};
@@ -91,6 +106,10 @@ export class PeerVersions implements Versions {
 	forget(peer: PeerId): void {
 		this.#heard.delete(peer);
 	}
+}
+
+function without(names: readonly string[] | undefined, omitted: readonly string[]): string[] {
+	return (names ?? []).filter((name) => !omitted.includes(name));
 }
 
 function releaseKey({ protocolVersion, softwareVersion, build }: SpokenVersion): string {
