@@ -5,13 +5,14 @@ import { type DerivationFact, derivationFacts } from "../data/derivation/derivat
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
+import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
 import type { JobOutcome, Presentation } from "../jobs/results/presentation.ts";
 import { hasSumsOfTwo, withPartner } from "../jobs/smallSums.ts";
 import type { Specification } from "../jobs/specification.ts";
 import type { Technique } from "../jobs/technique.ts";
-import type { JobTraits } from "../jobs/traits.ts";
+import { type JobTraits, mayRunFastRounds } from "../jobs/traits.ts";
 import * as listed from "./allTechniques.ts";
 
 /** Sorted, because bundlers differ in the order of a module's exports. */
@@ -58,8 +59,9 @@ export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
 	const traits = technique.traits(spec);
 	const { promise, comparesKeys, alignment, choices, fixedSet } = traits;
-	const whole = technique.disclosure(spec);
-	const stated = hasSumsOfTwo(spec, traits) ? withPartner(whole) : whole;
+	const declared = technique.disclosure(spec);
+	const labeled = { ...declared, ...statusOf([mayRunFastRounds(traits) && "fastRounds"], declared) };
+	const stated = hasSumsOfTwo(spec, traits) ? withPartner(labeled) : labeled;
 	const own = choices ? withTestedKeys(stated) : stated;
 	const statement =
 		choices || spec.data.description?.derivation

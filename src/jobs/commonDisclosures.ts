@@ -7,6 +7,7 @@ import {
 	exactItems,
 	type Protection,
 } from "./disclosure.ts";
+import { type Feature, statusOf } from "./featureStatus.ts";
 import { type Alignment, MAX_EXCHANGES } from "./traits.ts";
 
 export const PARTICIPANTS: Audience = { kind: "participants" };
@@ -167,12 +168,6 @@ export function alignmentItems(
 	];
 }
 
-/** Why a job that aligns records is experimental. */
-export const OWN_ALIGNMENT = "The multi-party PSI is our own composition and has had no independent review.";
-
-/** Why a job with `aggregation.cohortSize` is experimental. */
-export const OWN_COHORTS = "Aggregation over cohorts is our own protocol and has had no independent review.";
-
 /**
  * Returns a phrase, to follow a noun, that says what a sum covers. With cohorts, each cohort's sum is
  * revealed too.
@@ -190,17 +185,13 @@ export const OWN_COUNT = "; rounds with different participants can reveal one or
 /**
  * Builds a statement.
  * @param items entries that are `false` are left out
- * @param reasons sentences on why it is experimental; it is stable if all are `false`
+ * @param features those of the job that can make it experimental, likewise
  */
 export function statementOf(
 	items: readonly (DisclosedItem | false)[],
-	reasons: readonly (string | false)[],
+	features: readonly (Feature | false)[],
 ): Disclosure {
-	const statusReason = reasons.filter((reason) => reason !== false).join(" ");
-	return {
-		...(statusReason === "" ? { status: "stable" } : { status: "experimental", statusReason }),
-		items: items.filter((item) => item !== false),
-	};
+	return { ...statusOf(features), items: items.filter((item) => item !== false) };
 }
 
 /** The same item under further assumptions; those that are `false` are left out. */

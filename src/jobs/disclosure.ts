@@ -54,10 +54,7 @@ export type NodeRole = "admin" | "data_scientist" | "privacy_officer" | "auditor
 export type OwnItem = "personal_model" | "local_metrics";
 
 export interface Disclosure {
-	/**
-	 * A label only: it never blocks a job. `experimental` means our own protocol without an outside review, or
-	 * a known weakness.
-	 */
+	/** A label only: it never blocks a job. It follows from the features that the job uses (featureStatus.ts). */
 	readonly status: "stable" | "experimental";
 	/** Why the status is experimental. */
 	readonly statusReason?: string;

@@ -25,6 +25,8 @@ export interface JobTraits {
 	readonly sums: "synchronous" | "buffered" | "none";
 	/** Whether other participants see individual contributions. */
 	readonly showsContributions?: boolean;
+	/** Whether input validation reveals projections of each contribution. */
+	readonly revealsProjections?: boolean;
 	/** Whether inputs leave an organization only secret-shared, encrypted or blinded. Secure aggregation implies it. */
 	readonly hidesInputs?: boolean;
 	/** Safeguards for compliance reports, besides differential privacy and secure aggregation, which other traits imply. */
@@ -108,6 +110,14 @@ export function protectionsOf(traits: JobTraits) {
 		...(traits.safeguards ?? []),
 	];
 	return { secureAggregation, hidesInputs: secureAggregation || traits.hidesInputs === true, safeguards };
+}
+
+/** Whether the job file allows fast rounds. The participants decide the rest (protocols/aggregation/fast/README.md). */
+export function mayRunFastRounds(traits: JobTraits): boolean {
+	const { sums, selection, cohortSize, showsContributions, revealsProjections, isQuery, rounds } = traits;
+	// The first sum is never a fast one. A single round of training is still followed by the sum of its evaluation.
+	if (sums !== "synchronous" || (isQuery && rounds === 1)) return false;
+	return selection === undefined && cohortSize === undefined && !showsContributions && !revealsProjections;
 }
 
 export interface PrivacyGuarantee {

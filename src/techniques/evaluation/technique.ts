@@ -14,7 +14,6 @@ import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
-	OWN_COHORTS,
 	PUBLIC_SIZE,
 	statementOf,
 	summedOver,
@@ -116,7 +115,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 				sites.length > 0 && aggregated("organization_metrics", own, privacy),
 				maximumRecordsPerSite === undefined ? DECLARED_SIZE : PUBLIC_SIZE,
 			],
-			[aggregation.cohortSize !== undefined && OWN_COHORTS],
+			[aggregation.cohortSize !== undefined && "cohortTrees"],
 		);
 	},
 	present: presentEvaluation,

@@ -8,6 +8,7 @@ import {
 	protectionOf,
 } from "../../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
+import { statusOf } from "../../jobs/featureStatus.ts";
 import { type AlignedData, alignmentOf } from "../psi/alignment.ts";
 import { garbledProgramOf } from "./garbled/plan.ts";
 import { JOINED_COLUMN_CHECKS } from "./programs/regression/joinedColumns.ts";
@@ -24,8 +25,7 @@ const UNVALIDATED = "inputs are not validated, so a cheating participant can shi
 export function mpcDisclosure(spec: MpcJob): Disclosure {
 	if (spec.protocol === "garbled_circuits")
 		return {
-			status: "experimental",
-			statusReason: "Our garbled circuit protocols and their consistency checks have had no outside review.",
+			...statusOf(["garbledCircuits"]),
 			items: programItems(spec, garbledProgramOf(spec).revealed(spec.program), [
 				"at most one corrupt party of three",
 				TWO_PARTIES,
@@ -39,9 +39,7 @@ export function mpcDisclosure(spec: MpcJob): Disclosure {
 		: outputs;
 	const assumes = [ASSUMPTIONS.fewCorrupt, "an honest majority of the computing parties", TWO_PARTIES];
 	return {
-		status: "experimental",
-		statusReason:
-			"Our secret sharing protocol combines published parts, and the combination has had no outside review.",
+		...statusOf(["mpc"]),
 		items:
 			records === undefined
 				? programItems(spec, revealed, assumes)

@@ -4,6 +4,7 @@
  */
 import { EXACT, NO_MODIFIED_TABLE, NO_RESTART, PUBLIC_SIZE } from "../../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
+import { type Feature, statusOf } from "../../jobs/featureStatus.ts";
 import { MAX_COMPARED } from "./organizations.ts";
 import { answersOnce } from "./restarts.ts";
 import { maximumKeysQueried, type PsiJob } from "./specification.ts";
@@ -54,10 +55,7 @@ export function psiDisclosure(spec: PsiJob): Disclosure {
 		listLengthItem(spec),
 		PUBLIC_SIZE,
 	];
-	const statusReason = experimentalBecause(spec);
-	return statusReason === undefined
-		? { status: "stable", items }
-		: { status: "experimental", statusReason, items };
+	return { ...statusOf([featureOf(spec)]), items };
 }
 
 /**
@@ -169,16 +167,10 @@ function modifiedNode({ protocol, results }: PsiJob): string {
 	return steps === 1 ? ONE_BLIND : `${ONE_BLIND}, for ${steps} times as many keys as the key quota counts`;
 }
 
-function experimentalBecause({ privacy, protocol, results }: PsiJob): string | undefined {
-	if (protocol === "shares_of_zero")
-		return "Multi-party PSI is our own composition of published protocols and has had no outside review.";
-	if (results.kind === "sum" || privacy.mechanism !== "none")
-		return "Encoding values or noise as extra keys is our own construction and has had no outside review.";
-	if (results.kind === "count")
-		return "A known weakness: a modified node learns which keys are common, unnoticed, and not only how many.";
-	if (protocol === "oblivious_transfer")
-		return "A known weakness: a modified receiver can test keys without limit, unnoticed and outside the key quota.";
-	if (protocol === "ristretto255")
-		return "Adding commitments and proofs to Diffie-Hellman PSI is our own composition and has had no outside review.";
-	return undefined;
+function featureOf({ privacy, protocol, results }: PsiJob): Feature {
+	if (protocol === "shares_of_zero") return "psiOfMany";
+	if (results.kind === "sum" || privacy.mechanism !== "none") return "psiExtraKeys";
+	if (results.kind === "count") return "psiCounts";
+	if (protocol === "oblivious_transfer") return "psiTransfer";
+	return protocol === "ristretto255" ? "psiProofs" : "psiLists";
 }

@@ -12,7 +12,6 @@ import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
-	OWN_COHORTS,
 	PUBLIC_SIZE,
 	statementOf,
 	summedOver,
@@ -84,7 +83,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 				aggregated("aggregate", what, query.privacy),
 				query.maximumRecordsPerSite === undefined ? DECLARED_SIZE : PUBLIC_SIZE,
 			],
-			[aggregation.cohortSize !== undefined && OWN_COHORTS],
+			[aggregation.cohortSize !== undefined && "cohortTrees"],
 		);
 	},
 	present: presentQuery,

@@ -17,10 +17,6 @@ import { usesSite } from "./kinds/fitDisclosures.ts";
 /** Later sums depend on earlier totals, which any participant can shift at will. */
 const NO_FALSE_TOTALS =
 	"no modified node: it can falsify totals to pass the disclosure guards, and aim later sums at single records";
-const OWN_METHODS =
-	"The private estimators of a study are our own design and have had no independent review.";
-const OWN_ENCODING =
-	"An exact study encodes its sums in a way of our own that has had no independent review, and no node can verify the totals.";
 
 const INDIRECT = [
 	"the pooled counts that the disclosure guards test, however small, even if a guard then refuses the analysis",
@@ -45,7 +41,7 @@ export function studyDisclosure({ privacy, analyses, aggregation }: ResolvedStud
 	const count = analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`;
 	if (privacy.mechanism !== "none") {
 		const what = `noisy sums over the participants for ${count}, and the results that follow from them`;
-		return statementOf([item("aggregate", what, listed), DECLARED_SIZE], [OWN_METHODS]);
+		return statementOf([item("aggregate", what, listed), DECLARED_SIZE], ["privateStudies"]);
 	}
 	const isWide = aggregation.sumBits !== undefined;
 	const families = [...Map.groupBy(analyses.entries(), ([, spec]) => familyOf(spec))];
@@ -64,7 +60,7 @@ export function studyDisclosure({ privacy, analyses, aggregation }: ResolvedStud
 			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },
 			PUBLIC_SIZE,
 		],
-		[OWN_ENCODING],
+		["exactStudies"],
 	);
 }
 

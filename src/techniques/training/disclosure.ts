@@ -4,7 +4,6 @@ import {
 	assuming,
 	DECLARED_SIZE,
 	EXACT,
-	OWN_COHORTS,
 	OWN_COUNT,
 	PARTICIPANTS,
 	PUBLIC_SIZE,
@@ -14,6 +13,7 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
+import type { Feature } from "../../jobs/featureStatus.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import type { EvaluationKeys } from "./evaluation/evaluationBudget.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
@@ -63,7 +63,7 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 			...personalItems(spec).map((item) => assuming(item, ...conditions)),
 			followsDeclaredSizes(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 		],
-		experimentalBecause(spec),
+		featuresOf(spec),
 	);
 	return { ...statement, overseers: overseersOf(spec) };
 }
@@ -259,20 +259,18 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 	];
 }
 
-function experimentalBecause(spec: ResolvedJobSpec): (string | false)[] {
+function featuresOf(spec: ResolvedJobSpec): (Feature | false)[] {
 	const { privacy, robustness, aggregation, training, model } = spec;
 	return [
-		training.schedule === "gossip" && "Gossip is our own protocol and has had no independent review.",
-		aggregation.cohortSize !== undefined && OWN_COHORTS,
-		(validatesInputs(spec) || robustness?.mode === "secret_sharing") &&
-			`Robustness mode ${robustness?.mode} is our own protocol and has had no independent review.`,
-		validatesInputs(spec) &&
-			"In a round with a corrupt coordinator it limits only the length of the sum, not its direction.",
-		robustness?.mode === "bucketed" && "Robustness mode bucketed was retired because it reveals small sums.",
-		privacy.mechanism === "distributed_gaussian" &&
-			privacy.correlation !== "none" &&
-			"The proof for distributed correlated noise is our own and has had no independent review.",
-		isAutomatic(spec) && "The automatic optimizer is our own design and has had no independent review.",
-		model.kind === "trainer" && "The node tests an attached trainer's code but cannot verify it.",
+		training.schedule === "gossip" && "gossip",
+		aggregation.cohortSize !== undefined && "cohortTrees",
+		robustness?.mode === "norm_bound" && "normBound",
+		robustness?.mode === "reputation" && "reputation",
+		robustness?.mode === "secret_sharing" && "sharedRobustness",
+		robustness?.mode === "bucketed" && "bucketed",
+		robustness?.mode === "strict" && "strict",
+		privacy.mechanism === "distributed_gaussian" && privacy.correlation !== "none" && "correlatedNoise",
+		isAutomatic(spec) && "automaticOptimizer",
+		model.kind === "trainer" && "trainers",
 	];
 }

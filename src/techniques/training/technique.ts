@@ -126,6 +126,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		run: training.schedule === "gossip" ? "gossip" : withoutSums ? "training_on_shares" : "training",
 		sums: training.schedule === "gossip" || withoutSums ? "none" : training.schedule,
 		showsContributions: spec.robustness?.mode === "clear" || training.schedule === "gossip",
+		revealsProjections: spec.robustness?.mode === "reputation",
 		hidesInputs: withoutSums && training.schedule !== "gossip",
 		localMetrics: training.schedule === "gossip",
 		selection,

@@ -2,7 +2,6 @@
 import {
 	aggregated,
 	DECLARED_SIZE,
-	OWN_COHORTS,
 	OWN_COUNT,
 	PUBLIC_SIZE,
 	statementOf,
@@ -37,9 +36,6 @@ export function treesDisclosure({
 			...lossReports(privacy, selection),
 			data.maximumRecordsPerSite === DECLARED_CAP ? DECLARED_SIZE : PUBLIC_SIZE,
 		],
-		[
-			!isExact && "The sensitivity analysis of the histograms is our own and has had no independent review.",
-			aggregation.cohortSize !== undefined && OWN_COHORTS,
-		],
+		[isExact ? "exactTrees" : "privateTrees", aggregation.cohortSize !== undefined && "cohortTrees"],
 	);
 }

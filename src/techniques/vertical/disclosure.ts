@@ -2,7 +2,6 @@
 import {
 	aggregated,
 	alignmentItems,
-	OWN_ALIGNMENT,
 	PUBLIC_SIZE,
 	protectionOf,
 	type StatedPrivacy,
@@ -49,6 +48,6 @@ export function splitModelDisclosure(spec: VerticalJob): Disclosure {
 			scores,
 			PUBLIC_SIZE,
 		],
-		[OWN_ALIGNMENT, isExact && "Without noise, split learning reveals every training label."],
+		["vertical", "psiOfMany", isExact && "exactSplitLearning"],
 	);
 }

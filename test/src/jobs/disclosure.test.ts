@@ -75,6 +75,37 @@ describe("every disclosure statement", () => {
 		}
 	});
 
+	it("names fast rounds, and the key that turns them off, if the job may run them", () => {
+		const namesThem = (spec: Specification) =>
+			/fast rounds.*policy\.fastRounds: false/.test(disclosureOf(spec).statusReason ?? "");
+		const fast = [
+			"digits-8x8",
+			"digits-norm-bound",
+			"spambase-boosted-trees",
+			"study",
+			"breast-cancer-vertical",
+		];
+		const full = [
+			"digits-buffered",
+			"digits-selection",
+			"digits-tree",
+			"digits-reputation",
+			"digits-clear",
+			"digits-gossip",
+			"digits-secret-sharing",
+			"breast-cancer-vertical-trees",
+			"query-example",
+			"mpc-sum",
+		];
+		expect([...fast, ...full].filter((name) => namesThem(SHIPPED.find((one) => one.name === name)!))).toEqual(
+			fast,
+		);
+		expect([alone("digits-8x8"), evaluation].map((spec) => disclosureOf(spec).status)).toEqual([
+			"stable",
+			"stable",
+		]);
+	});
+
 	it("has unique ids, noun phrases, and a reason if it is experimental", () => {
 		for (const spec of ALL) {
 			const { items, status, statusReason } = disclosureOf(spec);

@@ -80,7 +80,9 @@ function statementBlocks(jobs: readonly JobRecord[], recipe: Recipe): Block[] {
 export function shownStatement(recipe: Recipe, logged: StatedDisclosure): StatedDisclosure {
 	const spelledOut = {
 		...logged,
-		statusReason: logged.statusReason?.replace(/(?<=Robustness mode )\w+/g, (mode) => quoted(words(mode))),
+		statusReason: logged.statusReason
+			?.replace(/(?<=Robustness mode )\w+/g, (mode) => quoted(words(mode)))
+			.replace("with policy.fastRounds: false in node.yaml", "in its node's policy"),
 		items: logged.items.map((item) => ({
 			...item,
 			what: item.what.replace(" passes (keys.passes)", " passes"),

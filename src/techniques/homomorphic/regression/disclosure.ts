@@ -1,5 +1,6 @@
 /** The disclosure statement of an encrypted regression. */
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../../jobs/disclosure.ts";
+import { statusOf } from "../../../jobs/featureStatus.ts";
 import { audienceOf, joinItems } from "../../mpc/disclosure.ts";
 import { type EncryptedJob, heldOutRecords, isLeastSquares, MINIMUM_HELD_OUT } from "./specification.ts";
 
@@ -20,9 +21,7 @@ export function regressionDisclosure(spec: EncryptedJob): Disclosure {
 	const solvable = "small batches, many steps on few records, or a column that marks few records";
 	const measure = model.kind === "logistic_regression" ? "accuracy" : "root mean squared error";
 	return {
-		status: "experimental",
-		statusReason:
-			"Gradients are exact and can be solved for individual labels and column values. The protocol has had no outside review.",
+		...statusOf(["homomorphicRegression"]),
 		items: [
 			exact(
 				"submitter_gradients",

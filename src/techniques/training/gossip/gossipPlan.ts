@@ -2,7 +2,7 @@
  * Gossip learning: there is no coordinator, and each participant averages its model with its neighbors'
  * models.
  *
- * Gossip is experimental. This folder gets fixes only, no new features.
+ * This folder gets fixes only, no new features.
  */
 
 import type { JobPlan } from "../../../jobs/jobPlan.ts";

@@ -114,7 +114,7 @@ export const trainingSchema = z.strictObject({
 		.enum(["synchronous", "buffered", "gossip"])
 		.default("synchronous")
 		.describe(
-			"With `synchronous`, all selected participants train from the same model. With `buffered` (FedBuff), they train at their own pace and a round takes the first `bufferSize` contributions. With `gossip` (experimental), there is no coordinator and each participant averages its model with its neighbors'.",
+			"With `synchronous`, all selected participants train from the same model. With `buffered` (FedBuff), they train at their own pace and a round takes the first `bufferSize` contributions. With `gossip`, there is no coordinator and each participant averages its model with its neighbors'.",
 		),
 	gossip: gossipSchema.optional().describe("The graph and step size for `schedule: gossip`."),
 	bufferSize: z

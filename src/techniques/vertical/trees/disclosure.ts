@@ -2,7 +2,6 @@
 import {
 	alignmentItems,
 	EXACT,
-	OWN_ALIGNMENT,
 	PARTICIPANTS,
 	PUBLIC_SIZE,
 	statementOf,
@@ -32,9 +31,6 @@ export function verticalTreesDisclosure(spec: VerticalTreesJob): Disclosure {
 			},
 			PUBLIC_SIZE,
 		],
-		[
-			OWN_ALIGNMENT,
-			"The proof that charges the choice of splits as a Gaussian mechanism is also our own and unreviewed.",
-		],
+		["vertical", "psiOfMany", "verticalTrees"],
 	);
 }
