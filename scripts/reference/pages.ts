@@ -15,6 +15,7 @@ import { tuningSchema } from "../../src/techniques/training/tuning.ts";
 import { itemRows, jobRows } from "../disclosureTables.ts";
 import { commandSections, globalOptions } from "./commands.ts";
 import { errorSections } from "./errorCodes.ts";
+import { experimentalTable, stableTable, withStatusCells } from "./featureStatus.ts";
 import { code, codes, paragraphs, sentence, table } from "./format.ts";
 import { techniqueSections } from "./jobKeys.ts";
 import { byTopLevelKey, type JsonSchema, jsonSchemaOf, keyRows, keyTable } from "./keys.ts";
@@ -57,6 +58,7 @@ function checkTable(): string {
 }
 
 export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
+	"README.md": {},
 	"SECURITY.md": { trusted: trustedTable },
 	"docs/reference/alert-rules.md": { rules: alertTable, "Prometheus rules": prometheusRuleTable },
 	"docs/reference/cli.md": { options: globalOptions, commands: commandSections },
@@ -67,6 +69,7 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 		items: () => table(["Technique", "Item", "Revealed", "To", "Assumptions"], itemRows()),
 	},
 	"docs/reference/error-codes.md": { codes: errorSections },
+	"docs/reference/experimental.md": { experimental: experimentalTable, stable: stableTable },
 	"docs/reference/federation-rules.md": { rules: keysOf(rulesFileSchema) },
 	"docs/reference/file-keys.md": {
 		schema: keysOf(registeredSchemaShape),
@@ -80,11 +83,11 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 };
 
 /**
- * Returns a page with its generated parts replaced.
+ * Returns a page with its generated parts and status cells replaced.
  * @throws Error if a marker is missing
  */
 export function regenerated(page: string, parts: Parts): string {
-	let result = page;
+	let result = withStatusCells(page);
 	for (const [name, generate] of Object.entries(parts)) {
 		const begin = `<!-- generated: ${name} (npm run docs) -->`;
 		const end = `<!-- end: ${name} -->`;
