@@ -60,8 +60,14 @@ export function disclosureOf(spec: Specification): Disclosure {
 	const traits = technique.traits(spec);
 	const { promise, comparesKeys, alignment, choices, fixedSet } = traits;
 	const declared = technique.disclosure(spec);
-	const labeled = { ...declared, ...statusOf([mayRunFastRounds(traits) && "fastRounds"], declared) };
-	const stated = hasSumsOfTwo(spec, traits) ? withPartner(labeled) : labeled;
+	const isOfTwo = hasSumsOfTwo(spec, traits);
+	// Only a pair has both keys, and a fast session needs three members.
+	const isPair = isOfTwo && spec.aggregation.assumedCorrupt !== undefined;
+	const labeled = {
+		...declared,
+		...statusOf([mayRunFastRounds(traits) && !isPair && "fastRounds"], declared),
+	};
+	const stated = isOfTwo ? withPartner(labeled) : labeled;
 	const own = choices ? withTestedKeys(stated) : stated;
 	const statement =
 		choices || spec.data.description?.derivation
