@@ -32,7 +32,7 @@ async function run(spec: object) {
 
 it("trains a private network, at the job's epsilon", async () => {
 	const { id, history, first } = await run(digitsJob({ phaseTimeoutMs: 5000 }));
-	expect(first).toMatchObject({ id: "own_totals", protection: { kind: "differential_privacy", epsilon: 6 } });
+	expect(first).toMatchObject({ id: "own_totals", protection: "differential_privacy" });
 	expect(history.map(({ survivors }) => survivors.length)).toEqual([2, 2, 2, 2]);
 	expect(history.at(-1)?.epsilonSpent).toBeCloseTo(6, 0);
 	expect(await fleet.node(0).modelHash(id)).toBe(await fleet.node(1).modelHash(id));
@@ -42,7 +42,7 @@ it("trains a network without noise, whose inputs are validated", async () => {
 	const training = { algorithm: "fedavg", rounds: 3 };
 	const job = { ...digitsJob({ phaseTimeoutMs: 5000 }), training, privacy: { mechanism: "none" } };
 	const { history, first } = await run(job);
-	expect(first).toMatchObject({ id: "own_totals", protection: { kind: "exact" } });
+	expect(first).toMatchObject({ id: "own_totals", protection: "exact" });
 	expect(history.at(-1)?.accuracy).toBeGreaterThan(0.5);
 });
 
@@ -54,7 +54,7 @@ it("trains private trees", async () => {
 });
 
 it("answers a query", async () => {
-	const where = ["--data", "digits-8x8", "--where", "digit=7"];
+	const where = ["--data", "digits-8x8", "--where", "digit=7", "--delta", "1e-6"];
 	const { stdout, stderr } = await althing("query", "count", ...where, "--epsilon", "1", "--federation");
 	expect(stdout, stderr).toContain("standardError");
 	const { value, standardError } = JSON.parse(stdout).answer.count;
@@ -65,9 +65,9 @@ it("answers a query", async () => {
 it.each([
 	["exact", { mechanism: "none" }],
 	["differential_privacy", { mechanism: "distributed_gaussian", epsilon: 2 }],
-])("runs a study, and says first what the partner learns: %s", async (kind, privacy) => {
+])("runs a study, and says first what the partner learns: %s", async (protection, privacy) => {
 	const { answer, first } = await run({ ...STUDY, privacy });
-	expect(first).toMatchObject({ id: "own_totals", protection: { kind } });
+	expect(first).toMatchObject({ id: "own_totals", protection });
 	expect(answer).toBeDefined();
 });
 
