@@ -58,6 +58,12 @@ const training = [
 		privacy: { samplingRate: undefined, correlation: "tree", minimumSeparation: 2 },
 	}),
 	network("norm bound", { robustness: { mode: "norm_bound", clientMomentum: 0 } }, { movesShares: false }),
+	// A round invites at least three participants, so each has one more input than it sums.
+	network(
+		"spare participant",
+		{ training: { rounds: 6 }, selection: { strategy: "availability", size: 2 } },
+		{ movesShares: false },
+	),
 	network("fine-tuning", { personalization: { method: "fine_tuning" } }),
 	network("single site", alone, ALONE),
 	jobCase(

@@ -67,11 +67,9 @@ function adapted({ file, table }: PrivateJob, changed: number, cohort: Cohort): 
 	for (const [peer, choices] of Object.entries(data.at ?? {}))
 		choices.where = cohort(choices.where, markedAt(PEERS.indexOf(peer)));
 
-	const [selection, privacy] = [file.selection, file.privacy] as (Mapping | undefined)[];
+	const privacy = file.privacy as Mapping | undefined;
 	const changes = {
 		...PATIENT,
-		// With spare participants, the fastest ones would be in the sum.
-		...(selection?.size !== undefined && { selection: { overselection: 0 } }),
 		// The recorder cannot make a pass over streamed records sample the added one.
 		...(table.isStreamed &&
 			!table.hasPersons &&

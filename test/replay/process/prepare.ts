@@ -10,6 +10,7 @@ const REPLACED = [
 	{ module: /homomorphic\/sharedKey\.ts$/, importer: /\/techniques\/homomorphic\//, by: "./decryption.ts" },
 	{ module: /persons\/drawRows\.ts$/, importer: /^(?!.*\/test\/replay\/)/, by: "./drawnRows.ts" },
 	{ module: /batches\/geometricSkips\.ts$/, importer: /\/personBatches\.ts$/, by: "./personSkips.ts" },
+	{ module: /coordinator\/coordinator\.ts$/, importer: /\/protocols\/aggregation\//, by: "./arrivals.ts" },
 ];
 
 makeDeterministic();
