@@ -41,6 +41,10 @@ export interface Recorder {
 	 * @returns ascending indices of a Poisson sample whose coins are keyed by record or person
 	 */
 	sample(records: SampledRecords, samplingProbability: number, personStarts?: Uint32Array): Int32Array;
+	/** Runs a rehearsal. Without this method, a rehearsal is recorded like other work. */
+	rehearse?(work: () => Promise<unknown>): Promise<unknown>;
+	/** Whether the running code is part of {@link rehearse}. It then runs as it does without a recorder. */
+	readonly isRehearsing?: boolean;
 }
 
 let recorder: Recorder | undefined;
@@ -50,9 +54,14 @@ export function setRecorder(next: Recorder | undefined): void {
 	recorder = next;
 }
 
-/** The installed recorder; undefined outside the replay audit. */
+/** The installed recorder; undefined outside the replay audit, and in a rehearsal. */
 export function currentRecorder(): Recorder | undefined {
-	return recorder;
+	return recorder?.isRehearsing === true ? undefined : recorder;
+}
+
+/** Runs work whose result is discarded, so that its noise and coins do not count as releases. */
+export async function runRehearsal(work: () => Promise<unknown>): Promise<void> {
+	await (recorder?.rehearse === undefined ? work() : recorder.rehearse(work));
 }
 
 /**
@@ -65,7 +74,8 @@ export function runMechanism<Output>(
 	input: () => ArrayLike<number>,
 	draw: () => Output,
 ): Output {
-	return recorder === undefined ? draw() : recorder.mechanism(mechanism, input(), draw);
+	const current = currentRecorder();
+	return current === undefined ? draw() : current.mechanism(mechanism, input(), draw);
 }
 
 /** As {@link runMechanism}, for a `draw` that writes its output to `target`. */

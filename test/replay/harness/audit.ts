@@ -23,6 +23,8 @@ export interface CaseReport {
 	/** Largest distance between inputs over the declared sensitivity; at two nodes, privacy loss over the promise. */
 	readonly largestRatio: number;
 	readonly runs: number;
+	/** Whether a node rehearsed its work on blank records, in order to pad it. */
+	readonly isPadded: boolean;
 	/** The kinds of session of secure aggregation whose masked inputs were compared. */
 	readonly sessions: readonly ("full" | "fast")[];
 	/** Of the jobs that ran: indices into the list of techniques. */
@@ -61,6 +63,7 @@ export class Audit {
 				mechanisms: 0,
 				largestRatio: 0,
 				runs: 0,
+				isPadded: false,
 				sessions: [],
 				techniques: [],
 				personTechniques: [],
@@ -116,6 +119,14 @@ export class Audit {
 			largestRatio = Math.max(largestRatio, distances.largestRatio);
 			mechanisms = Math.max(mechanisms, recorded.tape.calls.get(audited.changed)?.length ?? 0);
 		}
+
+		const padded = pairs.find(({ dataset }) => recordings.get(dataset)![0].tape.rehearsals > 0);
+		if (padded !== undefined) {
+			runs++;
+			const what = await this.#effectsOfRehearsals(audited, padded, recordings.get(padded.dataset)![0]);
+			if (what.length > 0) findings.push({ neighbour: "the same dataset without rehearsals", what });
+		}
+
 		const specs = [...recordings.values()].flatMap(([recorded]) => recorded.specs);
 		const techniquesOf = (some: typeof specs) => [
 			...new Set(some.map((spec) => ALL_TECHNIQUES.indexOf(techniqueOf(spec)))),
@@ -126,12 +137,20 @@ export class Audit {
 			mechanisms,
 			largestRatio,
 			runs,
+			isPadded: padded !== undefined,
 			sessions: [...new Set([...recordings.values()].flatMap(([recorded]) => [...recorded.sessions]))],
 			techniques: techniquesOf(specs),
 			personTechniques: techniquesOf(specs.filter((spec) => traitsOf(spec).promise?.person)),
 			findings,
 			skipped,
 		};
+	}
+
+	/** A rehearsal that changes a node's state can do so equally on both datasets, so no neighbor would show it. */
+	async #effectsOfRehearsals(audited: Case, pair: Pair, recorded: Run): Promise<readonly string[]> {
+		const tables = [pair, pair.atNextNode].flatMap((at) => at?.dataset ?? []);
+		const unrehearsed = await Run.of(audited, tables, this.#stage, recorded, true);
+		return compareTapes(recorded.tape, unrehearsed.tape, [], 1).violations;
 	}
 
 	async #pairsOf(audited: Case): Promise<Pair[]> {

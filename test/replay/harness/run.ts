@@ -52,14 +52,17 @@ export class Run {
 	/**
 	 * @param changed the tables of the nodes from `audited.changed` on
 	 * @param recorded the run whose outputs are replayed; none for a recording
+	 * @param skipsRehearsals in a replay, pads work without rehearsing it
 	 */
 	static async of(
 		audited: Case,
 		changed: readonly Table[],
 		{ nodes, mlflow }: { readonly nodes: Nodes; readonly mlflow: MlflowListener },
 		recorded?: Run,
+		skipsRehearsals = false,
 	): Promise<Run> {
-		const replay = recorded && { of: recorded.tape, movesShares: audited.movesShares && audited.members > 1 };
+		const movesShares = audited.movesShares && audited.members > 1;
+		const replay = recorded && { of: recorded.tape, movesShares, skipsRehearsals };
 		const run = new Run(new Tape(() => nodeContext.getStore() ?? -1, replay), audited.mayFail);
 		run.nodes = await nodes.start(audited);
 		try {

@@ -6,6 +6,7 @@ import type {
 	Recorder,
 	SampledRecords,
 } from "../../../src/privacy/mechanisms/recording.ts";
+import { rehearsalContext } from "../process/nodeContext.ts";
 
 export interface Call {
 	readonly mechanism: Mechanism;
@@ -13,25 +14,45 @@ export interface Call {
 	readonly output: unknown;
 }
 
+export interface Replay {
+	readonly of: Tape;
+	/**
+	 * Replays other noise shares with the same sum. Only the sum of the shares is differentially private, so nothing that
+	 * leaves may depend on how it is split. Nodes 0 and 1 must be in every sum.
+	 */
+	readonly movesShares: boolean;
+	readonly skipsRehearsals?: boolean;
+}
+
 export class Tape implements Recorder {
 	/** By node, in order. */
 	readonly calls = new Map<number, Call[]>();
+	/** The number of rehearsals that ran, at all nodes. */
+	rehearsals = 0;
 	/** Records and persons that a sample was drawn from. */
 	readonly #sampled = new Set<string>();
 	readonly #samples = new Map<number, number>();
 	readonly #nodeOf: () => number;
 	readonly #recorded: Tape | undefined;
 	readonly #movesShares: boolean;
+	readonly #skipsRehearsals: boolean;
 	#isDrawing = false;
 
-	/**
-	 * @param replay.movesShares replays other noise shares with the same sum. Only the sum of the shares is
-	 *   differentially private, so nothing that leaves may depend on how it is split. Nodes 0 and 1 must be in every sum.
-	 */
-	constructor(nodeOf: () => number, replay?: { readonly of: Tape; readonly movesShares: boolean }) {
+	constructor(nodeOf: () => number, replay?: Replay) {
 		this.#nodeOf = nodeOf;
 		this.#recorded = replay?.of;
 		this.#movesShares = replay?.movesShares ?? false;
+		this.#skipsRehearsals = replay?.skipsRehearsals ?? false;
+	}
+
+	get isRehearsing(): boolean {
+		return rehearsalContext.getStore() === true;
+	}
+
+	async rehearse(work: () => Promise<unknown>): Promise<void> {
+		if (this.#skipsRehearsals) return;
+		this.rehearsals++;
+		await rehearsalContext.run(true, work);
 	}
 
 	mechanism<Output>(mechanism: Mechanism, given: ArrayLike<number>, draw: () => Output): Output {

@@ -3,7 +3,7 @@
  * has one stream for each line of source that draws, which makes the draws independent of scheduling.
  */
 import crypto from "node:crypto";
-import { nodeContext } from "./nodeContext.ts";
+import { nodeContext, rehearsalContext } from "./nodeContext.ts";
 
 const START_MS = Date.parse("2027-01-15T12:00:00Z");
 /** Frames that only pass a request for randomness on. */
@@ -29,7 +29,9 @@ function fill<Target extends NodeJS.ArrayBufferView>(target: Target, offset = 0,
 	const caller = frames.find((frame) => !PASSING.test(frame))?.replace(/\?thread=\d+/, "");
 	// However a table is registered, its split key is the one that its neighbours were chosen for.
 	const isSplitKey = caller?.includes("/node/data/") === true && target.byteLength === 32;
-	const stream = `${seed}/${nodeContext.getStore()}/${isSplitKey ? "split key" : caller}`;
+	// How often a node rehearses depends on time, so rehearsals have their own streams.
+	const drawer = `${nodeContext.getStore()}${rehearsalContext.getStore() ? "/rehearsal" : ""}`;
+	const stream = `${seed}/${drawer}/${isSplitKey ? "split key" : caller}`;
 	const draw = isSplitKey ? 0 : (draws.get(stream) ?? 0);
 	draws.set(stream, draw + 1);
 	const bytes = new Uint8Array(target.buffer, target.byteOffset + offset, size ?? target.byteLength - offset);
