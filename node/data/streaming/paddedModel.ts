@@ -42,8 +42,6 @@ export class PaddedModel {
 
 	/** Runs a round, whose steps are at most those of `work`. */
 	async pad<Result>(work: readonly ModelWork[], round: () => Promise<Result>): Promise<Result> {
-		if (!Padding.isOn) return await round();
-
 		let rehearsedMs = 0;
 		for (const one of work)
 			rehearsedMs += one.passes * Math.ceil(one.rows / one.batchRows) * (await this.#stepMs(one));

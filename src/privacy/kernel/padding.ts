@@ -4,7 +4,7 @@
  * and ends at a whole multiple of that time (predictive mitigation: Askarov, Zhang, Myers 2010).
  */
 import { setTimeout } from "node:timers/promises";
-import { currentRecorder } from "../mechanisms/recording.ts";
+import { runRehearsal } from "../mechanisms/recording.ts";
 
 /** Real work is rarely this much slower than its rehearsal. */
 const MARGIN = 1.5;
@@ -16,11 +16,6 @@ const WARM_MS = 2000;
 /** The rehearsed times of one job on one thread. */
 export class Padding {
 	readonly #tookMs = new Map<string, number>();
-
-	/** The replay audit ignores time, and would count a rehearsal's noise as a release. */
-	static get isOn(): boolean {
-		return currentRecorder() === undefined;
-	}
 
 	/**
 	 * Returns how long a kind of work takes. Only the first call for a kind runs it.
@@ -62,6 +57,6 @@ export async function padded<Result>(
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
 	const startedMs = performance.now();
-	await work();
+	await runRehearsal(work);
 	return performance.now() - startedMs;
 }

@@ -68,7 +68,7 @@ export class Rehearsal {
 		work: () => Promise<Result>,
 	): Promise<Result> {
 		// Without batches, the pass has done the work and padded it.
-		if (!Padding.isOn || streamed?.batches.length === 0) return await work();
+		if (streamed?.batches.length === 0) return await work();
 		const onBlanks = () => rehearse(this.#blank, this.#blankRound(streamed !== undefined));
 		return await padded(await this.#padding.rehearsedMs(this.#kindOf(round), onBlanks), work);
 	}
