@@ -12,6 +12,7 @@ const SAMPLED = new RegExp(
 		"configs/jobs/(breast-cancer-vertical.*|garbled-median|spambase-boosted-trees)",
 		"training/(single site|streamed|local steps, FedAvg|spare participant)",
 		"trees/single site",
+		"cohort/(streamed network|vanishing learning rate)",
 		"queries/(local.*|exponential mechanism|quantiles|capped)",
 		"psi/count",
 		"mpc/variance",
@@ -43,6 +44,11 @@ it("compares the inputs of full and of fast sessions", () => {
 	expect(new Set(reports.flatMap(({ sessions }) => sessions))).toEqual(new Set(["full", "fast"]));
 });
 
+it("pads the work on a cohort", () => {
+	const onCohorts = reports.filter(({ name }) => name.startsWith("cohort/"));
+	expect(onCohorts.map(({ isPadded }) => isPadded)).toEqual([true, true]);
+});
+
 describe.each(
 	ALL_TECHNIQUES.map(({ name, modelKinds = [] }, index) => [[name, ...modelKinds].join(" "), index] as const),
 )("%s", (_, index) => {
@@ -63,7 +69,7 @@ describe.each(
 });
 
 it("finds the faults that are planted as controls", async () => {
-	const [displaced, counted, perRow, failing] = await replayAudit("--controls");
+	const [displaced, counted, perRow, failing, leaving, changing, releasing] = await replayAudit("--controls");
 	expect(displaced?.largestRatio).toBeCloseTo(Math.SQRT2, 2);
 	expect(displaced?.findings[0]?.what[0]).toMatch(/moves by 1\.41\d sensitivities/);
 	expect(counted?.findings[0]?.what).toEqual([
@@ -75,4 +81,14 @@ it("finds the faults that are planted as controls", async () => {
 	expect(failing?.findings[0]?.what).toEqual(
 		expect.arrayContaining(["- node 0 job 0.state = completed", "+ node 0 job 0.state = failed"]),
 	);
-}, 300_000);
+	expect(leaving?.findings[0]?.what).toContainEqual(
+		expect.stringMatching(/ job 0\.history\.\d\.survivors\./),
+	);
+	expect(changing?.findings).toEqual([
+		{
+			neighbour: "the same dataset without rehearsals",
+			what: expect.arrayContaining([expect.stringMatching(/^the input of "update" at node 0 moves by/)]),
+		},
+	]);
+	expect(releasing?.findings[0]?.what).toContainEqual(expect.stringMatching(/ job 0 model\.hash = /));
+}, 600_000);

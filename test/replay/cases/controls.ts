@@ -2,14 +2,20 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
+import { Contributor } from "../../../protocols/aggregation/participant/contributor.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import { recordsOf } from "../../../src/jobs/kernel/records.ts";
 import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
+import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
+import { Rehearsal } from "../../../src/techniques/training/local/rehearsal.ts";
 import { casesOf } from "../generated/cases.ts";
 import { writtenJob } from "../generated/jobs.ts";
 import { RECORD_CAP } from "../harness/neighbours.ts";
-import { type Case, caseOf, jobCase } from "./case.ts";
+import { nodeContext } from "../process/nodeContext.ts";
+import { type Case, caseOf, jobCase, merged } from "./case.ts";
 import { clinic, withPersons } from "./tables.ts";
+
+type PadArguments<Result> = Parameters<typeof Rehearsal.prototype.pad<Result>>;
 
 const tables = clinic();
 
@@ -58,6 +64,50 @@ const [emptyCohort] = casesOf(
 		privacy: { ...histogram.privacy, unit: "client" },
 	}),
 );
+
+const EXTREME = { only: /training record with extreme/ };
+
+/** The cohort is empty on the dataset, and has one record on its neighbor. */
+const onCohort = {
+	name: "audited",
+	technique: "differential_privacy",
+	data: { set: "clinic", where: "abs(age) > 1000" },
+	model: { kind: "logistic_regression" },
+	training: { algorithm: "fedsgd", rounds: 1, expectedBatch: 400 },
+	privacy: { ...histogram.privacy, samplingRate: 1, clippingNorm: 0.1 },
+};
+
+const withSpare = merged(onCohort, {
+	technique: "federated_learning",
+	training: { rounds: 2 },
+	selection: { strategy: "uniform", size: 2 },
+});
+
+/** The case, in which node 0 gives no input if its cohort has a record. The spare participant then takes its place. */
+function leavingWithCohort(audited: Case): Case {
+	let hasCohort = false;
+	const noting = planted(
+		audited,
+		Datasets.prototype,
+		"parts",
+		(real) =>
+			async function (this: Datasets, ...given) {
+				const parts = await real.apply(this, given);
+				if (nodeContext.getStore() === 0) hasCohort = parts.train.rows > 0;
+				return parts;
+			},
+	);
+	return planted(
+		noting,
+		Contributor.prototype,
+		"provideInput",
+		(real) =>
+			function (this: Contributor, input, publicPart, out) {
+				if (hasCohort && nodeContext.getStore() === 0) this.absent(out);
+				else real.call(this, input, publicPart, out);
+			},
+	);
+}
 
 export const CONTROLS: readonly Case[] = [
 	planted(
@@ -110,6 +160,40 @@ export const CONTROLS: readonly Case[] = [
 				const parts = await real.apply(this, given);
 				if (parts.train.rows > 0) throw new AlthingError("learning.invalid_argument", "A planted error.");
 				return parts;
+			},
+	),
+	leavingWithCohort(
+		jobCase("a participant leaves the sum unless its cohort is empty", tables, withSpare, {
+			...EXTREME,
+			movesShares: false,
+		}),
+	),
+	planted(
+		jobCase("a rehearsal changes the model", tables, merged(onCohort, { data: { where: "age > 50" } }), {
+			...EXTREME,
+			members: 1,
+		}),
+		LocalTrainer.prototype,
+		"contribute",
+		(real) => {
+			// The trainer of the blank records shares this count with that of the cohort.
+			let steps = 0;
+			return function (this: LocalTrainer, round, state, ...rest) {
+				const parameters = state.parameters.map((value) => value + steps);
+				steps++;
+				return real.call(this, round, { ...state, parameters }, ...rest);
+			};
+		},
+	),
+	planted(
+		jobCase("a rehearsal releases the cohort", tables, onCohort, { ...EXTREME, members: 1 }),
+		Rehearsal.prototype,
+		"pad",
+		(real) =>
+			function <Result>(this: Rehearsal, ...[round, streamed, , work]: PadArguments<Result>) {
+				let rehearsed: Promise<Result> | undefined;
+				const once = () => (rehearsed ??= work());
+				return real.call(this, round, streamed, once, once) as Promise<Result>;
 			},
 	),
 ];
