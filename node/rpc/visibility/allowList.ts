@@ -98,7 +98,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		"jobs{ job name state how through model heldBy exportedFiles retraining{ job state } entries }",
 	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
 
-	"job.submit": `${JOB} ${DISCLOSURE} notices`,
+	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} }`,
 	"job.check": `notices problems{ ${MESSAGE} key line } *spec
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
