@@ -21,7 +21,7 @@ import { type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
-import type { JobDetail, JobSummary } from "../api/jobs/jobs.ts";
+import type { JobDetail, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { isExcused } from "../network/excuses.ts";
 import { messageIn } from "../network/longMessages.ts";
@@ -62,7 +62,7 @@ import { RoundHistory } from "./state/roundHistory.ts";
 import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
-import { type Draft, judgeDraft, ownRefusalNotices } from "./status/jobCheck.ts";
+import { type Draft, judgeDraft, ownRefusal } from "./status/jobCheck.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 import { LocalWork } from "./tasks/localWork.ts";
@@ -387,16 +387,14 @@ export class Jobs implements Omit<JobService, "check"> {
 		return only;
 	}
 
-	async submit(
-		params: { spec: JsonObject },
-		context?: CallContext,
-	): Promise<JobSummary & Pick<JobDetail, "disclosure" | "notices">> {
+	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<SubmittedJob> {
 		this.#refuseWhileStopping();
 		const { self, federationId, budgets } = this.#options;
 		const charter = this.#options.charter();
 		const draft = await this.#draftBy(context?.caller, params.spec, charter);
 		const { spec: resolved } = draft;
-		const notices = [...draft.notices, ...(await ownRefusalNotices(draft, this.#decisions))];
+		const refusal = await ownRefusal(draft, this.#decisions);
+		const notices = [...draft.notices, ...(refusal.notices ?? [])];
 		for (const notice of notices) this.#options.log.warn(notice);
 		const proposal = signProposal(self, {
 			federationId,
@@ -411,6 +409,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		return {
 			...(await this.#reports.summary(job)),
 			disclosure: jobDisclosure(job, self.peer),
+			...refusal,
 			...(notices.length === 0 ? {} : { notices }),
 		};
 	}

@@ -63,6 +63,8 @@ export interface JobTraits {
 	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
 	/** Whether the organization with this peer id contributes records. If absent, all of them do. */
 	bringsRecords?(peer: string): boolean;
+	/** Whether the job cannot run without its submitter, which holds the labels. */
+	readonly needsSubmitter?: boolean;
 	/** Returns the columns that the job reads at any organization, apart from keys, or undefined if it reads all. */
 	columns?(): readonly string[] | undefined;
 	/** The cohorts and columns of a job in which each participant has its own schema, if it chooses any. */

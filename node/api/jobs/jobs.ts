@@ -210,6 +210,16 @@ export const jobDetail = jobSummary.extend({
 		.describe("The job has no global model. Its rounds show this organization's own metrics, without noise."),
 });
 
+export const submittedJob = jobSummary.extend({
+	disclosure: jobDetail.shape.disclosure,
+	notices: jobDetail.shape.notices,
+	cannotRun: z
+		.object({ code: z.string(), message: z.string() })
+		.optional()
+		.describe("This organization's refusal, if the job cannot run without it."),
+});
+
+export type SubmittedJob = z.infer<typeof submittedJob>;
 export type JobState = z.infer<typeof jobState>;
 export type JobSummary = z.infer<typeof jobSummary>;
 export type JobPlanRequest = z.infer<typeof jobPlanRequest>;

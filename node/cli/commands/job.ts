@@ -20,7 +20,9 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind<{ acceptKeys?: boolean }>(
 		job
 			.command("submit <file>")
-			.description("propose a job file (YAML) to the federation")
+			.description(
+				"propose a job file (YAML) to the federation; exit code 6 if this node refuses a job that needs it",
+			)
 			.option(...ACCEPT_KEYS),
 		async (session, [file = ""], { acceptKeys }) => {
 			const { client, out } = session;
@@ -32,6 +34,12 @@ export function registerJob(program: Command, bind: Bind): void {
 			const submitted = await (await client()).call("job.submit", { spec });
 			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
 			out.result(submitted, (job) => [jobLine(job), ...disclosureBlocks(job.disclosure, out)].join("\n\n"));
+			if (submitted.cannotRun === undefined) return exitCodes.ok;
+
+			out.note(
+				"error: The job cannot run without this organization. Remove the cause of its refusal, and submit the job again.",
+			);
+			return exitCodes.refused;
 		},
 	);
 

@@ -11,11 +11,13 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
+import type { SubmittedJob } from "../../api/jobs/jobs.ts";
 import { spentNotices } from "../../data/deliveries/selection.ts";
 import { rangeField } from "../../data/delivery.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
+import { dependsOnSubmitter } from "./schemaFit.ts";
 
 /** A job as it would be signed, planned for all members. */
 export interface Draft {
@@ -81,16 +83,20 @@ function judgedOf({
 	return { jobId: "draft", spec, charter, token, proposal: { submitter }, hasOldNoise: false };
 }
 
-/** Warns the submitter if its own organization will refuse the job. Other members may still run it. */
-export async function ownRefusalNotices(
+/** Warns the submitter if its own organization will refuse the job, and says whether the others can still run it. */
+export async function ownRefusal(
 	draft: Draft,
 	decisions: Pick<JobDecisions, "judge">,
-): Promise<string[]> {
+): Promise<Pick<SubmittedJob, "notices" | "cannotRun">> {
 	// The job's own decision reports an error.
 	const verdict = await decisions.judge(judgedOf(draft), draft.plan).catch(() => undefined);
+	if (verdict?.decision !== "refuse") return {};
+
+	const { code, reason } = verdict;
+	const notices = [`This organization will refuse the job: ${reason.replace(/\.$/, "")}.`];
+	if (dependsOnSubmitter(draft)) return { notices, cannotRun: { code, message: reason } };
 	// It is usual to submit a job for other members' records.
-	if (verdict?.decision !== "refuse" || verdict.code === "policy.no_data") return [];
-	return [`This organization will refuse the job: ${verdict.reason.replace(/\.$/, "")}.`];
+	return code === "policy.no_data" ? {} : { notices };
 }
 
 /** Checks a draft against this organization's policy, data and budget. */

@@ -39,9 +39,22 @@ export function schemaFitOf(job: Proposed, known: Known): SchemaFit {
 		self: peer === submitter,
 		...fitOf(peer, job, known),
 	}));
-	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
-	const needed = acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort });
+	const needed = membersNeeded(job);
 	return { members, needed, ...outlookOf(members, needed, namedParties(spec)) };
+}
+
+/** Whether a job cannot run without its submitter. Unlike the fit, this depends on no other member's word. */
+export function dependsOnSubmitter(job: Proposed): boolean {
+	const { spec, charter, submitter } = job;
+	if (traitsOf(spec).needsSubmitter || membersNeeded(job) >= charter.members.length) return true;
+
+	const { to: recipients = [] } = (spec as { results?: { to?: readonly string[] } }).results ?? {};
+	return [...namedParties(spec), ...recipients].includes(submitter);
+}
+
+function membersNeeded({ spec, charter }: Proposed): number {
+	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
+	return acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort });
 }
 
 function fitOf(peer: PeerId, { spec, submitter }: Proposed, { own, offersOf }: Known): Fit {

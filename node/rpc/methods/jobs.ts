@@ -13,6 +13,7 @@ import {
 	jobPlanRequest,
 	jobSummary,
 	roundView,
+	submittedJob,
 } from "../../api/jobs/jobs.ts";
 import type { Services } from "../../api/services.ts";
 import { defineMethod } from "../registry.ts";
@@ -37,7 +38,7 @@ export const jobMethods = [
 		summary: "Sign a job spec and propose it to the federation",
 		roles: ["data_scientist"],
 		params: z.strictObject({ spec: jsonObject }),
-		result: jobSummary.extend({ disclosure: jobDetail.shape.disclosure, notices: jobDetail.shape.notices }),
+		result: submittedJob,
 		errors: [
 			"job.invalid",
 			"job.no_starting_model",

@@ -49,6 +49,7 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 			promise: privacy.mechanism === "none" ? undefined : keyedGuarantee(privacy),
 			choices: choicesIn(spec.data, "model"),
 			alignment: alignmentOf(spec),
+			needsSubmitter: true,
 			// The intersection is revealed exactly.
 			isExact: true,
 			comparesKeys: true,

@@ -23,6 +23,10 @@ async function file(name: string, text: string): Promise<string> {
 	return path;
 }
 
+async function asScientist(...args: string[]) {
+	return here(...args, "--token-file", await file("scientist.token", await harness.token("data_scientist")));
+}
+
 describe("renamed commands", () => {
 	it.each([
 		["model encrypt", "model seal"],
@@ -173,6 +177,18 @@ describe("job submit", () => {
 		const run = await here("job", "submit", await file("counted.yaml", text));
 		expect(run).toMatchObject({ code: exitCodes.ok, stderr: expect.stringContaining("columns: { NAME:") });
 		expect((await here("job", "submit", await file("job.yaml", spec("digits")))).stderr).toBe("");
+	});
+
+	it("fails if this node refuses a job that needs it", async () => {
+		const path = await file("unaffordable.yaml", spec("unaffordable"));
+		expect(await here("job", "submit", path)).toMatchObject({
+			code: exitCodes.refused,
+			stderr: expect.stringContaining("cannot run without this organization"),
+		});
+
+		const { code, stdout } = await asScientist("job", "submit", path, "--json");
+		expect(code).toBe(exitCodes.refused);
+		expect(JSON.parse(stdout)).toMatchObject({ id: "job-0001", cannotRun: { code: "budget.exceeded" } });
 	});
 
 	it("tells what policy refuses", async () => {

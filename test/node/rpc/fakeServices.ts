@@ -355,6 +355,8 @@ export function fakeServices(): Fakes {
 						limit: 8,
 					});
 				}
+				const cannotRun = { code: "budget.exceeded", message: "the budget is spent" };
+				if (spec.name === "unaffordable") return { ...fakes.job, cannotRun };
 				return fakes.job;
 			},
 			plan: async () => ({

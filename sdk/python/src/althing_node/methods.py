@@ -533,7 +533,7 @@ class DataOffersResult(TypedDict):
     datasets: List[DataOffersResultDatasets]
 
 
-class JobSubmitResultDisclosureItems(TypedDict):
+class SubmittedJobDisclosureItems(TypedDict):
     id: str
     what: str
     details: NotRequired[List[str]]
@@ -543,16 +543,21 @@ class JobSubmitResultDisclosureItems(TypedDict):
     assumes: List[str]
 
 
-class JobSubmitResultDisclosure(TypedDict):
+class SubmittedJobDisclosure(TypedDict):
     summary: str
     status: Literal["stable", "experimental"]
     statusReason: NotRequired[str]
-    items: List[JobSubmitResultDisclosureItems]
+    items: List[SubmittedJobDisclosureItems]
     keysQueried: NotRequired[float]
     keysQueriedText: NotRequired[str]
 
 
-class JobSubmitResult(TypedDict):
+class SubmittedJobCannotRun(TypedDict):
+    code: str
+    message: str
+
+
+class SubmittedJob(TypedDict):
     id: str
     name: str
     technique: str
@@ -568,8 +573,9 @@ class JobSubmitResult(TypedDict):
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
     reason: NotRequired[str]
-    disclosure: NotRequired[JobSubmitResultDisclosure]
+    disclosure: NotRequired[SubmittedJobDisclosure]
     notices: NotRequired[List[str]]
+    cannotRun: NotRequired[SubmittedJobCannotRun]
 
 
 class JobCheckResultProblems(TypedDict):
@@ -622,7 +628,7 @@ class JobCheckResultCost(TypedDict):
     parameters: NotRequired[int]
     messageBytes: float
     promise: NotRequired[JobCheckResultCostPromise]
-    disclosure: NotRequired[JobSubmitResultDisclosure]
+    disclosure: NotRequired[SubmittedJobDisclosure]
     derivation: NotRequired[List[JobCheckResultCostDerivation]]
     budget: NotRequired[JobCheckResultCostBudget]
     ledgerEpsilon: NotRequired[float]
@@ -653,11 +659,6 @@ class JobKeysResultKeysFields(TypedDict):
     shapes: List[JobKeysResultKeysFieldsShapes]
 
 
-class JobKeysResultKeysWarnings(TypedDict):
-    code: str
-    message: str
-
-
 class JobKeysResultKeys(TypedDict):
     records: int
     readable: int
@@ -668,7 +669,7 @@ class JobKeysResultKeys(TypedDict):
     mergedAmong: NotRequired[int]
     mergedExamples: List[List[str]]
     fields: List[JobKeysResultKeysFields]
-    warnings: List[JobKeysResultKeysWarnings]
+    warnings: List[SubmittedJobCannotRun]
     isUsable: bool
 
 
@@ -852,7 +853,7 @@ class JobDetailPresentationResultSectionsTables(TypedDict):
 
 class JobDetailPresentationResultSections(TypedDict):
     title: str
-    warnings: List[JobKeysResultKeysWarnings]
+    warnings: List[SubmittedJobCannotRun]
     summary: List[str]
     tables: List[JobDetailPresentationResultSectionsTables]
     notes: List[str]
@@ -860,7 +861,7 @@ class JobDetailPresentationResultSections(TypedDict):
 
 class JobDetailPresentationResult(TypedDict):
     caption: NotRequired[str]
-    warnings: NotRequired[List[JobKeysResultKeysWarnings]]
+    warnings: NotRequired[List[SubmittedJobCannotRun]]
     values: NotRequired[List[JobDetailPresentationSettings]]
     tables: NotRequired[List[JobDetailPresentationResultTables]]
     summary: NotRequired[List[str]]
@@ -902,7 +903,7 @@ class JobDetail(TypedDict):
     spectralGap: NotRequired[float]
     participants: List[JobDetailParticipants]
     promise: NotRequired[JobDetailPromise]
-    disclosure: NotRequired[JobSubmitResultDisclosure]
+    disclosure: NotRequired[SubmittedJobDisclosure]
     keysQueried: NotRequired[int]
     parameters: NotRequired[int]
     deliveries: NotRequired[DataExtendReplace]
@@ -999,10 +1000,10 @@ class ScheduleAddResult(TypedDict):
     yearlyLimit: ScheduleAddResultYearlyLimit
     committed: ScheduleAddResultYearlyLimit
     yearEndsAt: str
-    problem: NotRequired[JobKeysResultKeysWarnings]
+    problem: NotRequired[SubmittedJobCannotRun]
     missed: int
     runs: List[ScheduleAddResultRuns]
-    disclosure: NotRequired[JobSubmitResultDisclosure]
+    disclosure: NotRequired[SubmittedJobDisclosure]
     notices: NotRequired[List[str]]
 
 
@@ -1015,7 +1016,7 @@ class ScheduleListResultSchedules(TypedDict):
     yearlyLimit: ScheduleAddResultYearlyLimit
     committed: ScheduleAddResultYearlyLimit
     yearEndsAt: str
-    problem: NotRequired[JobKeysResultKeysWarnings]
+    problem: NotRequired[SubmittedJobCannotRun]
     missed: int
     runs: List[ScheduleAddResultRuns]
 
@@ -1339,7 +1340,7 @@ class InboxShowResult(TypedDict):
     stated: List[InboxShowResultFacts]
     warnings: List[str]
     differences: NotRequired[List[RuleChange]]
-    disclosure: NotRequired[JobSubmitResultDisclosure]
+    disclosure: NotRequired[SubmittedJobDisclosure]
     refusal: NotRequired[str]
     budget: NotRequired[JobCheckResultCostBudget]
     decisions: List[InboxShowResultDecisions]
@@ -1378,7 +1379,7 @@ class LocalRelease(TypedDict):
     id: str
     answers: List[LocalReleaseAnswers]
     person: NotRequired[LocalReleasePerson]
-    warnings: NotRequired[List[JobKeysResultKeysWarnings]]
+    warnings: NotRequired[List[SubmittedJobCannotRun]]
     charged: LocalAnswerCharged
     deliveries: NotRequired[DataExtendReplace]
 
@@ -1722,7 +1723,7 @@ class AuditVerifyResult(TypedDict):
     holds: bool
     size: int
     checkpoints: int
-    flaw: NotRequired[JobKeysResultKeysWarnings]
+    flaw: NotRequired[SubmittedJobCannotRun]
 
 
 class PrivacyPlanPhases(TypedDict):
@@ -2412,7 +2413,7 @@ class DataMethods(Group):
 
 
 class JobMethods(Group):
-    def submit(self, *, spec: dict[str, Any]) -> JobSubmitResult:
+    def submit(self, *, spec: dict[str, Any]) -> SubmittedJob:
         """Sign a job spec and propose it to the federation.
 
         Roles: admin, data_scientist.

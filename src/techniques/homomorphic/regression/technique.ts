@@ -50,6 +50,7 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 			promise: undefined,
 			choices: choicesIn(data, "model"),
 			alignment: alignmentOf(spec),
+			needsSubmitter: true,
 			isExact: true,
 			comparesKeys: true,
 			recorded: { privacy, mechanism: privacy.mechanism, model: { ...model, ...training } },

@@ -41,6 +41,7 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 			promise: keyedGuarantee(privacy),
 			choices: choicesIn(spec.data, "model"),
 			alignment: alignmentOf(spec),
+			needsSubmitter: true,
 			// The intersection is revealed exactly.
 			isExact: true,
 			comparesKeys: true,

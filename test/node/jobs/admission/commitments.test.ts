@@ -34,6 +34,20 @@ it("refuses a job that an accepted one leaves no room for, and warns its submitt
 	expect((await site.until(id, "rejected")).reason).toMatch(NO_ROOM);
 });
 
+it.each([
+	[3, { code: "budget.frozen", message: expect.stringContaining("inquiry") }],
+	[4, undefined],
+])("tells a refusing submitter whether the rest of %d members can run the job", async (count, cannotRun) => {
+	const [site] = await startMembers(count);
+	await site.options.budgets.change({ type: "freeze", account: "patients", reason: "inquiry" }, "test");
+
+	const submitted = await site.jobs.submit({
+		spec: { name: "job", technique: "tally", data: { set: "patients" } },
+	});
+	expect(submitted.notices).toEqual([expect.stringContaining("will refuse")]);
+	expect(submitted.cannotRun).toEqual(cannotRun);
+});
+
 it("accepts the next job once the first is aborted", async () => {
 	const [site] = await startCautious();
 	const job = await site.submit();
