@@ -289,6 +289,26 @@ export class Budgets {
 		await this.#whenPriced(requests, (stamp, latest) => this.ledger.checkCharges(requests, stamp, latest));
 	}
 
+	/** Whether a change to the accounts since the last call, or a renewal that is due, allows a job's refused charges. */
+	async allowsRefused(jobId: string): Promise<boolean> {
+		const refusal = this.commitments.refusalOf(jobId);
+		if (refusal === undefined || this.rollback !== undefined) return false;
+
+		const { requests } = refusal;
+		for (const { dataset } of requests) await this.renewDue(dataset);
+		if (refusal.changes === this.#changes.length) return false;
+		refusal.changes = this.#changes.length;
+
+		await this.answers(this.ledger.tightQueries(requests), jobId);
+		try {
+			this.#byClock(requests, (stamp, latest) => this.ledger.checkCharges(requests, stamp, latest));
+			return true;
+		} catch (error) {
+			if (error instanceof AlthingError) return false;
+			throw error;
+		}
+	}
+
 	/**
 	 * Runs `decide` after due renewals and tight accountant queries, and logs a synchronous refusal in the
 	 * audit log.
@@ -308,6 +328,7 @@ export class Budgets {
 			return this.#byClock(requests, decide);
 		} catch (error) {
 			for (const { analyst: actor, jobId: job, dataset, round } of requests.slice(0, 1)) {
+				this.commitments.noteRefusal(job, { requests, changes: this.#changes.length });
 				const facts = { code: codeOf(error), round };
 				await this.#options.audit?.append({ type: "budget.refused", actor, job, dataset, facts });
 			}

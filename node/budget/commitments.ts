@@ -2,13 +2,22 @@
  * What the jobs that this node has accepted will cost. Admission counts it, because two jobs that each fit a budget can
  * spend it together before either has a result. Only the ledger enforces limits, so nothing here is stored.
  */
+import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger, PlannedJob } from "../../src/privacy/budget/ledger.ts";
+
+/** A job's last refused charges. */
+interface Refusal {
+	readonly requests: readonly ChargeRequest[];
+	/** The number of changes to accounts when the charges were last checked. */
+	changes: number;
+}
 
 interface Commitment {
 	readonly job: PlannedJob;
 	/** The account that the dataset's name referred to. The job's delivery numbers mean nothing in another. */
 	readonly account: string;
 	readonly mayRun: () => boolean;
+	refusal?: Refusal;
 }
 
 export class Commitments {
@@ -24,7 +33,18 @@ export class Commitments {
 	add(job: PlannedJob, mayRun: () => boolean): void {
 		this.#dropEnded();
 		const account = this.#ledger.account(job.dataset)?.id;
-		if (account !== undefined) this.#byJob.set(job.jobId, { job, account, mayRun });
+		if (account !== undefined)
+			this.#byJob.set(job.jobId, { ...this.#byJob.get(job.jobId), job, account, mayRun });
+	}
+
+	/** Does nothing for a release that belongs to no job. */
+	noteRefusal(jobId: string, refusal: Refusal): void {
+		const commitment = this.#byJob.get(jobId);
+		if (commitment !== undefined) commitment.refusal = refusal;
+	}
+
+	refusalOf(jobId: string): Refusal | undefined {
+		return this.#byJob.get(jobId)?.refusal;
 	}
 
 	has(jobId: string): boolean {
