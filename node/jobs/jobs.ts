@@ -249,7 +249,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#unsubscribe.push(() => clearInterval(slotCheck));
 	}
 
-	/** Finds out what stalled jobs lack, and ends those that cannot recover. A timer calls it. Never rejects. */
+	/**
+	 * Finds out what stalled jobs lack, resumes those that have their budget again, and ends those that cannot recover.
+	 * A timer calls it. Never rejects.
+	 */
 	async checkStalled(): Promise<void> {
 		const open = [...this.#jobs.values()].filter(({ jobId }) => !this.#states.hasEnded(jobId));
 		await this.#absences.poll(open.filter(({ jobId }) => this.#states.isRunning(jobId)));
@@ -262,6 +265,14 @@ export class Jobs implements Omit<JobService, "check"> {
 			}),
 		);
 		await Promise.all(checks);
+		await Promise.all(open.map((job) => job.guard(() => this.#resumeIfAffordable(job))));
+	}
+
+	async #resumeIfAffordable({ jobId }: JobRuntime): Promise<void> {
+		const waits = () =>
+			!this.#stopping && this.#states.of(jobId) === "waiting" && this.#withdrawals.lacksBudget(jobId);
+		if (waits() && (await this.#options.budgets.allowsRefused(jobId)) && waits())
+			await this.resume({ job: jobId });
 	}
 
 	#ownAbsence(jobId: string, asker: PeerId): Absence | undefined {

@@ -240,7 +240,7 @@ describe("a budget", () => {
 		});
 	});
 
-	it("that runs out at too many makes the job wait, until it is raised and resumed", {
+	it("that runs out at too many makes the job wait, until it is raised", {
 		timeout: TEST_MS,
 	}, async () => {
 		const [first, second] = [fleet.node(1), fleet.node(2)];
@@ -257,10 +257,7 @@ describe("a budget", () => {
 		// The others say what they wait for too.
 		const other = await fleet.node(0).untilJob(job, ({ reason }) => !!reason?.includes("declined or failed"));
 		for (const { organization } of [first, second]) expect(other.reason).toContain(organization);
-		for (const node of [first, second]) {
-			await setBudget(node, 50);
-			await node.call("job.resume", { job });
-		}
+		for (const node of [first, second]) await setBudget(node, 50);
 		await everywhere(job, "completed");
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(job)))).size).toBe(1);
 	});

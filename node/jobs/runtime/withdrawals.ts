@@ -46,6 +46,10 @@ export class Withdrawals {
 		return this.#byJob.has(jobId);
 	}
 
+	lacksBudget(jobId: string): boolean {
+		return this.#byJob.get(jobId)?.error.code.startsWith("budget.") ?? false;
+	}
+
 	reasonOf(jobId: string): string | undefined {
 		return this.#byJob.get(jobId)?.error.message;
 	}
