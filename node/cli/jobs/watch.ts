@@ -38,6 +38,8 @@ const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
 	aborted: exitCodes.failed,
 	rejected: exitCodes.refused,
 };
+/** These repeat for as long as a job waits, and would push its reason off the screen. */
+const ATTEMPT_EVENTS = new Set(["job.retry", "job.coordinator", "job.withdrawn"]);
 const RETRY_FIRST_MS = 250;
 const RETRY_MAX_MS = 5_000;
 
@@ -130,7 +132,7 @@ async function follow(
 	}
 }
 
-/** Prints each round and state once, whether it comes from the record or from an event. */
+/** Prints each round, state and reason for waiting once, whether it comes from the record or from an event. */
 class Progress {
 	readonly #out: Output;
 	readonly #names = new Map<string, string>();
@@ -142,6 +144,7 @@ class Progress {
 	/** The last notice printed about the job exceeding its epsilon. */
 	#excess: unknown;
 	#state: JobState | undefined;
+	#reason: string | undefined;
 
 	constructor(out: Output) {
 		this.#out = out;
@@ -180,6 +183,7 @@ class Progress {
 		if (change !== undefined) return this.#enter(change.state, change.reason);
 		// A round has seven stages, which only programs need to see.
 		if (event.type === JOB_STAGE_EVENT && !this.#out.json) return undefined;
+		if (this.#state === "waiting" && ATTEMPT_EVENTS.has(event.type) && !this.#out.json) return undefined;
 		const { message } = event.data;
 		if (event.type === "job.epsilon_exceeded") {
 			if (message === this.#excess) return undefined;
@@ -233,8 +237,9 @@ class Progress {
 	}
 
 	#enter(state: JobState, reason: string | undefined): ExitCode | undefined {
-		if (state !== this.#state) {
+		if (state !== this.#state || (state === "waiting" && reason !== this.#reason)) {
 			this.#state = state;
+			this.#reason = reason;
 			const data = reason === undefined ? { state } : { state, reason };
 			this.#out.line({ type: "job.state", data }, () =>
 				this.#out.colors.bold(printable(reason === undefined ? state : `${state}: ${reason}`)),

@@ -35,9 +35,10 @@ function finishRound(round: number): void {
 	harness.fakes.job = { ...harness.fakes.job, round, history: [...harness.fakes.job.history, view] };
 	harness.events.publish({ type: "job.round", job: "job-0001", data: { ...view } });
 }
-function enter(state: JobState): void {
-	harness.fakes.job = { ...harness.fakes.job, state };
-	harness.events.publish({ type: "job.state", job: "job-0001", data: { state } });
+function enter(state: JobState, reason?: string): void {
+	const data = { state, ...(reason && { reason }) };
+	harness.fakes.job = { ...harness.fakes.job, ...data };
+	harness.events.publish({ type: "job.state", job: "job-0001", data });
 }
 const watch = (...args: string[]) =>
 	startCli(["job", "watch", "job-0", "--data-dir", harness.directory, ...args]);
@@ -82,6 +83,27 @@ describe("job watch", () => {
 			expect(lines.filter((line) => line === notice)).toHaveLength(1);
 		},
 	);
+
+	it("keeps the latest reason for waiting as its last line", async () => {
+		const retry = (message: string) =>
+			harness.events.publish({ type: "job.retry", job: "job-0001", data: { message } });
+		const cli = watch();
+		await cli.printed("running");
+		retry("attempt 1");
+		for (const reason of ["too few contributed", "the budget is spent", "the budget is spent"]) {
+			enter("waiting", reason);
+			retry("another attempt");
+		}
+		enter("completed");
+
+		expect((await cli.ended).stdout.trimEnd().split("\n")).toEqual([
+			"running",
+			"attempt 1",
+			"waiting: too few contributed",
+			"waiting: the budget is spent",
+			"completed",
+		]);
+	});
 
 	it("takes up again after the node was away, without a loss or a repeat", async () => {
 		const cli = watch();
