@@ -339,13 +339,17 @@ export class JobProgress {
 			case "missed":
 				if (this.#parts.states.of(job.jobId) === "proposed") await this.setState(job, "proposed", MISSED);
 				return;
-			case "refused":
+			case "refused": {
+				const { acceptancesNeeded, ownResponse } = job.agreement;
+				const isOwnQuery = "query" in job.spec && job.proposal.submitter === job.self;
+				const canAskAlone = isOwnQuery && ownResponse?.accept !== false;
 				await this.setState(
 					job,
 					"rejected",
-					withCohortRule(output.reason, job.charter, job.agreement.acceptancesNeeded),
+					withCohortRule(output.reason, job.charter, acceptancesNeeded, canAskAlone),
 				);
 				return;
+			}
 			case "aborted": {
 				// Any participant can end a job with a fixed set.
 				const by = traitsOf(job.spec).fixedSet ? `${organizationOf(job.charter, output.by)} ended it: ` : "";

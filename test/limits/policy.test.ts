@@ -144,6 +144,15 @@ it("names the minimum cohort only if it is above a quorum and the job needs no m
 	expect(reason(67, 68)).toBe("Too few accepted.");
 });
 
+it("names the easier ways out of the minimum cohort before an amendment", () => {
+	const reason = (minimumCohort: number, canAskAlone: boolean) =>
+		withCohortRule("Too few accepted.", ofHundred({ minimumCohort }), minimumCohort, canAskAlone);
+	expect(reason(100, true)).toMatch(
+		/submit it again\. Without --federation.* A quorum can change minimumCohort/,
+	);
+	expect(reason(101, false)).toMatch(/participants\. Add members [^.]*\. A quorum can change minimumCohort/);
+});
+
 it("takes a job of 64 KiB, and not one byte more", () => {
 	const named = (length: number) => ({ ...job, name: "x".repeat(length) });
 	const otherBytes = encodeCanonical(named(1000) as never).length - 1000;

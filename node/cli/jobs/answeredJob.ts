@@ -35,7 +35,7 @@ export async function answeredJob(
 	if (detail.answer === undefined) {
 		throw new AlthingError(
 			detail.state === "rejected" ? "policy.query_refused" : "query.not_answered",
-			`Job ${id} ended as ${detail.state} without an answer${detail.reason === undefined ? "" : `: ${detail.reason}`}.`,
+			`Job ${id} ended as ${detail.state} without an answer${detail.reason === undefined ? "" : `: ${detail.reason.replace(/\.$/, "")}`}.`,
 			{ job: id, state: detail.state },
 		);
 	}

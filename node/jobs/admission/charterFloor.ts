@@ -103,12 +103,30 @@ function refusalBy(rule: string, why: string, key?: string): AlthingError {
 	});
 }
 
-/** Adds the rule to the reason that a job found too few participants, if the rule asked for more than a quorum. */
-export function withCohortRule(reason: string, charter: Charter, acceptancesNeeded: number): string {
+/**
+ * Adds the rule and the ways out, easiest first, to the reason that a job found too few participants, if the rule asked
+ * for more than a quorum.
+ * @param canAskAlone whether the job is a query that this organization could answer from its own records
+ */
+export function withCohortRule(
+	reason: string,
+	charter: Charter,
+	acceptancesNeeded: number,
+	canAskAlone = false,
+): string {
 	const { minimumCohort } = charter.rules;
 	if (minimumCohort < acceptancesNeeded || minimumCohort <= quorum(electorateOf(charter))) return reason;
-	const rule = `The charter requires ${minimumCohort} participants. ${howToAmend("minimumCohort")}`;
-	return `${reason.replace(/[.: ]*$/, "")}. ${rule}`;
+
+	return [
+		`${reason.replace(/[.: ]*$/, "")}. The charter requires ${minimumCohort} participants.`,
+		charter.members.length < minimumCohort
+			? "Add members with `althing federation invite`."
+			: "Change the job to what the refusing members allow, or ask them to remove the cause, and submit it again.",
+		...(canAskAlone
+			? ["Without --federation, `althing query` answers from this organization's records."]
+			: []),
+		howToAmend("minimumCohort"),
+	].join(" ");
 }
 
 /** A cohort under a wrong peer id would leave the intended organization's rows unfiltered. */
