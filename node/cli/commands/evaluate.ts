@@ -1,7 +1,7 @@
 /** `althing model evaluate`: evaluates a model on the local test set or across the federation. */
 
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
 import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
@@ -97,7 +97,9 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	}
 	const client = await session.client();
 	const question = { ...(await questionOf(client, job, options)), personal };
-	const asked = client.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS });
+	const asked = client
+		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })
+		.catch(suggestFederation);
 	const found = await withPassProgress(client, session.out, {}, asked);
 	const counted = found.unit === "person" ? "persons" : "records";
 	const weighting =
@@ -109,6 +111,17 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		].join("\n\n"),
 	);
 	return exitCodes.ok;
+}
+
+/** Throws the error, with the alternative that is open to a data scientist. */
+function suggestFederation(error: unknown): never {
+	if (!hasCode(error, "rpc.forbidden") || error.facts.role !== "data_scientist") throw error;
+	throw new AlthingError(
+		error.code,
+		"A data scientist may not see exact metrics. For noisy ones, which are charged to the budget, add `--federation --epsilon EPSILON --delta DELTA`. `althing model show` gives the metrics that the job has already released.",
+		error.facts,
+		{ cause: error },
+	);
 }
 
 async function acrossFederation(session: Session, job: string, options: EvaluateOptions): Promise<Outcome> {

@@ -232,6 +232,13 @@ describe("files of rules", () => {
 });
 
 describe("models", () => {
+	it("are evaluated by a data scientist only with --federation, as the refusal says", async () => {
+		expect(await asScientist("model", "evaluate", "job-0001")).toMatchObject({
+			code: exitCodes.notPermitted,
+			stderr: expect.stringMatching(/--federation --epsilon.*\(rpc\.forbidden\)/),
+		});
+	});
+
 	it("are written with all their files, and never over others unasked", { tags: "slow" }, async () => {
 		const output = join(files, "export");
 		const run = await here("model", "export", "job-0001", "--format", "tfjs", "--output", output, "--json");
