@@ -187,9 +187,12 @@ export function registerData(program: Command, bind: Bind): void {
 		);
 	});
 
-	bind(data.command("show <name>").description("show a dataset"), async ({ client, out }, [name = ""]) => {
-		await printDataset(await (await client()).call("data.show", { name }), out);
-	});
+	bind(
+		data.command("show <name>").description("show a dataset, with the bounds and categories of its schema"),
+		async ({ client, out }, [name = ""]) => {
+			await printDataset(await (await client()).call("data.show", { name }), out);
+		},
+	);
 
 	registerPublishing(data, bind);
 
@@ -212,15 +215,11 @@ function hasRowCounts({ rows, persons }: Dataset): boolean {
 
 async function printDataset(set: DatasetDetail, out: Output): Promise<void> {
 	const mapping = set.mapping && (await import("../data/mappingText.ts")).mappingText(set.mapping);
-	out.result(set, () => datasetText(set, mapping));
+	const { columnsText } = await import("../data/columnsText.ts");
+	out.result(set, () => datasetText(set, columnsText(set), mapping));
 }
 
-function datasetText(set: DatasetDetail, mapping: string | undefined): string {
-	const columns = table(
-		["COLUMN", "KIND"],
-		set.columns.map((column) => [column.name, column.kind]),
-		"No columns.",
-	);
+function datasetText(set: DatasetDetail, columns: string, mapping: string | undefined): string {
 	const about = fields([
 		["dataset", set.name],
 		["path", set.path],

@@ -1,0 +1,26 @@
+/** Lists a dataset's columns with the bounds and categories of its public schema. */
+import { columnsOf, type FeatureColumn, withNames } from "../../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import { table } from "../common/text.ts";
+
+export function columnsText({ columns, records }: Pick<DatasetDetail, "columns" | "records">): string {
+	const schema = records as unknown as DatasetSchema | undefined;
+	const header = columns.filter(({ kind }) => kind === "feature").map(({ name }) => name);
+	const described = schema === undefined ? [] : columnsOf(withNames(schema.features, header));
+	const features = new Map(described.map((column) => [column.name, column]));
+
+	const rows = columns.map(({ name, kind }) => {
+		const feature = features.get(name);
+		if (feature !== undefined) return [name, `${kind} (${feature.kind})`, valuesText(feature)];
+		return [name, kind, schema && kind.startsWith("label") ? valuesText(schema.label) : undefined];
+	});
+	return table(["COLUMN", "KIND", "BOUNDS OR CATEGORIES"], rows, "No columns.");
+}
+
+function valuesText(column: FeatureColumn | DatasetSchema["label"]): string | undefined {
+	if ("values" in column) return column.values.join(", ");
+	if ("classes" in column) return column.classes.join(", ");
+	if (!("bounds" in column)) return undefined;
+	return `${column.bounds.join(" to ")}${"unit" in column ? ` ${column.unit}` : ""}`;
+}
