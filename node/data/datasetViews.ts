@@ -30,6 +30,7 @@ export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacit
 		rows: dataset.trainingRows + dataset.heldOutRows,
 		heldOutRows: dataset.heldOutRows,
 		...(person && { persons: units.trainingRows + units.heldOutRows, heldOutPersons: units.heldOutRows }),
+		...(person && { rowsUnit: trainerOf(dataset) === undefined ? "record" : "person" }),
 		features: columnsOf(features).length,
 		...(capacity === undefined ? {} : { capacity }),
 		...(dataset.streamed === undefined ? {} : { streamed: true }),

@@ -17,6 +17,10 @@ export const dataset = z.object({
 	 */
 	rows: count,
 	heldOutRows: count,
+	rowsUnit: z
+		.enum(["record", "person"])
+		.optional()
+		.describe("What `rows` and `heldOutRows` count, if the schema names a person."),
 	/** The number of persons in all and in the test set, if the schema names a person. */
 	persons: count.optional(),
 	heldOutPersons: count.optional(),

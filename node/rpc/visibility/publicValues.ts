@@ -30,6 +30,7 @@ function publicCounts(dataset: Sized) {
 	const [rows, heldOutRows] = [persons ?? dataset.rows, dataset.heldOutPersons ?? dataset.heldOutRows];
 	const sizes = publicSizes({ trainingRows: rows - heldOutRows, heldOutRows, capacity });
 	const total = capacity ?? roundedCount(sizes.trainingRows + sizes.heldOutRows);
-	const ofPersons = persons === undefined ? {} : { persons: total, heldOutPersons: sizes.heldOutRows };
+	const ofPersons =
+		persons === undefined ? {} : { persons: total, heldOutPersons: sizes.heldOutRows, rowsUnit: "person" };
 	return { rows: total, heldOutRows: sizes.heldOutRows, ...ofPersons };
 }

@@ -1,12 +1,14 @@
 /** What the role `data_scientist` does not see of this organization's own records, and the others do. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Dataset } from "../../../node/api/data/datasets.ts";
+import type { Role } from "../../../node/api/common.ts";
+import { type Dataset, dataset } from "../../../node/api/data/datasets.ts";
 import type { JobDetail, RoundView } from "../../../node/api/jobs/jobs.ts";
 import type { Services } from "../../../node/api/services.ts";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import { localRpc } from "../../../node/rpc/localRpc.ts";
 import { withPublicCounts, withPublicRecords } from "../../../node/rpc/visibility/publicValues.ts";
+import { visibleResult } from "../../../node/rpc/visibility/visibility.ts";
 import { type Harness, startHarness } from "./harness.ts";
 
 let one: Harness;
@@ -75,6 +77,15 @@ it("sees counts of records rounded", async () => {
 	const { name } = set as Dataset;
 	expect(await scientist.call("data.show", { name })).toMatchObject({ rows: 1500, heldOutRows: 290 });
 	expect(await auditor.call("data.show", { name })).toMatchObject({ rows: 1437, heldOutRows: 287 });
+});
+
+it("is told that rows count persons", async () => {
+	const [set] = (await auditor.call("data.list", {})).datasets;
+	const visits = withPublicCounts({ ...set!, persons: 100, heldOutPersons: 20, rowsUnit: "record" });
+	const seenBy = (role: Role) => visibleResult({ name: "data.show", result: dataset }, visits, role);
+
+	expect(seenBy("data_scientist")).toMatchObject({ rows: 100, persons: 100, rowsUnit: "person" });
+	expect(seenBy("auditor")).toMatchObject({ rows: 1437, persons: 100, rowsUnit: "record" });
 });
 
 it("sees nothing but the public size, also of a trainer's records", () => {

@@ -406,6 +406,7 @@ class DatasetDetail(TypedDict):
     description: str
     rows: int
     heldOutRows: int
+    rowsUnit: NotRequired[Literal["record", "person"]]
     persons: NotRequired[int]
     heldOutPersons: NotRequired[int]
     features: int
@@ -447,6 +448,7 @@ class Dataset(TypedDict):
     description: str
     rows: int
     heldOutRows: int
+    rowsUnit: NotRequired[Literal["record", "person"]]
     persons: NotRequired[int]
     heldOutPersons: NotRequired[int]
     features: int
