@@ -1,6 +1,7 @@
 /** `althing budget`: shows and manages the accounts of the privacy budget ledger. */
 
 import { type Command, Option } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
 import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
@@ -12,22 +13,30 @@ import { registerBudgetProof } from "./budgetProof.ts";
 import { registerBudgetReview } from "./budgetReview.ts";
 
 const KINDS = ["federation", "organization", "unit", "dataset", "job"] as const;
+const LATEST_JOBS = 20;
 
 export function registerBudget(program: Command, bind: Bind): void {
 	const budget = program.command("budget").description("manage this organization's privacy budgets");
 
-	bind(
+	bind<{ charges?: true }>(
 		budget
 			.command("show [account]")
-			.description("show limits and spending for one account or for all datasets"),
-		async ({ client, out }, [dataset]) => {
+			.description("show limits and spending for one account or for all datasets")
+			.option("--charges", "list the account's charges one by one, instead of its latest jobs"),
+		async ({ client, out }, [dataset], { charges }) => {
+			if (charges && dataset === undefined)
+				throw new AlthingError(
+					"usage.invalid",
+					"--charges requires an account. `althing budget tree` lists them.",
+				);
+
 			const answer = await (await client()).call("budget.show", { dataset });
 			out.result(answer, ({ budgets }) => {
 				const overview = budgetTable(budgets, out);
 				const [only] = budgets;
 				return dataset === undefined || only === undefined
 					? overview
-					: [overview, about(only), chargeTable(only, out)].join("\n\n");
+					: [overview, about(only), (charges ? chargesText : jobsText)(only, out)].join("\n\n");
 			});
 		},
 	);
@@ -303,8 +312,38 @@ function stateOf({ frozen, expiresAt, delegated, period }: BudgetAccount): strin
 	return states.join(", ") || "open";
 }
 
-function chargeTable(budget: Budget, out: Output): string {
-	return table(
+/** Lists the latest jobs and queries in the order of their last charges. */
+function jobsText(budget: Budget, out: Output): string {
+	const jobs = [...Map.groupBy(budget.charges.toReversed(), ({ job }) => job).values()]
+		.slice(0, LATEST_JOBS)
+		.reverse();
+	const rows = jobs.map((charges) => {
+		const last = charges[0]!;
+		return [
+			timeText(last.at),
+			shortId(last.job),
+			charges.length,
+			[...new Set(charges.map(({ mechanism }) => mechanism))].join(", "),
+			figure(charges.find(({ state }) => state !== "refunded")?.epsilonAfter),
+			chargedUnit(last),
+		];
+	});
+	const headers = ["LAST CHARGE", "JOB", "CHARGES", "MECHANISM", "SPENT AFTER", "UNIT"];
+	const text = table(headers, rows, "Nothing was charged.", out.colors.bold);
+	return text + omissionText(jobs.flat().length, budget);
+}
+
+function omissionText(shown: number, { chargeCount }: Budget): string {
+	if (shown >= chargeCount) return "";
+	return `\nThis covers ${shown} of ${chargeCount} charges. \`althing budget report\` covers all.`;
+}
+
+function chargedUnit({ unit, sitesPerPerson }: Budget["charges"][number]): string | undefined {
+	return sitesPerPerson === undefined ? unit : `person, ${sitesPerPerson} organizations`;
+}
+
+function chargesText(budget: Budget, out: Output): string {
+	const text = table(
 		["AT", "JOB", "ROUND", "MECHANISM", "PART", "STATE", "SPENT AFTER", "UNIT"],
 		budget.charges.map((charge) => [
 			timeText(charge.at),
@@ -314,11 +353,12 @@ function chargeTable(budget: Budget, out: Output): string {
 			charge.partition,
 			charge.state,
 			figure(charge.epsilonAfter),
-			charge.sitesPerPerson === undefined ? charge.unit : `person, ${charge.sitesPerPerson} organizations`,
+			chargedUnit(charge),
 		]),
 		"Nothing was charged.",
 		out.colors.bold,
 	);
+	return text + omissionText(budget.charges.length, budget);
 }
 
 /** Returns a rounded epsilon, or "unbounded" if no finite bound is proven. */

@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import type { Budget } from "../../../node/api/data/budget.ts";
 import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
 import { type Harness, startHarness } from "../rpc/harness.ts";
 import { runCli } from "./cli.ts";
@@ -21,9 +22,25 @@ describe("althing budget", () => {
 	});
 
 	it("shows one account with how its figure is proven and its charges", async () => {
-		const { stdout } = await here("show", "digits");
+		const { stdout } = await here("show", "digits", "--charges");
 		expect(stdout).toContain("Spent epsilon 1.5 by rdp-filter");
 		expect(stdout).toMatch(/job-0001 +2 +sampled gaussian +train +released +1.5/);
+	});
+
+	it("sums up an account's latest jobs in one line each", async () => {
+		const { budgets } = harness.fakes.services;
+		const [budget] = JSON.parse((await here("show", "digits", "--json")).stdout).budgets as Budget[];
+		const charges = Array.from({ length: 1000 }, (_, at) => ({
+			...budget!.charges[0]!,
+			job: `job-${Math.floor(at / 40)}`,
+			epsilonAfter: (at + 1) / 1000,
+		}));
+		vi.spyOn(budgets, "show").mockResolvedValueOnce([{ ...budget!, charges, chargeCount: 1200 }]);
+
+		const { stdout } = await here("show", "digits");
+		expect(stdout.match(/ job-/g)).toHaveLength(20);
+		expect(stdout).toMatch(/job-24 +40 +sampled gaussian +1 .*\nThis covers 800 of 1200 charges/);
+		expect((await here("show", "--charges")).code).toBe(exitCodes.usage);
 	});
 
 	it("opens an account with everything that can be said of it", async () => {
