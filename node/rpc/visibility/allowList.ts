@@ -84,7 +84,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 
 	"data.list": `datasets{ ${DATASET} }`,
 	"data.show": `${DATASET} reading columns{ name kind } *records jobs
-		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining }
+		deliveries{ first last addedAt capacity accounts disjoint epsilonSpent epsilonRemaining delta }
 		stated{ ${FORMAT} *formats } mapped warnings -formats -mapping -summary`,
 	"data.passes": "~passes",
 	"data.offers": `members{ ${MEMBER} self known connected } datasets{ name reference{ ${MEMBER} self }
@@ -147,8 +147,8 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		totals{ dataset unit epsilonSpent method epsilonPlanned delta }`,
 	"budget.clock": "clock trusted jumped",
 	"privacy.plan": `phases{ name rounds noiseMultiplier sigma epsilonAlone } ${COST} loss`,
-	"privacy.cost": "before after cost fits largestRounds",
-	"privacy.forecast": "epsilonLimit epsilonSpent recentCharges exhaustedAt course{ at epsilon }",
+	"privacy.cost": "before after cost delta fits largestRounds",
+	"privacy.forecast": "epsilonLimit epsilonSpent delta recentCharges exhaustedAt course{ at epsilon }",
 	"privacy.exhaustion": "accounts{ account exhaustedAt limitedBy }",
 	"privacy.optimize": `best{ ${OPERATING_POINT} } meetsLimit excess wouldMeet{ records epsilon }
 		frontier{ ${OPERATING_POINT} epsilon }`,
