@@ -104,6 +104,7 @@ export function deliveryViews(
 		accounts: [...accounts],
 		disjoint: isDisjoint,
 		...deliveryBalance(ledger, name, accounts),
+		delta: ledger.account(name)?.limits.delta,
 	}));
 }
 

@@ -104,7 +104,7 @@ it("gives one statement to the submitter, the approver and the audit log", { tim
 it("checks a job file without proposing it, and says why one would be refused", {
 	timeout: TEST_MS,
 }, async () => {
-	expect(checked).toMatch(/Cost here: +from epsilon 0 to 0\.1/);
+	expect(checked).toMatch(/Cost here: +from epsilon 0 to 0\.1.* at delta .* cost differs from its epsilon/);
 	const check = async (changes: object) => {
 		const file = join(submitter.directory, "other.yaml");
 		await writeFile(file, JSON.stringify({ ...JOB, ...changes }));

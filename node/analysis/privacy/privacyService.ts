@@ -105,7 +105,7 @@ export class Privacy implements PrivacyService {
 		const largestRounds = Math.min(...answers.map((one) => one.largestRounds));
 		// Only the ledger knows about delegations and parent accounts, so it decides.
 		const fits = this.#parts.ledger.affords(dataset, withUnit([whole], { person: { sitesPerPerson } }));
-		return { before, after, cost: Math.max(0, after - before), largestRounds, fits };
+		return { before, after, cost: Math.max(0, after - before), delta: states[0]!.delta, largestRounds, fits };
 	}
 
 	async forecast(params: Params<"forecast">, context: CallContext): Result<"forecast"> {
@@ -115,6 +115,7 @@ export class Privacy implements PrivacyService {
 		return {
 			...rest,
 			epsilonLimit: states[0]!.epsilonLimit,
+			delta: states[0]!.delta,
 			...(exhaustedAtMs === undefined ? {} : { exhaustedAt: isoTime(exhaustedAtMs) }),
 			course: course.map(({ atMs, epsilon }) => ({ at: isoTime(atMs), epsilon })),
 		};

@@ -20,6 +20,8 @@ export const deliveryView = deliveryRange.extend({
 	/** Of its most used account, in the current period. Absent if no finite bound is proven. */
 	epsilonSpent: z.number().nonnegative().optional(),
 	epsilonRemaining: z.number().nonnegative(),
+	/** The delta at which the epsilons are stated. */
+	delta: z.number().optional(),
 });
 
 export const extension = z.strictObject({

@@ -77,6 +77,8 @@ export const cost = z.object({
 	before: nonnegative,
 	after: nonnegative,
 	cost: nonnegative,
+	/** The delta at which the epsilons are stated. */
+	delta: nonnegative.optional(),
 	/** Whether the rounds fit in the dataset's account and in all of its ancestors. */
 	fits: z.boolean(),
 	/** The maximum number of such rounds that fit in the dataset's account. */
@@ -97,6 +99,8 @@ export const forecastView = z.object({
 	/** The limit, minus any delegated budget. */
 	epsilonLimit: nonnegative,
 	epsilonSpent: nonnegative,
+	/** The delta at which the epsilons are stated. */
+	delta: nonnegative.optional(),
 	recentCharges: z.int().nonnegative(),
 	/** Absent when nothing was charged in the window, or the budget lasts beyond the horizon. */
 	exhaustedAt: time.optional(),

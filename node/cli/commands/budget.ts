@@ -14,6 +14,11 @@ import { registerBudgetReview } from "./budgetReview.ts";
 
 const KINDS = ["federation", "organization", "unit", "dataset", "job"] as const;
 const LATEST_JOBS = 20;
+const LEGEND = [
+	"",
+	"SPENT is enforced. It differs from the jobs' epsilons, because the budget has its own delta and accounting.",
+	"PLANNED is what the charges so far would cost if they had been fixed in advance.",
+];
 
 export function registerBudget(program: Command, bind: Bind): void {
 	const budget = program.command("budget").description("manage this organization's privacy budgets");
@@ -32,7 +37,7 @@ export function registerBudget(program: Command, bind: Bind): void {
 
 			const answer = await (await client()).call("budget.show", { dataset });
 			out.result(answer, ({ budgets }) => {
-				const overview = budgetTable(budgets, out);
+				const overview = [budgetTable(budgets, out), ...(budgets.length === 0 ? [] : LEGEND)].join("\n");
 				const [only] = budgets;
 				return dataset === undefined || only === undefined
 					? overview
@@ -224,9 +229,18 @@ function budgetTable(budgets: readonly Budget[], out: Output): string {
 
 /** Returns the details of a budget that do not fit in its table row. */
 function about(budget: Budget): string {
-	const { method, epsilonSpent, epsilonPlanned, epsilonLifetime, period, analysts, changes = [] } = budget;
+	const {
+		method,
+		delta,
+		epsilonSpent,
+		epsilonPlanned,
+		epsilonLifetime,
+		period,
+		analysts,
+		changes = [],
+	} = budget;
 	const lines = [
-		`Spent epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method}${epsilonPlanned === undefined ? "" : `; ${figure(epsilonPlanned)} if every charge was fixed in advance`}; lifetime total ${figure(epsilonLifetime) ?? "unbounded"}.`,
+		`Spent epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} at delta ${delta}${epsilonPlanned === undefined ? "" : `; ${figure(epsilonPlanned)} if every charge was fixed in advance`}; lifetime total ${figure(epsilonLifetime) ?? "unbounded"}.`,
 		...unitNotes(budget, figure),
 		...(budget.exactResults
 			? [
@@ -236,8 +250,13 @@ function about(budget: Budget): string {
 		`Period ${period.number + 1} since ${timeText(period.startedAt)}${period.endsAt === undefined ? "" : `, ends ${timeText(period.endsAt)}`}.`,
 		...analysts.map(
 			({ analyst, name = analyst, epsilon, epsilonSpent: spent }) =>
-				`Analyst ${name}: spent epsilon ${figure(spent) ?? "unbounded"} of ${epsilon}.`,
+				`Analyst ${name}: spent epsilon ${figure(spent) ?? "unbounded"} of ${epsilon} at delta ${delta}.`,
 		),
+		...(analysts.length === 0
+			? []
+			: [
+					"The accounting is tuned to each limit, so the same charges differ between an analyst and the account.",
+				]),
 		...changes.map(({ at, by, change }) => `${timeText(at)} ${by}: ${changeText(change)}`),
 	];
 	return lines.join("\n");

@@ -18,6 +18,9 @@ interface ReportOptions {
 	readonly csv?: true;
 }
 
+const AT_BUDGET_DELTA =
+	"EPSILON is at the budget's delta, so it differs from that of a job with another delta.";
+
 export function registerBudgetReview(budget: Command, bind: Bind): void {
 	bind<ReportOptions>(
 		budget
@@ -83,7 +86,7 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 		out.colors.bold,
 	);
 	const charges = table(
-		["DATASET", "JOB", "MECHANISM", "PART", "CHARGES", "RELEASED", "REFUNDED", "EPSILON", "UNIT"],
+		["DATASET", "JOB", "MECHANISM", "PART", "CHARGES", "RELEASED", "REFUNDED", "EPSILON", "DELTA", "UNIT"],
 		rows.map((row) => [
 			row.dataset,
 			shortId(row.job),
@@ -93,6 +96,7 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 			row.released,
 			row.refunded,
 			figure(row.epsilon) ?? "unbounded",
+			row.delta,
 			row.unit,
 		]),
 		"Nothing was charged.",
@@ -103,7 +107,7 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 			`${dataset}: epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} in this period, ${figure(epsilonPlanned) ?? "unbounded"} if every charge was fixed in advance, at delta ${delta}, ${unitText({ unit })}`,
 	);
 	if (rows.length === 0) return charges;
-	return [spenders, charges, ...sums.map(printable)].join("\n\n");
+	return [spenders, `${charges}\n${AT_BUDGET_DELTA}`, ...sums.map(printable)].join("\n\n");
 }
 
 const COLUMNS = [

@@ -20,7 +20,7 @@ export function registerModel(program: Command, bind: Bind): void {
 		const answer = await (await client()).call("model.list", {});
 		out.result(answer, ({ models }) =>
 			table(
-				["MODEL", "JOB", "NAME", "ROUND", "PARAMETERS", "ACCURACY", "EPSILON", "CREATED", "UNIT"],
+				["MODEL", "JOB", "NAME", "ROUND", "PARAMETERS", "ACCURACY", "EPSILON", "DELTA", "CREATED", "UNIT"],
 				models.map((one) => [
 					one.id,
 					shortId(one.job),
@@ -29,6 +29,7 @@ export function registerModel(program: Command, bind: Bind): void {
 					one.parameterCount,
 					[scoreText(one), modelCaveat(one)].filter(Boolean).join(", "),
 					figure(one.epsilon) ?? EXACT_TEXT,
+					one.delta,
 					timeText(one.createdAt),
 					one.unit,
 				]),

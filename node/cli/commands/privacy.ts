@@ -109,6 +109,7 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 					["epsilon now", figure(cost.before)],
 					[`after ${rounds} rounds`, figure(cost.after)],
 					["cost", figure(cost.cost)],
+					["at delta", cost.delta],
 					["fits", cost.fits],
 					["rounds that fit", cost.largestRounds],
 				]),
@@ -237,6 +238,7 @@ async function phasesOf({ rounds, sampling = 1, phases }: PlanOptions): Promise<
 function forecastText(forecast: ResultOf<"privacy.forecast">, out: Output): string {
 	const head = fields([
 		["epsilon spent", `${figure(forecast.epsilonSpent)} of ${forecast.epsilonLimit}`],
+		["at delta", forecast.delta],
 		["recent charges", forecast.recentCharges],
 		[
 			"exhausted at",

@@ -66,7 +66,7 @@ function parseRange(text: string): Extension["replace"] {
 const VERBS = { added: "Added", compacted: "Compacted", corrected: "Corrected" };
 
 function extendedText(name: string, { change, delivery, newAccount, files, rows }: Extended): string {
-	const left = `epsilon ${figure(delivery.epsilonRemaining)}`;
+	const left = `epsilon ${figure(delivery.epsilonRemaining)} at delta ${delivery.delta}`;
 	const kept = change === "added" ? "shares the budget of earlier records or persons" : "keeps its budget";
 	return [
 		`${VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
@@ -76,7 +76,7 @@ function extendedText(name: string, { change, delivery, newAccount, files, rows 
 
 export function deliveryTable(deliveries: readonly DeliveryView[]): string {
 	return table(
-		["DELIVERY", "ADDED", "CAPACITY", "DISJOINT", "ACCOUNTS", "SPENT", "LEFT"],
+		["DELIVERY", "ADDED", "CAPACITY", "DISJOINT", "ACCOUNTS", "SPENT", "LEFT", "DELTA"],
 		deliveries.map(({ first, last, ...one }) => [
 			first === last ? `${first}` : `${first}-${last}`,
 			one.addedAt.slice(0, "YYYY-MM-DD".length),
@@ -85,6 +85,7 @@ export function deliveryTable(deliveries: readonly DeliveryView[]): string {
 			one.accounts.join(","),
 			figure(one.epsilonSpent) ?? "unbounded",
 			figure(one.epsilonRemaining),
+			one.delta,
 		]),
 		"No deliveries.",
 	);

@@ -49,15 +49,19 @@ export function revealsExactly({ promise, disclosure }: Pick<JobDetail, "promise
  * Formats a job's privacy cost after a round. Exact results are not charged, which must not read as epsilon
  * 0.
  */
-export function spentText(epsilonSpent: number, isExact: boolean): string {
-	return isExact && epsilonSpent === 0 ? EXACT_TEXT : `epsilon ${figure(epsilonSpent)}`;
+export function spentText(epsilonSpent: number, isExact: boolean, delta: number | undefined): string {
+	if (isExact && epsilonSpent === 0) return EXACT_TEXT;
+	return `epsilon ${figure(epsilonSpent)}${delta === undefined ? "" : ` at delta ${delta}`}`;
 }
+
+const WHY_COST_DIFFERS =
+	"A job's cost differs from its epsilon, because the budget has its own delta and accounting.";
 
 /** Formats the cost that a job would charge to a dataset's budget. */
 export function costText(
-	budget: Record<"epsilonBefore" | "epsilonAfter" | "epsilonLimit", number> & StatedUnit,
+	budget: Record<"epsilonBefore" | "epsilonAfter" | "epsilonLimit" | "delta", number> & StatedUnit,
 ): string {
-	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
+	const { epsilonBefore, epsilonAfter, epsilonLimit, delta } = budget;
 	const left = figure(Math.max(0, epsilonLimit - epsilonAfter));
-	return `from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit}, which leaves ${left} ${unitText(budget)}`;
+	return `from epsilon ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit} at delta ${delta}, which leaves ${left} ${unitText(budget)}. ${WHY_COST_DIFFERS}`;
 }

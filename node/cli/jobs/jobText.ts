@@ -10,7 +10,7 @@ import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, figure, shortPeer, table, timeText } from "../common/text.ts";
-import { disclosureBlocks, revealsExactly } from "./disclosureText.ts";
+import { costText, disclosureBlocks, revealsExactly } from "./disclosureText.ts";
 import { checkedForecastText } from "./forecastText.ts";
 import { fieldsOf, jobResultText } from "./resultText.ts";
 import { robustnessText } from "./robustnessText.ts";
@@ -96,13 +96,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 	if (job.deliveries !== undefined) entries.push(["reads here", deliveriesText(job.deliveries)]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);
-	if (here?.budget !== undefined) {
-		const { epsilonBefore, epsilonAfter, epsilonLimit } = here.budget;
-		entries.push([
-			"cost here",
-			`raises the epsilon spent on ${dataset} from ${figure(epsilonBefore)} to ${figure(epsilonAfter)} of ${epsilonLimit} ${unitText(here.budget)}`,
-		]);
-	}
+	if (here?.budget !== undefined) entries.push(["cost here", costText(here.budget)]);
 	if (here?.refusal !== undefined) entries.push(["cannot be approved", here.refusal]);
 	for (const notice of job.notices ?? []) entries.push(["note", notice]);
 	return fields(entries);

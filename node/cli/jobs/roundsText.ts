@@ -47,6 +47,9 @@ function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
 	const hasNoise = promise !== undefined && !localMetrics;
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
 	return [
+		promise !== undefined &&
+			history.length > 0 &&
+			`EPSILON is the job's total so far, at its delta ${promise.delta}.`,
 		hasNoise &&
 			history.some(lacksInterval) &&
 			"These metrics contain noise and may be far off. The version that started this job recorded no intervals.",

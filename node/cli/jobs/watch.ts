@@ -140,6 +140,7 @@ class Progress {
 	/** There is no global model: each participant averages with its neighbors and measures locally. */
 	#hasLocalMetrics = false;
 	#isExact = false;
+	#delta: number | undefined;
 	#lastRound = -1;
 	/** The last notice printed about the job exceeding its epsilon. */
 	#excess: unknown;
@@ -155,6 +156,7 @@ class Progress {
 		for (const { peer, organization } of job.participants) this.#names.set(peer, organization);
 		this.#hasLocalMetrics = job.localMetrics === true;
 		this.#isExact = revealsExactly(job);
+		this.#delta = job.promise?.delta;
 		for (const round of job.history) this.#round(round);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
 		this.excess(job);
@@ -215,7 +217,7 @@ class Progress {
 					? []
 					: [`coordinator ${printable(this.#names.get(data.coordinator) ?? shortPeer(data.coordinator))}`]),
 				...this.#metrics(data),
-				spentText(data.epsilonSpent, this.#isExact),
+				spentText(data.epsilonSpent, this.#isExact, this.#delta),
 				`${bytesText(data.bytesSent)} sent`,
 				`${figure(data.seconds)} s`,
 			].join("  "),

@@ -112,7 +112,7 @@ function refusalByAnalyst(
 		const spent = ledger.analystEpsilon(limited.id, analyst, costs[0]?.deliveries);
 		return {
 			code: "budget.exceeded",
-			reason: `its submitter may spend epsilon ${limit} of ${nameOf(limited)}, and ${figure(spent)} is already spent. The rest is not enough for this job`,
+			reason: `its submitter may spend epsilon ${limit} of ${nameOf(limited)} at delta ${limited.limits.delta}, and ${figure(spent)} is already spent. The rest is not enough for this job`,
 		};
 	}
 	return undefined;

@@ -23,7 +23,7 @@ describe("althing budget", () => {
 
 	it("shows one account with how its figure is proven and its charges", async () => {
 		const { stdout } = await here("show", "digits", "--charges");
-		expect(stdout).toContain("Spent epsilon 1.5 by rdp-filter");
+		expect(stdout).toContain("Spent epsilon 1.5 by rdp-filter at delta 0.000001");
 		expect(stdout).toMatch(/job-0001 +2 +sampled gaussian +train +released +1.5/);
 	});
 
@@ -97,7 +97,8 @@ describe("althing budget", () => {
 	it("reports rows as a table, as JSON and as CSV that no spreadsheet runs", async () => {
 		const { stdout } = await here("report", "--account", "digits", "--since", "2026-01-01");
 		expect(lastCall()).toMatchObject({ params: { account: "digits", since: "2026-01-01T00:00:00.000Z" } });
-		expect(stdout).toMatch(/digits +job-0001 +sampled gaussian +train +3 +2 +1 +1.25/);
+		expect(stdout).toMatch(/digits +job-0001 +sampled gaussian +train +3 +2 +1 +1.25 +0.000001 /);
+		expect(stdout).toContain("EPSILON is at the budget's delta");
 		expect(stdout).toContain("1.5 by rdp-filter in this period, 1.25 if every charge was fixed in advance");
 		const csv = await here("report", "--csv");
 		expect(csv.stdout.split("\r\n")).toEqual([

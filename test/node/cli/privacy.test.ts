@@ -72,10 +72,10 @@ describe("althing privacy cost, forecast and optimize", () => {
 	it("print what the node answers", { tags: "slow" }, async () => {
 		const cost = await here("cost", "digits", "--rounds", "50", "--noise", "2", "--sampling", "0.1");
 		expect(cost.stdout).toMatch(
-			/epsilon now: +1\nafter 50 rounds: +2\ncost: +1\nfits: +yes\nrounds that fit: +100/,
+			/epsilon now: +1\nafter 50 rounds: +2\ncost: +1\nat delta: +0.000001\nfits: +yes\nrounds that fit: +100/,
 		);
 		const forecast = await here("forecast", "digits");
-		expect(forecast.stdout).toMatch(/epsilon spent: +1.5 of 8\n/);
+		expect(forecast.stdout).toMatch(/epsilon spent: +1.5 of 8\nat delta: +0.000001\n/);
 		expect(forecast.stdout).toMatch(/exhausted at: +2026-01-02T03:04:05.000Z\n/);
 		const numbers = ["--records", "10000", "--parameters", "650"];
 		const optimize = await here("optimize", ...TARGET, ...numbers, "--frontier", "0.5,1");

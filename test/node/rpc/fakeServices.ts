@@ -552,11 +552,13 @@ export function fakeServices(): Fakes {
 				after: 2,
 				cost: 1,
 				fits: rounds <= 100,
+				delta: 1e-6,
 				largestRounds: 100,
 			}),
 			forecast: async () => ({
 				epsilonLimit: 8,
 				epsilonSpent: 1.5,
+				delta: 1e-6,
 				recentCharges: 3,
 				exhaustedAt: at,
 				course: [{ at, epsilon: 1.5 }],

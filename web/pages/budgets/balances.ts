@@ -73,7 +73,7 @@ export function balancesOf(
 
 /** The cost of one job or query on one dataset. */
 export interface Expense
-	extends Pick<ReportRow, "dataset" | "job" | "spender" | "purpose" | "unit" | "lastAt"> {
+	extends Pick<ReportRow, "dataset" | "job" | "spender" | "purpose" | "unit" | "delta" | "lastAt"> {
 	/** One epsilon per mechanism charged to each partition; infinite if there is no proven bound. */
 	readonly epsilons: Readonly<Record<ReportRow["partition"], number[]>>;
 }

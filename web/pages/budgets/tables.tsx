@@ -72,6 +72,14 @@ export function Spent(props: {
 	);
 }
 
+const DELTA_COLUMN: Column<{ readonly delta: number }> = {
+	title: "Delta",
+	value: (one) => one.delta,
+	cell: (one) => formatNumber(one.delta),
+	numeric: true,
+	secondary: true,
+};
+
 const accountColumns = (withoutEnd: ComponentChildren): Column<Balance>[] => [
 	{ title: "Account", value: (one) => one.account, cell: (one) => <AccountLink name={one.account} /> },
 	{ title: "Kind", value: kindText, secondary: true },
@@ -81,6 +89,7 @@ const accountColumns = (withoutEnd: ComponentChildren): Column<Balance>[] => [
 		value: (one) => Math.round(100 * shareUsed(one)),
 		cell: (one) => <Spent name={one.account} of={one} />,
 	},
+	DELTA_COLUMN,
 	{ title: "Unit", value: (one) => one.unit },
 	{ title: "Exact results", value: (one) => one.exactResults, numeric: true },
 	{
@@ -151,6 +160,7 @@ const EXPENSE_COLUMNS: Column<Expense>[] = [
 	{ title: "Dataset", value: (one) => one.dataset, cell: (one) => <AccountLink name={one.dataset} /> },
 	epsilonColumn("Training", "train"),
 	epsilonColumn("Test", "heldOut"),
+	DELTA_COLUMN,
 	{ title: "Unit", value: (one) => one.unit, secondary: true },
 	{ title: "When", value: (one) => one.lastAt, cell: (one) => <Time at={one.lastAt} />, secondary: true },
 ];
@@ -168,7 +178,7 @@ export function Spending({ account }: { readonly account?: string }) {
 	return (
 		<Section
 			title="Spending by job"
-			description="Each job’s epsilon on the training set and the test set. An account’s total comes from composition, not from adding these up."
+			description="Each job’s epsilon on the training set and the test set, at the budget’s delta instead of the job’s. An account’s total comes from composition, not from adding these up."
 			actions={
 				mayHaveMore && (
 					<button type="button" onClick={() => jobs && setLatestJobs(4 * jobs)}>

@@ -102,7 +102,7 @@ function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
 						value={budget.epsilonBefore}
 						pending={budget.epsilonAfter - budget.epsilonBefore}
 						max={budget.epsilonLimit}
-						text={`from ${formatNumber(budget.epsilonBefore)} to ${formatNumber(budget.epsilonAfter)} of ${formatNumber(budget.epsilonLimit)}`}
+						text={`from ${formatNumber(budget.epsilonBefore)} to ${formatNumber(budget.epsilonAfter)} of ${formatNumber(budget.epsilonLimit)} at delta ${formatNumber(budget.delta)}`}
 					/>
 				),
 				Work: `${counted(rounds, "round")} at ${counted(participants, "organization")}`,

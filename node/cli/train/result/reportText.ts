@@ -26,7 +26,7 @@ export function reportText(trained: Trained, notProtected: string): string {
 		"",
 		table(["PRIVACY COST", "EPSILON"], costs, ""),
 		"",
-		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)}.`,
+		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)} at delta ${budget.delta}.`,
 		...(budget.unit === "mixed"
 			? ["That total includes charges per record, so it is not a guarantee per person."]
 			: []),

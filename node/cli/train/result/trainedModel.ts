@@ -19,6 +19,7 @@ interface ExportedModel extends ShownMetrics {
 	readonly budget: {
 		readonly spent: number;
 		readonly limit: number;
+		readonly delta: number;
 		readonly unit?: AccountUnit | undefined;
 	};
 }
@@ -70,6 +71,11 @@ export async function exported(
 	const shown = await client.call("model.show", { job });
 	const { accuracy, accuracyInterval, meanError, meanErrorInterval, tooNoisy } = shown;
 	const [account] = (await client.call("budget.show", { dataset })).budgets;
-	const budget = { spent: account?.epsilonSpent ?? 0, limit: account?.epsilon ?? 0, unit: account?.unit };
+	const budget = {
+		spent: account?.epsilonSpent ?? 0,
+		limit: account?.epsilon ?? 0,
+		delta: account?.delta ?? 0,
+		unit: account?.unit,
+	};
 	return { job, dataset, files, budget, accuracy, accuracyInterval, meanError, meanErrorInterval, tooNoisy };
 }

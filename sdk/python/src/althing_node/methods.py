@@ -348,6 +348,7 @@ class DatasetDetailDeliveries(TypedDict):
     disjoint: bool
     epsilonSpent: NotRequired[float]
     epsilonRemaining: float
+    delta: NotRequired[float]
 
 
 class DatasetDetailStatedFormatsValue(TypedDict):
@@ -1755,6 +1756,7 @@ class Cost(TypedDict):
     before: float
     after: float
     cost: float
+    delta: NotRequired[float]
     fits: bool
     largestRounds: int
 
@@ -1767,6 +1769,7 @@ class ForecastViewCourse(TypedDict):
 class ForecastView(TypedDict):
     epsilonLimit: float
     epsilonSpent: float
+    delta: NotRequired[float]
     recentCharges: int
     exhaustedAt: NotRequired[str]
     course: List[ForecastViewCourse]

@@ -84,6 +84,16 @@ describe("job watch", () => {
 		},
 	);
 
+	it("states epsilon at the job's delta", async () => {
+		harness.fakes.job = {
+			...harness.fakes.job,
+			promise: { mechanism: "distributed_gaussian", epsilon: 2, delta: 1e-7 },
+		};
+		finishRound(1);
+		enter("completed");
+		expect((await watch().ended).stdout).toContain("epsilon 1 at delta 1e-7");
+	});
+
 	it("keeps the latest reason for waiting as its last line", async () => {
 		const retry = (message: string) =>
 			harness.events.publish({ type: "job.retry", job: "job-0001", data: { message } });

@@ -323,7 +323,7 @@ describe("a budget that is in the way of a job", () => {
 		);
 		const limited = ledgerWith({ type: "analyst", account: dataset, analyst: submitter, epsilonLimit: 0.5 });
 		expect(refusal(limited)?.reason).toMatch(
-			/^its submitter may spend epsilon 0.5 of .* dataset patients, and 0 is/,
+			/^its submitter may spend epsilon 0.5 of .* dataset patients at delta \S+, and 0 is/,
 		);
 		const poor = ledgerWith({ type: "limits", account: "clinic", epsilonLimit: 0.1, deltaLimit: 1e-5 });
 		expect(refusal(poor)?.reason).toMatch(/account clinic, which has epsilon 0.1 left of 0.1 at delta/);
