@@ -60,7 +60,7 @@ it("keeps the ledger of twelve monthly deliveries", { timeout: 300_000 }, async 
 		if (month > 1) {
 			await arrive(node, month);
 			expect(await althing(node, "data", "extend", name)).toContain(
-				"It has a new privacy budget of epsilon 3.",
+				"It has a new privacy budget of epsilon 3 at delta 0.000001.",
 			);
 		}
 		if (month === 7) await node.kill().then(() => node.start());
