@@ -247,7 +247,8 @@ function datasetText(set: DatasetDetail, columns: string, mapping: string | unde
 	return [
 		about,
 		...(set.deliveries === undefined ? [] : [deliveryTable(set.deliveries)]),
-		set.summary === undefined ? columns : summaryText(set.summary),
+		columns,
+		...(set.summary === undefined ? [] : [summaryText(set.summary)]),
 		...(mapping === undefined ? [] : [mapping]),
 		...(set.formats === undefined ? [] : [formatsText(set.formats)]),
 	].join("\n\n");
