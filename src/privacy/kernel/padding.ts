@@ -19,7 +19,7 @@ export class Padding {
 
 	/**
 	 * Returns how long a kind of work takes. Only the first call for a kind runs it.
-	 * @param rehearse must read no record
+	 * @param rehearse must read no cohort
 	 */
 	async rehearsedMs(kind: string, rehearse: () => Promise<unknown>): Promise<number> {
 		const known = this.#tookMs.get(kind);

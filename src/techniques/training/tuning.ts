@@ -20,6 +20,7 @@ import { requireCovered } from "../../privacy/kernel/coverage.ts";
 import { type Draw, samplerDistanceOf } from "../../privacy/kernel/draws.ts";
 import { Noise } from "../../privacy/kernel/noise.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";
+import { Padding } from "../../privacy/kernel/padding.ts";
 import { seal } from "../../privacy/kernel/sealing.ts";
 import { accountedDelta, MAX_SAMPLER_DISTANCE, slackEpsilon } from "../../privacy/slack.ts";
 import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
@@ -173,10 +174,6 @@ export interface Tuned {
 	readonly scoreInterval?: [low: number, high: number] | undefined;
 }
 
-/** An engine's first trials are slower, which matters if trials are short. */
-const REHEARSALS = 3;
-const WARMING_UP_MS = 2000;
-
 /**
  * Times a trial and discards its result. The duration determines when the outcome may be revealed.
  * @returns milliseconds
@@ -189,14 +186,7 @@ export async function rehearse(
 	const [job] = plan.jobs as readonly [ResolvedJobSpec];
 	const trainer = await createTrainer({ ...options, model: planTraining(job, ALONE).model });
 	try {
-		let tookMs = Number.POSITIVE_INFINITY;
-		for (let i = 0; i < REHEARSALS; i++) {
-			const startedMs = performance.now();
-			await trialOf(job, plan, data, trainer);
-			tookMs = Math.min(tookMs, performance.now() - startedMs);
-			if (tookMs > WARMING_UP_MS) break;
-		}
-		return tookMs;
+		return await new Padding().rehearsedMs("trial", () => trialOf(job, plan, data, trainer));
 	} finally {
 		await trainer.dispose();
 	}
