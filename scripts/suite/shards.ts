@@ -180,7 +180,7 @@ export const SHARDS: readonly Shard[] = [
 		name: "jobs",
 		minutes: 5,
 		tests: [
-			"daemon/{budgetRestarts,crashes,drain,largeState,lateJoiners,manyJobs}",
+			"daemon/{crashes,drain,largeState,lateJoiners,manyJobs,restartedLimits}",
 			"node/{jobs,workers}/**",
 		],
 		sources: [
