@@ -3,6 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import {
 	type Charter,
 	type CharterChain,
+	expiryOf,
 	type PendingRequest,
 	requestIdOf,
 } from "../../protocols/federation/index.ts";
@@ -16,6 +17,7 @@ export function pendingView(pending: PendingRequest, head: Charter, autoApproveJ
 	const { request, requestId, approvals, rejections, approvalsNeeded } = pending;
 	const { change, author } = request;
 	const joins = change.kind === "join";
+	const expiresMs = expiryOf(request);
 	return {
 		requestId,
 		kind: change.kind === "rules" ? "amend" : change.kind,
@@ -24,7 +26,7 @@ export function pendingView(pending: PendingRequest, head: Charter, autoApproveJ
 		sponsor: joins ? change.ticket.inviter : author,
 		...(change.kind === "expel" ? { reason: change.reason } : {}),
 		requestedAt: request.requestedAt,
-		...(joins ? { expiresAt: change.ticket.expiresAt } : {}),
+		...(expiresMs === undefined ? {} : { expiresAt: new Date(expiresMs).toISOString() }),
 		approvals: [...approvals],
 		rejections: [...rejections],
 		approvalsNeeded,

@@ -43,7 +43,7 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 			"Peer ID": kind === "amend" ? undefined : subject,
 			"Declared records": declared?.records?.toString(),
 			"Declared software": declared?.software,
-			"Invitation expires": request.expiresAt,
+			[joins ? "Invitation expires" : "Request expires"]: request.expiresAt,
 			Reason: request.reason,
 			"Approvals needed": `${approvalsNeeded} of ${members.length} members`,
 		}),

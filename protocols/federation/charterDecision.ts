@@ -38,8 +38,8 @@ export interface CharterDecisionOptions {
 	/** This member's write-ahead records for this and later versions. New ones are appended. */
 	readonly journal: FederationWriteAhead[];
 	readonly verified: Verified;
-	/** Whether a version's changes could revert an amendment. This member does not vote for such a version. */
-	readonly wouldRevert: (changes: Charter["changes"]) => boolean;
+	/** Whether a version's changes have expired or could revert an amendment. This member does not vote for such a version. */
+	readonly isOutdated: (changes: Charter["changes"]) => boolean;
 	/** This machine's wall clock, Unix time in ms. */
 	readonly unixMs: () => number;
 	readonly isLinked: (peer: PeerId) => boolean;
@@ -114,12 +114,12 @@ export class CharterDecision {
 
 	/**
 	 * Whether there is a valid proposal or certificate to act on. Other messages do not start the timeout. Nor does an
-	 * outdated amendment: it is never decided, so the timeout would keep doubling.
+	 * outdated proposal: it is never decided, so the timeout would keep doubling.
 	 */
 	get isOpen(): boolean {
 		const { certificate, notarized } = this.#decision;
 		if (certificate !== undefined || notarized !== undefined || this.#earlier.all.length > 0) return true;
-		return [...this.#proposals.values()].some(({ charter }) => !this.#options.wouldRevert(charter.changes));
+		return [...this.#proposals.values()].some(({ charter }) => !this.#options.isOutdated(charter.changes));
 	}
 
 	/** Whether it is this member's turn to propose. */
@@ -262,7 +262,7 @@ export class CharterDecision {
 	#isAcceptable(value: Uint8Array): boolean {
 		const proposal = this.#proposals.get(toHex(value));
 		if (proposal === undefined || this.#isExchanging || !this.#isDated(proposal.charter)) return false;
-		if (this.#options.wouldRevert(proposal.charter.changes)) return false;
+		if (this.#options.isOutdated(proposal.charter.changes)) return false;
 		const first = this.earlierFavourites;
 		return first.length === 0 || first.some(({ charter }) => equalBytes(charterHash(charter), value));
 	}

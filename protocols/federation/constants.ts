@@ -23,6 +23,10 @@ export const MAX_MOTIONS = 8;
 export const MAX_OPEN_REQUESTS = (MIN_JOIN_SLOTS + MAX_MOTIONS + 1) * MAX_MEMBERS;
 /** The hourly limit on a member's new requests, and separately on those from its invitations. */
 export const HOURLY_REQUESTS = 256;
+/** How long an amendment or expulsion stays open. It is also the longest life of a ticket. */
+export const REQUEST_LIFETIME_MS = 30 * 86_400_000;
+/** How far ahead of this member's clock a request may be dated. */
+export const REQUEST_CLOCK_TOLERANCE_MS = 7 * 86_400_000;
 /** The number of members polled in one gossip period. */
 export const GOSSIP_FANOUT = 3;
 /** In a large federation, a member with k links compares its state over a new one with probability this / k. */

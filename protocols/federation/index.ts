@@ -13,6 +13,7 @@
  * ```
  */
 
+export { expiryOf } from "./approval/expiry.ts";
 export {
 	type ChainLink,
 	CharterChain,

@@ -364,7 +364,8 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			chain,
 			journal: this.#journal,
 			verified: this.#approvals.pending,
-			wouldRevert: (changes) => this.#approvals.pending.amendments.wouldRevert(chain, changes),
+			isOutdated: (changes) =>
+				this.#approvals.pending.isOutdated(chain, changes, chain.dateAt(this.#unixMs())),
 			unixMs: this.#unixMs,
 			isLinked: (peer) => this.#links.has(peer),
 			isQuorumLinked: () => this.#isQuorumLinked(),

@@ -21,6 +21,7 @@ import type { Out } from "../outputs.ts";
 import { approvalsNeededFor, type Outline, type Proposal } from "../version/proposal.ts";
 import { encodeWriteAhead, type FederationWriteAhead } from "../writeAhead.ts";
 import { earliestAmendmentMs } from "./amendments.ts";
+import { isPostdated } from "./expiry.ts";
 import { Gathering } from "./gathering.ts";
 import { PendingRequests } from "./pendingRequests.ts";
 
@@ -94,13 +95,14 @@ export class Approvals {
 	 *   sent
 	 */
 	ask(chain: CharterChain, change: Change): (out: Out, nowMs: number) => void {
-		const { self, unixMs } = this.#options;
+		const { self } = this.#options;
+		const now = this.#createdAt(chain);
 		// The newer of two requests on a subject wins, so the time must increase even if the clock went back.
 		const earliestMs = change.kind === "rules" ? earliestAmendmentMs(chain, change) : 0;
-		const requestedMs = Math.max(unixMs(), this.pending.newestOf(self.peer) + 1, earliestMs);
+		const requestedMs = Math.max(Date.parse(now), this.pending.newestOf(self.peer) + 1, earliestMs);
 		const requestedAt = new Date(requestedMs).toISOString();
 		const request = signChangeRequest(self, chain.federationId, requestedAt, change);
-		this.pending.add(chain, request, this.#createdAt(chain));
+		this.pending.add(chain, request, now);
 		return (out, nowMs) => {
 			this.#announce(out, chain, self.peer, request, nowMs);
 			if (change.kind !== "leave") this.judge(out, chain, requestIdOf(request), true, nowMs);
@@ -109,13 +111,14 @@ export class Approvals {
 
 	/** Accepts a request that is not yet in the chain, from its author or a forwarding member. */
 	receive(out: Out, chain: CharterChain, from: PeerId, request: ChangeRequest, nowMs: number): void {
-		if (this.pending.get(requestIdOf(request)) !== undefined) return;
+		const now = this.#createdAt(chain);
+		if (this.pending.get(requestIdOf(request)) !== undefined || isPostdated(request, now)) return;
 		if (!verifyChangeRequest(request)) {
 			out.fault(blame(from, "federation.bad_signature", "sent a request whose signature does not match"));
 			return;
 		}
 		try {
-			if (!this.pending.add(chain, request, this.#createdAt(chain))) return;
+			if (!this.pending.add(chain, request, now)) return;
 		} catch (error) {
 			refuse(out, chain, from, request, error);
 			return;

@@ -10,6 +10,7 @@ import { JOIN_SLOTS, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_SLOTS } from ".
 import type { PendingRequest } from "../outputs.ts";
 import { approvalsNeededFor, type Verified } from "../version/proposal.ts";
 import { Amendments, basisOf } from "./amendments.ts";
+import { hasExpired } from "./expiry.ts";
 import { RequestPace } from "./requestPace.ts";
 
 interface Entry {
@@ -30,13 +31,14 @@ export class PendingRequests implements Verified {
 
 	/**
 	 * Adds a signed request that applies to the chain's head at `createdAt` (ISO 8601).
-	 * @returns false if it is already known, superseded by a newer request of its author, or an outdated amendment
+	 * @returns false if it is already known, superseded by a newer request of its author, or outdated
 	 * @throws AlthingError if it does not apply, or `federation.too_many_requests`
 	 */
 	add(chain: CharterChain, request: ChangeRequest, createdAt: string): boolean {
 		const id = requestIdOf(request);
-		if (this.#requests.has(id) || this.amendments.wouldRevert(chain, [request])) return false;
+		if (this.#requests.has(id)) return false;
 		chain.outcomeOf([request], createdAt);
+		if (this.isOutdated(chain, [request], createdAt)) return false;
 		if (request.change.kind === "join") {
 			this.#requirePlace(chain, request.change.ticket);
 			requireSignedTicket(request.change.ticket);
@@ -78,6 +80,11 @@ export class PendingRequests implements Verified {
 			dropped = true;
 		}
 		return dropped;
+	}
+
+	/** Whether one of these changes has expired by `now` (ISO 8601), or they could revert an amendment. */
+	isOutdated(chain: CharterChain, changes: readonly ChangeRequest[], now: string): boolean {
+		return changes.some((request) => hasExpired(request, now)) || this.amendments.wouldRevert(chain, changes);
 	}
 
 	get size(): number {
@@ -151,7 +158,7 @@ export class PendingRequests implements Verified {
 	#applies(chain: CharterChain, changes: readonly ChangeRequest[], createdAt: string): boolean {
 		try {
 			chain.outcomeOf(changes, createdAt);
-			return !this.amendments.wouldRevert(chain, changes);
+			return !this.isOutdated(chain, changes, createdAt);
 		} catch {
 			return false;
 		}

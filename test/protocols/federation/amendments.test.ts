@@ -1,4 +1,4 @@
-/** An amendment that was made under earlier rules must never revert a later one. */
+/** An amendment that was made under earlier rules must never revert a later one, and no request stays open. */
 import { expect, test } from "vitest";
 import {
 	requestIdOf,
@@ -6,11 +6,12 @@ import {
 	signVerdict,
 } from "../../../protocols/federation/charter/changeRequest.ts";
 import { CHARTER_PATIENCE_MS } from "../../../protocols/federation/constants.ts";
-import { type CharterChain, charterHash } from "../../../protocols/federation/index.ts";
+import { type CharterChain, charterHash, parseTicket } from "../../../protocols/federation/index.ts";
 import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
 import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
-import { type Node, Simulation, START, say } from "./simulation.ts";
+import { declarationOf, keyFor, type Node, Simulation, START, say } from "./simulation.ts";
 
+const DAY_MS = 86_400_000;
 const chainOf = (node: Node) => node.machine.chain as CharterChain;
 
 function federation(seed: string) {
@@ -104,6 +105,80 @@ test.each([
 	);
 	// A refused proposal must not start the timeouts either: they would double forever, and delay the next change.
 	net.run(votes ? 1_000 : 2 * CHARTER_PATIENCE_MS);
+	const records = voter.promises.map(decodeWriteAhead);
+	expect(records.some((one) => one.kind === "decision" && one.version === charter.version)).toBe(votes);
+	expect(voter.faults).toEqual([]);
+});
+
+test("a rejected amendment can be approved within 30 days", () => {
+	const { net, nodes, propose, approve } = federation("in time");
+	const [a, b] = nodes;
+	const request = propose(a, { minimumCohort: 2 });
+	net.run(1_000);
+	net.do(b, b.machine.reject(requestIdOf(request), net.nowMs));
+
+	for (const node of nodes) node.clockErrorMs = 29 * DAY_MS;
+	net.run(10_000);
+	approve(b, request);
+	net.run(10_000);
+	expect(chainOf(a).head.rules.minimumCohort).toBe(2);
+});
+
+test("amendments and expulsions expire for good after 30 days", () => {
+	const { net, nodes, propose, approve } = federation("expired");
+	const [a, b, c] = nodes;
+	const request = propose(a, { minimumCohort: 2 });
+	net.do(a, a.machine.expel(c.key.peer, "away", net.nowMs));
+	net.run(1_000);
+	expect(b.machine.pending()).toHaveLength(2);
+
+	for (const node of [b, c]) node.clockErrorMs = 31 * DAY_MS;
+	net.start(c);
+	// Its author keeps offering it.
+	net.run(60_000);
+	expect([b, c].flatMap(({ machine }) => machine.pending())).toEqual([]);
+	expect(() => approve(b, request)).toThrow("No request");
+	expect(nodes.flatMap(({ faults }) => faults)).toEqual([]);
+});
+
+test.each([
+	[6, 1],
+	[8, 0],
+])("of a request dated %i days ahead, a member stores %i", (days, stored) => {
+	const { net, nodes, propose } = federation("postdated");
+	nodes[0].clockErrorMs = days * DAY_MS;
+	propose(nodes[0], { minimumCohort: 2 });
+	net.run(10_000);
+	expect(nodes[1].machine.pending()).toHaveLength(stored);
+});
+
+test.each([
+	["rules", 29, true],
+	["rules", 31, false],
+	["join", 29, true],
+	["join", 31, false],
+] as const)("a backdated version with a request (%s) of %i days ago gets a vote: %s", (kind, days, votes) => {
+	const { net, nodes } = federation("backdated");
+	const chain = chainOf(nodes[0]);
+	const leader = nodes.find(({ key }) => key.peer === leadersOf(chain)[0])!;
+	const voter = nodes.find((node) => node !== leader)!;
+	const at = chain.head.createdAt;
+	const ticket = parseTicket(net.invite(leader, "d", 30 * DAY_MS));
+	const request =
+		kind === "join"
+			? signChangeRequest(keyFor("d"), chain.federationId, at, {
+					kind,
+					ticket,
+					declaration: declarationOf("d"),
+				})
+			: signChangeRequest(leader.key, chain.federationId, at, { kind, rules: chain.head.rules });
+	const charter = chain.next([request], at);
+	const approvals = nodes.map(({ key }) => signVerdict(key, chain.federationId, requestIdOf(request), true));
+
+	voter.clockErrorMs = days * DAY_MS;
+	const vote = { kind: "vote", iteration: 0, value: charterHash(charter) } as const;
+	say(net, leader, [voter], vote, { charter, approvals });
+	net.run(1_000);
 	const records = voter.promises.map(decodeWriteAhead);
 	expect(records.some((one) => one.kind === "decision" && one.version === charter.version)).toBe(votes);
 	expect(voter.faults).toEqual([]);
