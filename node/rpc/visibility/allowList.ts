@@ -21,7 +21,7 @@ const UPGRADE = "upgrade{ who to }";
 const SIGNATURE = "signature{ statement signature publicKey }";
 const REVIEW = "differences{ key before after risk } warnings refusal";
 const PENDING = `requestId kind subject sponsor reason organization requestedAt expiresAt approvals rejections
-	approvalsNeeded *declaration changes review{ ${REVIEW} }`;
+	approvalsNeeded awaitedByKey *declaration changes review{ ${REVIEW} }`;
 const FILES = "files{ name sizeBytes } sealedAt note";
 const OPENING = `id ${FILES} state reason needed agreed{ ${MEMBER} } waiting{ ${MEMBER} } refused{ ${MEMBER} reason } key`;
 const ASKED_OPENING = `id asker organization ${FILES}`;
