@@ -60,6 +60,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 			jobs.current?.charterChanged();
 		},
 		signatureOf: async (version) => keyUses.signatureOf({ kind: "charter", version }),
+		awaitedByKey: () => keys.unapproved(),
 		onMember: async (network, joined) => {
 			checkpoints.joined(network, joined);
 			offers.joined(network, joined);

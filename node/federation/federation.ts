@@ -24,9 +24,11 @@ import {
 	memberOf,
 	parseTicket,
 	protectionOf,
+	requestIdOf,
 	requireUsable,
 	type Ticket,
 } from "../../protocols/federation/index.ts";
+import type { AppliedRequest } from "../../protocols/threshold/index.ts";
 import { withLink } from "../../src/audit/memberNames.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -98,6 +100,8 @@ export interface FederationOptions {
 	readonly onCharter: (version: number) => void;
 	/** Returns the federation's threshold signature on a charter version, if it exists yet. */
 	readonly signatureOf: (version: number) => Promise<FederationSignature | undefined>;
+	/** Returns the decided requests that this organization must approve before it reshares the threshold key. */
+	readonly awaitedByKey: () => readonly AppliedRequest[];
 	/** Called when the network is up and this node is a member, so jobs may run. */
 	readonly onMember: (network: Libp2pNetwork, federation: Federation) => Promise<void>;
 	/** Called when this node stops being a member, so jobs must stop. */
@@ -177,6 +181,10 @@ export class Federation implements FederationService {
 
 	get isMember(): boolean {
 		return this.#isMember;
+	}
+
+	hasApproved(requestId: string): boolean {
+		return this.#machine?.answerTo(requestId) === true;
 	}
 
 	/** The charter version with this hash, if the chain has it. */
@@ -717,11 +725,18 @@ export class Federation implements FederationService {
 
 	#pendingViews(): PendingView[] {
 		// An approval is given under the machine's version, which can be ahead of the stored one.
-		const head = this.#machine?.chain?.head;
-		if (head === undefined || this.#machine === undefined) return [];
-		return this.#machine
-			.pending()
-			.map((pending) => pendingView(pending, head, this.#options.autoApproveJobs));
+		const machine = this.#machine;
+		const head = machine?.chain?.head;
+		if (head === undefined || machine === undefined) return [];
+
+		const { self, autoApproveJobs, awaitedByKey } = this.#options;
+		const decided = awaitedByKey().map(({ request, before }): PendingView => {
+			const requestId = requestIdOf(request);
+			const rejections = machine.answerTo(requestId) === false ? [self.peer] : [];
+			const own = { requestId, request, approvals: [], rejections, approvalsNeeded: 1 };
+			return { ...pendingView(own, before, autoApproveJobs), awaitedByKey: true };
+		});
+		return [...machine.pending().map((pending) => pendingView(pending, head, autoApproveJobs)), ...decided];
 	}
 
 	#declaration(given: JsonObject, ticket?: Ticket): Declaration {

@@ -5,6 +5,7 @@ import { distinctName } from "../../src/audit/memberNames.ts";
 import type { OpeningRequest } from "../api/federation/decryption.ts";
 import type { FederationView, PendingRequest } from "../api/federation/membership.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
+import { AWAITED_BY_KEY } from "../federation/awaitedByKey.ts";
 import { requestIdOf } from "../threshold/requests/openingRequestId.ts";
 import { factsOf } from "./facts.ts";
 
@@ -28,6 +29,14 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 	const declared = (request.declaration as Declaration | undefined)?.declared;
 	const joins = kind === "join";
 	const weakens = review?.differences.some(({ risk }) => risk !== undefined) === true;
+	const progress = request.awaitedByKey
+		? "in force, but the threshold key waits for approval"
+		: `${approvals.length} of ${approvalsNeeded} approvals`;
+	const warnings = joins
+		? ["Anyone who holds the invitation can ask to join. Confirm the peer ID with the organization."]
+		: (review?.warnings ?? []);
+	// The other members' answers to a decided request are not kept.
+	const deciding = request.awaitedByKey ? members.filter(({ self }) => self) : members;
 	return {
 		id: request.requestId,
 		kind: "charter",
@@ -37,7 +46,7 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 				: `${joins ? "Admit" : "Expel"} ${joins ? organization : nameOf(subject)}`,
 		askedBy: joins ? organization : nameOf(sponsor),
 		askedAt: request.requestedAt,
-		summary: `${approvals.length} of ${approvalsNeeded} approvals${weakens ? "; weakens privacy or security" : ""}`,
+		summary: `${progress}${weakens ? "; weakens privacy or security" : ""}`,
 		facts: factsOf({
 			"Invited by": joins ? nameOf(sponsor) : undefined,
 			"Peer ID": kind === "amend" ? undefined : subject,
@@ -45,15 +54,15 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 			"Declared software": declared?.software,
 			[joins ? "Invitation expires" : "Request expires"]: request.expiresAt,
 			Reason: request.reason,
-			"Approvals needed": `${approvalsNeeded} of ${members.length} members`,
+			"Approvals needed": request.awaitedByKey
+				? undefined
+				: `${approvalsNeeded} of ${members.length} members`,
 		}),
 		stated: [],
-		warnings: joins
-			? ["Anyone who holds the invitation can ask to join. Confirm the peer ID with the organization."]
-			: (review?.warnings ?? []),
+		warnings: request.awaitedByKey ? [AWAITED_BY_KEY, ...warnings] : warnings,
 		...(review && { differences: review.differences }),
 		...(review?.refusal && { refusal: review.refusal }),
-		decisions: members.map(({ peer, self }) => ({
+		decisions: deciding.map(({ peer, self }) => ({
 			peer,
 			organization: nameOf(peer),
 			self,

@@ -38,6 +38,7 @@ export interface KeyringOptions {
 	readonly self: SigningKey;
 	readonly network: Libp2pNetwork;
 	readonly chain: CharterChain;
+	readonly hasApproved: (requestId: string) => boolean;
 	/** The directory that stores the secrets. */
 	readonly directory: string;
 	readonly storeKey: Uint8Array;
@@ -72,6 +73,7 @@ export class Keyring {
 			chain,
 			promises: records.get(WRITE_AHEAD_KIND) ?? [],
 			secrets,
+			hasApproved: options.hasApproved,
 			random: randomBytes,
 			unixMs: Date.now,
 		});

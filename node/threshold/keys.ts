@@ -18,7 +18,7 @@ import { thresholdFlaw } from "../federation/rules/review.ts";
 import { Keyring, type KeyringOptions } from "./keyring.ts";
 import { pendingRenewal } from "./pendingRenewal.ts";
 
-export type KeysOptions = Omit<KeyringOptions, "network" | "chain">;
+export type KeysOptions = Omit<KeyringOptions, "network" | "chain" | "hasApproved">;
 
 export class Keys implements KeyService {
 	readonly #options: KeysOptions;
@@ -42,13 +42,22 @@ export class Keys implements KeyService {
 		return this.#keyring?.current();
 	}
 
+	/** See {@link KeyView.unapproved}. */
+	unapproved(): KeyView["unapproved"] {
+		return this.#keyring?.view().unapproved ?? [];
+	}
+
 	/** Starts the keyring when this node becomes a member. */
-	async open(network: KeyringOptions["network"], federation: Pick<Federation, "chain">): Promise<void> {
+	async open(
+		network: KeyringOptions["network"],
+		federation: Pick<Federation, "chain" | "hasApproved">,
+	): Promise<void> {
 		const { chain } = federation;
 		if (chain === undefined) return;
 		this.#joined = federation;
 		if (this.#isKeyless) return await Keyring.eraseLeftovers(this.#options);
-		this.#keyring = await Keyring.open({ ...this.#options, network, chain });
+		const hasApproved = (requestId: string) => federation.hasApproved(requestId);
+		this.#keyring = await Keyring.open({ ...this.#options, network, chain, hasApproved });
 		// The charter may have changed while the share was read.
 		if (federation.chain !== chain) this.charterChanged();
 	}

@@ -88,6 +88,11 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		return this.#approvals.stored;
 	}
 
+	/** Returns whether this organization approved a request, or undefined if it has not answered. */
+	answerTo(requestId: string): boolean | undefined {
+		return this.#approvals.answers.get(requestId);
+	}
+
 	/** Requests waiting for approval. */
 	pending(): PendingRequest[] {
 		return this.#chain === undefined ? [] : this.#approvals.pending.list(this.#chain);
@@ -205,7 +210,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		});
 	}
 
-	/** Approves a waiting request. @throws AlthingError `federation.unknown_request` | `federation.not_member` */
+	/** Approves a pending or decided request. @throws AlthingError `federation.unknown_request` | `federation.not_member` */
 	approve(requestId: string, nowMs: number): Step {
 		return this.#judge(requestId, true, nowMs);
 	}
@@ -275,7 +280,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 
 	#judge(requestId: string, approve: boolean, nowMs: number): Step {
 		this.#membership();
-		if (this.#approvals.pending.get(requestId) === undefined) {
+		if (this.#approvals.pending.get(requestId) === undefined && !this.#chain?.usedRequests.has(requestId)) {
 			throw new AlthingError(
 				"federation.unknown_request",
 				`No request ${requestId} is pending on this node.`,

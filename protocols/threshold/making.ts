@@ -30,8 +30,6 @@ import { flawOfRecord } from "./succession.ts";
 
 export interface MakingOptions extends Omit<DealingsOptions, "holders"> {
 	readonly charter: Charter;
-	/** This member's share of the previous epoch, if it has one. */
-	readonly share: SecretValues | undefined;
 	readonly isLinked: (peer: PeerId) => boolean;
 }
 
@@ -154,8 +152,9 @@ export class Making {
 		return proposal?.state === "verified" ? proposal.dealings : undefined;
 	}
 
-	start(out: Out, nowMs: number): void {
-		this.dealings.start(this.#options.share, out, nowMs);
+	/** @param share the share of the previous epoch to deal. A member that starts without one may start again with it. */
+	start(share: SecretValues | undefined, out: Out, nowMs: number): void {
+		this.dealings.start(share, out, nowMs);
 		this.#decision.reconsider(this.#sink(out));
 	}
 

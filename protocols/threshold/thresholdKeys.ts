@@ -9,10 +9,11 @@ import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { SecretValues } from "../../crypto/threshold/keyset.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
-import { type Charter, type CharterChain, memberOf } from "../federation/index.ts";
+import { type Charter, type CharterChain, memberOf, requestIdOf } from "../federation/index.ts";
 import { GossipPace } from "../gossipPace.ts";
 import { CatchUp, type Conflict } from "./catchUp.ts";
 import type { KeyTask, KeyTaskResult } from "./combination.ts";
+import { type AppliedRequest, requestsNeedingConsent } from "./consent.ts";
 import { flawOf, isDealingSigned } from "./dealing.ts";
 import { isLater, type KnownEpoch, verifyEpoch } from "./epoch.ts";
 import { Making } from "./making.ts";
@@ -34,6 +35,8 @@ export interface ThresholdKeysInit {
 	readonly promises: readonly Uint8Array[];
 	/** The latest persisted secrets; undefined initially or after a loss. */
 	readonly secrets: Uint8Array | undefined;
+	/** Whether this organization has approved a request to change the charter. */
+	readonly hasApproved: (requestId: string) => boolean;
 	readonly random: RandomBytes;
 	/** This machine's wall clock, Unix time in ms. */
 	readonly unixMs: () => number;
@@ -46,6 +49,8 @@ export interface KeyView {
 	readonly ready: readonly PeerId[];
 	/** The epoch in progress, or a new key that is waiting to hear from earlier members. */
 	readonly making: KeyPlan | undefined;
+	/** The requests that this member must approve before it deals its share. */
+	readonly unapproved: readonly AppliedRequest[];
 	readonly convicted: readonly Convicted[];
 	/** The Unix time in ms of this member's open renewal request. */
 	readonly refreshRequestedMs: number | undefined;
@@ -71,9 +76,12 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 	readonly #self: SigningKey;
 	readonly #random: RandomBytes;
 	readonly #unixMs: () => number;
+	readonly #hasApproved: (requestId: string) => boolean;
 	#chain: CharterChain;
 	readonly #records: KeyRecords;
 	#making: Making | undefined;
+	/** Whether this member takes part in the epoch in progress without dealing, for lack of an approval. */
+	#isWithholding = false;
 	readonly #catchUp: CatchUp;
 	readonly #repairs: Repairs;
 	readonly #pace = new GossipPace();
@@ -91,6 +99,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		this.#self = init.self;
 		this.#random = init.random;
 		this.#unixMs = init.unixMs;
+		this.#hasApproved = init.hasApproved;
 		this.#chain = init.chain;
 		const { self, random, secrets, unixMs } = init;
 		const promises = init.promises.map(decodeKeyWriteAhead);
@@ -120,6 +129,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 			latest,
 			ready: latest?.keyset.holders.filter((peer) => this.#isReady(peer)) ?? [],
 			making: this.#making?.plan ?? this.#dueNewKey(),
+			unapproved: this.#unapproved(this.#planned()),
 			convicted,
 			refreshRequestedMs: request.sinceMs,
 			waitingRepairs: this.#repairs.waiting.filter(({ peer }) => this.#isMember(peer)),
@@ -314,6 +324,14 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		return planFor(this.#chain.head, latest, requests || this.#joinsRenewal);
 	}
 
+	#unapproved(plan: KeyPlan | undefined): AppliedRequest[] {
+		const { latest } = this.#records;
+		if (plan === undefined || latest?.keyset.holders.includes(this.#self.peer) !== true) return [];
+		return requestsNeedingConsent(this.#chain, latest, plan).filter(
+			({ request }) => !this.#hasApproved(requestIdOf(request)),
+		);
+	}
+
 	#dueNewKey(): KeyPlan | undefined {
 		const plan = this.#planned();
 		return plan?.passesOn === false ? plan : undefined;
@@ -341,6 +359,7 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 		this.#plan(out, nowMs);
 		const making = this.#making;
 		if (making !== undefined) {
+			if (this.#isWithholding && this.#unapproved(making.plan).length === 0) this.#deal(making, out, nowMs);
 			const informed = making.tick(out, nowMs);
 			out.sendAll(informed, this.#status());
 			if (making.lacksContent) out.sendAll(this.#draw(), this.#status());
@@ -392,13 +411,17 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 			charter: this.#chain.at(plan.charterVersion) as Charter,
 			plan,
 			previous: plan.passesOn ? this.#records.latest?.keyset : undefined,
-			share: this.current?.share?.values,
 			records: this.#records,
 			withheld: () => this.#repairs.withheld,
 			isLinked: (peer) => this.#linked.has(peer),
 		});
-		this.#making.start(out, nowMs);
+		this.#deal(this.#making, out, nowMs);
 		out.timer(TICK, BUSY_MS);
+	}
+
+	#deal(making: Making, out: Out, nowMs: number): void {
+		this.#isWithholding = this.#unapproved(making.plan).length > 0;
+		making.start(this.#isWithholding ? undefined : this.current?.share?.values, out, nowMs);
 	}
 
 	/**

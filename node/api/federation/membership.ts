@@ -73,6 +73,8 @@ export const pendingRequest = z.object({
 	rejections: z.array(peerId),
 	/** Approvals needed for the next charter version: the quorum. */
 	approvalsNeeded: count,
+	/** Set if the request is in force, but this node reshares the key only once it approves. The counts are its own. */
+	awaitedByKey: z.literal(true).optional(),
 	declaration: jsonObject.optional(),
 	/** For an amendment, the rules that would change. */
 	changes: z.array(z.string()).optional(),

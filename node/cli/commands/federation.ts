@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FederationView, JoinOutcome, PendingRequest } from "../../api/federation/membership.ts";
+import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
@@ -167,6 +168,8 @@ function joinText({ requestId, standing }: JoinOutcome): string {
 
 function decisionText(request: PendingRequest): string {
 	const { kind, organization, subject, approvals, approvalsNeeded, rejections } = request;
+	if (request.awaitedByKey)
+		return `This node ${approvals.length > 0 ? "no longer withholds" : "withholds"} its key share because of request ${shortId(request.requestId)}.`;
 	const counts = `approved by ${approvals.length}, rejected by ${rejections.length}; ${approvalsNeeded} must approve.`;
 	const effect = approvals.length < approvalsNeeded ? "" : " It takes effect with the next charter version.";
 	const rules = request.review?.differences.map(({ key }) => key).join(", ");
@@ -177,7 +180,10 @@ function pendingText(pending: readonly PendingRequest[], out: Output): string {
 	const amendments = pending.flatMap(({ requestId, review }) =>
 		review === undefined ? [] : `Request ${shortId(requestId)} changes:\n${reviewText(review, out)}`,
 	);
-	return [pendingTable(pending, out), ...amendments].join("\n\n");
+	const decided = pending.flatMap(({ requestId, awaitedByKey }) =>
+		awaitedByKey ? `Request ${shortId(requestId)}: ${AWAITED_BY_KEY}` : [],
+	);
+	return [pendingTable(pending, out), ...decided, ...amendments].join("\n\n");
 }
 
 function pendingTable(pending: readonly PendingRequest[], out: Output): string {

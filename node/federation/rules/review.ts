@@ -117,6 +117,10 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 			"Protocols that resist only semi-honest members will be refused.",
 		enlarges(before.rules, after.rules) &&
 			"Every member erases its key share, so files encrypted to the key can never be decrypted. Unfinished jobs and unused tickets end, and client selection and gossip are refused. This cannot be undone.",
+		thresholdOf(after) < thresholdOf(before) &&
+			thresholdOf(before) > oldQuorum &&
+			generationOf(after) === generationOf(before) &&
+			`The existing key keeps its threshold until ${thresholdOf(before)} members have approved this amendment.`,
 		generationOf(after) > generationOf(before) &&
 			"The federation gets a new key. Files encrypted to the old key can never be decrypted.",
 		requireDifferentialPrivacy === techniques.includes("none") &&

@@ -43,6 +43,8 @@ export class Approvals {
 	readonly pending = new PendingRequests();
 	/** The ids of all requests that this member has ever stored, including replaced and decided ones. */
 	readonly stored = new Set<string>();
+	/** Whether this organization approved or rejected a request, by id, including decided ones. */
+	readonly answers = new Map<string, boolean>();
 	readonly #options: ApprovalsOptions;
 	readonly #gathering = new Gathering();
 	#hasUnreportedVerdicts = false;
@@ -56,11 +58,14 @@ export class Approvals {
 	 * approved since.
 	 */
 	restore(out: Out, chain: CharterChain, promises: readonly FederationWriteAhead[], nowMs: number): void {
+		const { self, policy } = this.#options;
 		for (const promise of promises) {
 			if (promise.kind === "request") this.#restoreRequest(chain, promise.request, promise.rulesVersion);
-			if (promise.kind === "verdict") this.pending.judge(chain, promise.verdict);
+			if (promise.kind !== "verdict") continue;
+			const { verdict } = promise;
+			this.pending.judge(chain, verdict);
+			if (verdict.member === self.peer) this.answers.set(verdict.requestId, verdict.approve);
 		}
-		const { self, policy } = this.#options;
 		for (const { requestId, request, approvals, rejections } of this.pending.list(chain)) {
 			if ([...approvals, ...rejections].includes(self.peer)) continue;
 			if (policy.autoApprove(request)) this.judge(out, chain, requestId, true, nowMs);
@@ -126,13 +131,19 @@ export class Approvals {
 		this.#announce(out, chain, from, request, nowMs);
 	}
 
-	/** Issues this organization's verdict on a pending request. */
+	/** Issues this organization's verdict. One on a decided request is only stored, for the threshold key. */
 	judge(out: Out, chain: CharterChain, requestId: string, approve: boolean, nowMs: number): void {
 		const verdict = signVerdict(this.#options.self, chain.federationId, requestId, approve);
-		if (this.pending.judge(chain, verdict) !== true) return;
-		this.#gathering.news(nowMs);
+		const isDecided = chain.usedRequests.has(requestId);
+		const isNews = isDecided ? !this.answers.get(requestId) : this.pending.judge(chain, verdict);
+		if (!isNews) return;
+
+		this.answers.set(requestId, approve);
 		out.persist(encodeWriteAhead({ kind: "verdict", verdict }));
-		out.sendAll(this.#others(chain), { kind: "verdict", verdict });
+		if (!isDecided) {
+			this.#gathering.news(nowMs);
+			out.sendAll(this.#others(chain), { kind: "verdict", verdict });
+		}
 		out.output({ kind: "pending", requests: this.pending.list(chain) });
 	}
 

@@ -30,6 +30,7 @@ export async function openFederation(
 		publish: () => {},
 		onCharter: () => {},
 		signatureOf: async () => undefined,
+		awaitedByKey: () => [],
 		onMember: async () => {},
 		onLeft: async () => {},
 		onFatal: (error) => expect.fail(String(error)),

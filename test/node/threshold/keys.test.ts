@@ -10,7 +10,7 @@ it.each([
 	["before the federation is open for the rest of the node", async () => undefined],
 ])("hears of a charter that changes %s", async (_when, whileOpening) => {
 	const charterChanged = vi.fn();
-	const federation = { chain: { head: { version: 1, rules: {} } } as never };
+	const federation = { chain: { head: { version: 1, rules: {} } } as never, hasApproved: () => false };
 	const change = () => {
 		federation.chain = { head: { version: 2, rules: {} } } as never;
 		keys.charterChanged();

@@ -183,3 +183,21 @@ test.each([
 	expect(records.some((one) => one.kind === "decision" && one.version === charter.version)).toBe(votes);
 	expect(voter.faults).toEqual([]);
 });
+
+test("a member remembers its answer to a decided request, and can still approve it", () => {
+	const { net, nodes, propose, approve } = federation("answers");
+	const [a, b, c] = nodes;
+	const request = propose(a, { minimumCohort: 2 });
+	const id = requestIdOf(request);
+	net.run(1_000);
+	net.do(c, c.machine.reject(id, net.nowMs));
+	approve(b, request);
+	net.run(10_000);
+	for (const node of nodes) net.start(node);
+	expect(nodes.map(({ machine }) => machine.answerTo(id))).toEqual([true, true, false]);
+
+	approve(c, request);
+	net.do(c, c.machine.reject(id, net.nowMs));
+	net.start(c);
+	expect(c.machine.answerTo(id)).toBe(true);
+});

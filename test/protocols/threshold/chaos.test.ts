@@ -18,6 +18,7 @@ test("whatever happens, members end with one key and their shares of it", {
 	fc.assert(
 		fc.property(fc.integer(), fc.array(event, { minLength: 1, maxLength: 8 }), (seed, events) => {
 			const federation = new KeySimulation({ members: 8, joined: 5, seed, lossProbability: 0.05 });
+			federation.hasApproved = () => true;
 			federation.run();
 			const before = publicKey(federation.common, "signing");
 			const { simulation } = federation;

@@ -42,6 +42,8 @@ export class KeySimulation {
 	chain: CharterChain;
 	/** Time that has gone by without anything happening. */
 	passedMs = 0;
+	/** Whether a member has approved a request. By default, none has. */
+	hasApproved: (index: number, requestId: string) => boolean = () => false;
 	readonly #seed: number;
 	readonly #disks: readonly (readonly Uint8Array[])[];
 	#lives = 0;
@@ -105,6 +107,7 @@ export class KeySimulation {
 				chain: this.chain,
 				promises: records.filter((record) => !isSecret(record)),
 				secrets: records.findLast(isSecret),
+				hasApproved: (requestId) => this.hasApproved(index, requestId),
 				random: seededRandomForTests(`${this.#seed}/${index}/${this.#lives++}/${this.#disks.length}`),
 				unixMs: () => START + this.passedMs + Math.floor(this.simulation.nowMs),
 			});

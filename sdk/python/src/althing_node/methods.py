@@ -178,6 +178,7 @@ class PendingRequest(TypedDict):
     approvals: List[str]
     rejections: List[str]
     approvalsNeeded: int
+    awaitedByKey: NotRequired[Literal[True]]
     declaration: NotRequired[dict[str, Any]]
     changes: NotRequired[List[str]]
     review: NotRequired[PendingRequestReview]

@@ -1,0 +1,50 @@
+/**
+ * Decides when a holder needs its own organization's approval before it deals its share. A quorum changes the charter,
+ * so a quorum below the threshold could otherwise get the key by lowering the threshold or admitting holders. A
+ * resharing needs t dealers, and thereby t approvals.
+ */
+import { quorum } from "../decision/index.ts";
+import { type ChangeRequest, type Charter, type CharterChain, electorateOf } from "../federation/index.ts";
+import type { KnownEpoch } from "./epoch.ts";
+import type { KeyPlan } from "./plan.ts";
+
+/** A request that is in the chain, with the version that it changed. */
+export interface AppliedRequest {
+	readonly request: ChangeRequest;
+	readonly before: Charter;
+}
+
+/** Returns the requests that a holder of the latest epoch must have approved before it deals for the plan. */
+export function requestsNeedingConsent(
+	chain: CharterChain,
+	{ keyset }: Pick<KnownEpoch, "keyset">,
+	plan: KeyPlan,
+): AppliedRequest[] {
+	if (!plan.passesOn) return [];
+
+	const applied = chain.links
+		.slice(keyset.charterVersion, plan.charterVersion)
+		.flatMap(({ charter }) =>
+			charter.changes.map((request) => ({ request, before: chain.at(charter.version - 1) as Charter })),
+		)
+		.filter(({ request }) => request.change.kind !== "leave");
+	// One small quorum discredits the later ones too, which may consist of the members that it admitted.
+	if (applied.every(({ before }) => quorum(electorateOf(before)) >= keyset.threshold)) return [];
+
+	// Changes can prepare a lower threshold that only a departure brings about, so each of them counts.
+	if (plan.threshold < keyset.threshold) return applied.filter(affectsThreshold);
+
+	const { members } = electorateOf(chain.at(plan.charterVersion) as Charter);
+	const newHolders = members.filter((peer) => !keyset.holders.includes(peer));
+	return applied.filter(
+		({ request }) => request.change.kind === "join" && newHolders.includes(request.author),
+	);
+}
+
+function affectsThreshold({ request: { change }, before: { rules } }: AppliedRequest): boolean {
+	return (
+		change.kind !== "rules" ||
+		change.rules.thresholdKey?.threshold !== rules.thresholdKey?.threshold ||
+		change.rules.assumedCorruptFraction !== rules.assumedCorruptFraction
+	);
+}
