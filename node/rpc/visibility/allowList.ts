@@ -63,12 +63,12 @@ const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ inde
 /** By method. */
 export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"node.status": `${MEMBER} version startedAt dataDirectory addresses backend ready
-		federation{ id name charterVersion } connectedPeers runningJobs queuedJobs
+		federation{ id name charterVersion unconfirmed } connectedPeers runningJobs queuedJobs
 		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
 	"peer.list": `peers{ ${MEMBER} member connected rttMs lastSeenAt addresses bytesIn bytesOut software build
 		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice } }`,
 	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self } corruption
-		quorum mayBeDown protection pending{ ${PENDING} } *rules ${SIGNATURE}`,
+		quorum mayBeDown protection unconfirmed pending{ ${PENDING} } *rules ${SIGNATURE}`,
 	"federation.charter": `version charter ${SIGNATURE}`,
 	"federation.rules": "charterVersion file",
 	"federation.preview": `${REVIEW} charterVersion approvalsNeeded`,
