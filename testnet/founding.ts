@@ -37,7 +37,12 @@ export async function foundFederation(
 	);
 	// Poll one node at a time, starting with the founder, because polling also loads the nodes.
 	for (const daemon of daemons) await untilAdmitted(daemon, daemons.length, signal);
-	const { charterVersion, quorum, corruption, mayBeDown } = await founder.client.call("federation.show", {});
+	const { charterVersion, charterHash, quorum, corruption, mayBeDown } = await founder.client.call(
+		"federation.show",
+		{},
+	);
+	// One operator runs all the nodes, so the founder's word is enough.
+	await Promise.all(others.map(({ client }) => client.call("federation.confirm", { charterHash })));
 	reporter.say(
 		"federation.complete",
 		`All ${daemons.length} are members (charter version ${charterVersion}): f = ${corruption}, quorum ${quorum}, ${mayBeDown} may be down`,

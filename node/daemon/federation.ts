@@ -129,6 +129,7 @@ class FederatedJobs {
 			federationId: chain.federationId,
 			charter: () => federation.chain?.head ?? chain.head,
 			charterByHash: (hash) => federation.charterByHash(hash),
+			unconfirmed: () => federation.unconfirmed,
 			beacons: keyUses.beacons,
 			offersOf: (peer) => this.#offers.offersOf(peer),
 		});

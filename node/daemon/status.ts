@@ -9,7 +9,7 @@ import { VERSION } from "../version.ts";
 import type { NodeContext } from "./context.ts";
 
 export function statusOf(node: NodeContext, federation: Federation, jobs: AllJobs): NodeStatus {
-	const { chain, network } = federation;
+	const { chain, network, unconfirmed } = federation;
 	const { queued, uses } = jobs.load();
 	return {
 		peer: node.self.peer,
@@ -23,7 +23,12 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 		federation:
 			chain === undefined
 				? null
-				: { id: chain.federationId, name: chain.head.federation, charterVersion: chain.head.version },
+				: {
+						id: chain.federationId,
+						name: chain.head.federation,
+						charterVersion: chain.head.version,
+						...(unconfirmed && { unconfirmed }),
+					},
 		connectedPeers: (network?.peers() ?? []).filter(({ connected }) => connected).length,
 		runningJobs: jobs.running,
 		queuedJobs: [...queued],

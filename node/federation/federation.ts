@@ -57,6 +57,7 @@ import { messageIn, packetOf } from "../network/longMessages.ts";
 import type { Store } from "../store/index.ts";
 import { amendmentProposed, charterChanged, reviewFacts } from "./auditEntries.ts";
 import { Candidacy } from "./candidacy.ts";
+import { HOW_TO_CONFIRM, needsConfirmation, requireSameCharter, UNCONFIRMED } from "./confirmation.ts";
 import { contactAddresses, relaysOf, requireContact } from "./contactAddresses.ts";
 import { MembershipView } from "./membershipView.ts";
 import { MessageReader } from "./messageReader.ts";
@@ -71,6 +72,8 @@ import { foundingRules, rulesFileOf } from "./rules/rulesFile.ts";
 const WRITE_AHEAD_KIND = "federation";
 const LINKS = "charter-link";
 const TICKETS = "ticket";
+/** Whether the charter is confirmed. The last record counts, and a node without one needs no confirmation. */
+const CONFIRMED = "charter-confirmed";
 
 /** How long a departing node waits for its last messages to be delivered. */
 const LAST_WORDS_MS = 3_000;
@@ -122,6 +125,7 @@ export class Federation implements FederationService {
 	#driver: Driver | undefined;
 	#network: Libp2pNetwork | undefined;
 	#isMember = false;
+	#isConfirmed: boolean;
 	#candidacy: Candidacy | undefined;
 	/** Whether a call is starting a candidacy, during which no other may start one or found a federation. */
 	#isStartingJoin = false;
@@ -133,6 +137,8 @@ export class Federation implements FederationService {
 	private constructor(options: FederationOptions) {
 		this.#options = options;
 		this.#reader = new MessageReader(options.log);
+		const confirmed = options.records.get(CONFIRMED)?.at(-1);
+		this.#isConfirmed = confirmed === undefined || decodeCanonical(confirmed) === true;
 	}
 
 	/** Resumes the federation recorded in the journal, if any. */
@@ -181,6 +187,11 @@ export class Federation implements FederationService {
 
 	get isMember(): boolean {
 		return this.#isMember;
+	}
+
+	/** The warning for a member whose operator has yet to confirm the charter. */
+	get unconfirmed(): string | undefined {
+		return this.#isMember && !this.#isConfirmed ? `${UNCONFIRMED} ${HOW_TO_CONFIRM}` : undefined;
 	}
 
 	hasApproved(requestId: string): boolean {
@@ -298,6 +309,22 @@ export class Federation implements FederationService {
 		await this.#options.store.journal.append(TICKETS, encodeCanonical(record));
 	}
 
+	async confirm(params: { charterHash: string }, context?: CallContext): Promise<FederationView> {
+		this.#requireMember();
+		const { self, store } = this.#options;
+		const charter = requireSameCharter(this.#requireChain(), self.peer, params.charterHash);
+
+		const facts = { version: charter.version, charterHash: charterHashText(charter) };
+		await store.audit.append({ type: "charter.confirmed", actor: actorOf(context?.caller), facts });
+		await this.#recordConfirmed(true);
+		return this.show();
+	}
+
+	async #recordConfirmed(isConfirmed: boolean): Promise<void> {
+		await this.#options.store.journal.append(CONFIRMED, encodeCanonical(isConfirmed));
+		this.#isConfirmed = isConfirmed;
+	}
+
 	async pending(): Promise<PendingView[]> {
 		this.#requireMember();
 		return this.#pendingViews();
@@ -344,6 +371,7 @@ export class Federation implements FederationService {
 			quorum: q,
 			mayBeDown: head.members.length - q,
 			protection: protectionOf(head),
+			...(this.unconfirmed && { unconfirmed: this.unconfirmed }),
 			pending: this.#pendingViews(),
 			rules: head.rules as unknown as JsonObject,
 			...(signature === undefined ? {} : { signature }),
@@ -645,6 +673,9 @@ export class Federation implements FederationService {
 		const { publish, log, self, onLeft } = this.#options;
 		switch (output.kind) {
 			case "charter": {
+				// Before the links, so that a crash cannot leave a member that skipped the confirmation.
+				if (this.#chain === undefined)
+					await this.#recordConfirmed(!needsConfirmation(output.chain, self.peer));
 				await this.#persistLinks(output.chain);
 				this.#setChain(output.chain);
 				const { head } = output.chain;
@@ -661,6 +692,7 @@ export class Federation implements FederationService {
 				return;
 			case "joined":
 				publish({ type: "federation.joined", data: { version: output.version } });
+				if (this.unconfirmed !== undefined) log.warn(this.unconfirmed);
 				return;
 			case "refused":
 				this.#candidacy?.refused(output.reason);

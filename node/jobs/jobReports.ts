@@ -18,6 +18,7 @@ import type { JobSlots } from "./runtime/jobSlots.ts";
 import type { JobStates } from "./state/jobStates.ts";
 import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RoundHistory } from "./state/roundHistory.ts";
+import { earlierCharterNotices } from "./status/charterNotices.ts";
 import type { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { jobNow } from "./status/jobNow.ts";
 import { JobPeople } from "./status/jobPeople.ts";
@@ -58,6 +59,7 @@ export class JobReports {
 		} = (await this.#parts.decisions.outlook(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
 		const notices = [
+			...(here === undefined ? [] : this.#charterNotices(job)),
 			...noticesOf(job.spec, this.#options.datasets.get(job.spec.data.set)),
 			...foreseen,
 			...spentNotices(job.spec.data.set, deliveries),
@@ -160,5 +162,11 @@ export class JobReports {
 	async summary(job: JobRuntime): Promise<JobSummary> {
 		const roundsOver = job.run === undefined ? await this.#parts.history.roundsOver(job.jobId) : 0;
 		return summaryOf(job, this.#parts.states, roundsOver);
+	}
+
+	#charterNotices(job: JobRuntime): string[] {
+		const { charter, unconfirmed } = this.#options;
+		const warning = unconfirmed?.();
+		return [...(warning === undefined ? [] : [warning]), ...earlierCharterNotices(job.charter, charter())];
 	}
 }

@@ -406,6 +406,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		const { spec: resolved } = draft;
 		const refusal = await ownRefusal(draft, this.#decisions);
 		const notices = [...draft.notices, ...(refusal.notices ?? [])];
+		const unconfirmed = this.#options.unconfirmed?.();
+		if (unconfirmed !== undefined) notices.push(unconfirmed);
 		for (const notice of notices) this.#options.log.warn(notice);
 		const proposal = signProposal(self, {
 			federationId,

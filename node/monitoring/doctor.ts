@@ -11,6 +11,7 @@ import type { ScheduleView } from "../api/jobs/schedules.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { BudgetTime } from "../budget/budgetClock.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import { HOW_TO_CONFIRM, UNCONFIRMED } from "../federation/confirmation.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";
 import { keyChecks } from "../threshold/keyCheck.ts";
@@ -230,7 +231,9 @@ function federation(node: Federation): Check[] {
 			electorate,
 			chain.head,
 		),
-		{ name: "protection", state: "ok", detail: protectionOf(chain.head) },
+		node.unconfirmed === undefined
+			? { name: "protection", state: "ok", detail: protectionOf(chain.head) }
+			: { name: "protection", state: "warning", detail: UNCONFIRMED, remedy: HOW_TO_CONFIRM },
 		...memberChecks(electorate, status.peers, (peer) => node.organizations().get(peer) ?? peer),
 		...relayChecks(status),
 		...versionChecks(node),

@@ -419,16 +419,17 @@ export class Fleet {
 		return ticket;
 	}
 
-	/** Resolves when each of these nodes sees each other as a connected member, and nobody else as member. */
+	/** Resolves when each of these nodes sees each other as a connected member, and nobody else, and has confirmed that. */
 	async connected(members: readonly FleetNode[] = this.nodes): Promise<void> {
 		await Promise.all(
-			members.map((node) =>
-				node.untilFederation(
+			members.map(async (node) => {
+				const { charterHash, unconfirmed } = await node.untilFederation(
 					`${members.length} connected members`,
 					(view) =>
 						view.members.length === members.length && view.members.every(({ connected }) => connected),
-				),
-			),
+				);
+				if (unconfirmed) await node.call("federation.confirm", { charterHash });
+			}),
 		);
 	}
 

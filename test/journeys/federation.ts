@@ -27,6 +27,11 @@ export async function foundFederation(): Promise<readonly [Terminal, Terminal, T
 		await member.waitFor("federation show", (view: FederationView) => {
 			return view.members.filter(({ connected }) => connected).length === members.length || undefined;
 		});
+	for (const [place, member] of invited.entries()) {
+		const other = invited[1 - place] as Terminal;
+		const hash = await other.waitFor("federation show", (view: FederationView) => view.charterHash);
+		await member.run(`federation confirm ${hash}`);
+	}
 	return members;
 }
 

@@ -99,6 +99,8 @@ export const federationView = z.object({
 	mayBeDown: count,
 	/** One sentence on the faults that the federation tolerates, and how to tolerate more. */
 	protection: z.string(),
+	/** A warning, until the operator of a new member has confirmed the charter. `protection` depends on that. */
+	unconfirmed: z.string().optional(),
 	pending: z.array(pendingRequest),
 	/** The charter's rules as agreed: minimum cohort, aggregation threshold, privacy floor, techniques. */
 	rules: jsonObject,
@@ -153,6 +155,8 @@ export interface FederationService {
 	 * @throws AlthingError `federation.unreachable` or `federation.refused`, only with `waitSeconds`
 	 */
 	join(params: JoinParams, context: CallContext): Promise<JoinOutcome>;
+	/** Compares the charter with the hash that another member reported. Throws `federation.charter_mismatch`. */
+	confirm(params: { charterHash: string }, context: CallContext): Promise<FederationView>;
 	pending(context: CallContext): Promise<PendingRequest[]>;
 	approve(params: { requestId: string }, context: CallContext): Promise<PendingRequest>;
 	reject(

@@ -16,7 +16,15 @@ export const nodeStatus = z.object({
 	/** Training backend in use, e.g. `onnx`. */
 	backend: z.string(),
 	ready: z.boolean(),
-	federation: z.object({ id: z.string(), name: z.string(), charterVersion: count }).nullable(),
+	federation: z
+		.object({
+			id: z.string(),
+			name: z.string(),
+			charterVersion: count,
+			/** See `federation.show`. */
+			unconfirmed: z.string().optional(),
+		})
+		.nullable(),
 	connectedPeers: count,
 	runningJobs: count,
 	/** The queued jobs, in order. */

@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FederationView, JoinOutcome, PendingRequest } from "../../api/federation/membership.ts";
 import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
+import { HOW_TO_CONFIRM } from "../../federation/confirmation.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
@@ -72,6 +73,22 @@ export function registerFederation(program: Command, bind: Bind): void {
 			const declaration = options.declaration === undefined ? {} : await readObject(options.declaration);
 			const params = { ticket, declaration, waitSeconds: options.wait };
 			out.result(await (await client()).call("federation.join", params), joinText);
+			out.note(
+				`Once admitted, confirm the charter, unless your inviter is the only other member. ${HOW_TO_CONFIRM}`,
+			);
+		},
+	);
+
+	bind(
+		federation
+			.command("confirm <hash>")
+			.description("confirm the charter after joining, with the charter hash that other members report"),
+		async ({ client, out }, [charterHash = ""]) => {
+			const view = await (await client()).call("federation.confirm", { charterHash });
+			out.result(
+				view,
+				() => "Confirmed. This node has the same charter as every member that reported this hash.",
+			);
 		},
 	);
 
@@ -217,7 +234,7 @@ function federationText(view: FederationView, out: Output): string {
 			["assumed corrupt (f)", view.corruption],
 			["quorum (q)", `${view.quorum} of ${members}`],
 			["may be down", view.mayBeDown],
-			["protection", view.protection],
+			["protection", view.unconfirmed ?? view.protection],
 			...(view.signature === undefined
 				? []
 				: ([

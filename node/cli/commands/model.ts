@@ -124,6 +124,9 @@ export function registerModel(program: Command, bind: Bind): void {
 				({ path, sizeBytes, threshold, holders }) =>
 					`${path}  ${bytesText(sizeBytes)}\nDecryption requires ${threshold} of ${holders} organizations: \`althing model decrypt ${path}\``,
 			);
+			const { unconfirmed } = await (await client()).call("federation.show", {});
+			if (unconfirmed)
+				out.note(`Do not share the file yet: the founder may hold the whole key. ${unconfirmed}`);
 		},
 	);
 

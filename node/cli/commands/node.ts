@@ -207,6 +207,7 @@ function statusText(status: NodeStatus): string {
 			"federation",
 			federation === null ? "none" : `${federation.name} (charter version ${federation.charterVersion})`,
 		],
+		...(federation?.unconfirmed ? [["warning", federation.unconfirmed] as const] : []),
 		["connected peers", status.connectedPeers],
 		["running jobs", status.runningJobs],
 		["queued jobs", status.queuedJobs.length],

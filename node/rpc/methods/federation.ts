@@ -71,6 +71,20 @@ export const federationMethods = [
 		handler: (context, params) => context.services.federation.join(params, context),
 	}),
 	defineMethod({
+		name: "federation.confirm",
+		summary: "Confirm this node's charter with the hash that other members reported over another channel",
+		roles: ["privacy_officer"],
+		params: z.strictObject({
+			charterHash: z
+				.string()
+				.trim()
+				.regex(/^[0-9a-fA-F]{64}$/, "must be the whole hash, of 64 hexadecimal digits"),
+		}),
+		result: federationView,
+		errors: ["federation.none", "federation.not_member", "federation.charter_mismatch"],
+		handler: (context, params) => context.services.federation.confirm(params, context),
+	}),
+	defineMethod({
 		name: "federation.pending",
 		summary: "List requests that are waiting for members' approval",
 		roles: ["privacy_officer", "auditor"],

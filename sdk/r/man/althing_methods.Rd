@@ -41,6 +41,10 @@ error of the class that is named here.
     \code{waitSeconds}: whole number.
     Roles: admin.
     Errors: \code{federation.already_member}, \code{federation.bad_ticket}, \code{federation.ticket_expired}, \code{federation.unreachable}, \code{federation.refused}.}
+  \item{\code{node$federation$confirm(charterHash)}}{Confirm this node's charter with the hash that other members reported over another channel.
+    \code{charterHash}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{federation.none}, \code{federation.not_member}, \code{federation.charter_mismatch}.}
   \item{\code{node$federation$pending()}}{List requests that are waiting for members' approval.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{federation.none}.}

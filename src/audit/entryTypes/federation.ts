@@ -20,6 +20,9 @@ export const federationEntries = {
 			rules: settings,
 		})
 		.describe("A new version of the charter took effect on this node."),
+	"charter.confirmed": z
+		.object({ version: count, charterHash: digest })
+		.describe("A person confirmed that another member has this version of the charter."),
 	"charter.proposed": z
 		.object({ request: label, charterVersion: count, ...amendment.shape })
 		.describe("A person proposed an amendment of the charter's rules, and thereby approved it."),

@@ -195,6 +195,8 @@ describe.skipIf(skipped)(`behind a proxy${skipped ? ` (skipped: ${skipped})` : "
 		const pending = await a.types("althing federation pending");
 		await a.types(`althing federation approve ${pending.match(/^\w+(?= +join)/gm)!.join(" ")}`);
 		await untilLinks(3);
+		const { charterHash } = await clientOf(a).call("federation.show", {});
+		await each((member) => member.types(`althing federation confirm ${charterHash}`));
 		expect(await members[3].types("althing peers")).not.toContain("Cannot reach");
 	});
 

@@ -74,6 +74,22 @@ it("takes a proposal up only from a member of the charter that it names", async 
 	expect(node.fatal).toEqual([]);
 });
 
+it("tells the approver that a job names an earlier charter", async () => {
+	node.hasData = true;
+	const earlier = { ...charterOf(node.keys, { privacyFloor: { maximumEpsilon: 50 } }), version: 4 };
+	node.earlierCharters.push(earlier);
+	const notices = [earlier, node.charter].map(async (charter) => {
+		const proposal = signProposal(node.keys[1]!, { ...node.proposal(1), charterHash: charterHash(charter) });
+		node.hear(1, proposal);
+		const { notices = [] } = await node.jobs.show({ job: jobIdOf(proposal) });
+		return notices.filter((notice) => notice.includes("charter version"));
+	});
+	expect(await Promise.all(notices)).toEqual([
+		[expect.stringMatching(/version 4, but version 5 .*maximumEpsilon: 8 instead of 50/)],
+		[],
+	]);
+});
+
 it("says that it must upgrade for a newer member's job that it cannot read", async () => {
 	node.newer = node.keys[1]!.peer;
 	const codes = [1, 2].map((member) => {

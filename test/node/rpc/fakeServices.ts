@@ -286,6 +286,7 @@ export function fakeServices(): Fakes {
 				note("join", params, context);
 				return { requestId: "request-2" };
 			},
+			confirm: async () => federation,
 			pending: async () => [pending],
 			approve: async ({ requestId }, context) => {
 				note("approve", requestId, context);

@@ -100,6 +100,8 @@ export class Nodes {
 					organization: `Org ${index + 1}`,
 				});
 				await Promise.all([admin.call("federation.join", { ticket }), this.#untilMembers(index + 2)]);
+				const { charterHash } = await admin.call("federation.show", {});
+				await admin.call("federation.confirm", { charterHash });
 			}
 			for (const { admin } of this.#running)
 				await until("the threshold key", async () => {

@@ -53,7 +53,16 @@ export function Peers() {
 	);
 }
 
-function Reach({ name, charterVersion, members, quorum, corruption, protection, standing }: Federation) {
+function Reach({
+	name,
+	charterVersion,
+	members,
+	quorum,
+	corruption,
+	protection,
+	unconfirmed,
+	standing,
+}: Federation) {
 	if (standing !== "member")
 		return (
 			<Notice tone="warning">
@@ -81,7 +90,13 @@ function Reach({ name, charterVersion, members, quorum, corruption, protection, 
 					detail="Can go offline without losing the quorum"
 				/>
 			</div>
-			<p>{protection}</p>
+			{unconfirmed ? (
+				<Notice tone="warning">
+					<Sentence text={unconfirmed} />
+				</Notice>
+			) : (
+				<p>{protection}</p>
+			)}
 		</>
 	);
 }

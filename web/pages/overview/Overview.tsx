@@ -1,5 +1,5 @@
 /** The Overview page: pending requests, active jobs, budgets and members. */
-import { Facts, Loaded, Notice, Page, Section, Stat, Time } from "../../components/index.ts";
+import { Facts, Loaded, Notice, Page, Section, Sentence, Stat, Time } from "../../components/index.ts";
 import { counted, formatCount, MISSING } from "../../format.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -16,10 +16,15 @@ export function Overview() {
 	const node = useQuery("node.status", {}, WHEN_LINKS_CHANGE);
 	const federation = useQuery("federation.show", {}, WHEN_LINKS_CHANGE);
 	const jobs = useJobList();
-	const { members, quorum = 0, standing } = federation.data ?? {};
+	const { members, quorum = 0, standing, unconfirmed } = federation.data ?? {};
 	const inReach = members?.filter(({ connected }) => connected).length ?? 0;
 	return (
 		<Page title="Overview">
+			{unconfirmed && (
+				<Notice tone="warning">
+					<Sentence text={unconfirmed} />
+				</Notice>
+			)}
 			{standing === "member" && inReach < quorum && (
 				<Notice tone="warning">
 					Too few members are reachable for a quorum. Decisions are paused until more reconnect.

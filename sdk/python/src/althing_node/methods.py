@@ -23,6 +23,7 @@ class NodeStatusFederation(TypedDict):
     id: str
     name: str
     charterVersion: int
+    unconfirmed: NotRequired[str]
 
 
 class NodeStatusWork(TypedDict):
@@ -201,6 +202,7 @@ class FederationView(TypedDict):
     quorum: int
     mayBeDown: int
     protection: str
+    unconfirmed: NotRequired[str]
     pending: List[PendingRequest]
     rules: dict[str, Any]
     signature: NotRequired[FederationSignature]
@@ -2222,6 +2224,14 @@ class FederationMethods(Group):
         Errors: federation.already_member, federation.bad_ticket, federation.ticket_expired, federation.unreachable, federation.refused.
         """
         return self._call("federation.join", {"ticket": ticket, "declaration": declaration, "waitSeconds": waitSeconds})
+
+    def confirm(self, *, charterHash: str) -> FederationView:
+        """Confirm this node's charter with the hash that other members reported over another channel.
+
+        Roles: admin, privacy_officer.
+        Errors: federation.none, federation.not_member, federation.charter_mismatch.
+        """
+        return self._call("federation.confirm", {"charterHash": charterHash})
 
     def pending(self) -> FederationPendingResult:
         """List requests that are waiting for members' approval.

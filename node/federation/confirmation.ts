@@ -1,0 +1,54 @@
+/**
+ * A newcomer's confirmation of its charter. The federation id authenticates only the founder, who can sign a second
+ * chain with its own keys under the other members' names. Only a hash from those members, over another channel, rules
+ * that out.
+ */
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import {
+	type Charter,
+	type CharterChain,
+	charterHashText,
+	memberOf,
+} from "../../protocols/federation/index.ts";
+
+export const HOW_TO_CONFIRM =
+	"Ask the other members, not only your inviter, for the charter hash that their `althing federation show` prints. Use a channel that you trust, then run `althing federation confirm HASH`.";
+
+export const UNCONFIRMED =
+	"This node's charter is unconfirmed: the other members could all be the founder's inventions, and secure aggregation would then hide nothing. No job is accepted without a person's approval.";
+
+/** Whether the version that admitted this node names anyone but it and its inviter, whom the ticket vouches for. */
+export function needsConfirmation(chain: CharterChain, self: PeerId): boolean {
+	const { members, changes } = admissionOf(chain, self);
+	const known = changes.flatMap(({ author, change }) =>
+		author === self && change.kind === "join" ? change.ticket.inviter : [],
+	);
+	return members.some(({ peer }) => peer !== self && !known.includes(peer));
+}
+
+/**
+ * Returns the version with the hash that another member reported.
+ * @throws AlthingError `federation.charter_mismatch`, unless that version lists this node
+ */
+export function requireSameCharter(chain: CharterChain, self: PeerId, hash: string): Charter {
+	const charter = chain.links.find((link) => charterHashText(link.charter) === hash.toLowerCase())?.charter;
+	if (charter === undefined)
+		throw new AlthingError(
+			"federation.charter_mismatch",
+			`No version of this node's charter has that hash. Check that it is the whole charter hash, of version ${chain.head.version}. If it is, one of you has a forged charter: approve no job, and tell the other members.`,
+		);
+
+	// A forged chain shares its beginning with the true one.
+	const { version } = admissionOf(chain, self);
+	if (charter.version < version)
+		throw new AlthingError(
+			"federation.charter_mismatch",
+			`That is the hash of version ${charter.version}, which proves nothing, because this node joined in version ${version}. Ask for the current charter hash. If that member never sees this node join, this node's charter is forged: approve no job.`,
+		);
+	return charter;
+}
+
+function admissionOf(chain: CharterChain, self: PeerId): Charter {
+	return chain.at(memberOf(chain.head, self)?.joinedVersion ?? chain.head.version) as Charter;
+}
