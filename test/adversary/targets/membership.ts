@@ -37,7 +37,7 @@ import type { Run, Scenario, Signer, Target } from "../harness/target.ts";
 import { withChangedValues } from "./shared/changedValues.ts";
 import { decisionSigner } from "./shared/decisionSigner.ts";
 
-/** Four members, one of which may cheat, and two candidates. */
+/** Up to four members, one of which may cheat, and two candidates. */
 const KEYS = keysForTests(6);
 const MEMBERS = [0, 1, 2, 3];
 const [CANDIDATE, LATE_CANDIDATE] = [4, 5];
@@ -46,7 +46,8 @@ const peerOf = (index: number) => keyOf(index).peer;
 
 const AT = new Date(START).toISOString();
 const RULES = rulesSchema.parse({ assumedCorruptFraction: 0.25 });
-const NEW_RULES = { ...RULES, minimumCohort: 4 };
+const newRulesOf = ({ head }: CharterChain) => ({ ...head.rules, minimumCohort: 4 });
+const membersOf = ({ head }: CharterChain) => MEMBERS.slice(0, head.members.length);
 const FOUNDED = CharterChain.found(keyOf(0), {
 	federation: "demo",
 	rules: RULES,
@@ -67,18 +68,24 @@ function ticketOf(inviter: number, organization: string, validMs = 86_400_000): 
 	return issueTicket(keyOf(inviter), content, seededRandomForTests(organization));
 }
 
-const SECOND_VERSION = FOUNDED.next(
-	MEMBERS.slice(1).map((index) =>
-		signChangeRequest(keyOf(index), federationId, AT, {
-			kind: "join",
-			ticket: ticketOf(0, `org-${index}`),
-			declaration: declarationOf(`org-${index}`),
-		}),
-	),
-	AT,
+const JOINS = MEMBERS.slice(1).map((index) =>
+	signChangeRequest(keyOf(index), federationId, AT, {
+		kind: "join",
+		ticket: ticketOf(0, `org-${index}`),
+		declaration: declarationOf(`org-${index}`),
+	}),
 );
+const SECOND_VERSION = FOUNDED.next(JOINS, AT);
 const DECIDED = FOUNDED.extend(decided(FOUNDED, SECOND_VERSION, KEYS));
 const VOTED = FOUNDED.extend(voted(FOUNDED, SECOND_VERSION, KEYS));
+
+function chainOf(members: number, assumedCorruptFraction: number): CharterChain {
+	const rules = { ...RULES, assumedCorruptFraction };
+	const amendment = signChangeRequest(keyOf(0), federationId, AT, { kind: "rules", rules });
+	return FOUNDED.extend(
+		decided(FOUNDED, FOUNDED.next([...JOINS.slice(0, members - 1), amendment], AT), KEYS),
+	);
+}
 
 const SIGNERS: readonly Signer<FederationMessage>[] = [
 	decisionSigner((message) => charterSlot(federationId, "version" in message ? message.version : 0)),
@@ -91,14 +98,14 @@ const SIGNERS: readonly Signer<FederationMessage>[] = [
 ];
 
 /** The third version as it follows from changed requests, which the leader signs again where they are its own. */
-function followingFrom(charter: Charter, leader: SigningKey): Charter {
+function followingFrom(chain: CharterChain, charter: Charter, leader: SigningKey): Charter {
 	const changes = charter.changes.map((request) =>
 		request.author === leader.peer
 			? signChangeRequest(leader, request.federationId, request.requestedAt, request.change)
 			: request,
 	);
 	try {
-		return DECIDED.successor(changes, charter.createdAt);
+		return chain.successor(changes, charter.createdAt);
 	} catch {
 		return charter;
 	}
@@ -106,6 +113,7 @@ function followingFrom(charter: Charter, leader: SigningKey): Charter {
 
 /** A leader that changes its proposal keeps it consistent, and votes for the changed one. */
 function amend(
+	chain: CharterChain,
 	changed: Envelope<FederationMessage>,
 	original: Envelope<FederationMessage>,
 ): Envelope<FederationMessage> {
@@ -114,7 +122,7 @@ function amend(
 		return changed;
 	const leader = KEYS.find(({ peer }) => peer === changed.from) as SigningKey;
 	const hasSameRequests = isSame(now.proposal.charter.changes, before.proposal.charter.changes);
-	const charter = hasSameRequests ? now.proposal.charter : followingFrom(now.proposal.charter, leader);
+	const charter = hasSameRequests ? now.proposal.charter : followingFrom(chain, now.proposal.charter, leader);
 	const message = withChangedValues(
 		now.message,
 		[charterHash(before.proposal.charter)],
@@ -156,10 +164,11 @@ class Federation {
 	/** @param isReached whether a node's newest charter has every change that was asked for */
 	runUntil(isReached: (head: Charter) => boolean): Run<FederationMessage> {
 		const { simulation } = this;
+		const members = membersOf(this.#chain);
 		const isDone = (index: number) => {
 			const head = this.#machine(index).chain?.head;
 			// A candidate is due a chain only once the charter names it.
-			const isAdmitted = MEMBERS.some((member) =>
+			const isAdmitted = members.some((member) =>
 				memberOf(this.#machine(member).chain?.head as Charter, peerOf(index)),
 			);
 			return head === undefined ? !isAdmitted : isReached(head);
@@ -170,7 +179,7 @@ class Federation {
 			members: KEYS.map(({ peer }) => peer),
 			keys: KEYS,
 			signers: SIGNERS,
-			amend,
+			amend: (changed, original) => amend(this.#chain, changed, original),
 			restart: (index, isBlank) => {
 				simulation.crash(peerOf(index));
 				this.#add(index, isBlank ? [] : simulation.durable(peerOf(index)), !isBlank);
@@ -183,13 +192,13 @@ class Federation {
 						.chain?.links.slice(2)
 						.map(({ charter }) => [`version ${charter.version}`, charter]) ?? [],
 				),
-				blamed: MEMBERS.map(peerOf).filter(
-					(peer) => this.#machine(index).chain?.electorate.members.includes(peer) === false,
-				),
+				blamed: members
+					.map(peerOf)
+					.filter((peer) => this.#machine(index).chain?.electorate.members.includes(peer) === false),
 			}),
 			isTrue: (_, { changes, rules }: Charter) =>
 				changes.every((request) => this.#isWanted(request)) &&
-				(isSame(rules, RULES) || isSame(rules, NEW_RULES)),
+				(isSame(rules, this.#chain.head.rules) || isSame(rules, newRulesOf(this.#chain))),
 			violations: () =>
 				KEYS.flatMap(({ peer }, index) =>
 					!this.#cheaters.includes(index) && simulation.outputs(peer).some(({ kind }) => kind === "fork")
@@ -201,7 +210,7 @@ class Federation {
 
 	/** The policy of every organization. */
 	#isWanted({ author, change }: ChangeRequest): boolean {
-		if (change.kind === "rules") return isSame(change.rules, NEW_RULES);
+		if (change.kind === "rules") return isSame(change.rules, newRulesOf(this.#chain));
 		if (change.kind === "join") return change.declaration.organization === "newcomer";
 		const leaving = change.kind === "expel" ? change.peer : author;
 		return this.#cheaters.some((index) => peerOf(index) === leaving);
@@ -213,7 +222,7 @@ class Federation {
 
 	#add(index: number, promises: readonly Uint8Array[], keepsChain: boolean): void {
 		const { simulation } = this;
-		const first = MEMBERS.includes(index) ? this.#chain : undefined;
+		const first = membersOf(this.#chain).includes(index) ? this.#chain : undefined;
 		const machine = new Membership({
 			self: keyOf(index),
 			chain: keepsChain ? this.#machine(index).chain : first,
@@ -230,7 +239,8 @@ class Federation {
 	}
 }
 
-const hasNewRules = ({ rules }: Charter) => isSame(rules, NEW_RULES);
+const NEW_RULES = newRulesOf(DECIDED);
+const hasNewRules = ({ rules }: Charter) => rules.minimumCohort === NEW_RULES.minimumCohort;
 const firstHonest = (cheaters: readonly number[]) =>
 	MEMBERS.find((index) => !cheaters.includes(index)) as number;
 
@@ -251,28 +261,32 @@ function expulsion(cheaters: readonly number[]): Run<FederationMessage> {
 	return federation.runUntil((head) => memberOf(head, peerOf(cheater)) === undefined);
 }
 
-/** The leader of the next version asks for new rules, and so does an honest member later. */
-function motion(cheaters: readonly number[]): Run<FederationMessage> {
-	const federation = new Federation(DECIDED, cheaters);
-	federation.command(100, cheaters[0] as number, (machine, nowMs) => machine.changeRules(NEW_RULES, nowMs));
-	federation.command(3000, firstHonest(cheaters), (machine, nowMs) => machine.changeRules(NEW_RULES, nowMs));
+/** The cheater asks for new rules, and so does an honest member later. */
+function motion(cheaters: readonly number[], chain = DECIDED): Run<FederationMessage> {
+	const federation = new Federation(chain, cheaters);
+	const rules = newRulesOf(chain);
+	federation.command(100, cheaters[0] as number, (machine, nowMs) => machine.changeRules(rules, nowMs));
+	federation.command(3000, firstHonest(cheaters), (machine, nowMs) => machine.changeRules(rules, nowMs));
 	return federation.runUntil(hasNewRules);
 }
 
-/** A candidate joins while member 3 is cut off, the rules change, and another candidate shows an expired ticket. */
-function join(cheaters: readonly number[]): Run<FederationMessage> {
-	const federation = new Federation(DECIDED, cheaters);
+/** A candidate joins while the last member is cut off, the rules change, and another candidate shows an expired ticket. */
+function join(cheaters: readonly number[], chain = DECIDED): Run<FederationMessage> {
+	const federation = new Federation(chain, cheaters);
+	const last = peerOf(chain.head.members.length - 1);
 	const inviter = cheaters.find((index) => MEMBERS.includes(index)) ?? 0;
 	const ticket = ticketOf(inviter, "newcomer");
 	const expiring = ticketOf(inviter, "late", 100);
-	federation.simulation.intercept(({ to }, nowMs) => (to === peerOf(3) && nowMs < 2500 ? [] : undefined));
+	federation.simulation.intercept(({ to }, nowMs) => (to === last && nowMs < 2500 ? [] : undefined));
 	federation.command(100, CANDIDATE, (machine, nowMs) =>
 		machine.requestJoin(ticket, declarationOf("newcomer"), nowMs),
 	);
 	federation.command(100, LATE_CANDIDATE, (machine, nowMs) =>
 		machine.requestJoin(expiring, declarationOf("late"), nowMs),
 	);
-	federation.command(3000, firstHonest(cheaters), (machine, nowMs) => machine.changeRules(NEW_RULES, nowMs));
+	federation.command(3000, firstHonest(cheaters), (machine, nowMs) =>
+		machine.changeRules(newRulesOf(chain), nowMs),
+	);
 	const needsCandidate = !cheaters.includes(CANDIDATE);
 	return federation.runUntil(
 		(head) => hasNewRules(head) && (!needsCandidate || memberOf(head, peerOf(CANDIDATE)) !== undefined),
@@ -299,10 +313,34 @@ function upgrade(cheaters: readonly number[], voters: number): Run<FederationMes
 	);
 }
 
-const FIRST_LEADER = KEYS.findIndex(({ peer }) => peer === leadersOf(DECIDED)[0]);
+const leaderOf = (chain: CharterChain, turn = 0) =>
+	KEYS.findIndex(({ peer }) => peer === leadersOf(chain)[turn]);
 const eachOf = (indices: readonly number[]) => indices.map((index) => [index]);
+
+/** An amendment with a cheating leader, and an admission by a cheating inviter that does not lead. */
+function among(
+	size: string,
+	chain: CharterChain,
+	guarantees: "result" | "safety",
+): Scenario<FederationMessage>[] {
+	return [
+		{
+			name: `motion-${size}`,
+			coalitions: [[leaderOf(chain)]],
+			guarantees,
+			start: (cheaters) => motion(cheaters, chain),
+		},
+		{
+			name: `join-${size}`,
+			coalitions: [[leaderOf(chain, 1)]],
+			guarantees,
+			start: (cheaters) => join(cheaters, chain),
+		},
+	];
+}
+
 const scenarios: Scenario<FederationMessage>[] = [
-	{ name: "motion", coalitions: [[FIRST_LEADER]], guarantees: "result", start: motion },
+	{ name: "motion", coalitions: [[leaderOf(DECIDED)]], guarantees: "result", start: motion },
 	{ name: "expulsion", coalitions: eachOf(MEMBERS), guarantees: "result", start: expulsion },
 	{ name: "join", coalitions: eachOf([1, 2, 3, CANDIDATE]), guarantees: "result", start: join },
 	{
@@ -317,6 +355,11 @@ const scenarios: Scenario<FederationMessage>[] = [
 		guarantees: "result",
 		start: (cheaters) => upgrade(cheaters, 3),
 	},
+	// Where the quorum is everybody, the cheater can block a change.
+	...among("two", chainOf(2, 0.2), "safety"),
+	// With the default fraction, two quorums of three members share only the cheater, so it can fork the charter.
+	...among("three", chainOf(3, 1 / 3), "safety"),
+	...among("four-default", chainOf(4, 0.2), "result"),
 ];
 
 export const target: Target<FederationMessage> = {
