@@ -357,7 +357,7 @@ const scenarios: Scenario<FederationMessage>[] = [
 	},
 	// Where the quorum is everybody, the cheater can block a change.
 	...among("two", chainOf(2, 0.2), "safety"),
-	// With the default fraction, two quorums of three members share only the cheater, so it can fork the charter.
+	// With the default fraction, two quorums of three members may share only the cheater.
 	...among("three", chainOf(3, 1 / 3), "safety"),
 	...among("four-default", chainOf(4, 0.2), "result"),
 ];
