@@ -130,6 +130,7 @@ class FederatedJobs {
 			charter: () => federation.chain?.head ?? chain.head,
 			charterByHash: (hash) => federation.charterByHash(hash),
 			unconfirmed: () => federation.unconfirmed,
+			holdsJobs: () => federation.holdsJobs,
 			beacons: keyUses.beacons,
 			offersOf: (peer) => this.#offers.offersOf(peer),
 		});

@@ -16,7 +16,7 @@ export const HOW_TO_CONFIRM =
 	"Ask the other members, not only your inviter, for the charter hash that their `althing federation show` prints. Use a channel that you trust, then run `althing federation confirm HASH`.";
 
 export const UNCONFIRMED =
-	"This node's charter is unconfirmed: the other members could all be the founder's inventions, and secure aggregation would then hide nothing. No job is accepted without a person's approval.";
+	"This node's charter is unconfirmed: the other members could all be the founder's inventions, and secure aggregation would then hide nothing.";
 
 /** Whether the version that admitted this node names anyone but it and its inviter, whom the ticket vouches for. */
 export function needsConfirmation(chain: CharterChain, self: PeerId): boolean {

@@ -74,6 +74,8 @@ const LINKS = "charter-link";
 const TICKETS = "ticket";
 /** Whether the charter is confirmed. The last record counts, and a node without one needs no confirmation. */
 const CONFIRMED = "charter-confirmed";
+/** Whether jobs wait for that confirmation, as the last request to join asked. */
+const HOLDS_JOBS = "charter-holds-jobs";
 
 /** How long a departing node waits for its last messages to be delivered. */
 const LAST_WORDS_MS = 3_000;
@@ -126,6 +128,7 @@ export class Federation implements FederationService {
 	#network: Libp2pNetwork | undefined;
 	#isMember = false;
 	#isConfirmed: boolean;
+	#wantsHold: boolean;
 	#candidacy: Candidacy | undefined;
 	/** Whether a call is starting a candidacy, during which no other may start one or found a federation. */
 	#isStartingJoin = false;
@@ -139,6 +142,8 @@ export class Federation implements FederationService {
 		this.#reader = new MessageReader(options.log);
 		const confirmed = options.records.get(CONFIRMED)?.at(-1);
 		this.#isConfirmed = confirmed === undefined || decodeCanonical(confirmed) === true;
+		const holds = options.records.get(HOLDS_JOBS)?.at(-1);
+		this.#wantsHold = holds !== undefined && decodeCanonical(holds) === true;
 	}
 
 	/** Resumes the federation recorded in the journal, if any. */
@@ -191,7 +196,13 @@ export class Federation implements FederationService {
 
 	/** The warning for a member whose operator has yet to confirm the charter. */
 	get unconfirmed(): string | undefined {
-		return this.#isMember && !this.#isConfirmed ? `${UNCONFIRMED} ${HOW_TO_CONFIRM}` : undefined;
+		if (!this.#isMember || this.#isConfirmed) return undefined;
+		return `${UNCONFIRMED} ${this.#wantsHold ? "Every job waits for a person's approval. " : ""}${HOW_TO_CONFIRM}`;
+	}
+
+	/** Whether every job needs a person's approval, because the charter is unconfirmed. */
+	get holdsJobs(): boolean {
+		return this.#wantsHold && this.unconfirmed !== undefined;
 	}
 
 	hasApproved(requestId: string): boolean {
@@ -264,6 +275,7 @@ export class Federation implements FederationService {
 		const earlier = this.#candidacy;
 		const isRepeated = earlier?.ticket === ticket && Object.keys(declaration).length === 0;
 		const isKept = isRepeated && !earlier.isReplaceable;
+		if (isKept && params.holdJobs === true) await this.#recordHold(true);
 		const requestId = isKept ? (this.#machine?.joining ?? "") : await this.#requestJoin(params);
 		if (waitSeconds === 0) return { requestId };
 		await this.#candidacy?.requireDelivery(waitSeconds * 1000);
@@ -279,6 +291,7 @@ export class Federation implements FederationService {
 		this.#isStartingJoin = true;
 		try {
 			if (this.#candidacy !== undefined) await this.#abandonCandidacy();
+			await this.#recordHold(params.holdJobs === true);
 			// Without the stored records, so that a replaced request is not sent again.
 			await this.#candidate(params.ticket, []);
 		} finally {
@@ -318,6 +331,12 @@ export class Federation implements FederationService {
 		await store.audit.append({ type: "charter.confirmed", actor: actorOf(context?.caller), facts });
 		await this.#recordConfirmed(true);
 		return this.show();
+	}
+
+	async #recordHold(wantsHold: boolean): Promise<void> {
+		if (wantsHold === this.#wantsHold) return;
+		await this.#options.store.journal.append(HOLDS_JOBS, encodeCanonical(wantsHold));
+		this.#wantsHold = wantsHold;
 	}
 
 	async #recordConfirmed(isConfirmed: boolean): Promise<void> {

@@ -38,7 +38,7 @@ interface JobDecisionsOptions {
 	readonly policy: JobPolicy;
 	/** The charter in force, which may be later than a job's. */
 	readonly charter: () => JobRuntime["charter"];
-	readonly unconfirmed?: () => string | undefined;
+	readonly holdsJobs?: () => boolean;
 	readonly limits: { readonly messageBytes: number };
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
@@ -108,9 +108,9 @@ export class JobDecisions {
 		await this.#pin(job, found);
 
 		const judged = await this.#withinKeyQuota(job, found);
-		const isUnconfirmed = this.#options.unconfirmed?.() !== undefined;
+		const holdsAll = this.#options.holdsJobs?.() === true;
 		const isHeld =
-			judged.decision === "accept" && (isUnconfirmed || (await this.#parts.keyChecks.holds(job.spec)));
+			judged.decision === "accept" && (holdsAll || (await this.#parts.keyChecks.holds(job.spec)));
 		return this.#prepared(job, isHeld ? { decision: "ask" } : judged);
 	}
 

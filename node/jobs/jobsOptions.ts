@@ -42,8 +42,10 @@ export interface JobsOptions extends JobProgressOptions {
 	/** The charter in force, and any earlier version by its hash. */
 	readonly charter: () => Charter;
 	readonly charterByHash: (hash: Uint8Array) => Charter | undefined;
-	/** Returns a warning while the charter is unconfirmed. Every job then needs a person's approval. */
+	/** Returns a warning while the charter is unconfirmed. */
 	readonly unconfirmed?: () => string | undefined;
+	/** Whether every job needs a person's approval until then. */
+	readonly holdsJobs?: () => boolean;
 	/** Beacons from the federation's key; absent for single-organization jobs. */
 	readonly beacons?: JobBeacons | undefined;
 	/** Returns a member's published schemas, if they are known; absent for single-organization jobs. */

@@ -11,7 +11,8 @@ beforeAll(async () => {
 	fleet = await Fleet.start(3);
 	[a, b, c] = [fleet.node(0), fleet.node(1), fleet.node(2)];
 	await fleet.found({ thresholdKey: { threshold: 3 } }, [a, b]);
-	await fleet.join(a, c);
+	const { ticket } = await a.call("federation.invite", { organization: c.organization });
+	await althing(c, "federation", "join", "--hold-jobs", ticket);
 	await c.untilFederation("all members", ({ members }) => members.every(({ connected }) => connected));
 	await fleet.addDigits();
 }, TEST_MS);
@@ -31,6 +32,9 @@ const untilThreshold = (wanted: number) =>
 	);
 
 it("a newcomer accepts no job by policy until it confirms its charter", { timeout: TEST_MS }, async () => {
+	await c.stop();
+	await c.start();
+	await c.untilFederation("all members", ({ members }) => members.every(({ connected }) => connected));
 	for (const command of [["status"], ["doctor"], ["federation", "show"]])
 		expect((await althing(c, ...command)).stdout).toContain("unconfirmed");
 	for (const submitter of [a, c]) {

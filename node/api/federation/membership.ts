@@ -127,6 +127,8 @@ export interface JoinParams {
 	readonly declaration: JsonObject;
 	/** How long to wait for a member to receive the request. By default the call does not wait. */
 	readonly waitSeconds?: number | undefined;
+	/** Whether every job waits for a person until the charter is confirmed. Off by default, so that earlier programs work. */
+	readonly holdJobs?: boolean | undefined;
 }
 
 export type JoinOutcome = z.infer<typeof joinOutcome>;

@@ -45,7 +45,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ ticketFile?: string; declaration?: string; wait: number }>(
+	bind<{ ticketFile?: string; declaration?: string; wait: number; holdJobs?: boolean }>(
 		federation
 			.command("join [ticket]")
 			.description("request admission with an invitation ticket")
@@ -54,6 +54,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 				"--declaration <file>",
 				"YAML file with this organization's declaration about itself and its data",
 			)
+			.option("--hold-jobs", "accept no job by policy until the charter is confirmed; always so at a terminal")
 			.option(
 				"--wait <seconds>",
 				"fail unless a member receives the request in this time, at most 50; with 0, return without checking",
@@ -71,7 +72,9 @@ export function registerFederation(program: Command, bind: Bind): void {
 				);
 			}
 			const declaration = options.declaration === undefined ? {} : await readObject(options.declaration);
-			const params = { ticket, declaration, waitSeconds: options.wait };
+			// A script from before `confirm` would wait for ever.
+			const holdJobs = options.holdJobs ?? (!out.json && process.stdout.isTTY);
+			const params = { ticket, declaration, waitSeconds: options.wait, ...(holdJobs && { holdJobs }) };
 			out.result(await (await client()).call("federation.join", params), joinText);
 			out.note(
 				`Once admitted, confirm the charter, unless your inviter is the only other member. ${HOW_TO_CONFIRM}`,

@@ -58,6 +58,10 @@ export const federationMethods = [
 				.describe(
 					"Fail unless a member receives the request within this time. The node keeps retrying either way.",
 				),
+			holdJobs: z
+				.boolean()
+				.optional()
+				.describe("Accept no job without a person's approval until `federation.confirm` has succeeded."),
 		}),
 		result: joinOutcome,
 		errors: [

@@ -145,7 +145,8 @@ describe("what a member writes down", () => {
 });
 
 test.each([
-	["two members", { members: 2, minimumSurvivors: 2 }, /3 to 1024 members/],
+	["one member", { members: 1, minimumSurvivors: 1, corruption: 0 }, /2 to 1024 members/],
+	["sums of two among three with a cheater", { members: 3, minimumSurvivors: 2, corruption: 1 }, /must be 3/],
 	["a threshold of one", { minimumSurvivors: 1, corruption: 0 }, /minimumSurvivors must be 2/],
 	["an electorate without a quorum", { corruption: 5 }, /cannot tolerate 5/],
 ])("a configuration with %s is refused", (_, options, message) => {

@@ -221,8 +221,6 @@ def _found(nodes: Sequence[LocalNode], organizations: Sequence[str]) -> None:
         return all(_is_whole(node, len(nodes)) for node in nodes) or None
 
     _until(look, lambda: "the nodes did not connect to each other")
-    for node in others:
-        node.federation.confirm(charterHash=founder.federation.show()["charterHash"])
 
 
 def _is_whole(node: Node, members: int) -> bool:
