@@ -13,9 +13,13 @@ import { type Model, parameterLayout } from "./model.ts";
  *
  * No example contributes more than {@link contributionBound} to the sum.
  */
-export type Clipping =
+export type Clipping = (
 	| { readonly mode: "flat" | "automatic"; readonly norm: number }
-	| { readonly mode: "perLayer"; readonly norms: readonly number[] };
+	| { readonly mode: "perLayer"; readonly norms: readonly number[] }
+) & {
+	/** The most examples that are added in float32, as the sensitivity assumes. A power of two; 512 by default. */
+	readonly chunkRows?: number | undefined;
+};
 
 /** Added to the norm in automatic clipping: gamma of Bu et al. 2022, arXiv:2206.07136. */
 export const AUTOMATIC_STABILITY = 0.01;

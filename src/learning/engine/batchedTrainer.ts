@@ -19,20 +19,22 @@ import { EvaluationTotal } from "./evaluationTotal.ts";
 import type { Backend, ProgramKind, ProgramOutputs } from "./operations.ts";
 import { clippedPersonSum } from "./personSums.ts";
 
-const NO_NORMS = new Float32Array(0);
+interface Limits extends Pick<Clipping, "chunkRows"> {
+	/** The target norm of each clipping group. */
+	readonly norms: Float32Array;
+}
+
+const UNCLIPPED: Limits = { norms: new Float32Array(0) };
 
 export class BatchedTrainer implements EngineTrainer {
 	readonly parameterCount: number;
 	readonly backend: string;
 	readonly #model: Model;
 	readonly #backend: Backend;
-	/** Batch sizes that graphs are compiled for; the last one is the chunk size. */
-	readonly #sizes: readonly number[];
 
 	constructor(model: Model, backend: Backend) {
 		this.#model = model;
 		this.#backend = backend;
-		this.#sizes = chunkSizes(model);
 		this.backend = backend.name;
 		this.parameterCount = parameterCount(model);
 	}
@@ -44,11 +46,12 @@ export class BatchedTrainer implements EngineTrainer {
 	): Promise<ClippedGradientSum> {
 		const norms = clippingTargets(this.#model, clipping);
 		this.#check(parameters, batch);
-		const ofRows = (rows: Batch) => this.#clippedRows(clipping.mode, parameters, rows, norms);
+		const { mode, chunkRows } = clipping;
+		const ofRows = (rows: Batch) => this.#clippedRows(mode, parameters, rows, { norms, chunkRows });
 		const { personStarts } = batch;
 		if (personStarts === undefined) return await ofRows(batch);
-		const unclipped = (rows: Batch) => this.#gradient("gradient", parameters, rows, NO_NORMS);
-		const step = { model: this.#model, backend: this.#backend, parameters, mode: clipping.mode, norms };
+		const unclipped = (rows: Batch) => this.#gradient("gradient", parameters, rows, UNCLIPPED);
+		const step = { model: this.#model, backend: this.#backend, parameters, mode, norms, chunkRows };
 		return await clippedPersonSum({ ...step, ofRows, unclipped }, { ...batch, personStarts });
 	}
 
@@ -56,18 +59,18 @@ export class BatchedTrainer implements EngineTrainer {
 		mode: Clipping["mode"],
 		parameters: Float32Array,
 		batch: Batch,
-		norms: Float32Array,
+		limits: Limits,
 	): Promise<ClippedGradientSum> {
 		let withinNorm = 0;
-		const result = await this.#gradient(mode, parameters, batch, norms, ({ squaredNorms }, { rows }) => {
-			withinNorm += countWithin(norms, squaredNorms, rows);
+		const result = await this.#gradient(mode, parameters, batch, limits, ({ squaredNorms }, { rows }) => {
+			withinNorm += countWithin(limits.norms, squaredNorms, rows);
 		});
 		return { ...result, withinNorm };
 	}
 
 	async gradientSum(parameters: Float32Array, batch: Batch): Promise<GradientSum> {
 		this.#check(parameters, batch);
-		const result = await this.#gradient("gradient", parameters, batch, NO_NORMS);
+		const result = await this.#gradient("gradient", parameters, batch, UNCLIPPED);
 		if (!allFinite(result.sum)) {
 			throw new AlthingError(
 				"learning.not_finite",
@@ -93,7 +96,7 @@ export class BatchedTrainer implements EngineTrainer {
 		requirePositive("loss bound", lossBound);
 		this.#check(parameters, batch);
 		const { task } = this.#model;
-		await this.#inChunks("logits", parameters, batch, NO_NORMS, (_, chunk) => {
+		await this.#inChunks("logits", parameters, batch, UNCLIPPED, (_, chunk) => {
 			chunk.forEachRow((logits, label) => {
 				const loss = exampleLoss(task, logits, label);
 				take(Number.isNaN(loss) ? lossBound : Math.min(loss, lossBound), exampleScore(task, logits, label));
@@ -107,7 +110,7 @@ export class BatchedTrainer implements EngineTrainer {
 		this.#check(parameters, batch);
 		const width = outputUnits(this.#model);
 		const logits = new Float32Array(rows * width);
-		await this.#inChunks("logits", parameters, batch, NO_NORMS, (outputs, chunk) => {
+		await this.#inChunks("logits", parameters, batch, UNCLIPPED, (outputs, chunk) => {
 			logits.set(outputs.logits.subarray(0, chunk.rows * width), chunk.start * width);
 		});
 		return predictionsFromLogits(this.#model, logits);
@@ -121,12 +124,12 @@ export class BatchedTrainer implements EngineTrainer {
 		kind: ProgramKind,
 		parameters: Float32Array,
 		batch: Batch,
-		clippingNorms: Float32Array,
+		limits: Limits,
 		see: (outputs: ProgramOutputs, chunk: Chunk) => void = () => {},
 	): Promise<GradientSum> {
 		const sum = new Float64Array(this.parameterCount);
 		let lossSum = 0;
-		await this.#inChunks(kind, parameters, batch, clippingNorms, (outputs, chunk) => {
+		await this.#inChunks(kind, parameters, batch, limits, (outputs, chunk) => {
 			see(outputs, chunk);
 			let offset = 0;
 			for (const gradient of outputs.gradients) {
@@ -146,15 +149,16 @@ export class BatchedTrainer implements EngineTrainer {
 		kind: ProgramKind,
 		parameters: Float32Array,
 		batch: Batch,
-		clippingNorms: Float32Array,
+		{ norms: clippingNorms, chunkRows }: Limits,
 		take: (outputs: ProgramOutputs, chunk: Chunk) => void,
 	): Promise<void> {
 		const { inputs } = this.#model;
 		const width = outputUnits(this.#model);
-		const largest = this.#sizes.at(-1)!;
+		const sizes = chunkSizes(this.#model, chunkRows);
+		const largest = sizes.at(-1)!;
 		for (let start = 0; start < batch.rows; start += largest) {
 			const rows = Math.min(largest, batch.rows - start);
-			const size = this.#sizes.find((candidate) => candidate >= rows) ?? largest;
+			const size = sizes.find((candidate) => candidate >= rows) ?? largest;
 			const features = padded(
 				batch.features.subarray(start * inputs, (start + rows) * inputs),
 				size * inputs,

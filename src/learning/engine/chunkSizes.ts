@@ -3,10 +3,7 @@ import { embeddedTokens, exampleValues } from "../gradientCost.ts";
 import { MODEL_LIMITS } from "../layers.ts";
 import type { Model } from "../model.ts";
 
-/**
- * The sizes that batches are padded to. The plan's bound on summation error assumes chunks of at most 512
- * rows.
- */
+/** The sizes that batches are padded to. A plan's bound on summation error assumes at most 512 rows, or its `chunkRows`. */
 const SIZES = [32, 64, 128, 256, 512] as const;
 /** Chunk sizes for models that are too large for the usual ones. */
 const SMALLER = [16, 8, 4, 2, 1] as const;
@@ -17,8 +14,8 @@ const MEMORY_BYTES = 48 * 2 ** 20;
  * The batch sizes to compile a model's graphs for, ascending; longer batches run in chunks of the
  * last. Chosen so that activations, errors and per-example gradients of a chunk fit a fixed memory.
  */
-export function chunkSizes(model: Model): readonly number[] {
-	const rows = MEMORY_BYTES / (4 * exampleValues(model));
+export function chunkSizes(model: Model, chunkRows = Infinity): readonly number[] {
+	const rows = Math.min(chunkRows, MEMORY_BYTES / (4 * exampleValues(model)));
 	const fitting = SIZES.filter((size) => size <= rows);
 	return fitting.length > 0 ? fitting : [SMALLER.find((size) => size <= rows) ?? 1];
 }
@@ -30,11 +27,17 @@ const GROUPED_SIZES = [256, 128, 64, 32, ...SMALLER] as const;
  * Returns the rows in a chunk whose examples have `rowsPerExample` rows each, or undefined if one such example does
  * not fit. The chunk needs no more memory than the budget for {@link chunkSizes}.
  * @param rowsPerExample a power of two
+ * @param chunkRows exceeded only by a chunk of one example, which is added to no other in float32
  */
-export function groupedChunkSize(model: Model, rowsPerExample: number): number | undefined {
+export function groupedChunkSize(
+	model: Model,
+	rowsPerExample: number,
+	chunkRows = Infinity,
+): number | undefined {
 	// The margin of clippingTargets covers an embedding's gradient up to this many tokens.
 	if (rowsPerExample * embeddedTokens(model) > MODEL_LIMITS.tokens) return undefined;
-	const rows = MEMORY_BYTES / (4 * exampleValues(model, rowsPerExample));
+	const fitting = MEMORY_BYTES / (4 * exampleValues(model, rowsPerExample));
+	const rows = Math.min(fitting, Math.max(chunkRows, rowsPerExample));
 	return GROUPED_SIZES.find((size) => size <= rows && size >= rowsPerExample);
 }
 

@@ -23,6 +23,7 @@ interface Step {
 	readonly mode: Clipping["mode"];
 	/** The target norm of each clipping group. */
 	readonly norms: Float32Array;
+	readonly chunkRows: Clipping["chunkRows"];
 	/** Returns the sum of the rows' clipped gradients. */
 	ofRows(rows: Batch): Promise<ClippedGradientSum>;
 	/** Returns the sum of the rows' gradients, finite or not. */
@@ -45,7 +46,7 @@ interface Person {
 export async function clippedPersonSum(step: Step, batch: Required<Batch>): Promise<ClippedGradientSum> {
 	const totals = { sum: new Float64Array(step.parameters.length), lossSum: 0, withinNorm: 0 };
 	for (const [rowsPerExample, persons] of byPaddedRows(batch.personStarts)) {
-		const size = groupedChunkSize(step.model, rowsPerExample);
+		const size = groupedChunkSize(step.model, rowsPerExample, step.chunkRows);
 		if (rowsPerExample === 1) await addSingleRows(step, batch, persons, totals);
 		else if (size === undefined) for (const person of persons) await addAlone(step, batch, person, totals);
 		else {

@@ -119,6 +119,10 @@ describe("a person's mean gradient is clipped once", { tags: ["slow"] }, () => {
 	});
 });
 
+test("a chunk has at most `chunkRows` rows, or one person", () => {
+	expect([8, 256].map((rows) => groupedChunkSize(PERCEPTRON, rows, 128))).toEqual([128, 256]);
+});
+
 test.each([
 	["dense, ghost norms", PERCEPTRON, 2],
 	["dense, formed gradients", PERCEPTRON, 33],
