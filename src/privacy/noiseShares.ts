@@ -108,6 +108,41 @@ export function planNoiseShares(request: NoiseShareRequest): NoiseSharePlan {
 	return { sigmaLocal, sigmaTarget, minimumHonestSurvivors };
 }
 
+/** The members of a sum that opens for all of them or not at all (protocols/aggregation/fast/README.md). */
+export interface FastSet {
+	readonly members: number;
+	/** The most cheaters that cannot open both this sum and another one of its round. */
+	readonly tolerated: number;
+}
+
+/** A noise share in two independent draws. The first alone suffices in the sum of `set`, and in no other. */
+export interface SplitShare {
+	readonly set: FastSet;
+	readonly sigmaFast: number;
+	readonly sigmaTopUp: number;
+}
+
+export type ShareCounts = Pick<NoiseShareRequest, "minimumSurvivors" | "knownShares">;
+
+/**
+ * Splits a share's variance s^2 / (m - k) into s^2 / (|U| - k) and the rest.
+ * @returns undefined if the whole share is needed, or a part would be too narrow for {@link slackDelta}
+ */
+export function splitShare(
+	sigmaLocal: number,
+	{ minimumSurvivors, knownShares }: ShareCounts,
+	set: FastSet,
+): SplitShare | undefined {
+	if (set.tolerated < knownShares || set.members <= minimumSurvivors) return undefined;
+
+	// The last factor rounds up, to cover floating-point error.
+	const partOf = (shares: number) =>
+		sigmaLocal * Math.sqrt(shares / (set.members - knownShares)) * (1 + 2 ** -50);
+	const sigmaFast = partOf(minimumSurvivors - knownShares);
+	const sigmaTopUp = partOf(set.members - minimumSurvivors);
+	return Math.min(sigmaFast, sigmaTopUp) < MIN_SIGMA_LOCAL ? undefined : { set, sigmaFast, sigmaTopUp };
+}
+
 /**
  * Returns the slack that one released sum adds to delta, because its noise is not exactly Gaussian. There are
  * three total variation distances:
@@ -118,23 +153,32 @@ export function planNoiseShares(request: NoiseShareRequest): NoiseSharePlan {
  * 2. Charging that discrete Gaussian as a continuous one costs `latticeSlack`.
  * 3. Each of the n d samples is within `samplerDistance` of its ideal distribution.
  *
+ * A top-up doubles the samples, and adds 5 exp(-2 pi^2 r^2) to tau for each share, where 1 / r^2 = 1 / sigmaLocal^2 +
+ * 1 / sigmaTopUp^2. The two draws sum to y with a probability proportional to that of one draw with their total variance,
+ * times Theta_r(g) for some real g. That factor varies by at most (1 + theta) / (1 - theta) (integerNoise.ts), and theta <=
+ * 2.1 exp(-2 pi^2 r^2) for r >= 1. Wider shares only lower tau, so the bound holds with and without the top-up.
+ *
  * If their sum is eta and the ideal mechanism is (epsilon, delta)-DP, the real one is (epsilon,
  * delta + (1 + e^epsilon) eta)-DP.
  * @param epsilon the maximum epsilon that the account can reach
  */
 export function slackDelta(slack: {
 	readonly sigmaLocal: number;
+	readonly sigmaTopUp?: number | undefined;
 	readonly length: number;
 	readonly maximumContributors: number;
 	readonly samplerDistance: number;
 	readonly epsilon: number;
 }): number {
-	const { sigmaLocal, length, maximumContributors, samplerDistance, epsilon } = slack;
+	const { sigmaLocal, sigmaTopUp, length, maximumContributors, samplerDistance, epsilon } = slack;
 	let tau = 0;
 	for (let k = 1; k < maximumContributors; k++) {
 		tau += 10 * Math.exp((-2 * Math.PI * Math.PI * sigmaLocal * sigmaLocal * k) / (k + 1));
 	}
-	const distance =
-		Math.expm1(length * tau) + latticeSlack({ length }) + length * maximumContributors * samplerDistance;
+	if (sigmaTopUp !== undefined)
+		tau += 5 * maximumContributors * Math.exp((-2 * Math.PI ** 2) / (sigmaLocal ** -2 + sigmaTopUp ** -2));
+
+	const samples = length * maximumContributors * (sigmaTopUp === undefined ? 1 : 2);
+	const distance = Math.expm1(length * tau) + latticeSlack({ length }) + samples * samplerDistance;
 	return (1 + Math.exp(epsilon)) * distance;
 }

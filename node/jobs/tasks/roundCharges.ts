@@ -312,8 +312,12 @@ export function settingOf(
 	{ spec, participation }: Pick<ChargedJob, "spec" | "participation">,
 	newParticipations: number,
 ): Setting {
-	const honest = participation.minimumSurvivors - knownShares(participation);
-	const shares = { honest, contributors: participation.participants };
+	const known = knownShares(participation);
+	const shares = {
+		honest: participation.minimumSurvivors - known,
+		contributors: participation.participants,
+		known,
+	};
 	return { promise: traitsOf(spec).promise, shares, newParticipations };
 }
 

@@ -5,7 +5,7 @@ import type { Cost } from "../budget/balances.ts";
 import { PARTITIONS, type Partition } from "../budget/records.ts";
 import { eventKey } from "../budget/spending.ts";
 import { partitionsOf } from "../budget/units.ts";
-import { type Draw, eventsIn, type Setting, slackIn } from "./draws.ts";
+import { type Draw, eventsIn, type Setting, SUMS, slackIn } from "./draws.ts";
 
 /** Covers floating-point error between a plan's noise multiplier and the one that its sigma gives back. */
 const TOLERANCE = 1 + 2 ** -36;
@@ -15,7 +15,7 @@ export function requireCovered(draws: readonly Draw[], costs: readonly Cost[], s
 	const isExact = draws.length === 0 || draws.some(({ kind }) => kind === "exact");
 	const isPaidIn = (partition: Partition) => {
 		const charged = costs.flatMap((cost) => (partitionsOf(cost).includes(partition) ? cost.event : []));
-		return dominates(charged, eventsIn(partition, draws, setting));
+		return SUMS.every((sum) => dominates(charged, eventsIn(partition, draws, setting, sum)));
 	};
 	const isCovered = (setting.promise === undefined || !isExact) && PARTITIONS.every(isPaidIn);
 	if (isCovered) return;

@@ -3,7 +3,7 @@ import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import type { Partition } from "../budget/records.ts";
 import { organizationCosts, type Protected } from "../budget/units.ts";
 import { effectiveNoiseMultiplier } from "../integerNoise.ts";
-import { slackDelta } from "../noiseShares.ts";
+import { type FastSet, slackDelta } from "../noiseShares.ts";
 import { releaseEvent } from "../planning/severalSites.ts";
 import { slackEpsilon } from "../slack.ts";
 
@@ -41,6 +41,8 @@ export type Draw =
 			readonly samples: number;
 			/** The total variation distance of one sample from the exact distribution. */
 			readonly samplerDistance: number;
+			/** A second draw on the same values. The value also has a variant without it, for the sum of `set` alone. */
+			readonly topUp?: { readonly sigma: number; readonly set: FastSet };
 	  }
 	/** A mechanism that derives its own event from its parameters, such as a private selection. */
 	| { readonly kind: "event"; readonly reads: readonly Partition[]; readonly event: PrivacyEvent }
@@ -53,20 +55,31 @@ export type Draw =
 export interface Setting {
 	/** The guarantee that the job or query states; undefined without differential privacy. */
 	readonly promise: (Protected & { readonly epsilon: number }) | undefined;
-	/** Absent if no noise is shared. */
-	readonly shares?: { readonly honest: number; readonly contributors: number } | undefined;
+	/** Absent if no noise is shared. `known` shares may be known to an attacker; without it, no fast sum is covered. */
+	readonly shares?:
+		| { readonly honest: number; readonly contributors: number; readonly known?: number }
+		| undefined;
 	/** With correlated noise, the participations that this release is the first to reveal. */
 	readonly newParticipations?: number;
 }
+
+/** The kinds of secure sum. A round opens at most one sum, so one charge pays for either. */
+export const SUMS = ["full", "fast"] as const;
+type Sum = (typeof SUMS)[number];
 
 /**
  * Returns what the draws cost a unit that the account counts in one partition. An organization is in both partitions, and
  * a person at several participants may be.
  * @throws AlthingError `privacy.noise_too_fine`, `privacy.bad_noise_plan`
  */
-export function eventsIn(partition: Partition, draws: readonly Draw[], setting: Setting): PrivacyEvent[] {
+export function eventsIn(
+	partition: Partition,
+	draws: readonly Draw[],
+	setting: Setting,
+	sum: Sum = "full",
+): PrivacyEvent[] {
 	return drawsIn(partition, draws, setting).map((draw) =>
-		draw.kind === "event" ? draw.event : gaussianEvent(draw, setting),
+		draw.kind === "event" ? draw.event : gaussianEvent(draw, setting, sum),
 	);
 }
 
@@ -80,12 +93,26 @@ function drawsIn(partition: Partition, draws: readonly Draw[], { promise }: Sett
 		});
 }
 
-function gaussianEvent(
-	{ mechanism, runs }: Extract<Draw, { kind: "gaussian" }>,
-	{ promise, shares, newParticipations = 1 }: Setting,
-): PrivacyEvent {
+type GaussianDraw = Extract<Draw, { kind: "gaussian" }>;
+
+/** Returns the sigma of the noise in a sum that no attacker knows. */
+function hiddenSigma({ mechanism, topUp }: GaussianDraw, { shares }: Setting, sum: Sum): number {
+	const { sigma, isShare } = mechanism;
+	if (!isShare || shares === undefined) return sigma;
+	if (topUp === undefined) return sigma * Math.sqrt(shares.honest);
+	if (sum === "full") return Math.hypot(sigma, topUp.sigma) * Math.sqrt(shares.honest);
+
+	const { members, tolerated } = topUp.set;
+	const { known = Infinity, contributors } = shares;
+	// If two sums could open, their difference could show this participant's input under its own noise alone.
+	return known > tolerated || members > contributors ? sigma : sigma * Math.sqrt(members - known);
+}
+
+function gaussianEvent(draw: GaussianDraw, setting: Setting, sum: Sum): PrivacyEvent {
+	const { mechanism, runs } = draw;
+	const { promise, newParticipations = 1 } = setting;
 	const { isShare, sensitivity, samplingRate = 1, coversSites, participations } = mechanism;
-	const sigma = mechanism.sigma * Math.sqrt(isShare ? (shares?.honest ?? 1) : 1);
+	const sigma = hiddenSigma(draw, setting, sum);
 	const noiseMultiplier = effectiveNoiseMultiplier({ sigma, sensitivity });
 	const count = participations === undefined ? runs : newParticipations;
 
@@ -115,7 +142,14 @@ export function slackIn(partition: Partition, draws: readonly Draw[], setting: S
 		const { sigma: sigmaLocal, isShare } = draw.mechanism;
 		const maximumContributors = isShare ? (shares?.contributors ?? 1) : 1;
 		const { samples: length, samplerDistance } = draw;
-		slack += slackDelta({ sigmaLocal, length, maximumContributors, samplerDistance, epsilon });
+		slack += slackDelta({
+			sigmaLocal,
+			sigmaTopUp: draw.topUp?.sigma,
+			length,
+			maximumContributors,
+			samplerDistance,
+			epsilon,
+		});
 	}
 	return slack;
 }

@@ -2,12 +2,14 @@
  * Adds noise to integers, and records each draw. The Gaussian is the discrete one (Canonne, Kamath, Steinke 2020). Only
  * the kernel and its plug-ins may import this file, because it trusts the caller's sensitivity.
  */
+import { AlthingError } from "../../../crypto/error.ts";
 import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import type { Partition } from "../budget/records.ts";
 import { addNoiseOnGrid, encodeToRing } from "../bulkEncoding.ts";
 import type { EncodingPlan } from "../fixedPoint.ts";
 import { MAX_SIGMA } from "../integerNoise.ts";
 import { currentRecorder, type Mechanism, runMechanismInto } from "../mechanisms/recording.ts";
+import type { SplitShare } from "../noiseShares.ts";
 import { fillDiscreteLaplace } from "../samplers/discreteLaplace.ts";
 import { sampleExactGaussian } from "../samplers/exactGaussian.ts";
 import { type FillWords, RandomWords } from "../samplers/randomWords.ts";
@@ -80,6 +82,38 @@ export class Noise {
 			() => integersOf(values, encoding),
 			() => encodeToRing(values, encoding, sampler, target, this.#words),
 		);
+	}
+
+	/**
+	 * Returns a copy of a vector with the second part of a split share, mod 2^modulusBits.
+	 * @param mechanism of the one {@link encode} that wrote the leading coordinates of `fast`
+	 * @throws AlthingError `privacy.misuse`
+	 */
+	topUp(
+		fast: Uint32Array,
+		modulusBits: number,
+		mechanism: GaussianMechanism,
+		{ set, sigmaTopUp: sigma }: SplitShare,
+	): Uint32Array {
+		const first = this.#draws.get(mechanism);
+		if (first?.kind !== "gaussian" || first.runs !== 1 || first.topUp !== undefined)
+			throw new AlthingError("privacy.misuse", "Only a noise share that was drawn once can be topped up.");
+		const sampler = samplerOf(sigma);
+		const samplerDistance = Math.max(first.samplerDistance, sampler.totalVariationDistance);
+		this.#draws.set(mechanism, { ...first, samplerDistance, topUp: { sigma, set } });
+
+		const full = new Uint32Array(fast.length);
+		const samples = new Int32Array(full.buffer, 0, first.samples);
+		const second = declared({ ...mechanism, name: `${mechanism.name} top-up`, sigma });
+		runMechanismInto(
+			samples,
+			second,
+			() => new Int32Array(samples.length),
+			() => sampler.fill(samples, this.#words),
+		);
+		const mask = 2 ** modulusBits - 1;
+		for (let i = 0; i < full.length; i++) full[i] = (full[i]! + fast[i]!) & mask;
+		return full;
 	}
 
 	/** Rounds a real vector to the grid, adds noise and scales back, in place. @throws AlthingError `privacy.not_finite` */

@@ -12,6 +12,7 @@ import type { Draw, GaussianMechanism, Setting } from "../../../../src/privacy/k
 import { laplaceEvent, Noise } from "../../../../src/privacy/kernel/noise.ts";
 import { Receipt } from "../../../../src/privacy/kernel/release.ts";
 import { seal } from "../../../../src/privacy/kernel/sealing.ts";
+import type { SplitShare } from "../../../../src/privacy/noiseShares.ts";
 
 const MECHANISM = { name: "sum", reads: ["train"], sigma: 4000, sensitivity: 1000 } as const;
 /** Slightly below 4, because the noise is discrete. */
@@ -100,6 +101,54 @@ describe("a charge", () => {
 			withSlack([{ ...costOf(gaussian(Z)), extraDelta }], drawn(), PRIVATE)[0]!.extraDelta;
 		expect(slackOf(0)).toBeGreaterThan(0);
 		expect(slackOf(1e-9)).toBe(1e-9);
+	});
+});
+
+describe("a split share", () => {
+	const SHARED = { ...PRIVATE, shares: { honest: 3, contributors: 5, known: 1 } };
+	const SET = { members: 5, tolerated: 1 };
+	const RING = { scale: 1, coordinateBound: 1, modulusBits: 24 } as const;
+
+	/** By default, four first parts or three whole shares make a sigma of at least 4000. */
+	function split(changes: Partial<SplitShare> = {}): Draw[] {
+		const share = { set: SET, sigmaFast: 2000, sigmaTopUp: 2000, ...changes };
+		const mechanism = { ...MECHANISM, isShare: true, sigma: share.sigmaFast };
+		const [noise, vector] = [new Noise(), new Uint32Array(3)];
+		noise.encode(new Float64Array(3), RING, mechanism, vector);
+		noise.topUp(vector, RING.modulusBits, mechanism, share);
+		return noise.draws;
+	}
+
+	it("costs what its fast sum does, if that has less noise", () => expectPrice(Z, gaussian, split(), SHARED));
+
+	it("costs what its full sum does, if that has less noise", () => {
+		const sigma = 4000 / Math.sqrt(6);
+		const shares = { ...SHARED.shares, contributors: 20 };
+		const draws = split({ set: { ...SET, members: 20 }, sigmaFast: sigma, sigmaTopUp: sigma });
+		expectPrice(Z, gaussian, draws, { ...PRIVATE, shares });
+	});
+
+	it.each([
+		["tolerates too few cheaters", { ...SET, tolerated: 0 }, SHARED],
+		["has more members than the job", { ...SET, members: 6 }, SHARED],
+		["is in a setting without known shares", SET, { ...PRIVATE, shares: { honest: 3, contributors: 5 } }],
+	])("counts only its own noise if the set %s", (_, set, setting) => {
+		const alone = effectiveNoiseMultiplier({ ...MECHANISM, sigma: 2000 });
+		expectPrice(alone, gaussian, split({ set }), setting);
+	});
+
+	it("has the slack of both draws", () => {
+		const slackOf = (draws: readonly Draw[]) => {
+			const coarse = draws.map((draw) => ({ ...draw, samplerDistance: 2 ** -80 }));
+			return withSlack([costOf(gaussian(Z))], coarse, SHARED)[0]!.extraDelta;
+		};
+		expect(slackOf(split()) / slackOf(drawn({ isShare: true, sigma: 2000 }))).toBeCloseTo(2, 6);
+		expect(slackOf(split({ sigmaTopUp: 2 }))).toBeGreaterThan(slackOf(split()));
+	});
+
+	it("needs a first draw", () => {
+		const share = { set: SET, sigmaFast: 4000, sigmaTopUp: 4000 };
+		expect(() => new Noise().topUp(new Uint32Array(3), 24, MECHANISM, share)).toThrow("drawn once");
 	});
 });
 
