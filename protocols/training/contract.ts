@@ -5,7 +5,7 @@
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
-import type { ApplyTask, RoundOutput } from "../../src/jobs/sumRounds.ts";
+import type { ApplyTask, ContributeTask, RoundOutput } from "../../src/jobs/sumRounds.ts";
 import type { Noised, Released } from "../../src/privacy/kernel/opaque.ts";
 import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
 import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
@@ -31,6 +31,7 @@ export type TrainingTask =
 			/** The generation whose plan applies. */
 			readonly generation: number;
 			readonly state: JobState;
+			readonly fastSet?: ContributeTask["fastSet"];
 	  }
 	/** Buffered rounds: train from a model version, and keep the update. */
 	| { readonly kind: "prepare"; readonly version: number; readonly state: JobState }

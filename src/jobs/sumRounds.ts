@@ -5,6 +5,7 @@ import { wordCount } from "../../crypto/masking/wideRing.ts";
 import type { ChargeView } from "../privacy/budget/charges.ts";
 import type { CorrelationHistory } from "../privacy/correlatedNoise/encoder.ts";
 import type { Noised } from "../privacy/kernel/opaque.ts";
+import type { FastSet } from "../privacy/noiseShares.ts";
 import type { JobPlan } from "./jobPlan.ts";
 import type { LocalJob, LocalOutcome } from "./localJob.ts";
 
@@ -76,6 +77,8 @@ export interface ContributeTask {
 	readonly state: Uint8Array;
 	/** No one else holds the bytes of `state`, so the task may release them when it is done. */
 	readonly ownsState?: boolean;
+	/** Present if a fast session asks for the contribution. */
+	readonly fastSet?: FastSet | undefined;
 	/** With correlated noise, this participant's past sums. They are transferred to the worker and back. */
 	readonly history?: CorrelationHistory;
 	/** With error feedback, the part of earlier updates that this participant did not send. */
@@ -88,10 +91,18 @@ export interface ContributeTask {
 	readonly own?: Uint8Array;
 }
 
+/** A vector whose noise suffices only in the sum of one fast session. */
+export interface FastInput {
+	readonly set: FastSet;
+	readonly vector: Uint32Array;
+}
+
 /** What a participant sends in a round. */
 export interface RoundOutput {
 	/** Values modulo 2^modulusBits, which are masked. */
 	readonly vector: Uint32Array;
+	/** Replaces `vector` in a fast session of its set. */
+	readonly fast?: FastInput | undefined;
 	/** Published to all participants next to the masked vector. */
 	readonly publicPart?: Uint8Array | undefined;
 }
@@ -128,6 +139,8 @@ export interface OpenedSum {
 	readonly round: number;
 	readonly sum: Uint32Array;
 	readonly survivors: number;
+	/** Present if a fast session made the sum. It is the same at every participant. */
+	readonly fastSet?: FastSet | undefined;
 	/** With input validation, the estimated L2 norms of the survivors' vectors, in integer units. */
 	readonly norms?: readonly number[] | undefined;
 	/**

@@ -1,5 +1,6 @@
 /** A member's own part in a fast session: its dealing and its masked input. */
 import { AlthingError } from "../../../crypto/error.ts";
+import type { FastInput } from "../../../src/jobs/sumRounds.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import { validatedNorm } from "../configuration/validationRules.ts";
@@ -10,6 +11,7 @@ import { signStatement } from "../wire/statements.ts";
 import type { FastContext, FastOutbox } from "./context.ts";
 import { type Dealt, deal } from "./dealing.ts";
 import type { RoundKeys } from "./pairKeys.ts";
+import { fastSetOf } from "./rules.ts";
 
 export const MASK_WORK = "mask";
 
@@ -27,6 +29,8 @@ export class FastContributor {
 	/** The caller's input, until it is masked. */
 	#given: Uint32Array | undefined;
 	#isGiven = false;
+	/** Set for good if the input has noise for this session only. It holds the vector that any other session gets. */
+	#fallback: { values: Uint32Array | undefined } | undefined;
 
 	constructor(context: FastContext, keys: RoundKeys) {
 		this.#context = context;
@@ -52,18 +56,24 @@ export class FastContributor {
 
 	/**
 	 * Keeps the caller's vector. The masks hide one input only.
+	 * @param fast is masked instead, if its noise was sized for this session
 	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
 	 */
-	keep(values: Uint32Array): void {
+	keep(values: Uint32Array, fast?: FastInput): void {
 		if (this.#isGiven)
 			throw new AlthingError("aggregation.not_wanted", "This session already has an input. Provide it once.");
-		const { config } = this.#context;
+		const { config, selected } = this.#context;
 		const { screening, modulusBits } = config;
-		requireInput(values, config);
+		const { members, tolerated } = fastSetOf(config.electorate, selected.length);
+		const isSized = fast?.set.members === members && fast.set.tolerated === tolerated;
+		const input = isSized ? fast.vector : values;
+		requireInput(input, config);
+
 		this.#isGiven = true;
-		this.#given = values;
+		this.#given = input;
+		if (isSized) this.#fallback = { values };
 		this.isWithinBound =
-			screening !== undefined && validatedNorm(values, screening, modulusBits) <= screening.normBound;
+			screening !== undefined && validatedNorm(input, screening, modulusBits) <= screening.normBound;
 	}
 
 	mask(out: FastOutbox): void {
@@ -102,6 +112,10 @@ export class FastContributor {
 		const given = this.#given;
 		this.packed = undefined;
 		this.#given = undefined;
-		return given ?? (packed && { packed, isWithinBound, ...this.#masks });
+		if (this.#fallback === undefined) return given ?? (packed && { packed, isWithinBound, ...this.#masks });
+
+		const { values } = this.#fallback;
+		this.#fallback.values = undefined;
+		return values;
 	}
 }

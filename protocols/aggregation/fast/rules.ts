@@ -6,6 +6,7 @@
  * finalized iteration 0 never skips it. If the session holds a quorum q and all its honest members finalized, at
  * most n - q + f < q members can still skip, so no other value can be decided.
  */
+import type { FastSet } from "../../../src/privacy/noiseShares.ts";
 import { type Electorate, quorum } from "../../decision/electorate.ts";
 import type { Own } from "../../decision/rules.ts";
 import { smallestRoster } from "../cohort/cohort.ts";
@@ -34,6 +35,16 @@ export function canRunFast(electorate: Electorate, memberCount: number): boolean
 		memberCount <= Math.min(electorate.members.length, MAX_FAST_MEMBERS) &&
 		shareThreshold(electorate, memberCount) > electorate.corruption
 	);
+}
+
+/**
+ * Describes a session's members for the sizing of noise shares. With k cheaters only one sum opens if two quorums share an
+ * honest member, 2q - n > k, and the cheaters cannot rebuild a seed, t > k.
+ * @throws AlthingError `decision.electorate`
+ */
+export function fastSetOf(electorate: Electorate, members: number): FastSet {
+	const overlap = 2 * quorum(electorate) - electorate.members.length;
+	return { members, tolerated: Math.min(overlap, shareThreshold(electorate, members)) - 1 };
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import type { FastInput } from "../../../src/jobs/sumRounds.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import { quorum } from "../../decision/index.ts";
 import type { Wait } from "../../wait.ts";
@@ -113,9 +114,9 @@ export class FastSession {
 	 * Answers `input_wanted`, after the budget charge is durable. A session that has stopped only keeps the input.
 	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
 	 */
-	provideInput(values: Uint32Array): FastEffects {
+	provideInput(values: Uint32Array, fast?: FastInput): FastEffects {
 		return this.#step((out) => {
-			this.#contributor?.keep(values);
+			this.#contributor?.keep(values, fast);
 			if (this.#isActive) this.#contributor?.mask(out);
 		});
 	}

@@ -72,8 +72,12 @@ export class FastAttempt {
 	}
 
 	#heed(out: SumCollector, output: AggregationOutput): void {
-		if (output.kind === "input_wanted") this.#attempts.isFastAsking = true;
-		if (output.kind === "released") out.output({ ...output, iteration: 0, isFast: true });
+		const fastSet = this.#path?.set;
+		if (output.kind === "input_wanted") {
+			this.#attempts.isFastAsking = true;
+			this.#decision.progressed();
+			out.output({ ...output, iteration: 0, fastSet });
+		} else if (output.kind === "released") out.output({ ...output, iteration: 0, isFast: true, fastSet });
 		else if (output.kind === "accepted") this.#attempts.accepted(out, 0, output, { fast: true });
 		// If nothing was proposed, a full session can take over the iteration.
 		else if (output.kind === "given_up" && this.#path?.session?.accepted === undefined) this.#path?.leave();

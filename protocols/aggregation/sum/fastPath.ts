@@ -3,6 +3,7 @@ import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import { KEPT_INPUT_BYTES } from "../../../src/jobs/sumRounds.ts";
+import type { FastSet } from "../../../src/privacy/noiseShares.ts";
 import type { Outgoing, PeerId } from "../../contract.ts";
 import { smallestRoster } from "../cohort/cohort.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
@@ -10,7 +11,7 @@ import { revealsProjections } from "../configuration/validationRules.ts";
 import type { FastConfig } from "../fast/context.ts";
 import type { FastMessage } from "../fast/messages.ts";
 import type { PairKeys } from "../fast/pairKeys.ts";
-import { canRunFast } from "../fast/rules.ts";
+import { canRunFast, fastSetOf } from "../fast/rules.ts";
 import { type FastEffects, type FastOrigin, FastSession } from "../fast/session.ts";
 import type { SumMessage } from "./sumMessages.ts";
 
@@ -80,6 +81,10 @@ export class FastPath {
 
 	get members(): readonly PeerId[] {
 		return this.#config.selected;
+	}
+
+	get set(): FastSet {
+		return fastSetOf(this.#config.electorate, this.members.length);
 	}
 
 	/** Whether iteration 0 belongs to the fast session at this node. */

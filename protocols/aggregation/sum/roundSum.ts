@@ -1,5 +1,7 @@
 /** The interface of one round's aggregation. */
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
+import type { FastInput } from "../../../src/jobs/sumRounds.ts";
+import type { FastSet } from "../../../src/privacy/noiseShares.ts";
 import type { Effects, Machine, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import type { Wait } from "../../wait.ts";
@@ -19,9 +21,12 @@ export interface Written {
 export type SumOutput =
 	/**
 	 * The session of an iteration requests this member's vector. Charge the budget, then call
-	 * {@link RoundSum.provideInput}.
+	 * {@link RoundSum.provideInput}. `fastSet` is set if the session is a fast one.
 	 */
-	| (Extract<AggregationOutput, { kind: "input_wanted" }> & { readonly iteration: number })
+	| (Extract<AggregationOutput, { kind: "input_wanted" }> & {
+			readonly iteration: number;
+			readonly fastSet?: FastSet | undefined;
+	  })
 	| (Extract<AggregationOutput, { kind: "phase" }> & { readonly iteration: number })
 	/** An iteration failed. Its sum is never unmasked, unless a later leader gets it decided. */
 	| { readonly kind: "skipped"; readonly iteration: number; readonly reason: string }
@@ -37,6 +42,7 @@ export type SumOutput =
 			/** The member that proposed the sum. */
 			readonly proposer: PeerId;
 			readonly isFast?: boolean;
+			readonly fastSet?: FastSet | undefined;
 	  })
 	| Extract<AggregationOutput, { kind: "spoiled" | "failed" }>;
 
@@ -67,6 +73,7 @@ export interface RoundSum
 	/**
 	 * Answers `input_wanted`.
 	 * @param values omit to reuse the previous iteration's input
+	 * @param fast replaces `values` in a fast session of its set, and never enters another
 	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
 	 */
 	provideInput(
@@ -74,6 +81,7 @@ export interface RoundSum
 		values: Uint32Array | undefined,
 		nowMs: number,
 		publicPart?: Uint8Array,
+		fast?: FastInput,
 	): RoundEffects;
 	/**
 	 * Answers `input_wanted` when no input is available yet. {@link provideInput} may still follow. In a

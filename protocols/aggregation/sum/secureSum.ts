@@ -7,6 +7,7 @@
  * it can (fastAttempt.ts).
  */
 import { hasCode } from "../../../crypto/error.ts";
+import type { FastInput } from "../../../src/jobs/sumRounds.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
@@ -195,9 +196,10 @@ export class SecureSum implements RoundSum {
 		values: Uint32Array | undefined,
 		nowMs: number,
 		publicPart?: Uint8Array | undefined,
+		fast?: FastInput,
 	): SumEffects {
 		if (this.#attempts.isFastAsking && values !== undefined)
-			return this.#ofFast(nowMs, (session) => session.provideInput(values));
+			return this.#ofFast(nowMs, (session) => session.provideInput(values, fast));
 		const input = values ?? this.#full.takeInput(iteration);
 		return this.#ofSession(`${iteration}/`, nowMs, (session) => session.provideInput(input, publicPart));
 	}

@@ -3,6 +3,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RoundOutput } from "../../../src/jobs/sumRounds.ts";
 import type { Noised, Released } from "../../../src/privacy/kernel/opaque.ts";
+import type { FastSet } from "../../../src/privacy/noiseShares.ts";
 import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
 import type { JobState } from "../jobState.ts";
@@ -54,7 +55,7 @@ export class Contribution {
 	/**
 	 * Starts training, once per round. It begins before the cohort is known, to overlap with the key exchange.
 	 */
-	compute(out: Collector): void {
+	compute(out: Collector, fastSet?: FastSet): void {
 		const source = this.#source;
 		if (this.#computing || source === undefined) return;
 		this.#computing = true;
@@ -62,14 +63,20 @@ export class Contribution {
 		const generation = this.#generation;
 		const { state, version } = source;
 		if (version === undefined)
-			out.work(`contribute/${round}`, { kind: "contribute", round, generation, state });
+			out.work(`contribute/${round}`, {
+				kind: "contribute",
+				round,
+				generation,
+				state,
+				...(fastSet && { fastSet }),
+			});
 		else out.work(`finish/${round}`, { kind: "finish", round, version, state });
 	}
 
 	/** Handles a request for the vector from an iteration's session. */
-	want(out: Collector, iteration: number): void {
+	want(out: Collector, iteration: number, fastSet?: FastSet): void {
 		this.#wantedBy = iteration;
-		this.compute(out);
+		this.compute(out, fastSet);
 	}
 
 	/** The data source is unavailable, so the vector may come late or not at all. */
@@ -137,7 +144,7 @@ export class Contribution {
 		}
 		if (this.#charges.get(iteration) !== "made" || this.#released === undefined) return undefined;
 		this.#wantedBy = undefined;
-		const { vector, publicPart } = this.#released;
-		return { vector, publicPart, iteration };
+		const { vector, fast, publicPart } = this.#released;
+		return { vector, fast, publicPart, iteration };
 	}
 }

@@ -78,6 +78,7 @@ export class RoundLifecycle {
 		}
 		// A fast session asks for the input at once, so the input must have begun.
 		this.#relay(out, number, round.sum.startFrom(previous, nowMs), nowMs);
+		if (chain.hasInputs) this.input.train(out, round);
 		for (const { from, message, blob } of this.#early.take(number))
 			this.deliver(out, from, message, nowMs, blob);
 	}
@@ -149,7 +150,7 @@ export class RoundLifecycle {
 				if (isCurrent) this.input.skipped(out);
 				return;
 			case "input_wanted":
-				if (isCurrent) this.input.wanted(out, output.iteration, nowMs);
+				if (isCurrent) this.input.wanted(out, output, nowMs);
 				return;
 			case "decided":
 				round.decidedMs = nowMs;

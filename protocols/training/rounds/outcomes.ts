@@ -75,6 +75,7 @@ export class Outcomes {
 			state,
 			sum,
 			survivors: survivors.length,
+			fastSet: released.fastSet,
 			norms: screening?.norms,
 			alignments: screening?.alignments && members.map((member) => screening.alignments?.get(member)),
 			shown: released.publicParts && { parts: released.publicParts, beacon },

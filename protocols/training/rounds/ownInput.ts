@@ -1,5 +1,5 @@
 /** Supplies this node's input to the current round: trains, has the budget charged, and hands the vector to the sum. */
-import type { RoundEffects } from "../../aggregation/index.ts";
+import type { RoundEffects, SumOutput } from "../../aggregation/index.ts";
 import type { CheckpointChain } from "../checkpointChain.ts";
 import type { Collector, TrainingJobOptions, TrainingTaskResult } from "../contract.ts";
 import { Contribution } from "./contribution.ts";
@@ -33,8 +33,7 @@ export class OwnInput {
 		this.#preparation = options.buffer && new Preparation();
 	}
 
-	/** Starts training if this node is selected. Otherwise it starts when a later iteration asks for the input. */
-	begin(out: Collector, { rules, sum }: Round, nowMs: number): void {
+	begin(out: Collector, { rules }: Round, nowMs: number): void {
 		const { head } = this.#chain;
 		const { peer } = this.#options.self;
 		this.#mayRetry = false;
@@ -45,15 +44,28 @@ export class OwnInput {
 			return;
 		}
 		this.#contribution.begin(head, { state: head.state });
-		const isInvited = rules.invitedTo(sum.iteration).includes(peer);
+	}
+
+	/**
+	 * Starts training if this node is selected. Otherwise it starts when a later iteration asks for the input. Call it
+	 * after the sum has started: a fast session asks at once, and its members size the noise.
+	 */
+	train(out: Collector, round: Round): void {
+		const { rules, sum } = round;
+		if (this.#preparation !== undefined || this.#rounds.get(this.#chain.head.round) !== round) return;
+		const isInvited = rules.invitedTo(sum.iteration).includes(this.#options.self.peer);
 		if (isInvited && sum.certificate === undefined) this.#contribution.compute(out);
 	}
 
 	/** An iteration's session asks for the input. */
-	wanted(out: Collector, iteration: number, nowMs: number): void {
+	wanted(
+		out: Collector,
+		{ iteration, fastSet }: Extract<SumOutput, { kind: "input_wanted" }>,
+		nowMs: number,
+	): void {
 		// No sum can complete without this node, so a failure must not keep it out of the round for good.
 		if (this.#options.fixedSet) this.#contribution.rejoin();
-		this.#contribution.want(out, iteration);
+		this.#contribution.want(out, iteration, fastSet);
 		this.#provide(out, nowMs);
 		this.#reportAbsence(out, nowMs);
 	}
@@ -119,10 +131,10 @@ export class OwnInput {
 		const round = this.#rounds.get(number);
 		if (taken === undefined || round === undefined) return;
 		this.#preparation?.spend();
-		const { iteration, vector, publicPart } = taken;
+		const { iteration, vector, fast, publicPart } = taken;
 		if (!round.sum.isOpen(iteration)) return;
 		this.#contribution.given();
-		this.#relay(out, number, round.sum.provideInput(iteration, vector, nowMs, publicPart), nowMs);
+		this.#relay(out, number, round.sum.provideInput(iteration, vector, nowMs, publicPart, fast), nowMs);
 	}
 
 	/** Notifies a session that is waiting for an input that will not come, unless it cannot do without. */

@@ -117,7 +117,7 @@ export class TrainingWork {
 	async #contribute(
 		job: ChargedJob,
 		progress: Progress,
-		{ round, state, ownsState }: Worked<"contribute">,
+		{ round, state, ownsState, fastSet }: Worked<"contribute">,
 		onAway?: () => void,
 	): Promise<TrainingTaskResult> {
 		const { jobId } = job;
@@ -135,6 +135,7 @@ export class TrainingWork {
 			{
 				round,
 				state,
+				fastSet,
 				...(ownsState === undefined ? {} : { ownsState }),
 				...(history === undefined ? {} : { history }),
 				...(unsent === undefined ? {} : { unsent }),
