@@ -11,8 +11,10 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../src/techniques/training/job/jobSpec.ts";
+import { withTightNoise } from "../../src/techniques/training/job/privacyChoice.ts";
 import { HELD_OUT_FRACTION, type LocalData } from "../../src/techniques/training/local/localData.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
+import { splitShareOf, widestFastSet } from "../../src/techniques/training/plan/trainingPlan.ts";
 import { sliceDataset } from "../../testnet/dataSlices.ts";
 import type { Bench, Cell } from "../bench.ts";
 import { JOB_OPTIONS, type JobOptions, jobFiles } from "./mnistJob.ts";
@@ -41,6 +43,7 @@ export const mnist: Bench<Options> = {
 	notes: [
 		"The job runs on the testnet's non-IID split. Accuracy is measured without noise on 2,000 records that no organization holds.",
 		"The organizations run in one process, with the node's own plan, sampling, clipping, noise and release. Their vectors are added without masks, which gives the same sum. Nobody drops out.",
+		"Only the row with tight noise has `privacy.tightNoise`. Its rounds after the first are fast ones, and its noise multiplier is theirs.",
 		"Opacus trains on the same records from the same initial parameters, with the same sampling rate, steps, clipping, optimizer and delta. Its PRV accountant calibrates the noise.",
 		"The noise multiplier is the standard deviation of all noise on a step's sum, in clipping norms. Althing draws its samples and noise from the system's generator, so its runs do not repeat.",
 	],
@@ -67,19 +70,26 @@ async function compared(spec: ResolvedJobSpec, records: Records, seeds: readonly
 	const runs: Run[] = [];
 	const strict: Outcome[] = [];
 	const tolerant: Outcome[] = [];
+	const tight: Outcome[] = [];
 	for (const seed of seeds) {
 		const { outcome, ...initial } = await trainWithAlthing(spec, NO_TOLERANCE, records, seed);
 		runs.push({ spec, seed, ...initial });
 		strict.push(outcome);
 		tolerant.push((await trainWithAlthing(spec, DEFAULT_TOLERANCE, records, seed)).outcome);
-		console.error(`Althing, seed ${seed}: ${JSON.stringify([outcome, tolerant.at(-1)])}`);
+		tight.push((await trainWithAlthing(withTightNoise(spec), DEFAULT_TOLERANCE, records, seed)).outcome);
+		console.error(`Althing, seed ${seed}: ${JSON.stringify([outcome, tolerant.at(-1), tight.at(-1)])}`);
 	}
 	const train = records.sites.map((site) => site.train as Dataset);
 	const { versions, outcomes } = await trainWithOpacus(python, runs, train, records.test);
 	console.error(`Opacus: ${JSON.stringify(outcomes)}`);
 	return {
 		versions,
-		systems: { Opacus: outcomes, "Althing, no tolerance": strict, "Althing, default tolerance": tolerant },
+		systems: {
+			Opacus: outcomes,
+			"Althing, no tolerance": strict,
+			"Althing, default tolerance": tolerant,
+			"Althing, tight noise": tight,
+		},
 	};
 }
 
@@ -91,7 +101,9 @@ async function trainWithAlthing(
 ) {
 	assert(spec.privacy.mechanism === "distributed_gaussian");
 	const plan = planTraining(spec, who);
-	const sigma = (plan.noise[0]!.parameterSigma * Math.sqrt(SITES)) / plan.encoding.scale;
+	const split = splitShareOf(plan, plan.noise[0]!, widestFastSet(plan));
+	const sigma =
+		((split?.sigmaFast ?? plan.noise[0]!.parameterSigma) * Math.sqrt(SITES)) / plan.encoding.scale;
 	const noiseMultiplier = sigma / spec.privacy.clippingNorm;
 	const trainer = await createTrainer({ model: plan.model });
 	try {
@@ -99,6 +111,7 @@ async function trainWithAlthing(
 			{ spec, plan, trainer },
 			sites,
 			new Uint8Array(32).fill(seed),
+			split?.set,
 		);
 		const { lossSum } = await trainer.evaluate(start, test, LOSS_BOUND);
 		const { correct } = await trainer.evaluate(state.parameters, test, LOSS_BOUND);

@@ -49,6 +49,8 @@ export interface EncodingRequest {
 	 * participant's noise share within the sampler's range.
 	 */
 	readonly finest?: boolean | undefined;
+	/** Whether to spend up to 4 more bits, so that rounding to nearest adds at most 1/256 to the sensitivity. */
+	readonly isFine?: boolean | undefined;
 }
 
 /**
@@ -73,6 +75,7 @@ export interface EncodingPlan {
  * Stochastic rounding adds about 1/32, because its errors largely cancel.
  */
 const WANTED_ROUNDING_RATIO = { nearest: 16, random: 2 };
+const FINE_ROUNDING_RATIO = { ...WANTED_ROUNDING_RATIO, nearest: 256 };
 /**
  * The minimum ratio of s C to sqrt(d). Below it, rounding to nearest would more than double the sensitivity.
  */
@@ -106,7 +109,8 @@ export function planEncoding(request: EncodingRequest): EncodingPlan {
 	requireValid(request);
 	const { length, clippingNorm, perSiteBound, modulusBits, roundings = 1, rounding = "nearest" } = request;
 	const root = Math.sqrt(length * roundings);
-	const wanted = Math.ceil(Math.log2((WANTED_ROUNDING_RATIO[rounding] * root) / clippingNorm));
+	const ratios = request.isFine ? FINE_ROUNDING_RATIO : WANTED_ROUNDING_RATIO;
+	const wanted = Math.ceil(Math.log2((ratios[rounding] * root) / clippingNorm));
 	// With `finest`, rounding must be small relative to a participant's vector rather than to one record.
 	const bounded = request.finest === true ? clippingNorm * perSiteBound : clippingNorm;
 	const least = Math.ceil(Math.log2((MIN_ROUNDING_RATIO * root) / bounded));

@@ -17,7 +17,11 @@ import { LocalTrainer } from "../../techniques/training/local/contribution.ts";
 import type { LocalData } from "../../techniques/training/local/localData.ts";
 import { trainingEvent } from "../../techniques/training/plan/charges.ts";
 import { noiseLevelOf } from "../../techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../techniques/training/plan/trainingPlan.ts";
+import {
+	splitShareOf,
+	type TrainingPlan,
+	widestFastSet,
+} from "../../techniques/training/plan/trainingPlan.ts";
 import { initialState } from "../../techniques/training/release/globalState.ts";
 import { applyRelease } from "../../techniques/training/release/release.ts";
 import { type Canary, CanaryTrainer, plantCanaries, tossCoins } from "./canaries.ts";
@@ -146,8 +150,10 @@ async function playCanaries(run: TrainingRun): Promise<CanaryScores> {
 	// The minimum number of noise shares unknown to an observer of the sum, which is the least noise claimed to
 	// suffice.
 	const unknown = Math.min(participants, minimumSurvivors - knownShares(run.who));
+	// Every second round is a fast one if that changes the shares. Its sum has more of them, and they are smaller.
+	const unknownIfFast = participants - knownShares(run.who);
 	const sites = Array.from(
-		{ length: unknown },
+		{ length: plan.shareCounts === undefined ? unknown : unknownIfFast },
 		(_, site) =>
 			new LocalTrainer({
 				spec,
@@ -162,7 +168,12 @@ async function playCanaries(run: TrainingRun): Promise<CanaryScores> {
 		const level = noiseLevelOf(plan, round, spec.training.rounds, state);
 		const likelihood = likelihoodRatio(trainingEvent(spec, plan, { level, newCycles: 1 }));
 		const vectors: Uint32Array[] = [];
-		for (const site of sites) vectors.push((await site.contribute(round, state)).vector);
+		const fastSet =
+			round % 2 === 0 ? undefined : splitShareOf(plan, plan.noise[level]!, widestFastSet(plan))?.set;
+		for (const site of fastSet === undefined ? sites.slice(0, unknown) : sites) {
+			const contribution = await site.contribute(round, state, {}, undefined, fastSet);
+			vectors.push((contribution.fast ?? contribution).vector);
+		}
 		const { modulusBits } = plan.encoding;
 		const sum = await (run.sum ?? sumInTheClear)(vectors, modulusBits);
 		const released = decode(fromRing(sum, modulusBits), plan.encoding);
@@ -176,7 +187,7 @@ async function playCanaries(run: TrainingRun): Promise<CanaryScores> {
 				scores[i]! += likelihood(signal, amplitude);
 			}
 		}
-		state = applyRelease({ spec, plan, round, state, sum, survivors: sites.length }).state;
+		state = applyRelease({ spec, plan, round, state, sum, survivors: vectors.length, fastSet }).state;
 	}
 	if (attacker === "sums") return { included, scores, thresholds: THRESHOLDS };
 	for (const [i, canary] of canaries.entries()) {

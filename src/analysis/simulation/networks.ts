@@ -8,6 +8,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { OpenedSum } from "../../jobs/sumRounds.ts";
 import type { Trainer } from "../../learning/trainer.ts";
 import { decodedValues } from "../../privacy/fixedPoint.ts";
+import type { FastSet } from "../../privacy/noiseShares.ts";
 import { normOf } from "../../privacy/values.ts";
 import type { RoundMetrics } from "../../techniques/training/evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
@@ -29,6 +30,7 @@ interface Member {
 /**
  * Simulates all rounds of a job, with every participant honest and present.
  * @param beacon determines the initial parameters, but neither sampling nor noise
+ * @param fastSet if given, every round but the first is a fast one
  * @returns the initial parameters, the final state, and the metrics of the last training round
  * @throws AlthingError `job.batch_too_small`, or `learning.not_finite` if the model diverges
  */
@@ -36,6 +38,7 @@ export async function trainNetwork(
 	job: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan; readonly trainer: Trainer },
 	sites: readonly LocalData[],
 	beacon: Uint8Array,
+	fastSet?: FastSet,
 ): Promise<{
 	readonly start: Float32Array;
 	readonly state: GlobalState;
@@ -52,14 +55,15 @@ export async function trainNetwork(
 	const start = state.parameters;
 	let metrics: RoundMetrics = {};
 	for (let round = 0; round < spec.training.rounds; round++) {
+		const set = round === 0 ? undefined : fastSet;
 		const contributions: Contribution[] = [];
 		for (const member of members) {
-			const contribution = await member.siteTrainer.contribute(round, state, member.memory);
+			const contribution = await member.siteTrainer.contribute(round, state, member.memory, undefined, set);
 			member.memory = contribution;
-			contributions.push(contribution);
+			contributions.push({ ...contribution, vector: (contribution.fast ?? contribution).vector });
 		}
 		const sum = opened(plan, state, contributions, derived(`round ${round}`));
-		({ state, metrics } = applyRelease({ spec, plan, round, state, ...sum }));
+		({ state, metrics } = applyRelease({ spec, plan, round, state, ...sum, fastSet: set }));
 	}
 	return { start, state, members, metrics };
 }

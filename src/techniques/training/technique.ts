@@ -32,7 +32,7 @@ import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
 import { requireTokens } from "./job/modelChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
-import { personBounds } from "./job/privacyChoice.ts";
+import { personBounds, withTightNoise } from "./job/privacyChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
@@ -44,7 +44,7 @@ import { globalParameterCount, modelOf, noiseLevelOf, planHash, planTraining } f
 import { requireProjectionRoom } from "./plan/projectionRoom.ts";
 import { fitsPublicBatch } from "./plan/recordReach.ts";
 import type { SharedPlan, SharedRounds } from "./plan/sharedRounds.ts";
-import type { TrainingPlan } from "./plan/trainingPlan.ts";
+import { splitShareOf, type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
@@ -61,7 +61,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	schema: jobFileSchema,
 	validated,
 	replaced: withoutRetiredOptions,
-	proposed: (spec) => withSingleMomentum(withFinalEvaluation(spec)),
+	proposed: (spec) => withTightNoise(withSingleMomentum(withFinalEvaluation(spec))),
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
 	traits,
@@ -72,6 +72,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
 			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
+			"tight-noise": "tightNoise" in spec.privacy,
 		}),
 	disclosure: trainingDisclosure,
 	present: (spec) => ({
@@ -243,10 +244,13 @@ function mechanismOf(
 			? noiseLevelOf(plan, round, training.rounds, {})
 			: levelCharged(spec, plan, charges);
 	const noise = level === undefined ? undefined : plan.noise[level];
+	const split = noise && splitShareOf(plan, noise, widestFastSet(plan));
 	return {
 		sensitivity: plan.encoding.sensitivity,
 		noiseMultiplier: noise?.noiseMultiplier,
 		sigmaLocal: noise?.parameterSigma,
+		// A round's result does not say whether its session was fast, so the record has the range of the share.
+		...(split && { leastSigmaLocal: split.sigmaFast }),
 		...(privacy.mechanism === "none"
 			? {}
 			: {

@@ -46,7 +46,7 @@ import { type LocalSite, Rehearsal } from "./local/rehearsal.ts";
 import { noisedReport } from "./plan/lossReports.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
-import type { TrainingPlan } from "./plan/trainingPlan.ts";
+import { type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
@@ -85,9 +85,11 @@ export function trainingWorkerTasks(
 		contribute: (job: Job, task: ContributeTask) =>
 			sites.use(job, open(job), async (site) => {
 				const { round, state } = task;
+				// One rehearsal times full and fast rounds, so it draws the most noise.
+				const rehearsed = { round, state, fastSet: widestFastSet(job.plan) };
 				const streamed = passedFor(job, task.streamed, "round")?.round;
 				const contribution = await onSite(site, round, streamed, (one, part) =>
-					contribute(one, job, one === site ? task : { round, state }, part),
+					contribute(one, job, one === site ? task : rehearsed, part),
 				);
 				attached?.releaseAnswers();
 				if (task.ownsState === true) releaseMemory(task.state);
@@ -261,13 +263,14 @@ async function contribute(
 	}
 
 	const memory = { history, unsent, momentum, own: before };
-	const { own, vector, publicPart, draws, ...contribution } = await siteTrainer.contribute(
+	const { own, vector, fast, publicPart, draws, ...contribution } = await siteTrainer.contribute(
 		round,
 		state,
 		memory,
 		streamed,
+		task.fastSet,
 	);
-	const output = { vector, publicPart };
+	const output = { vector, publicPart, ...(fast && { fast }) };
 	if (plan.report !== undefined) {
 		const { lossSum, examples } = await trainer.evaluate(state.parameters, data.heldOut, plan.lossBound);
 		output.publicPart = noisedReport(lossSum / plan.lossBound, examples, plan.report, noise);
@@ -275,7 +278,7 @@ async function contribute(
 
 	// Storing the state takes time, so with a cohort it must not matter whether any record changed it.
 	const isStored = own !== before || (job.paddedTo !== undefined && spec.personalization !== undefined);
-	const moved = [vector, contribution.momentum, contribution.unsent];
+	const moved = [vector, fast?.vector, contribution.momentum, contribution.unsent];
 	return {
 		result: {
 			...contribution,

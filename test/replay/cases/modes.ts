@@ -51,6 +51,11 @@ const training = [
 		{ mustMove: true, only: /training record with extreme/ },
 	),
 	network("flat clipping", {}),
+	network(
+		"split shares",
+		{ training: { rounds: 3 } },
+		{ members: 5, corrupt: 1, mustMove: true, only: /training record with extreme/ },
+	),
 	network("per-layer clipping", { privacy: { clipping: "per_layer" } }),
 	network("automatic clipping", { privacy: { clipping: "automatic" } }),
 	network("tree-correlated noise", {

@@ -22,6 +22,7 @@ interface AutomaticJob {
 	readonly spec: ResolvedJobSpec;
 	readonly model: Model;
 	readonly columns: Columns;
+	readonly chunkRows?: number | undefined;
 }
 
 /** The noise level that settings are derived for in a job with less noise, or none. */
@@ -72,7 +73,7 @@ export async function automaticSum(
 		return boundedSum(batch, length, addRow).map((value) => value * bound);
 	}
 	const { clippingNorm } = settingsOf(job, state);
-	const clipping = { mode: "flat", norm: clippingNorm * bound } as const;
+	const clipping = { mode: "flat", norm: clippingNorm * bound, chunkRows: job.chunkRows } as const;
 	const rows = standardized(columns, state, batch);
 	const { sum } = await trainer.clippedGradientSum(state.weights, rows, clipping);
 	const padded = new Float64Array(length);

@@ -129,6 +129,12 @@ const distributedGaussianSchema = z.strictObject({
 		.describe(
 			"With banded noise, the number of rounds that each noise draw is spread over; up to 32 by default.",
 		),
+	tightNoise: z
+		.boolean()
+		.optional()
+		.describe(
+			"Adds less noise at the same epsilon: fast rounds make no allowance for dropouts, and sums are computed more precisely. Each value takes up to 4 more bits. True by default, except with correlated noise.",
+		),
 });
 
 const siteGaussianSchema = z.strictObject({
@@ -180,6 +186,13 @@ export function personBounds(
 	privacy: UnitChoice & { readonly mechanism?: string },
 ): PersonBounds | undefined {
 	return personBoundsOf(privacy, DEFAULT_ROWS_PER_PERSON);
+}
+
+/** Fills in `tightNoise` for a new job. A signed job without the key keeps its plan, and earlier builds refuse any value. */
+export function withTightNoise<Spec extends { readonly privacy: PrivacyChoice }>(spec: Spec): Spec {
+	if (spec.privacy.mechanism !== "distributed_gaussian") return spec;
+	const { tightNoise = spec.privacy.correlation === "none", ...privacy } = spec.privacy;
+	return { ...spec, privacy: tightNoise ? { ...privacy, tightNoise } : privacy };
 }
 
 /** Whether a job clips the gradient of each example, which is a record or a person. */

@@ -8,6 +8,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import { participationSlots } from "../../../data/split/participation.ts";
 import type { StreamedRound } from "../../../jobs/passes.ts";
+import type { FastInput } from "../../../jobs/sumRounds.ts";
 import type { Evaluation, Trainer } from "../../../learning/trainer.ts";
 import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
@@ -16,6 +17,7 @@ import { cycleOf } from "../../../privacy/correlatedNoise/strategy.ts";
 import type { Draw, GaussianMechanism } from "../../../privacy/kernel/draws.ts";
 import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import { Noise } from "../../../privacy/kernel/noise.ts";
+import type { FastSet } from "../../../privacy/noiseShares.ts";
 import { type FillWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
 import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
 import { forEachBlock, type Values, type Vector, valuesOf, whole } from "../../../privacy/values.ts";
@@ -28,7 +30,7 @@ import { localStepNoise } from "../plan/noise/localNoisePlan.ts";
 import { evaluatesCurve, noiseLevelOf } from "../plan/plan.ts";
 import { rootDataOf } from "../plan/rootData.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
-import { METRICS, type RoundNoise } from "../plan/trainingPlan.ts";
+import { METRICS, type RoundNoise, splitShareOf } from "../plan/trainingPlan.ts";
 import { encodePublicPart } from "../release/clearUpdate.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import { errorOf } from "../release/labelUnit.ts";
@@ -54,6 +56,8 @@ import {
 export interface Contribution {
 	/** Modulo 2^modulusBits, including this participant's noise share. */
 	readonly vector: Uint32Array;
+	/** The same with only the first part of the share, if that suffices in the fast session. */
+	readonly fast?: FastInput;
 	/** The update itself, in modes that do not send it through secure aggregation. */
 	readonly publicPart?: Uint8Array;
 	readonly draws: readonly Draw[];
@@ -137,6 +141,7 @@ export class LocalTrainer {
 	/**
 	 * Computes the vector for one round.
 	 * @param streamed replaces the records if they do not fit in memory
+	 * @param fastSet the members of the fast session that asks for the vector, if one does
 	 * @throws AlthingError `job.batch_too_small` if this participant samples more records than the public
 	 *   expected batch allows, `learning.*`
 	 */
@@ -145,6 +150,7 @@ export class LocalTrainer {
 		state: GlobalState,
 		memory: Memory = {},
 		streamed?: StreamedRound,
+		fastSet?: FastSet,
 	): Promise<Contribution> {
 		requireNoRetiredOptions(this.#spec);
 		const { layout, length, encoding, compression } = this.#plan;
@@ -165,10 +171,16 @@ export class LocalTrainer {
 			: new Float64Array(METRICS);
 		const vector = new Uint32Array(length);
 		const encoded = vector.subarray(0, layout.update);
+		const split = splitShareOf(this.#plan, sizes, fastSet);
+		const mechanism = updateMechanism(
+			this.#spec,
+			this.#plan,
+			split ? { parameterSigma: split.sigmaFast } : sizes,
+		);
 		const encode = (values: Vector | Values, grid: typeof encoding) =>
 			// Local DP-SGD has noised the update already.
 			this.#localNoise === undefined
-				? noise.encode(values, grid, updateMechanism(this.#spec, this.#plan, sizes), encoded)
+				? noise.encode(values, grid, mechanism, encoded)
 				: encodeToRing(values, grid, "none", encoded);
 		const shown = new Float64Array(publicValues ?? 0);
 		if (publicValues !== undefined) {
@@ -183,8 +195,15 @@ export class LocalTrainer {
 		}
 		putMetrics(this.#plan, metrics, weights, noise, this.#evaluationNoise(sizes, hasMetrics), vector);
 		const { heldOut } = this.#data;
+		const vectors =
+			split === undefined || mechanism === "none"
+				? { vector }
+				: {
+						vector: noise.topUp(vector, encoding.modulusBits, mechanism, split),
+						fast: { set: split.set, vector },
+					};
 		return {
-			vector,
+			...vectors,
 			draws: noise.draws,
 			level,
 			...rest,
@@ -352,7 +371,7 @@ export class LocalTrainer {
 export function updateMechanism(
 	spec: ResolvedJobSpec,
 	{ correlation, encoding }: TrainingPlan,
-	{ parameterSigma: sigma }: RoundNoise,
+	{ parameterSigma: sigma }: Pick<RoundNoise, "parameterSigma">,
 ): GaussianMechanism | "none" {
 	const { privacy, training } = spec;
 	if (sigma === 0 || privacy.mechanism === "none") return "none";

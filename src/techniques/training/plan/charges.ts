@@ -47,6 +47,7 @@ export function trainingCharges(
 		privacy.mechanism === "distributed_gaussian"
 			? slackDelta({
 					...slack,
+					samplerDistance: slack.samplerDistance * drawsPerShare(plan),
 					sigmaLocal: parameterSigma,
 					length: plan.length,
 					maximumContributors: who.participants,
@@ -75,6 +76,11 @@ export function trainingCharges(
 	const heldOut = { partition: "heldOut" as const, extraDelta: sites > 1 ? ofNoise : extraDelta };
 	const evaluations = evaluation === undefined ? [] : [{ ...heldOut, event: evaluation }];
 	return [train, ...evaluations, ...reportCharges(plan, slack)];
+}
+
+/** A share may be drawn in two parts. */
+function drawsPerShare({ shareCounts }: TrainingPlan): number {
+	return shareCounts === undefined ? 1 : 2;
 }
 
 /**
@@ -110,7 +116,8 @@ export function requireNegligibleSlack(spec: ResolvedJobSpec, plan: TrainingPlan
 			{ tails },
 		);
 	const values = training.rounds * Math.max(1, plan.localSteps) * plan.length;
-	const samplers = privacy.mechanism === "distributed_gaussian" ? who.participants : sitesOf(privacy);
+	const samplers =
+		privacy.mechanism === "distributed_gaussian" ? who.participants * drawsPerShare(plan) : sitesOf(privacy);
 	const slack = (1 + Math.exp(privacy.epsilon)) * values * samplers * MAX_SAMPLER_DISTANCE;
 	if (slack + tails <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(

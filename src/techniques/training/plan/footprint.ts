@@ -68,6 +68,8 @@ export function trainingFootprint(
 		largestStep +
 		own +
 		momenta +
+		// A fast session keeps the vector with the whole noise share, in case it fails.
+		(plan.shareCounts === undefined ? 0 : length * FLOAT32) +
 		shown +
 		(onShares?.vectorBytes ?? 0) +
 		past * length * FLOAT64 +

@@ -31,7 +31,7 @@ import { hashedCompression, planCompression } from "./compressionPlan.ts";
 import { declaredBatchOf } from "./declaredBatch.ts";
 import { planReports } from "./lossReports.ts";
 import { planLocalNoise } from "./noise/localNoisePlan.ts";
-import { withRoomForBound } from "./noise/sharedNoiseBound.ts";
+import { hasRoomForBound, withRoomForBound } from "./noise/sharedNoiseBound.ts";
 import { planSharedNoise } from "./noise/sharedNoisePlan.ts";
 import { planWithoutNoise } from "./noise/unprotectedPlan.ts";
 import { publicValuesOf, requireReputable, requireValidatable, VALIDATION_ROOM } from "./robustnessPlan.ts";
@@ -114,8 +114,11 @@ function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participati
 		case "site_gaussian":
 			return planLocalNoise(outline, privacy, spec, room);
 		case "distributed_gaussian": {
-			const plan = planSharedNoise(outline, privacy, spec, who);
-			return validatesInputs(spec) ? withRoomForBound(spec, plan) : plan;
+			const isFine = privacy.tightNoise === true;
+			const plan = planSharedNoise(outline, privacy, spec, who, isFine);
+			if (!validatesInputs(spec)) return plan;
+			const isTooFine = isFine && !hasRoomForBound(spec, plan);
+			return withRoomForBound(spec, isTooFine ? planSharedNoise(outline, privacy, spec, who, false) : plan);
 		}
 	}
 }

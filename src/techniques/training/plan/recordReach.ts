@@ -5,20 +5,34 @@ import type { JobSpec } from "../job/jobSchema.ts";
 import { recordRate } from "../job/privacyChoice.ts";
 import { expectedBatchOf, type PlannedBatch } from "./declaredBatch.ts";
 
-/**
- * Bounds the relative error of a chunk's float32 sum: half a unit in the last place, times the rows in a
- * chunk.
- */
-const SUMMATION_ERROR = 2 * 512 * 2 ** -24;
+/** Bounds the relative error of two float32 sums, for each row in a chunk: half a unit in the last place each. */
+const SUMMATION_ERROR = 2 * 2 ** -24;
+
+/** Every trainer keeps within the first. Smaller chunks than the last would add over 5% to a round's processor time. */
+const CHUNK_ROWS = [512, 256, 128] as const;
+/** The share of the sensitivity that the error of float32 sums should stay below. */
+const WANTED_ERROR = 0.025;
+
+/** Returns the largest chunk whose rounding adds little to the sensitivity, or else the smallest. */
+export function chunkRowsFor(expectedBatch: number): number {
+	const fits = (rows: number) => rows * SUMMATION_ERROR * maxSampleSize(expectedBatch) <= WANTED_ERROR;
+	return CHUNK_ROWS.find(fits) ?? CHUNK_ROWS.at(-1)!;
+}
 
 /**
  * Returns an L2 bound on one record's effect on a sum of float32 gradients clipped to `norm`. It includes the
  * record's effect on the rounding of all others in the batch.
  * @param expectedBatch the public expected batch size
  * @param rotated whether the sums with and without the record are rotated, each with its own rounding error
+ * @param chunkRows the trainer must be given it as `Clipping.chunkRows`
  */
-export function reachOfRecord(norm: number, expectedBatch: number, rotated = false): number {
-	const error = SUMMATION_ERROR + (rotated ? 4 * ROTATION_ERROR : 0);
+export function reachOfRecord(
+	norm: number,
+	expectedBatch: number,
+	rotated = false,
+	chunkRows: number = CHUNK_ROWS[0],
+): number {
+	const error = chunkRows * SUMMATION_ERROR + (rotated ? 4 * ROTATION_ERROR : 0);
 	return norm * (1 + error * maxSampleSize(expectedBatch));
 }
 

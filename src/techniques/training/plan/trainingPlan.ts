@@ -3,6 +3,7 @@ import type { Participation } from "../../../jobs/participation.ts";
 import type { Model } from "../../../learning/model.ts";
 import type { CorrelationStrategy } from "../../../privacy/correlatedNoise/strategy.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
+import { type FastSet, type ShareCounts, type SplitShare, splitShare } from "../../../privacy/noiseShares.ts";
 import type { Columns } from "../automatic/columns.ts";
 import type { EvaluationBudget } from "../evaluation/evaluationBudget.ts";
 import { type FinalEvaluationPlan, planFinalEvaluation } from "../evaluation/finalEvaluation.ts";
@@ -83,6 +84,10 @@ export interface TrainingPlan extends PlannedBatch {
 	 * `allocation`.
 	 */
 	readonly noise: readonly RoundNoise[];
+	/** Present if a fast session can get smaller shares of the update's noise. */
+	readonly shareCounts?: ShareCounts;
+	/** The most examples that are added in float32; absent for the engine's own limit. */
+	readonly chunkRows?: number;
 	/** The noise multiplier of the first round. */
 	readonly noiseMultiplier: number;
 	/** The cap on each example's loss in the evaluation. */
@@ -103,6 +108,20 @@ export interface TrainingPlan extends PlannedBatch {
 	readonly final?: FinalEvaluationPlan;
 	/** Undefined if participants report no losses. */
 	readonly report?: ReportPlan | undefined;
+}
+
+/** Returns how a share of the update's noise is drawn for a fast session; undefined if it is drawn whole. */
+export function splitShareOf(
+	{ shareCounts }: TrainingPlan,
+	{ parameterSigma }: RoundNoise,
+	set: FastSet | undefined,
+): SplitShare | undefined {
+	return shareCounts && set && splitShare(parameterSigma, shareCounts, set);
+}
+
+/** Returns the set that gets the smallest shares. */
+export function widestFastSet({ participants }: TrainingPlan): FastSet {
+	return { members: participants, tolerated: participants };
 }
 
 /** The part of a plan that all mechanisms share. */

@@ -21,7 +21,7 @@ import { allocationAfter } from "../plan/adaptiveNoise.ts";
 import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
 import { expectedBatchOf } from "../plan/declaredBatch.ts";
 import { noiseLevelOf } from "../plan/plan.ts";
-import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import { splitShareOf, type TrainingPlan } from "../plan/trainingPlan.ts";
 import { LOSS_UNIT, MAX_STEPS, variateUnit } from "../plan/updateLayout.ts";
 import { clearChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";
 import { withAppendedSum } from "./appendedSums.ts";
@@ -110,14 +110,15 @@ export function applyRelease(input: Release): {
  * @param unit turns a sum without noise into a mean
  */
 function automaticStep(
-	{ spec, plan, state, round, survivors }: Release,
+	{ spec, plan, state, round, survivors, fastSet }: Release,
 	estimate: Values,
 	unit: number,
 ): Stepped | undefined {
 	const { model, columns, noise, encoding } = plan;
 	const { parameters, optimizer, automatic } = state;
 	if (columns === undefined || automatic === undefined) return undefined;
-	const sigma = (noise[0]!.parameterSigma * Math.sqrt(survivors)) / encoding.scale;
+	const share = splitShareOf(plan, noise[0]!, fastSet)?.sigmaFast ?? noise[0]!.parameterSigma;
+	const sigma = (share * Math.sqrt(survivors)) / encoding.scale;
 	const sums = whole(part(estimate, 0, plan.whole.length));
 	const total = { values: sigma === 0 ? sums.map((value) => value * unit) : sums, sigma, survivors };
 	return afterAutomaticRound({ spec, model, columns }, { parameters, optimizer, automatic }, total, round);

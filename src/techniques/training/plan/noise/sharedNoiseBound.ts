@@ -4,7 +4,7 @@
  * overwhelming probability, because a failure would leak information about records.
  */
 import { AlthingError } from "../../../../../crypto/error.ts";
-import { isModulusBits } from "../../../../../crypto/masking/ringPacking.ts";
+import { isModulusBits, MAX_MODULUS_BITS } from "../../../../../crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { clipsExamples } from "../../job/privacyChoice.ts";
@@ -41,6 +41,11 @@ export function sharedNoiseBound(
 	const deviation = Math.max(...noise.map(({ parameterSigma }) => parameterSigma));
 	const root = Math.sqrt(layout.update);
 	return CERTAINTY * (units * encoding.sensitivity + root + deviation * (root + SHARE_TAIL));
+}
+
+/** Whether {@link withRoomForBound} finds a ring. */
+export function hasRoomForBound(spec: ResolvedJobSpec, plan: TrainingPlan): boolean {
+	return sharedNoiseBound(spec, plan) <= largestProjectedNorm(MAX_MODULUS_BITS);
 }
 
 /**

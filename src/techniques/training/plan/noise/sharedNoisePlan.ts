@@ -30,7 +30,7 @@ import { planAllocation } from "../adaptiveNoise.ts";
 import { rangeOfCoordinates } from "../compressionPlan.ts";
 import { expectedBatchOf } from "../declaredBatch.ts";
 import { SHARED_EVALUATION } from "../lossReports.ts";
-import { maxSampleSize, reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
+import { chunkRowsFor, maxSampleSize, reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "../trainingPlan.ts";
 
@@ -46,11 +46,13 @@ const MIN_LOCAL_BATCH = 16;
 /** A level of the schedule, with its calibrated noise multipliers. */
 type Level = Pick<RoundNoise, "noiseMultiplier" | "evaluationMultiplier">;
 
+/** @param isFine whether to ask for the finer grid */
 export function planSharedNoise(
 	outline: PlanOutline,
 	privacy: SharedNoise,
 	{ training }: ResolvedJobSpec,
 	who: Participation,
+	isFine: boolean,
 ): TrainingPlan {
 	const { noiseSchedule: kind, noiseRatio: ratio = 1 } = privacy;
 	const allocation = kind === "adaptive" ? planAllocation(privacy, training.rounds) : undefined;
@@ -62,17 +64,21 @@ export function planSharedNoise(
 	const batch = privacy.unit === "client" ? who.participants : expectedBatchOf({ training }, outline);
 	const withinUnit = privacy.clipping === "adaptive" ? unitOfCount(Math.min(...multipliers), batch) : 0;
 	if (outline.compression !== undefined) requireRoomInDelta(privacy.delta, training.rounds);
-	const reach = reachOf(privacy, outline, batch, withinUnit);
-	const counts = {
-		minimumSurvivors: who.minimumSurvivors,
-		knownShares: knownShares(who),
-		maximumContributors: who.participants,
-	};
+	// An attached trainer chooses its own chunks.
+	const hasChunks = privacy.tightNoise && privacy.unit !== "client" && outline.model.tensors === undefined;
+	const chunks = hasChunks ? { chunkRows: chunkRowsFor(batch) } : {};
+	const reach = reachOf(privacy, { ...outline, ...chunks }, batch, withinUnit);
+	const shareCounts = { minimumSurvivors: who.minimumSurvivors, knownShares: knownShares(who) };
+	const counts = { ...shareCounts, maximumContributors: who.participants };
+	// Correlated noise spans rounds, and the argument for smaller shares covers one.
+	const splits =
+		privacy.tightNoise && outline.correlation === undefined && who.participants > who.minimumSurvivors;
 	const encodingFor = (length: number, perSiteBound: number): EncodingPlan =>
 		planEncoding({
 			length,
 			...reach,
 			perSiteBound,
+			isFine,
 			rounding: outline.compression === undefined ? "nearest" : "random",
 			maximumContributors: who.participants,
 			largestNoiseMultiplier: largestNoiseMultiplier({
@@ -111,6 +117,8 @@ export function planSharedNoise(
 		...plannedEvaluations(outline, budget, { privacy, training }, who),
 		encoding,
 		noise,
+		...chunks,
+		...(splits && { shareCounts }),
 		noiseMultiplier: noise[0]!.noiseMultiplier,
 		withinUnit,
 		localSteps: 0,
@@ -273,7 +281,12 @@ function clientLevels(
  */
 function reachOf(
 	privacy: SharedNoise,
-	{ correlation, compression, columns }: Pick<PlanOutline, "correlation" | "compression" | "columns">,
+	{
+		correlation,
+		compression,
+		columns,
+		chunkRows,
+	}: Pick<TrainingPlan, "correlation" | "compression" | "columns" | "chunkRows">,
 	batch: number,
 	withinUnit: number,
 ): Pick<EncodingRequest, "clippingNorm" | "perSiteBound" | "roundings"> {
@@ -284,7 +297,7 @@ function reachOf(
 	if (privacy.unit === "client") return { clippingNorm: norm * (1 + 2 ** -24), perSiteBound: 1 };
 	// Unlike gradients, the automatic optimizer's statistics do not cancel.
 	const perSiteBound = columns === undefined ? Math.max(MIN_LOCAL_BATCH, batch / 2) : maxSampleSize(batch);
-	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true);
+	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true, chunkRows);
 	if (correlation === undefined) return { clippingNorm, perSiteBound };
 	const { columnNorm, rowSum, releases } = participationReach(correlation);
 	return {
