@@ -6,11 +6,13 @@ import { hashFields } from "../../crypto/primitives/hash.ts";
 import { type Dataset, gather } from "../data/dataset.ts";
 import { prepare } from "../data/schema.ts";
 import type { Participation } from "../jobs/participation.ts";
+import { MAX_FAST_MEMBERS } from "../jobs/sumRounds.ts";
 import { unitOf } from "../learning/formats/describedRecords.ts";
 import type { Task } from "../learning/model.ts";
 import { createTrainer } from "../learning/trainer.ts";
 import { measuredOutputs } from "../techniques/evaluation/predictor.ts";
 import { planTraining } from "../techniques/training/plan/plan.ts";
+import { widestFastSet } from "../techniques/training/plan/trainingPlan.ts";
 import { predict } from "../techniques/trees/model/treeModel.ts";
 import { trainNetwork } from "./simulation/networks.ts";
 import { deal } from "./simulation/partition.ts";
@@ -76,7 +78,8 @@ export async function runTrial(trial: Trial, records: Dataset): Promise<TrialOut
 	const plan = planTraining(spec, who);
 	const trainer = await createTrainer({ model: plan.model });
 	try {
-		const { parameters } = (await trainNetwork({ spec, plan, trainer }, sites, beacon)).state;
+		const fastSet = who.participants <= MAX_FAST_MEMBERS ? widestFastSet(plan) : undefined;
+		const { parameters } = (await trainNetwork({ spec, plan, trainer }, sites, beacon, fastSet)).state;
 		const predictions = inUnit(measuredOutputs(plan.model, await trainer.predict(parameters, test.features)));
 		return { ...judged, task: plan.model.task, predictions, parameters };
 	} finally {

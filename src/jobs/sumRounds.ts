@@ -175,6 +175,9 @@ export interface AppliedSum {
  */
 export const KEPT_INPUT_BYTES = 128 * 2 ** 20;
 
+/** Every member of a fast session sends its statements to every other. */
+export const MAX_FAST_MEMBERS = 32;
+
 const VALUE_BYTES = 4;
 /**
  * This participant's masked vector, the masked sum, and, as coordinator, two inputs that are arriving or

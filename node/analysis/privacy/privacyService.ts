@@ -16,6 +16,7 @@ import { partitionsOf, withUnit } from "../../../src/privacy/budget/units.ts";
 import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
 import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { withTightNoise } from "../../../src/techniques/training/job/privacyChoice.ts";
 import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
@@ -199,7 +200,7 @@ export class Privacy implements PrivacyService {
 		const spec = checkNetworkJob(params.spec, "audit");
 		// Applies the job's settings to the local dataset, whichever dataset the job names.
 		const data = { ...spec.data, set: dataset.name, description: dataset.description };
-		const resolved = resolveJobSpec({ ...spec, data });
+		const resolved = resolveJobSpec(withTightNoise({ ...spec, data }));
 		const { description } = resolved.data;
 		await this.#parts.auditLog.append(
 			dataUsed(dataset, "privacy_audit", { actor: actorOf(context.caller) }, description),

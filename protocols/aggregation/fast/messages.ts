@@ -1,9 +1,9 @@
 /** The wire messages of a fast session. Vectors travel beside them as payloads. */
 import { z } from "zod";
 import { SEALED_SHARE_BYTES, SHARE_LEAF_BYTES } from "../../../crypto/sharing/verifiableSharing.ts";
+import { MAX_FAST_MEMBERS } from "../../../src/jobs/sumRounds.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes } from "../../wire.ts";
 import { MAX_MESSAGE_BYTES, sessionParts } from "../wire/messages.ts";
-import { MAX_FAST_MEMBERS } from "./rules.ts";
 
 const { bundle, meta, openedPart, proposalHeader, screen, statement, transcript } = sessionParts;
 

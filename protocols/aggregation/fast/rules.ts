@@ -6,13 +6,11 @@
  * finalized iteration 0 never skips it. If the session holds a quorum q and all its honest members finalized, at
  * most n - q + f < q members can still skip, so no other value can be decided.
  */
+import { MAX_FAST_MEMBERS } from "../../../src/jobs/sumRounds.ts";
 import type { FastSet } from "../../../src/privacy/noiseShares.ts";
 import { type Electorate, quorum } from "../../decision/electorate.ts";
 import type { Own } from "../../decision/rules.ts";
 import { smallestRoster } from "../cohort/cohort.ts";
-
-/** Every member of a fast session sends its statements to every other. */
-export const MAX_FAST_MEMBERS = 32;
 
 /**
  * t, the number of shares that rebuild a self seed: a majority of the session as in a full one, but more than f and at

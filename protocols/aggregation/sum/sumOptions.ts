@@ -1,6 +1,7 @@
 /** The options of one round of secure aggregation, and the session configuration and timeouts that follow from them. */
+
+import { MAX_FAST_MEMBERS } from "../../../src/jobs/sumRounds.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
-import { MAX_FAST_MEMBERS } from "../fast/rules.ts";
 import { vectorTimeMs } from "../runtime/vectorTime.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import type { FastOptions } from "./fastPath.ts";

@@ -155,6 +155,23 @@ describe("gradient canaries in one run", () => {
 	});
 });
 
+describe("the smaller shares of fast rounds", () => {
+	const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
+	const job = jobOf({ ...WITHOUT_SAMPLING, tightNoise: true });
+
+	it("keep the claim", { tags: "slow" }, async () => {
+		expect((await audit(job, {}, everyParameter, { who })).violated).toBe(false);
+	});
+
+	it("are caught if they are too small", { tags: "slow" }, async () => {
+		const plan = (sound: TrainingPlan) => ({
+			...sound,
+			shareCounts: { minimumSurvivors: 1.2, knownShares: 1 },
+		});
+		expect((await audit(job, { plan }, everyParameter, { who })).violated).toBe(true);
+	});
+});
+
 describe("rounds that nobody charged", () => {
 	it("are caught when there are many: four times as many as claimed", async () => {
 		const job = jobOf();

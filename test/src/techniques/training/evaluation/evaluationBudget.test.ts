@@ -79,7 +79,10 @@ it("charges an organization's final evaluation to both parts, within the same bu
 it("gives the final evaluation everything where a curve would be lost on the update's grid", {
 	tags: "slow",
 }, () => {
-	const job = jobOf({ training: { ...SGD, rounds: 8000 }, privacy: { ...SHARED, samplingRate: 0.001 } });
+	const job = jobOf({
+		training: { ...SGD, rounds: 8000 },
+		privacy: { ...SHARED, samplingRate: 0.001, tightNoise: false },
+	});
 	expect(heldOutCosts(job).rounds[0]).toBeGreaterThan(0);
 	const { rounds, charged } = heldOutCosts(asProposed(job));
 	expect(rounds.at(-1)).toBe(charged);
