@@ -32,7 +32,7 @@ privacy:
   mechanism: distributed_gaussian
   epsilon: 8
   delta: 1.0e-6
-  clippingNorm: 4.9 # at 5, the integer grid is half as fine, which costs 3% more noise
+  clippingNorm: 4.9
   samplingRate: 0.1
 aggregation:
   phaseTimeoutMs: 20000 # the first round compiles the network
