@@ -15,7 +15,7 @@ import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { foreseen } from "./admission/foresight.ts";
 import { requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
-import { requireEnoughUpgraded } from "./admission/upgrades.ts";
+import { forOldestMember, requireEnoughUpgraded } from "./admission/upgrades.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -39,7 +39,7 @@ export class JobDrafts {
 	}
 
 	async draft(given: JsonObject, charter: Charter): Promise<Draft> {
-		const { self, datasets, evaluatedModels } = this.#options;
+		const { self, datasets, evaluatedModels, network } = this.#options;
 		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
 		const notices: string[] = [];
 		const checked = checkAnyJob(
@@ -49,13 +49,15 @@ export class JobDrafts {
 		);
 		const own = datasets.get(checked.data.set);
 		const spec = withChosenPrivacy(checked, job, own?.description, charter.rules.privacyFloor);
-		const proposed = await evaluatedModels.withDerivation(asProposed(spec));
+		const proposed = await evaluatedModels.withDerivation(
+			asProposed(forOldestMember(spec, charter, network)),
+		);
 		const asked = withSumProtection(resolveSpecification(proposed, own?.description), charter);
 		const who = this.#parts.decisions.expected(asked, charter);
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
 		const first = await this.#parts.work.plan(asked, who, self.peer);
 		const resolved = widened(asked, first, sizes.own) ?? asked;
-		notices.push(...requireEnoughUpgraded(resolved, charter, this.#options.network));
+		notices.push(...requireEnoughUpgraded(resolved, charter, network));
 		const plan = resolved === asked ? first : await this.#parts.work.plan(resolved, who, self.peer);
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
 		notices.push(...coarseSumNotices(plan));

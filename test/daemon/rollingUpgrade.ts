@@ -27,6 +27,8 @@ interface Steps {
 	readonly rounds: number;
 	/** The number of nodes, from the first on, that were upgraded before the job. Defaults to 0. */
 	readonly upgradedBefore?: number;
+	/** Further rules of the charter. */
+	readonly rules?: object;
 	/** Replaces the build of a stopped node. */
 	install(node: FleetNode): Promise<void>;
 	/** Called once the job has continued with this many upgraded nodes, from `upgradedBefore` to 4. */
@@ -70,9 +72,10 @@ async function untilRound(node: FleetNode, job: string, last: number): Promise<v
 /** Returns the hash of the final model, after checking that all nodes have it and that none blamed another. */
 export async function rollingUpgrade(
 	fleet: Fleet,
-	{ rounds, upgradedBefore = 0, install, upgraded, completed }: Steps,
+	{ rounds, upgradedBefore = 0, rules, install, upgraded, completed }: Steps,
 ): Promise<string> {
 	await fleet.found({
+		...rules,
 		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 	});
 	await Promise.all([fleet.addDigits(), addSlices(fleet, STUDY.data.set)]);

@@ -74,6 +74,8 @@ it("a job survives an upgrade of one node at a time, and a study names who must 
 	await rollingUpgrade(fleet, {
 		rounds: 9,
 		upgradedBefore: 2,
+		// With f = 0, a new job would need every node upgraded.
+		rules: { assumedCorruptFraction: 0.25 },
 		install: ({ organization }) => rm(releaseOf(organization)),
 		// Both jobs need South. While it stands still, the short job keeps its rounds and the study stays proposed.
 		upgraded: async (count) => await (steps[count] && south.frozenWhile(steps[count])),

@@ -1,5 +1,5 @@
 /**
- * The members whose builds cannot run a job. They count as members that do not answer. The job itself never depends on
+ * The members whose builds cannot run a job. They count as members that do not answer. A job's protection never depends on
  * what members announce, so a false hello cannot weaken it.
  */
 import { AlthingError } from "../../../crypto/error.ts";
@@ -9,7 +9,7 @@ import { type Charter, electorateOf } from "../../../protocols/federation/index.
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import { lackedBy } from "../../../protocols/version.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
-import { capabilitiesOf } from "../../../src/catalog/techniques.ts";
+import { asProposed, capabilitiesOf } from "../../../src/catalog/techniques.ts";
 import { JOB_CAPABILITIES, type JobCapability } from "../../../src/jobs/capabilities.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
@@ -55,6 +55,19 @@ export function outdatedMembers(
 		const message = `${distinctName(members, peer)} ${who}: its ${buildText(release)} does not support ${what}.`;
 		return [{ peer, lacks, message }];
 	});
+}
+
+/** Turns the default `privacy.tightNoise` off while a member lacks it. The job then has more noise, and runs as it used to. */
+export function forOldestMember(
+	spec: Specification,
+	{ members }: Charter,
+	{ versions }: Known,
+): Specification {
+	const { privacy } = spec as { readonly privacy?: object };
+	const isDefault = privacy !== undefined && !("tightNoise" in privacy);
+	const isLacked = members.some(({ peer }) => knownToLack(versions?.of(peer), ["tight-noise"]).length > 0);
+	if (!isDefault || !isLacked || !("tightNoise" in Reflect.get(asProposed(spec), "privacy"))) return spec;
+	return { ...spec, privacy: { ...privacy, tightNoise: false } } as Specification;
 }
 
 /**

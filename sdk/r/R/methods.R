@@ -15,7 +15,7 @@ methods_of <- function(call) {
     federation = list(
       create = function(name, rules = NULL) call("federation.create", list(name = name, rules = as_object(rules))),
       invite = function(organization, expiresInHours = NULL) call("federation.invite", list(organization = organization, expiresInHours = expiresInHours)),
-      join = function(ticket, declaration = NULL, waitSeconds = NULL) call("federation.join", list(ticket = ticket, declaration = as_object(declaration), waitSeconds = waitSeconds)),
+      join = function(ticket, declaration = NULL, waitSeconds = NULL, holdJobs = NULL) call("federation.join", list(ticket = ticket, declaration = as_object(declaration), waitSeconds = waitSeconds, holdJobs = holdJobs)),
       confirm = function(charterHash) call("federation.confirm", list(charterHash = charterHash)),
       pending = function() call("federation.pending", list()),
       approve = function(requestId) call("federation.approve", list(requestId = requestId)),

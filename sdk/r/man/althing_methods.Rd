@@ -35,10 +35,11 @@ error of the class that is named here.
     \code{expiresInHours}: whole number.
     Roles: admin.
     Errors: \code{federation.none}.}
-  \item{\code{node$federation$join(ticket, declaration = NULL, waitSeconds = NULL)}}{Request to join a federation with an invitation ticket.
+  \item{\code{node$federation$join(ticket, declaration = NULL, waitSeconds = NULL, holdJobs = NULL)}}{Request to join a federation with an invitation ticket.
     \code{ticket}: text.
     \code{declaration}: named list.
     \code{waitSeconds}: whole number.
+    \code{holdJobs}: TRUE or FALSE.
     Roles: admin.
     Errors: \code{federation.already_member}, \code{federation.bad_ticket}, \code{federation.ticket_expired}, \code{federation.unreachable}, \code{federation.refused}.}
   \item{\code{node$federation$confirm(charterHash)}}{Confirm this node's charter with the hash that other members reported over another channel.

@@ -2217,13 +2217,13 @@ class FederationMethods(Group):
         """
         return self._call("federation.invite", {"organization": organization, "expiresInHours": expiresInHours})
 
-    def join(self, *, ticket: str, declaration: dict[str, Any] | None = None, waitSeconds: int | None = None) -> JoinOutcome:
+    def join(self, *, ticket: str, declaration: dict[str, Any] | None = None, waitSeconds: int | None = None, holdJobs: bool | None = None) -> JoinOutcome:
         """Request to join a federation with an invitation ticket.
 
         Roles: admin.
         Errors: federation.already_member, federation.bad_ticket, federation.ticket_expired, federation.unreachable, federation.refused.
         """
-        return self._call("federation.join", {"ticket": ticket, "declaration": declaration, "waitSeconds": waitSeconds})
+        return self._call("federation.join", {"ticket": ticket, "declaration": declaration, "waitSeconds": waitSeconds, "holdJobs": holdJobs})
 
     def confirm(self, *, charterHash: str) -> FederationView:
         """Confirm this node's charter with the hash that other members reported over another channel.
