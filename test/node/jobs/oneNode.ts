@@ -1,4 +1,5 @@
 /** One node's jobs over a real store, on a network that a test plays the other members of. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,6 +12,7 @@ import {
 	signingKeyFromSeed,
 } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { withSumProtection } from "../../../node/jobs/admission/sumProtection.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
 import type { Packet } from "../../../node/network/port.ts";
@@ -115,7 +117,13 @@ export class OneNode {
 					history: () => [],
 					tokenOf() {},
 				},
-				commitments: { add() {}, besides: () => [], leaveRoomFor: () => true },
+				commitments: {
+					add() {},
+					has: () => false,
+					awaitRestoring() {},
+					besides: () => [],
+					leaveRoomFor: () => true,
+				},
 			} as never,
 			siteStates: { settle: async () => {} } as never,
 			evaluatedModels: { withDerivation: async (spec: unknown) => spec } as never,
@@ -204,7 +212,7 @@ export class OneNode {
 		return signProposal(this.#key(by), {
 			federationId: FEDERATION,
 			charterHash: charterHash(this.charter),
-			spec: encodeCanonical(spec as never),
+			spec: encodeCanonical(withSumProtection(spec, this.charter) as never),
 			createdAt: new Date().toISOString(),
 			nonce: randomBytes(16),
 		});
