@@ -4,7 +4,8 @@
  * same run. For tests and simulations only.
  *
  * Every message is encoded and decoded by the protocol's own codec on its way, so wire
- * schemas are exercised; links keep order, as the network port does.
+ * schemas are exercised. Links keep order. The network makes two exceptions, which
+ * `separatePayloads` and `breakLink` simulate.
  *
  * @example
  * ```ts
@@ -17,6 +18,9 @@
 import type { Effects, Fault, Machine, PeerId } from "../../protocols/contract.ts";
 import { EventQueue } from "./eventQueue.ts";
 import { seededRandomForTests } from "./seededRandom.ts";
+
+/** The longest time by which a message falls behind later ones. It exceeds a whole consensus at the default latency. */
+const MAX_LAG_MS = 250;
 
 export interface SimulationOptions<Message, Task, Result> {
 	readonly seed: number;
@@ -56,6 +60,14 @@ interface Node<Message, Task, Result, Output> {
 	readonly timers: Map<string, number>;
 }
 
+/** The messages from one peer to another that keep their order. */
+interface Lane {
+	busyUntilMs: number;
+	isBroken: boolean;
+}
+
+const LANE_KINDS = ["messages", "payloads"] as const;
+
 export class MachineSimulation<Message, Task, Result, Output> {
 	nowMs = 0;
 	/** Messages delivered so far. */
@@ -64,7 +76,10 @@ export class MachineSimulation<Message, Task, Result, Output> {
 	readonly #random: () => number;
 	readonly #nodes = new Map<PeerId, Node<Message, Task, Result, Output>>();
 	readonly #queue = new EventQueue();
-	readonly #linkBusyUntil = new Map<string, number>();
+	readonly #lanes = new Map<string, Lane>();
+	/** A generator of its own, so that reordering changes no latency and no loss. */
+	#lagRandom: () => number;
+	#separatesPayloads = false;
 	readonly #interceptors: Interceptor<Message>[] = [];
 	readonly #listeners: ((peer: PeerId, output: Output, nowMs: number) => void)[] = [];
 	#groups: readonly (readonly PeerId[])[] | undefined;
@@ -74,6 +89,7 @@ export class MachineSimulation<Message, Task, Result, Output> {
 	constructor(options: SimulationOptions<Message, Task, Result>) {
 		this.#options = options;
 		this.#random = seededRandomForTests(options.seed);
+		this.#lagRandom = seededRandomForTests(~options.seed);
 	}
 
 	/** Adds a machine and starts it at the current time. */
@@ -122,6 +138,28 @@ export class MachineSimulation<Message, Task, Result, Output> {
 
 	heal(): void {
 		this.#groups = undefined;
+	}
+
+	/**
+	 * Orders messages with a blob and messages without one only among themselves, as a job channel with `anyOrder` does.
+	 * Half of the blobs also take longer.
+	 * @param seed chooses the order; the simulation's seed by default
+	 */
+	separatePayloads(seed = this.#options.seed): void {
+		this.#separatesPayloads = true;
+		this.#lagRandom = seededRandomForTests(~seed);
+	}
+
+	/**
+	 * Replaces the connection between two peers. The messages in transit still arrive, but in any order, and possibly
+	 * after later ones. The caller tells the machines that the link was down.
+	 */
+	breakLink(a: PeerId, b: PeerId): void {
+		for (const name of LANE_KINDS.flatMap((kind) => [`${a} ${b} ${kind}`, `${b} ${a} ${kind}`])) {
+			const lane = this.#lanes.get(name);
+			if (lane !== undefined) lane.isBroken = true;
+			this.#lanes.delete(name);
+		}
 	}
 
 	/** Adds a hook that sees every sent message. Hooks run in the order in which they were added. */
@@ -247,17 +285,33 @@ export class MachineSimulation<Message, Task, Result, Output> {
 		if (lost || !this.#connected(from, to)) return;
 		const bytes = this.#options.encode(message);
 		const copy = blob?.slice();
-		const link = `${from} ${to}`;
-		const arrivesMs = Math.max(this.nowMs + latency, this.#linkBusyUntil.get(link) ?? 0);
-		this.#linkBusyUntil.set(link, arrivesMs);
+		const isPayload = this.#separatesPayloads && blob !== undefined;
+		const lane = this.#lane(from, to, isPayload ? "payloads" : "messages");
+		const lagMs = isPayload && this.#lagRandom() < 0.5 ? this.#lagMs() : 0;
+		lane.busyUntilMs = Math.max(this.nowMs + latency + lagMs, lane.busyUntilMs);
 		const { life } = node;
-		this.#queue.push(arrivesMs, () => {
+		const deliver = () => {
 			const { machine } = node;
 			if (machine === undefined || node.life !== life || !this.#connected(from, to)) return;
 			this.delivered++;
 			const decoded = this.#options.decode(bytes);
 			this.#step(to, () => machine.receive(from, decoded, this.nowMs, copy));
+		};
+		this.#queue.push(lane.busyUntilMs, () => {
+			if (lane.isBroken) this.#queue.push(this.nowMs + this.#lagMs(), deliver);
+			else deliver();
 		});
+	}
+
+	#lane(from: PeerId, to: PeerId, kind: (typeof LANE_KINDS)[number]): Lane {
+		const name = `${from} ${to} ${kind}`;
+		const lane = this.#lanes.get(name) ?? { busyUntilMs: 0, isBroken: false };
+		this.#lanes.set(name, lane);
+		return lane;
+	}
+
+	#lagMs(): number {
+		return this.#lagRandom() * MAX_LAG_MS;
 	}
 
 	#connected(a: PeerId, b: PeerId): boolean {

@@ -77,6 +77,40 @@ describe("the machine simulator", () => {
 		expect(runs[0]?.length).toBeLessThan(21);
 	});
 
+	/** The order in which b receives 0 to 11 from a. The odd numbers have a blob. */
+	function arrivals(prepare: (simulation: ReturnType<typeof pingPair>) => void, breaksAt?: number) {
+		const simulation = pingPair(1);
+		simulation.intercept(() => []);
+		prepare(simulation);
+		for (let n = 0; n < 12; n++) {
+			if (n === breaksAt) simulation.breakLink("b", "a");
+			simulation.inject({ from: "a", to: "b", message: { n }, blob: n % 2 ? Uint8Array.of(n) : undefined });
+		}
+		simulation.run({ untilMs: 60_000 });
+		return simulation
+			.outputs("b")
+			.flatMap((output) => (output.startsWith("a ") ? [+output.slice(2) / 2] : []));
+	}
+	const IN_ORDER = [...Array(12).keys()];
+
+	test("separate payloads keep their order only among themselves, as the seed decides", () => {
+		expect(arrivals(() => {})).toEqual(IN_ORDER);
+		const orders = [1, 1, 2].map((seed) => arrivals((simulation) => simulation.separatePayloads(seed)));
+		expect(orders[0]).toEqual(orders[1]);
+		for (const order of orders) {
+			expect(order).not.toEqual(IN_ORDER);
+			for (const parity of [0, 1])
+				expect(order.filter((n) => n % 2 === parity)).toEqual(IN_ORDER.filter((n) => n % 2 === parity));
+		}
+	});
+
+	test("the messages on a broken link arrive after later ones", () => {
+		const order = arrivals(() => {}, 6);
+		expect(order.toSorted((a, b) => a - b)).toEqual(IN_ORDER);
+		expect(order.filter((n) => n >= 6)).toEqual(IN_ORDER.slice(6));
+		expect(order.at(-1)).toBeLessThan(6);
+	});
+
 	test("a partition cuts both ways until it heals", () => {
 		const simulation = pingPair(1);
 		simulation.at(450, () => simulation.partition([["a"], ["b"]]));
