@@ -7,6 +7,7 @@ import { WatchedJob } from "./watchedJob.ts";
 /** Set it to try more seeds than the test suite has time for. */
 const SEEDS = Number(process.env.ALTHING_TEST_CHAOS_SEEDS ?? sampleSize(10));
 const CALM_AT_MS = 100_000;
+const MAX_RECONNECTIONS = 8;
 const FAST_KINDS = ["fast input", "fast propose", "vote", "fast seeds"];
 
 /** Returns a crash, a pair of crashes, a partition or a restart of all, for a random span. */
@@ -40,6 +41,19 @@ function calm(job: JobSimulation, atMs: number): void {
 	job.simulation.at(atMs, () => {
 		job.heal();
 		for (const index of job.peers.keys()) job.restart(index);
+	});
+}
+
+/** Messages overtake payloads, and one in 200 is in transit when its sender's connections are replaced. */
+function reorder(job: JobSimulation, seed: number): void {
+	const random = seededRandomForTests(seed * 104_729);
+	const { simulation } = job;
+	let reconnections = 0;
+	simulation.separatePayloads();
+	simulation.intercept(({ from }, nowMs) => {
+		if (random() < 0.005 && reconnections++ < MAX_RECONNECTIONS)
+			simulation.at(nowMs, () => job.reconnect(job.peers.indexOf(from)));
+		return undefined;
 	});
 }
 
@@ -87,6 +101,7 @@ for (let seed = 1; seed <= SEEDS; seed++) {
 				isScattered ? { ...options, fast: { isSpokenBy: () => true, minimumScatteredLength: 1 } } : options,
 		});
 		const { job } = watched;
+		reorder(job, seed);
 		(fast ? disturbFastRounds : disturb)(job, seed, CALM_AT_MS);
 		job.run(
 			2 * CALM_AT_MS,
@@ -110,6 +125,7 @@ for (let seed = 1; seed <= sampleSize(4); seed++) {
 			finishesWith: 3,
 			configure: (options) => ({ ...options, fixedSet: true }),
 		});
+		reorder(job, seed);
 		disturb(job, seed, 60_000);
 		job.run(
 			200_000,

@@ -291,6 +291,18 @@ export class JobSimulation {
 		this.#connectAll();
 	}
 
+	/** All of a member's connections break and are replaced at once, so that new messages overtake those in transit. */
+	reconnect(index: number): void {
+		const peer = this.peer(index);
+		for (const other of this.peers.filter((one) => this.#linked(peer, one))) {
+			this.simulation.breakLink(peer, other);
+			for (const connected of [false, true]) {
+				this.#tellLink(other, peer, connected);
+				this.#tellLink(peer, other, connected);
+			}
+		}
+	}
+
 	/** Calls `action` once, when the numbered message of this kind is sent (by `from`, if given), within the step. */
 	onSend(
 		kind: string,
