@@ -28,6 +28,23 @@ describe("a participant without the state that its journal names", () => {
 		expect(told).toEqual([0, 1, 2, 3, 4]);
 	});
 
+	function afterLosingAnUncertifiedResult(members: number): JobSimulation {
+		const job = new JobSimulation({ members, corruption: 1, minimumSurvivors: members });
+		const follower = (job.coordinator + 1) % members;
+		job.onSend("input", () => restartWithoutStates(job, follower), { from: follower, round: 1 });
+		job.run(60_000);
+		return job;
+	}
+
+	test("fetches an uncertified result that two others name", () => {
+		afterLosingAnUncertifiedResult(3).check();
+	});
+
+	// Its secrets are lost too, so it cannot unmask the sum again, and one voice is not believed.
+	test.fails("recovers an uncertified result in a pair", () => {
+		afterLosingAnUncertifiedResult(2).check();
+	});
+
 	test("has a completed job's model again as soon as somebody else is there", () => {
 		const job = new JobSimulation({ rounds: 2 });
 		job.run();
