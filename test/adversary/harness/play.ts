@@ -1,6 +1,7 @@
 /** Runs one case and judges it. */
+import { crc32 } from "node:zlib";
 import { Adversary } from "./adversary.ts";
-import type { Case } from "./deviation.ts";
+import { type Case, formatCase } from "./deviation.ts";
 import { judge, type Verdict } from "./invariants.ts";
 import type { Catalogue } from "./schemas.ts";
 import type { Run, Target } from "./target.ts";
@@ -15,6 +16,7 @@ export function play<Message>(target: Target<Message>, catalogue: Catalogue, pla
 	const scenario = target.scenarios.find(({ name }) => name === played.scenario);
 	if (scenario === undefined) throw new Error(`The target has no scenario "${played.scenario}".`);
 	const run = scenario.start(played.cheaters);
+	if (target.anyOrder) run.simulation.separatePayloads(crc32(formatCase(played)));
 	const adversary = new Adversary(target, catalogue, run, played);
 	try {
 		run.run();

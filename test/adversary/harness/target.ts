@@ -6,7 +6,7 @@ import type { Envelope, MachineSimulation } from "../../../testnet/simulate/mach
 /** The part of a simulation that the sweep uses. */
 export type Network<Message> = Pick<
 	MachineSimulation<Message, never, never, never>,
-	"nowMs" | "at" | "intercept" | "inject" | "transcode" | "onThrow" | "faults"
+	"nowMs" | "at" | "intercept" | "inject" | "transcode" | "onThrow" | "faults" | "separatePayloads"
 >;
 
 /** One member's state after a run. */
@@ -94,6 +94,8 @@ export interface Target<Message> {
 	readonly disclosure?: Readonly<Record<string, number>>;
 	/** Tells apart the steps that share a message kind (a turn, a list), so that each gets its own deviations. */
 	stepOf?(message: Message): string | number | undefined;
+	/** Whether the protocol runs on a job channel with `anyOrder`. Each case then gets a message order of its own. */
+	readonly anyOrder?: boolean;
 	/** How long honest members wait for a message. */
 	readonly deadlineMs: number;
 	/** Number of deviations that the test suite samples. */

@@ -160,6 +160,7 @@ export const target: Target<Message> = {
 		treeMessageSchema,
 		...sumMessages.filter(({ shape }) => ["decision", "heartbeat"].includes(shape.kind.value)),
 	],
+	anyOrder: true,
 	deadlineMs: 10_000,
 	sampledRuns: 5,
 	scenarios: [

@@ -110,6 +110,7 @@ export const target: Target<TrainingMessage> = {
 	machines: ["training/recovery/recovery.ts"],
 	schemas: [trainingMessageSchema],
 	unsent: { sum: ELSEWHERE, certified: ELSEWHERE, state: ELSEWHERE },
+	anyOrder: true,
 	deadlineMs: 2000,
 	sampledRuns: 20,
 	scenarios: [

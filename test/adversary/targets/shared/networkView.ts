@@ -19,6 +19,7 @@ export function networkView<Outer, Inner>(
 		at: simulation.at.bind(simulation),
 		onThrow: simulation.onThrow.bind(simulation),
 		faults: simulation.faults.bind(simulation),
+		separatePayloads: simulation.separatePayloads.bind(simulation),
 		inject: (envelope) => simulation.inject(wrapped(envelope)),
 		transcode(message) {
 			const inner = unwrap(simulation.transcode(wrap(message)));
