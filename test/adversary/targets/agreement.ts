@@ -1,5 +1,5 @@
-/** The agreement on a job's start: with the federation's key, with a member that joins late, and with an abort. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+/** The agreement on a job's start: with the federation's key, a late member, another charter version, and an abort. */
+import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
 import {
 	type AgreementMessage,
@@ -12,6 +12,7 @@ import {
 	startHash,
 } from "../../../protocols/agreement/messages.ts";
 import { startSlot } from "../../../protocols/agreement/validity.ts";
+import type { Envelope } from "../../../testnet/simulate/machines.ts";
 import { AgreementSimulation } from "../../protocols/agreement/agreementSimulation.ts";
 import type { Run, Target } from "../harness/target.ts";
 import { withChangedValues } from "./shared/changedValues.ts";
@@ -30,10 +31,22 @@ const OTHER = 5;
 const ODD = 2;
 const LATE_MS = 4000;
 
-type Script = "refusal" | "late-member" | "closed" | "abort";
+type Script = "refusal" | "late-member" | "closed" | "abort" | "other-charter";
+
+/** The messages with which the same members started the same job under another version of the charter. */
+const UNDER_OTHER_CHARTER = (() => {
+	const charterHash = new Uint8Array(32).fill(2);
+	const twin = new AgreementSimulation({ members: MEMBERS, seed: SEED, charterHash, beaconKey: () => KEY });
+	const traffic: Envelope<AgreementMessage>[] = [];
+	twin.simulation.intercept((envelope) => void traffic.push(envelope));
+	twin.run();
+	const seen = traffic.filter(({ to }) => to === twin.peer(ODD)).map(({ message }) => message);
+	return [{ kind: "start", ...twin.agreed } as const, ...seen];
+})();
 
 function start(script: Script, cheaters: readonly number[], isLarge = false): Run<AgreementMessage> {
-	const answerOf = (index: number) => (index !== ODD ? "accept" : script === "refusal" ? "refuse" : "silent");
+	const answerOf = (index: number) =>
+		index !== ODD || script === "other-charter" ? "accept" : script === "refusal" ? "refuse" : "silent";
 	const job = new AgreementSimulation({
 		members: MEMBERS,
 		seed: SEED,
@@ -54,11 +67,18 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 		simulation.at(100, () =>
 			simulation.perform(job.peer(SUBMITTER), job.agreement(SUBMITTER).abort("no need")),
 		);
+	if (script === "other-charter") {
+		// These arrive first, with the valid signatures of honest members and a valid certificate.
+		const send = honest.flatMap((index) =>
+			UNDER_OTHER_CHARTER.map((message) => ({ to: job.peer(index), message })),
+		);
+		simulation.at(0, () => simulation.perform(job.peer(cheaters[0] as number), { send }));
+	}
 	const mustJoin = script === "late-member" && honest.includes(ODD);
 	const isDone = (index: number) =>
 		mustJoin ? job.participants(index)?.includes(ODD) === true : job.started(index) !== undefined;
 	// The messages of a late member come after the others have ended.
-	let isOver = script === "refusal" || script === "abort";
+	let isOver = script !== "late-member" && script !== "closed";
 	simulation.at(LATE_MS + 3000, () => {
 		isOver = true;
 	});
@@ -103,12 +123,15 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 				job.agreement(index).starts.map((one) => [`start ${one.generation}`, one.start]),
 			),
 		}),
-		isTrue(name, { participants, beaconKey }: JobStart) {
+		isTrue(name, { participants, beaconKey, charterHash }: JobStart) {
 			const indices = participants.map(({ response }) => peers.indexOf(response.peer));
 			const hasAccepted = (index: number) =>
 				cheaters.includes(index) || job.agreement(index)?.ownResponse?.accept === true;
 			const hasKey = name !== "start 0" || (beaconKey !== undefined && toHex(beaconKey) === toHex(KEY));
-			return hasKey && new Set(indices).size >= QUORUM && indices.every(hasAccepted);
+			const isThisJob =
+				equalBytes(charterHash, proposal.charterHash) &&
+				participants.every(({ response }) => response.jobId === job.agreement(SUBMITTER).jobId);
+			return hasKey && isThisJob && new Set(indices).size >= QUORUM && indices.every(hasAccepted);
 		},
 	};
 }
@@ -142,6 +165,12 @@ export const target: Target<AgreementMessage> = {
 			coalitions: [[SUBMITTER], [ODD]],
 			guarantees: "result",
 			start: (cheaters) => start("closed", cheaters, true),
+		},
+		{
+			name: "other-charter",
+			coalitions: [[SUBMITTER], [OTHER]],
+			guarantees: "result",
+			start: (cheaters) => start("other-charter", cheaters),
 		},
 		{
 			name: "abort",

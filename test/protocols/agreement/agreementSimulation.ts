@@ -39,6 +39,7 @@ export class AgreementSimulation {
 		settings: {
 			readonly members?: number;
 			readonly seed?: number;
+			readonly charterHash?: Uint8Array;
 			readonly minimumCohort?: number;
 			readonly lossProbability?: number;
 			readonly absent?: (leader: number) => readonly number[];
@@ -61,7 +62,7 @@ export class AgreementSimulation {
 		this.answers = this.peers.map((_, index) => settings.answers?.[index] ?? "accept");
 		this.proposal = signProposal(this.keys[0] as SigningKey, {
 			federationId: "cd".repeat(32),
-			charterHash: new Uint8Array(32).fill(1),
+			charterHash: settings.charterHash ?? new Uint8Array(32).fill(1),
 			spec: new Uint8Array([1, 2, 3]),
 			createdAt: "2026-01-01T00:00:00Z",
 			nonce: new Uint8Array(16).fill(settings.seed ?? 1),
