@@ -17,7 +17,7 @@ import {
 	withOtherMaskKey,
 } from "../../protocols/aggregation/corruption.ts";
 import type { Scenario, Target } from "../harness/target.ts";
-import { runOf, type Script } from "./aggregation/run.ts";
+import { DISCLOSURE, runOf, type Script } from "./aggregation/run.ts";
 
 const PHASE_MS = 5000;
 const LENGTH = 12;
@@ -61,7 +61,12 @@ function scenario(name: string, coalitions: number[][], setting: Setting): Scena
 		});
 		return runOf(cohort, cheaters, setting);
 	};
-	return { name, coalitions, guarantees: "result", start };
+	return { name, coalitions, guarantees: setting.mayStall ? "safety" : "result", start };
+}
+
+/** Every sum needs all members, so the cheater can stop it. */
+function small(name: string, members: number): Scenario<CohortMessage> {
+	return scenario(name, [[0], [1]], { options: { members, minimumSurvivors: members }, mayStall: true });
 }
 
 function seededBytes(member: number): (length: number) => Uint8Array {
@@ -218,6 +223,9 @@ const scenarios = [
 	),
 	// The coordinator crashes with the opening, so that others collect it.
 	scenario("sparse-takeover", [[1, 3]], { options: RING, script: (cohort) => crashAt(cohort, 0, "opening") }),
+	small("two", 2),
+	small("three", 3),
+	small("four", 4),
 	scenario("buffered", [[4]], {
 		rules: () => BUFFER,
 		script: (cohort, cheaters) => offerAll(cohort, cheaters),
@@ -246,16 +254,9 @@ export const target: Target<CohortMessage> = {
 	schemas: [aggregationMessageSchema, sumMessages[0], sumMessages[2]],
 	stepOf: (message) =>
 		message.kind === "decision" ? message.message.statements[0]?.statement.kind : undefined,
-	disclosure: {
-		sum: 1,
-		"survivor set": 1,
-		"kind of secret": 1,
-		"masked input": 1,
-		"set of rows": 1,
-		"honest edge": 0,
-		"honest share": 0,
-	},
+	disclosure: DISCLOSURE,
 	unsigned: { "conviction.bundle.signature": "it is the accused honest member's" },
+	anyOrder: true,
 	deadlineMs: PHASE_MS,
 	sampledRuns: 10,
 	scenarios,

@@ -45,7 +45,14 @@ const [LEADER, FOLLOWER, VICTIM] = rolesIn({});
 const [SCATTERING_LEADER, OWNER, VOTER] = rolesIn(SCATTERED);
 
 function scenario(name: string, coalitions: number[][], setting: Setting): Scenario<Viewed> {
-	return { name, coalitions, guarantees: "result", start: (cheaters) => runOf(setting, cheaters) };
+	const guarantees = setting.mayStall ? "safety" : "result";
+	return { name, coalitions, guarantees, start: (cheaters) => runOf(setting, cheaters) };
+}
+
+/** Every sum needs all members, so the cheater can stop the job. A pair runs no fast rounds. */
+function small(name: string, members: number): Scenario<Viewed> {
+	const setting = { job: { members, corruption: 1, minimumSurvivors: members, rounds: 3 }, mayStall: true };
+	return scenario(name, eachRole(setting), setting);
 }
 
 export const target: Target<Viewed> = {
@@ -56,15 +63,18 @@ export const target: Target<Viewed> = {
 		const certified = certificates.at(-1)?.statement.kind;
 		return statements[0]?.statement.kind ?? (certified === undefined ? "alone" : `certified-${certified}`);
 	},
+	anyOrder: true,
 	deadlineMs: PHASE_MS,
 	sampledRuns: 120,
-	sampledCases: /^(plain|scattered)/,
+	sampledCases: /^(plain|scattered|three)/,
 	scenarios: [
 		// A second fast round lets cheaters replay the first.
 		scenario("plain", eachRole({}), { job: { rounds: 3 }, options: { beaconKey: () => KEY } }),
 		scenario("validated", eachRole(VALIDATED), VALIDATED),
 		scenario("scattered", eachRole(SCATTERED), SCATTERED),
 		scenario("seven", [eachRole(SEVEN).flat()], SEVEN),
+		small("three", 3),
+		small("four", 4),
 		scenario("no-budget", [[FOLLOWER]], {
 			script: (job) => job.onSend("reveal", () => job.broke.add(job.peer(FOLLOWER))),
 		}),

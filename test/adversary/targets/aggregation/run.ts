@@ -17,8 +17,23 @@ import { voteForForgeries, withFittingHashes } from "./forging.ts";
 
 const BOUND_MS = 300_000;
 const AFTERWARDS_MS = 20_000;
+/** Long enough for several coordinators to try. */
+const STALLED_BOUND_MS = 60_000;
+
+/** How many different values of each item one sum may open. */
+export const DISCLOSURE = {
+	sum: 1,
+	"survivor set": 1,
+	"kind of secret": 1,
+	"masked input": 1,
+	"set of rows": 1,
+	"honest edge": 0,
+	"honest share": 0,
+};
 
 export interface Script {
+	/** Whether a cheater can prevent the sum. */
+	readonly mayStall?: boolean;
 	/** Sets up the scenario's crashes and attacks. */
 	readonly script?: (cohort: CohortSimulation, cheaters: readonly number[]) => void;
 	/** Iterations that cheaters may cost honest coordinators; none by default. */
@@ -68,7 +83,10 @@ export function runOf(
 		run() {
 			startVoting();
 			const areOver = (indices: readonly number[]) => () => indices.every((index) => cohort.isOver(index));
-			simulation.run({ untilMs: BOUND_MS, until: () => areOver(running())() });
+			simulation.run({
+				untilMs: scenario.mayStall ? STALLED_BOUND_MS : BOUND_MS,
+				until: () => areOver(running())(),
+			});
 			// Cheaters that have not ended may still ask for something.
 			simulation.run({ untilMs: simulation.nowMs + AFTERWARDS_MS, until: areOver(cheaters) });
 		},
@@ -93,7 +111,7 @@ export function runOf(
 					.filter((iteration) => iteration !== sum.opened)
 					.map((iteration) => inputName(peer, iteration));
 			}),
-		violations: () => [...lostProgress(cohort, cheaters, running(), scenario)],
+		violations: () => (scenario.mayStall ? [] : [...lostProgress(cohort, cheaters, running(), scenario)]),
 	};
 }
 
@@ -157,7 +175,7 @@ function shiftOf(
 const inputName = (member: PeerId, iteration: number) => `the input of ${member} to iteration ${iteration}`;
 
 /** What an honest member's message opens of the sum and of honest members. */
-function openedBy({ from, message }: Envelope<CohortMessage>, honest: readonly PeerId[]): Opening[] {
+export function openedBy({ from, message }: Envelope<CohortMessage>, honest: readonly PeerId[]): Opening[] {
 	if (message.kind === "decision" || message.kind === "heartbeat") return [];
 	const { iteration } = message;
 	const about = (what: string, member: PeerId, value: string): Opening[] =>

@@ -11,6 +11,7 @@ import {
 	type JobSimulation,
 	type JobSimulationOptions,
 } from "../../../protocols/training/jobSimulation.ts";
+import { LedgerWatch } from "../../../protocols/training/ledgerWatch.ts";
 import { WatchedJob } from "../../../protocols/training/watchedJob.ts";
 import type { Run } from "../../harness/target.ts";
 import { decisionSigner } from "../shared/decisionSigner.ts";
@@ -19,10 +20,14 @@ import { withFittingHashes } from "./forging.ts";
 import { unwrap, type Viewed, wrap } from "./messages.ts";
 
 const BOUND_MS = 300_000;
+/** Long enough for a leader to stall, and for the next sum to be lost. */
+const STALLED_BOUND_MS = 45_000;
 /** The length of a slice: five members divide twenty coordinates in steps of eight. */
 const SLICE_LENGTH = 8;
 
 export interface Setting {
+	/** Whether a cheater can stop the job, or make it lose a sum. */
+	readonly mayStall?: boolean;
 	readonly job?: JobSimulationOptions;
 	readonly options?: Partial<TrainingJobOptions>;
 	/** Sets up the scenario's crashes and losses. */
@@ -44,14 +49,18 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 			rounds: 2,
 			...setting.job,
 			configure: (options) => dealer.configure({ ...options, ...setting.options }),
-			execute: (index, task) =>
-				void (task.kind === "apply" && sums.set(`${index} ${task.round}`, task.sum.slice())),
+			execute(index, task) {
+				ledger.executed(index, task);
+				if (task.kind === "apply") sums.set(`${index} ${task.round}`, task.sum.slice());
+				return undefined;
+			},
 		},
 		cheaters,
 	);
 	const { job } = watched;
 	const options = job.options[0] as TrainingJobOptions;
 	const honest = [...job.peers.keys()].filter((index) => !cheaters.includes(index));
+	const ledger: LedgerWatch = new LedgerWatch(job, honest);
 	const keys = job.keys.filter((_, index) => cheaters.includes(index));
 	const isDone = (index: number) => job.running.includes(index) && job.job(index).done;
 	setting.script?.(job, cheaters, dealer);
@@ -86,7 +95,10 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 		run() {
 			// Where inputs are validated, no shift may reach a sum.
 			if (options.screening === undefined) simulation.intercept(noteShifts);
-			job.run(BOUND_MS, () => honest.every(isDone));
+			job.run(setting.mayStall ? STALLED_BOUND_MS : BOUND_MS, () => {
+				ledger.checkHeads();
+				return honest.every(isDone);
+			});
 			// One chain of results, whose states are the survivors' sums, and no journal that contradicts itself.
 			if (shifts.size === 0) job.check({ done: false });
 		},
@@ -98,9 +110,9 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 				blamed: results.flatMap(({ excluded = [] }) => excluded),
 			};
 		},
-		// A void round must convict somebody; the sweep checks that it is a cheater.
+		// Unless cheaters can withhold a sum, a void round must convict somebody. The sweep checks that it is a cheater.
 		isTrue(_, { round, outcome, survivors, excluded = [] }: RoundResult, index) {
-			if (outcome === "void") return excluded.length > 0;
+			if (outcome === "void") return excluded.length > 0 || setting.mayStall === true;
 			const inputs = survivors.map((peer) => contributionOf(peer, round));
 			const isShifted = survivors.some((peer) => keys.some((key) => key.peer === peer));
 			// A member without a sum has fetched the result.
@@ -112,8 +124,9 @@ export function runOf(setting: Setting, cheaters: readonly number[]): Run<Viewed
 		},
 		violations: () => [
 			...watched.violations,
+			...ledger.violations,
 			...omissions(job, honest, setting.mayLack ?? []),
-			...(setting.hasHonestFailure ? [] : replacements(job, honest)),
+			...(setting.hasHonestFailure || setting.mayStall ? [] : replacements(job, honest)),
 		],
 	};
 }
