@@ -42,7 +42,15 @@ async function expectInvariants(name: string): Promise<void> {
 }
 
 /** The protocols of a training job with default settings, and of the federation that runs it. */
-const DEFAULT_TARGETS = ["fastRounds", "aggregation", "training", "agreement", "decision", "membership"];
+const DEFAULT_TARGETS = [
+	"fastRounds",
+	"aggregation",
+	"training",
+	"smallJobs",
+	"agreement",
+	"decision",
+	"membership",
+];
 const OTHER_TARGETS = TARGET_NAMES.filter((name) => !DEFAULT_TARGETS.includes(name));
 const TITLE = "%s keeps its invariants against cheating members";
 

@@ -3,15 +3,15 @@
  * target covers the sessions of its sums.
  */
 import { isDeepStrictEqual } from "node:util";
-import { valueHash } from "../../../protocols/aggregation/index.ts";
 import { stepSlot } from "../../../protocols/training/certified.ts";
 import type { RoundResult } from "../../../protocols/training/index.ts";
 import { type TrainingMessage, trainingMessageSchema } from "../../../protocols/training/messages.ts";
 import { drawnBeacon, JobSimulation } from "../../protocols/training/jobSimulation.ts";
+import { LedgerWatch } from "../../protocols/training/ledgerWatch.ts";
 import type { Run, Target } from "../harness/target.ts";
-import { withChangedValues } from "./shared/changedValues.ts";
 import { decisionSigner } from "./shared/decisionSigner.ts";
 import { networkView } from "./shared/networkView.ts";
+import { withFittingVotes } from "./training/run.ts";
 
 const KEY = new Uint8Array(32).fill(6);
 const SETTINGS = { members: 5, rounds: 2, roundsPerEpoch: 1 };
@@ -26,8 +26,10 @@ function start(cheaters: readonly number[], isAway = false): Run<TrainingMessage
 	const job = new JobSimulation({
 		...SETTINGS,
 		configure: (options) => ({ ...options, beaconKey: () => KEY }),
+		execute: (index, task) => void ledger.executed(index, task),
 	});
 	const honest = [...job.peers.keys()].filter((index) => !cheaters.includes(index));
+	const ledger: LedgerWatch = new LedgerWatch(job, honest);
 	if (isAway) {
 		job.simulation.at(1, () => job.crash(AWAY));
 		job.simulation.at(5000, () => job.restart(AWAY));
@@ -37,23 +39,16 @@ function start(cheaters: readonly number[], isAway = false): Run<TrainingMessage
 		members: job.peers,
 		keys: job.keys,
 		signers: [decisionSigner((message) => stepSlot(job.options[0]!, "round" in message ? message.round : 0))],
-		amend(changed, { message: original }) {
-			const { message } = changed;
-			if (message.kind !== "sum" || original.kind !== "sum") return changed;
-			const [now, before] = [message.message, original.message];
-			if (now.kind !== "decision" || before.kind !== "decision") return changed;
-			const votes = withChangedValues(now.message, before.values.map(valueHash), now.values.map(valueHash));
-			return { ...changed, message: { ...message, message: { ...now, message: votes } } };
-		},
+		amend: withFittingVotes,
 		restart(index) {
 			job.crash(index);
 			job.restart(index);
 		},
 		run: () =>
-			job.run(
-				300_000,
-				() => honest.every((index) => job.job(index).done) && (!isAway || job.simulation.nowMs > 6000),
-			),
+			job.run(300_000, () => {
+				ledger.checkHeads();
+				return honest.every((index) => job.job(index).done) && (!isAway || job.simulation.nowMs > 6000);
+			}),
 		outcome(index) {
 			const results = job.outputs(index, "round").map(({ content }) => content);
 			return {
@@ -67,7 +62,7 @@ function start(cheaters: readonly number[], isAway = false): Run<TrainingMessage
 		violations() {
 			// One chain of results, whose states are exactly the survivors' sums, and no journal that contradicts itself.
 			job.check({ done: false });
-			return [];
+			return ledger.violations;
 		},
 	};
 }
@@ -78,6 +73,7 @@ export const target: Target<TrainingMessage> = {
 	machines: ["training/job.ts"],
 	schemas: [trainingMessageSchema],
 	unsent: { state_offer: IN_PARTS, state_part_request: IN_PARTS, state_part: IN_PARTS },
+	anyOrder: true,
 	deadlineMs: 3000,
 	sampledRuns: 8,
 	scenarios: [
