@@ -10,7 +10,10 @@ import { MAX_STATE_PARTS, partCount } from "./stateParts.ts";
 /** Largest encoded message; the network refuses larger ones too. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
 
-const round = z.int().min(0).max(1_000_000);
+/** The last round that a message can name. */
+export const MAX_ROUND = 1_000_000;
+
+const round = z.int().min(0).max(MAX_ROUND);
 const partIndex = z
 	.int()
 	.min(0)

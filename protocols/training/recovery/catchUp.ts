@@ -11,7 +11,7 @@ import { type CertifiedResult, isCertifiedResult, type JobName } from "../certif
 import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
 import type { JobState } from "../jobState.ts";
-import type { TrainingMessage } from "../messages.ts";
+import { MAX_ROUND, type TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";
 import { STATE_PART_BYTES } from "../stateParts.ts";
 import type { StateOffer } from "./partTransfer.ts";
@@ -191,6 +191,8 @@ export class CatchUp {
 	#wants(content: RoundResult): boolean {
 		const wanted = this.#chooseWanted();
 		if (wanted === undefined || !equalBytes(wanted.hash, resultHash(content))) return false;
+		// Peers would reject this node's messages about the next round as malformed.
+		if (content.round >= MAX_ROUND) return false;
 
 		// Peers only claim the round of an uncertified result. Believing them would let them repeat a round.
 		const { head, certified } = this.#standing();

@@ -1,19 +1,22 @@
 /** Recovery inside a running job of two to four members. The cheater deviates only in the messages of recovery. */
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { type RoundResult, resultHash } from "../../../protocols/training/index.ts";
-import { type TrainingMessage, trainingMessageSchema } from "../../../protocols/training/messages.ts";
+import {
+	MAX_ROUND,
+	type TrainingMessage,
+	trainingMessageSchema,
+} from "../../../protocols/training/messages.ts";
 import type { Run, Scenario, Target } from "../harness/target.ts";
 import { networkView } from "./shared/networkView.ts";
 import { rolesAmong, runOf, type Scene, type Setting, SIZES, SUSPICIONS, smallJob } from "./training/run.ts";
 
 const ROUNDS = 3;
-const LAST_ROUND_OF_ANY_JOB = 1_000_000;
 const CHOSEN = new Uint8Array(80).fill(7);
 /** Above the simulator's latency, so that a status arrives before the state that it names. */
 const CLAIM_AHEAD_MS = 45;
 const UNMASKING = /^(opening|reveal|shareReply|done|fast seeds)$/;
 
-const statusNaming = (content: RoundResult, round = LAST_ROUND_OF_ANY_JOB) =>
+const statusNaming = (content: RoundResult, round = MAX_ROUND) =>
 	({ kind: "status", round, from: resultHash(content), asks: false }) as const;
 
 function start(setting: Setting, cheaters: readonly number[]): Run<TrainingMessage> {

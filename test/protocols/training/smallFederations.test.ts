@@ -86,6 +86,23 @@ describe.each([3, 4])("a cheater among %i that names false results", (members) =
 	});
 });
 
+test("a believed cheater cannot move a head to a round that no message can name", () => {
+	const job = federation(3, { corruption: 0, minimumSurvivors: 2 });
+	const zeros = new Uint8Array(32);
+	const content: RoundResult = {
+		...{ jobId: "job", round: 1e6, outcome: "released", attempt: 0, survivors: [...job.peers] },
+		...{ stateHash: sha256(CHOSEN), beacon: zeros, metrics: {}, previous: zeros },
+	};
+	const link = { from: job.peer(0), to: job.peer(1) };
+	job.simulation.inject({
+		...link,
+		message: { kind: "status", round: 1e6, from: resultHash(content), asks: false },
+	});
+	job.simulation.inject({ ...link, message: { kind: "state", content }, blob: CHOSEN });
+	job.run();
+	job.check();
+});
+
 describe.each([2, 3, 4])("%i honest members", (members) => {
 	test("finish a job, and have verified every decision", () => {
 		const job = federation(members);
