@@ -87,7 +87,7 @@ function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string
 	}
 	const noise =
 		privacy.mechanism === "distributed_gaussian"
-			? "Participants add the noise jointly (distributed differential privacy). The stated epsilon holds as long as the number of participants that omit their noise or collude does not exceed the number that the federation's charter assumes to be corrupt."
+			? "Participants add the noise jointly (distributed differential privacy). The stated epsilon holds as long as the number of participants that omit their noise or collude does not exceed the number that the job assumes to be corrupt: the charter's f, or one if that is 0."
 			: "Each participant adds all the noise for its own records. The stated epsilon depends only on this participant's software, not on the behavior of the others.";
 	return [
 		...(isSingleOrganization ? [] : [noise]),

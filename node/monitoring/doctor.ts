@@ -2,9 +2,15 @@
  * The health checks of `althing doctor`: clock, disk, training engines, datasets, budgets, federation and
  * peers.
  */
+
 import { access, constants } from "node:fs/promises";
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
-import { type Charter, electorateOf, protectionOf } from "../../protocols/federation/index.ts";
+import {
+	type Charter,
+	electorateOf,
+	minimumSurvivorsOf,
+	protectionOf,
+} from "../../protocols/federation/index.ts";
 import { describeBackends } from "../../src/learning/trainer.ts";
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 import type { ScheduleView } from "../api/jobs/schedules.ts";
@@ -224,7 +230,7 @@ function federation(node: Federation): Check[] {
 	const electorate = electorateOf(chain.head);
 	const q = quorum(electorate);
 	const n = electorate.members.length;
-	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down`;
+	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down for its decisions, and a sum of all members needs ${Math.min(n, minimumSurvivorsOf(chain.head, n))}`;
 	return [
 		decisions(
 			`${chain.head.federation}, charter version ${chain.head.version}; ${bound}`,

@@ -43,7 +43,7 @@ export function memberChecks(
 			state,
 			detail: `${missing.length} of ${others} other members are not connected: ${missing.map(({ name }) => name).join(", ")}`,
 			remedy: hasQuorum
-				? "they may be down; rounds continue without them"
+				? "they may be down; rounds continue without them if enough participants remain"
 				: "no quorum: check the network and contact the other members",
 		},
 		...groupFailures(missing).map(

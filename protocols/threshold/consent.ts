@@ -34,11 +34,20 @@ export function requestsNeedingConsent(
 	// Changes can prepare a lower threshold that only a departure brings about, so each of them counts.
 	if (plan.threshold < keyset.threshold) return applied.filter(affectsThreshold);
 
-	const { members } = electorateOf(chain.at(plan.charterVersion) as Charter);
-	const newHolders = members.filter((peer) => !keyset.holders.includes(peer));
-	return applied.filter(
-		({ request }) => request.change.kind === "join" && newHolders.includes(request.author),
-	);
+	const [first, last] = [keyset, plan].map(({ charterVersion }) => chain.at(charterVersion) as Charter);
+	const newHolders = electorateOf(last!).members.filter((peer) => !keyset.holders.includes(peer));
+	// A renewal without consent would put such an amendment out of sight before the departure comes.
+	const isPrepared = preparesLowerThreshold(first!.rules, last!.rules);
+	return applied.filter((one) => {
+		const { change, author } = one.request;
+		if (change.kind === "rules") return isPrepared && affectsThreshold(one);
+		return change.kind === "join" && newHolders.includes(author);
+	});
+}
+
+function preparesLowerThreshold(before: Charter["rules"], after: Charter["rules"]): boolean {
+	const [old = 0, stated = 0] = [before, after].map(({ thresholdKey }) => thresholdKey?.threshold);
+	return stated < old || after.assumedCorruptFraction > before.assumedCorruptFraction;
 }
 
 function affectsThreshold({ request: { change }, before: { rules } }: AppliedRequest): boolean {

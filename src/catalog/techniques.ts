@@ -9,7 +9,7 @@ import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
 import type { JobOutcome, Presentation } from "../jobs/results/presentation.ts";
-import { hasSumsOfTwo, withPartner } from "../jobs/smallSums.ts";
+import { hasSumsOfTwo, isPrivateWithoutMasks, withOwnNoise, withPartner } from "../jobs/smallSums.ts";
 import type { Specification } from "../jobs/specification.ts";
 import type { Technique } from "../jobs/technique.ts";
 import { type JobTraits, mayRunFastRounds } from "../jobs/traits.ts";
@@ -67,7 +67,8 @@ export function disclosureOf(spec: Specification): Disclosure {
 		...declared,
 		...statusOf([mayRunFastRounds(traits) && !isPair && "fastRounds"], declared),
 	};
-	const stated = isOfTwo ? withPartner(labeled) : labeled;
+	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled) : labeled;
+	const stated = isOfTwo ? withPartner(noised) : noised;
 	const own = choices ? withTestedKeys(stated) : stated;
 	const statement =
 		choices || spec.data.description?.derivation

@@ -69,6 +69,9 @@ export interface Disclosure {
 /** Assumptions that several techniques share. */
 export const ASSUMPTIONS = {
 	fewCorrupt: "at most f corrupt members",
+	/** For items that count as released before their round is decided, so that a second draw of noise is a second release. */
+	oneDraw:
+		"no restart of your node within a round: it then sends new noise, which is charged beyond this epsilon",
 	semiHonest: "semi-honest parties",
 	realInputs: "parties that submit their real records",
 } as const;

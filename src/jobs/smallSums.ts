@@ -37,13 +37,17 @@ export function withPartner(statement: Disclosure): Disclosure {
 		...summed,
 		id: "own_totals",
 		what: `your organization's own totals${isExact ? "" : ", with the whole noise"}, because your partner in a sum of two can subtract its own`,
-		assumes: [],
+		assumes: summed.assumes.filter((one) => one !== ASSUMPTIONS.fewCorrupt),
 	};
-	// Each contribution has the whole noise, so no number of corrupt members can remove it.
-	const items = statement.items.map((item) =>
-		item.protection.kind === "differential_privacy"
-			? { ...item, assumes: item.assumes.filter((one) => one !== ASSUMPTIONS.fewCorrupt) }
-			: item,
-	);
-	return { ...statement, items: [partner, ...items] };
+	return { ...statement, items: [partner, ...statement.items] };
+}
+
+/** Restates what epsilon assumes in a job that {@link isPrivateWithoutMasks}: nothing of the others, and one draw a round. */
+export function withOwnNoise(statement: Disclosure): Disclosure {
+	const items = statement.items.map((item) => {
+		if (item.protection.kind !== "differential_privacy") return item;
+		const others = item.assumes.filter((one) => one !== ASSUMPTIONS.fewCorrupt);
+		return { ...item, assumes: [...new Set([...others, ASSUMPTIONS.oneDraw])] };
+	});
+	return { ...statement, items };
 }

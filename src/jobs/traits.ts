@@ -23,6 +23,8 @@ export interface JobTraits {
 	readonly run: string;
 	/** Whether a round aggregates all invited participants, the first ones that are ready, or reveals no sum. */
 	readonly sums: "synchronous" | "buffered" | "none";
+	/** Whether a round's noise is correlated with that of earlier rounds. */
+	readonly hasNoiseHistory?: boolean;
 	/** Whether other participants see individual contributions. */
 	readonly showsContributions?: boolean;
 	/** Whether input validation reveals projections of each contribution. */

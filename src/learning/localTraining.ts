@@ -76,38 +76,59 @@ export async function trainOverEpochs(
 	requireCount("number of epochs", plan.epochs);
 	requireCount("local batch size", plan.batchSize);
 	const parameters = start.slice();
-	let descent = new Descent(plan, parameters);
+	const descent = new SteadyDescent(trainer, plan, parameters);
 	let steps = 0;
-	let failure: AlthingError | undefined;
-	const take: TakeBatch = async (batch) => {
-		try {
-			await plainStep(trainer, descent, parameters, batch);
-		} catch (error) {
-			if (!hasCode(error, "learning.not_finite")) throw error;
-			// The remaining steps run all the same, or a quick round would show that some record diverged.
-			failure ??= error as AlthingError;
-			parameters.set(start);
-			descent = new Descent(plan, parameters);
-		}
-		steps += 1;
-	};
+	for (let number = 0; number < plan.epochs; number++) {
+		await epoch(number, async (batch) => {
+			await descent.step(batch);
+			steps += 1;
+		});
+	}
 
-	for (let number = 0; number < plan.epochs; number++) await epoch(number, take);
-	if (failure !== undefined) throw failure;
+	descent.requireFinite();
 	return { delta: difference(parameters, start), steps };
 }
 
-/** Runs one step of `descent` on the batch's mean gradient, which updates `parameters`. */
-export async function plainStep(
-	trainer: Trainer,
-	descent: Descent,
-	parameters: Float32Array,
-	batch: Batch,
-): Promise<void> {
-	const { sum } = await trainer.gradientSum(parameters, batch);
-	descent.step(sum, batch.rows);
-	// A float32 sum comes from an attached trainer, which releases it itself.
-	if (sum instanceof Float64Array) discard(sum);
+/**
+ * Takes steps on a batch's mean gradient. After divergence it starts over and takes the remaining steps all the same,
+ * because a quick round would show that some record diverged.
+ */
+export class SteadyDescent {
+	readonly #trainer: Trainer;
+	readonly #rule: DescentRule;
+	readonly #parameters: Float32Array;
+	#descent: Descent;
+	#failure: unknown;
+
+	/** @param parameters updated in place by every step */
+	constructor(trainer: Trainer, rule: DescentRule, parameters: Float32Array) {
+		this.#trainer = trainer;
+		this.#rule = rule;
+		this.#parameters = parameters;
+		this.#descent = new Descent(rule, parameters);
+	}
+
+	async step(batch: Batch): Promise<void> {
+		try {
+			const { sum } = await this.#trainer.gradientSum(this.#parameters, batch);
+			this.#descent.step(sum, batch.rows);
+			// A float32 sum comes from an attached trainer, which releases it itself.
+			if (sum instanceof Float64Array) discard(sum);
+		} catch (error) {
+			if (!hasCode(error, "learning.not_finite")) throw error;
+			// A trainer refuses such parameters before it computes anything.
+			const wasQuick = !allFinite(this.#parameters);
+			this.#failure ??= error;
+			this.#parameters.fill(0);
+			this.#descent = new Descent(this.#rule, this.#parameters);
+			if (wasQuick) await this.step(batch);
+		}
+	}
+
+	/** @throws AlthingError `learning.not_finite` if a step has diverged */
+	requireFinite(): void {
+		if (this.#failure !== undefined) throw this.#failure;
+	}
 }
 
 export interface PrivateLocalTrainingPlan extends DescentRule {

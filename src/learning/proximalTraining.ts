@@ -6,12 +6,11 @@ import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { discard } from "../privacy/values.ts";
 import { type Batch, takeRows } from "./batch.ts";
-import { Descent } from "./localDescent.ts";
 import {
 	difference,
 	type LocalTrainingPlan,
 	type LocalUpdate,
-	plainStep,
+	SteadyDescent,
 	shuffledRows,
 } from "./localTraining.ts";
 import type { Trainer } from "./trainer.ts";
@@ -50,7 +49,8 @@ export async function trainByProximalModels(
 	}
 	const shared = common.slice();
 	const personal = common.slice();
-	const descent = new Descent(
+	const descent = new SteadyDescent(
+		trainer,
 		{ learningRate: innerLearningRate, proximal: { weight, anchor: shared } },
 		personal,
 	);
@@ -59,11 +59,12 @@ export async function trainByProximalModels(
 		const order = shuffledRows(data.rows, random);
 		for (let first = 0; first < order.length; first += batchSize) {
 			const batch = takeRows(data, order.subarray(first, first + batchSize));
-			for (let inner = 0; inner < innerSteps; inner++) await plainStep(trainer, descent, personal, batch);
+			for (let inner = 0; inner < innerSteps; inner++) await descent.step(batch);
 			discard(batch.features);
 			for (let i = 0; i < shared.length; i++) shared[i]! -= rate * (shared[i]! - personal[i]!);
 			steps += 1;
 		}
 	}
+	descent.requireFinite();
 	return { delta: difference(shared, common), personal, steps };
 }

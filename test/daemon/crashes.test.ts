@@ -146,7 +146,7 @@ describe("the audit log of all this", () => {
 	it("tells of a node that was killed, with every charge before its release", async () => {
 		const node = fleet.node(2);
 		expect((await entriesOf(node, "node.started")).map(({ facts }) => facts.afterCrash)).toContain(true);
-		expect((await entriesOf(node, "charter")).at(-1)?.facts.members).toHaveLength(4);
+		expect((await entriesOf(node, "charter.changed")).at(-1)?.facts.members).toHaveLength(4);
 		expect((await entriesOf(node, "key.changed"))[0]?.facts.change).toBe("made");
 		const charges = await entriesOf(node, "budget.charged");
 		const releases = await entriesOf(node, "release");

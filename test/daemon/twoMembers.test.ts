@@ -71,6 +71,16 @@ it.each([
 	expect(answer).toBeDefined();
 });
 
+it("goes on after a node is killed in mid-round", async () => {
+	const node = fleet.node(1);
+	const spec = digitsJob({ rounds: 8, epsilon: 1, phaseTimeoutMs: 5000 });
+	const { id: job } = await fleet.node(0).call("job.submit", { spec });
+	await node.untilEvent("job.stage", (event) => event.job === job && event.data.stage === "vote");
+	await node.kill();
+	await node.start();
+	for (const one of fleet.nodes) expect((await one.untilCompleted(job)).history).toHaveLength(8);
+});
+
 it("leaves ledgers that pass their audit", async () => {
 	for (const node of fleet.nodes) {
 		const { code, stdout } = await runCli(["--data-dir", node.directory, "budget", "audit"]);

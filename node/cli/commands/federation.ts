@@ -54,7 +54,10 @@ export function registerFederation(program: Command, bind: Bind): void {
 				"--declaration <file>",
 				"YAML file with this organization's declaration about itself and its data",
 			)
-			.option("--hold-jobs", "accept no job by policy until the charter is confirmed; always so at a terminal")
+			.option(
+				"--hold-jobs",
+				"accept no job by policy until the charter is confirmed; always so at a terminal",
+			)
 			.option(
 				"--wait <seconds>",
 				"fail unless a member receives the request in this time, at most 50; with 0, return without checking",
@@ -236,7 +239,10 @@ function federationText(view: FederationView, out: Output): string {
 			["members", `${members}, ${connected} connected`],
 			["assumed corrupt (f)", view.corruption],
 			["quorum (q)", `${view.quorum} of ${members}`],
-			["may be down", view.mayBeDown],
+			[
+				"may be down",
+				view.mayBeDown > 0 ? `${view.mayBeDown} for decisions; a job's rounds may need more members` : 0,
+			],
 			["protection", view.unconfirmed ?? view.protection],
 			...(view.signature === undefined
 				? []

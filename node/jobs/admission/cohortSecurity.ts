@@ -99,7 +99,7 @@ function described(
 ): CohortSecurity {
 	const { participants: members } = sums;
 	if (cohort.graph === "complete") {
-		const threshold = Math.floor(members / 2) + 1;
+		const threshold = Math.min(Math.floor(members / 2) + 1, members - 1);
 		return {
 			...sums,
 			graph: "complete",

@@ -53,7 +53,7 @@ export class Departures {
 		const hasEnoughInputs = participants.length - out.length >= (participation?.minimumSurvivors ?? 0);
 		const lacked = this.#lacked(job, hasEnoughInputs ? this.#absent(job, ["aborted", "failed"]) : out);
 		if (lacked.length === 0) return undefined;
-		return `${this.#explain(job, lacked)} The other participants cannot continue alone. Ask for the reason, which \`althing job show\` gives there, and have the job resumed there; or abort it.`;
+		return `${this.#explain(job, lacked)} The other participants cannot continue alone. Ask for the reason, which \`althing job show\` gives there, and have the job resumed there; or abort it. A job that waits for budget there continues once the limit is raised.`;
 	}
 
 	/** Returns the job's error once it has lacked a member for {@link GRACE_MS} without progress. */

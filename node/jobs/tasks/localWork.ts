@@ -34,8 +34,8 @@ import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
-import { processorClock } from "../../workers/processorClock.ts";
 import type { Collection } from "../../store/index.ts";
+import { processorClock } from "../../workers/processorClock.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
@@ -143,7 +143,9 @@ export class LocalWork {
 				const site = this.#siteJob(job);
 				return (await attachedJobs.perform(held.trainer, held.dataset, site, asked, transfer)) as never;
 			}
-			const records = WITH_RECORDS.has(name) ? await this.#recordsOf(job) : undefined;
+			const records = WITH_RECORDS.has(name)
+				? await hiddenIfOnCohort(job, () => this.#recordsOf(job))
+				: undefined;
 			const worked = { kind: "site", job: { ...this.#siteJob(job), records }, name, task } as const;
 			const isPadded = WITH_RECORDS.has(name) && worked.job.paddedTo !== undefined;
 			const running = isPadded ? this.#runPadded(job, worked, transfer) : this.run(job, worked, transfer);
@@ -262,8 +264,7 @@ export class LocalWork {
 		own?: Uint8Array,
 		onAway?: () => void,
 	): Promise<unknown> {
-		const pass = () => this.#pass(job, round, state, own, onAway);
-		return await (isOnCohort(job.spec, job.spec.data.description) ? processorClock.hide(pass) : pass());
+		return await hiddenIfOnCohort(job, () => this.#pass(job, round, state, own, onAway));
 	}
 
 	async #pass(
@@ -454,4 +455,8 @@ export class LocalWork {
 /** Whether a private job's submitter chooses the records that it works on. */
 function isOnCohort(spec: ResolvedSpecification, description: DatasetSchema | undefined): boolean {
 	return traitsOf(spec).promise !== undefined && description !== undefined && isEffective(description);
+}
+
+function hiddenIfOnCohort<Result>({ spec }: ChargedJob, work: () => Promise<Result>): Promise<Result> {
+	return isOnCohort(spec, spec.data.description) ? processorClock.hide(work) : work();
 }

@@ -70,8 +70,8 @@ export class RoundCharges {
 	/** For each job, the names of the participations that are already charged. */
 	readonly #paid = new Map<string, Set<string>>();
 
-	/** For each job, the latest round that was charged. */
-	readonly #latestRounds = new Map<string, number>();
+	/** For each job, the latest contribution that was charged since its run opened. */
+	readonly #latest = new Map<string, { readonly round: number; readonly contribution: HeldContribution }>();
 
 	constructor(options: RoundChargesOptions) {
 		this.#options = options;
@@ -81,6 +81,12 @@ export class RoundCharges {
 	hold(job: ChargedJob, round: number, { output, level, participations, own }: Contribution): void {
 		const chargeId = this.#chargedBefore(job, round) ?? `${job.jobId}/${round}/${toHex(randomBytes(8))}`;
 		this.#held.set(output, { chargeId, draws: unseal(output).draws, level, participations, own });
+	}
+
+	/** Makes a copy of a held output count as the same contribution, which its charge covers in any attempt. */
+	holdCopy<Value>(output: Noised<Value>, copy: Noised<Value>): void {
+		const held = this.#held.get(output);
+		if (held !== undefined) this.#held.set(copy, held);
 	}
 
 	/**
@@ -142,8 +148,6 @@ export class RoundCharges {
 			);
 		}
 
-		this.#requireNew(job, round, contribution);
-
 		const { chargeId, draws, level = 0, participations = [], own } = contribution;
 		const paid = this.#paidFor(job);
 		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
@@ -153,9 +157,18 @@ export class RoundCharges {
 		// A technique's bug must not cost budget.
 		requireCovered(draws, requests, setting);
 
-		const receipt = await this.#options.budgets.charge(this.#ofDeliveries(job, requests));
+		const charged = this.#ofDeliveries(job, requests);
+		// Noted before the wait, so that two vectors at once do not both pass.
+		const before = this.#latest.get(jobId);
+		this.#requireNew(job, round, contribution);
+		this.#latest.set(jobId, { round, contribution });
+		const receipt = await this.#options.budgets.charge(charged).catch((error) => {
+			if (before === undefined) this.#latest.delete(jobId);
+			else this.#latest.set(jobId, before);
+			throw error;
+		});
+
 		this.#charged.set(`${jobId}/${round}`, contribution);
-		this.#latestRounds.set(jobId, round);
 		// A DP-SGD step on a vertical job's local model is one noise draw, even if its round is void.
 		const standing = traitsOf(spec).siteState === "standing";
 		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
@@ -172,8 +185,9 @@ export class RoundCharges {
 		const traits = traitsOf(spec);
 		if (traits.sums === "none" || traits.promise === undefined) return;
 
+		const sent = this.#latest.get(jobId);
 		const latest =
-			this.#latestRounds.get(jobId) ??
+			sent?.round ??
 			this.#options.budgets.ledger.history(jobId).reduce((most, one) => Math.max(most, one.round), 0);
 		if (round < latest)
 			throw new AlthingError(
@@ -181,8 +195,7 @@ export class RoundCharges {
 				`Nothing was released for round ${round + 1}, because this node has already contributed to round ${latest + 1}. If the job does not catch up by itself, another participant is cheating: abort it.`,
 			);
 
-		const sent = this.#charged.get(`${jobId}/${round}`) ?? contribution;
-		if (sent !== contribution && isPrivateWithoutMasks(spec, traits))
+		if (sent?.round === round && sent.contribution !== contribution && isPrivateWithoutMasks(spec, traits))
 			throw new AlthingError(
 				"budget.repeated_round",
 				`Nothing was released, because a second contribution to round ${round + 1} would exceed the job's epsilon. If the job waits for it, either abort the job, or restart this node to pay for the round twice.`,
@@ -284,7 +297,12 @@ export class RoundCharges {
 
 	forget(jobId: string): void {
 		this.#paid.delete(jobId);
-		this.#latestRounds.delete(jobId);
+		this.reopen(jobId);
+	}
+
+	/** Treats the opening of a job's run like a restart. Only this node causes either. */
+	reopen(jobId: string): void {
+		this.#latest.delete(jobId);
 		for (const key of this.#charged.keys()) if (key.startsWith(`${jobId}/`)) this.#charged.delete(key);
 	}
 }

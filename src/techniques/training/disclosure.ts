@@ -1,4 +1,5 @@
 /** The disclosure statement of a job that trains a network. */
+
 import {
 	aggregated,
 	assuming,
@@ -13,6 +14,7 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
+import { ASSUMPTIONS } from "../../jobs/disclosure.ts";
 import type { Feature } from "../../jobs/featureStatus.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import type { EvaluationKeys } from "./evaluation/evaluationBudget.ts";
@@ -27,9 +29,6 @@ const NEIGHBORS: Audience = {
 	kind: "role",
 	role: "your neighbors in the gossip graph, and all participants through their models",
 };
-/** For items that leave before their round is decided, so that a second draw of noise is a second release. */
-const ONE_DRAW =
-	"no restart of your node within a round: it then sends new noise, which is charged beyond this epsilon";
 /** A trainer's statistics can reveal more than a gradient, and the node cannot verify what they are. */
 const APPENDED =
 	"the statistics that the trainer computes in each round (for a GLM in R: counts of used, incomplete and clamped records, column moments, score, deviance and the information matrix, which holds all two-way counts and, without noise, the values of a record that alone has a level)";
@@ -95,7 +94,7 @@ function overseersOf({ data }: ResolvedJobSpec): NonNullable<Disclosure["oversee
 export function lossReports(privacy: StatedPrivacy, selection: SelectionChoice | undefined): DisclosedItem[] {
 	if (!reportsLosses(selection)) return [];
 	const what = "your own held-out loss in each round that you contribute to";
-	return [assuming(individual(privacy, "reported_loss", what), ONE_DRAW)];
+	return [assuming(individual(privacy, "reported_loss", what), ASSUMPTIONS.oneDraw)];
 }
 
 /**
@@ -229,7 +228,6 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 	const isTrainer = model.kind === "trainer";
 	const clips = clipsExamples(privacy);
 	const hasRule = robustness?.mode === "clear" || robustness?.mode === "secret_sharing";
-	const chargesEachDraw = hasRule || validatesInputs(spec);
 	return [
 		privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&
@@ -238,7 +236,7 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 			privacy.mechanism === "distributed_gaussian" &&
 			privacy.correlation !== "none" &&
 			"no failure of your trainer in mid-round, which is charged beyond this epsilon like a restart",
-		privacy.mechanism === "site_gaussian" && chargesEachDraw && ONE_DRAW,
+		privacy.mechanism === "site_gaussian" && (hasRule || validatesInputs(spec)) && ASSUMPTIONS.oneDraw,
 		isExact &&
 			!hasRule &&
 			training.schedule !== "gossip" &&

@@ -129,6 +129,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		showsContributions: spec.robustness?.mode === "clear" || training.schedule === "gossip",
 		revealsProjections: spec.robustness?.mode === "reputation",
 		hidesInputs: withoutSums && training.schedule !== "gossip",
+		hasNoiseHistory: privacy.mechanism === "distributed_gaussian" && privacy.correlation !== "none",
 		localMetrics: training.schedule === "gossip",
 		selection,
 		contributors: (participants) => buffer(participants)?.capacity ?? contributorsOf(selection, participants),

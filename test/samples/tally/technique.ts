@@ -6,7 +6,12 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { aggregated } from "../../../src/jobs/commonDisclosures.ts";
-import { jobName, phaseTimeoutMs } from "../../../src/jobs/keys/commonKeys.ts";
+import {
+	assumedCorrupt,
+	jobName,
+	minimumSurvivors,
+	phaseTimeoutMs,
+} from "../../../src/jobs/keys/commonKeys.ts";
 import { type SumPlan, sumBytes } from "../../../src/jobs/sumRounds.ts";
 import type { Technique } from "../../../src/jobs/technique.ts";
 import { PLAIN_ROUNDS } from "../../../src/jobs/traits.ts";
@@ -16,7 +21,7 @@ const schema = z.strictObject({
 	name: jobName,
 	technique: z.literal("tally"),
 	data: z.strictObject({ set: jobName.describe("The dataset whose records are counted.") }),
-	aggregation: z.strictObject({ phaseTimeoutMs }).prefault({}),
+	aggregation: z.strictObject({ assumedCorrupt, minimumSurvivors, phaseTimeoutMs }).prefault({}),
 });
 type TallyJob = z.infer<typeof schema>;
 

@@ -262,6 +262,5 @@ test("training that diverges on one record takes all its steps before it fails",
 		code: "learning.not_finite",
 	});
 	await real.dispose();
-	expect(finiteSteps).toHaveLength(30);
-	expect(finiteSteps.filter(Boolean).length).toBeGreaterThanOrEqual(15);
+	expect(finiteSteps.filter(Boolean)).toHaveLength(30);
 });

@@ -62,7 +62,10 @@ export function trainingRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
 	return {
 		name: NAME,
-		open: (job, node) => TrainingRun.open(job as StartedJob<SumPlan>, node, work),
+		open(job, node) {
+			site.charges.reopen(job.jobId);
+			return TrainingRun.open(job as StartedJob<SumPlan>, node, work);
+		},
 		recover: (jobId, records, settlement) => work.recover(jobId, records, settlement),
 		lacks: lackedForRounds,
 		forget: (jobId) => work.forget(jobId),

@@ -60,6 +60,11 @@ export class TrainingWork {
 	readonly #prepared = new Map<string, PreparedContribution>();
 	/** Each job's history of correlated noise. */
 	readonly #histories = new Map<string, CorrelationHistory>();
+	/** Each such job's latest contribution. */
+	readonly #correlated = new Map<
+		string,
+		{ readonly round: number; readonly output: Promise<Noised<RoundOutput>> }
+	>();
 	readonly #unsent: UnsentUpdates;
 	/** The momentum of this node's updates, carried between rounds like the error feedback. */
 	readonly #momenta: UnsentUpdates;
@@ -85,7 +90,7 @@ export class TrainingWork {
 			case "charge":
 				return await this.#charge(job, task);
 			case "contribute":
-				return await this.#contribute(job, progress, task, onAway);
+				return { kind: "contribution", output: await this.#contributeOnce(job, progress, task, onAway) };
 			case "prepare":
 				return await this.#prepare(job, task);
 			case "finish":
@@ -114,12 +119,36 @@ export class TrainingWork {
 		return { kind: "charged", output };
 	}
 
+	/**
+	 * With correlated noise, a round that starts again from another result gets the same vector. Computing it again would
+	 * begin a new history, so peers could make the job pay for every cycle many times.
+	 */
+	async #contributeOnce(
+		job: ChargedJob,
+		progress: Progress,
+		task: Worked<"contribute">,
+		onAway?: () => void,
+	): Promise<Noised<RoundOutput>> {
+		const compute = () => this.#contribute(job, progress, task, onAway);
+		if (!traitsOf(job.spec).hasNoiseHistory) return await compute();
+
+		const known = this.#correlated.get(job.jobId);
+		const computed = known?.round === task.round ? known.output.catch(compute) : compute();
+		this.#correlated.set(job.jobId, { round: task.round, output: computed });
+
+		// Masking consumes the vector that it gets.
+		const output = await computed;
+		const copy = structuredClone(output);
+		this.#site.charges.holdCopy(output, copy);
+		return copy;
+	}
+
 	async #contribute(
 		job: ChargedJob,
 		progress: Progress,
 		{ round, state, ownsState, fastSet }: Worked<"contribute">,
 		onAway?: () => void,
-	): Promise<TrainingTaskResult> {
+	): Promise<Noised<RoundOutput>> {
 		const { jobId } = job;
 		const previous = progress.previousRound ?? progress.lastRound;
 		const own = await this.#own(job, progress);
@@ -149,7 +178,7 @@ export class TrainingWork {
 		if (result.momentum !== undefined) this.#momenta.after(jobId, round, result.momentum);
 		if (result.unsent !== undefined) this.#unsent.after(jobId, round, result.unsent);
 		if (result.history !== undefined) this.#histories.set(jobId, result.history);
-		return { kind: "contribution", output: result.output };
+		return result.output;
 	}
 
 	/** Buffered rounds: trains, and keeps the update in memory until a round takes it. */
@@ -278,6 +307,7 @@ export class TrainingWork {
 	forget(jobId: string): void {
 		this.#prepared.delete(jobId);
 		this.#histories.delete(jobId);
+		this.#correlated.delete(jobId);
 		this.#unsent.forget(jobId);
 		this.#momenta.forget(jobId);
 	}

@@ -1,7 +1,9 @@
 /** The methods paragraphs of a study: what was computed from which records, and what that revealed. */
+
 import { derivationFacts } from "../../../data/derivation/derivationText.ts";
 import type { Disclosure } from "../../../jobs/disclosure.ts";
 import { dataSentences, listText } from "../../../jobs/results/methods.ts";
+import { PAIR } from "../../../jobs/smallSums.ts";
 import type {
 	AnalysisAnswer,
 	AnalysisResult,
@@ -36,9 +38,10 @@ export function studyMethods(
 	const cohort = derivationFacts(job.data.description).filter(
 		({ label }) => label !== "label" && label !== "features",
 	);
+	const noise = answer.organizations === PAIR ? "all of its own Gaussian noise" : "a share of Gaussian noise";
 	const computed = [
 		...dataSentences(job.data.set, answer.organizations, cohort),
-		`The organizations combined sums over their own records by secure aggregation${isPrivate ? ", and each added a share of Gaussian noise" : ""}.`,
+		`The organizations combined sums over their own records by secure aggregation${isPrivate ? `, and each added ${noise}` : ""}.`,
 		...personSentences(job),
 		...answer.analyses.map((one, at) => analysisSentence(one, at, contexts[at]!)),
 		`Intervals are at 95% and tests are two-sided, without adjustment for multiple comparisons.${isPrivate ? " Both account for the noise, and all counts are noisy." : ""}`,

@@ -4,7 +4,7 @@
  * inside DP-SGD steps.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import type { Dataset } from "../../../data/dataset.ts";
 import type { StreamedRound } from "../../../jobs/passes.ts";
 import { allFinite } from "../../../learning/finite.ts";
@@ -245,9 +245,14 @@ async function localUpdate(
 		batchSize: training.localBatch,
 		moving: movingMask(plan.shared, "own"),
 	};
-	const { delta } = await trainLocally(trainer, parameters, train, ownSteps, random);
+	const sharedSteps = { ...rule, moving: movingMask(plan.shared, "shared") };
+	const { delta } = await trainLocally(trainer, parameters, train, ownSteps, random).catch(async (error) => {
+		// A quick round would show that some record diverged.
+		if (hasCode(error, "learning.not_finite")) await local(parameters, sharedSteps);
+		throw error;
+	});
 	const start = moved(parameters, delta);
-	return { start, update: await local(start, { ...rule, moving: movingMask(plan.shared, "shared") }) };
+	return { start, update: await local(start, sharedSteps) };
 }
 
 /**

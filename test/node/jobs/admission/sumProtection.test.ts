@@ -1,8 +1,10 @@
 /** What the sums of a small federation withstand, and that a submitter cannot ask for less. */
+
 import { describe, expect, test } from "vitest";
 import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
 import { withSumProtection } from "../../../../node/jobs/admission/sumProtection.ts";
 import { capabilitiesOf, disclosureOf } from "../../../../src/catalog/techniques.ts";
+import { ASSUMPTIONS } from "../../../../src/jobs/disclosure.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 import { planJob } from "../../../src/catalog/jobPlan.ts";
 import { charter, judge, keys, spec } from "../judging.ts";
@@ -84,6 +86,6 @@ describe("two members", () => {
 
 	test("assume nothing about each other for epsilon", () => {
 		const { items } = disclosureOf(proposed(2, PAIR).stated);
-		expect(items.flatMap(({ assumes }) => assumes)).toEqual([]);
+		expect(new Set(items.flatMap(({ assumes }) => assumes))).toEqual(new Set([ASSUMPTIONS.oneDraw]));
 	});
 });

@@ -80,6 +80,7 @@ function openSite() {
 			},
 			refund: async (chargeId: string) => void refunded.push(chargeId),
 			ledger: {
+				history: () => [],
 				chargesOf: (_: string, round: number) =>
 					charged
 						.filter((charge) => charge.round === round)
@@ -153,13 +154,15 @@ describe("rounds with correlated noise", () => {
 		expect(costs(run)).toEqual([1, 0]);
 	});
 
-	it("charge a round that is computed again anew, with a history of its own", async () => {
+	it("send the same vector under the same charge if a round starts again", async () => {
 		const run = openSite();
 		await round(run, 0);
 		await round(run, 1);
 		await round(run, 1);
 		await round(run, 2);
-		expect(costs(run)).toEqual([1, 0, 1, 0]);
+		expect(costs(run)).toEqual([1, 0, 0, 0]);
+		expect(run.charged[2]!.chargeId).toBe(run.charged[1]!.chargeId);
+		expect(run.histories).toHaveLength(3);
 	});
 
 	it("take no charge back that later rounds rely on", async () => {

@@ -95,3 +95,11 @@ test.each([
 	await own.contribute(0, 1);
 	expect(own.states()).toEqual(["held", "held"]);
 });
+
+test("a pair's one vector a round holds for two at once, and after the round is settled", async () => {
+	const own = await node(spec({ aggregation: OF_TWO }));
+	const outcomes = await Promise.allSettled([own.contribute(0), own.contribute(0, 1)]);
+	expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
+	await own.settle(true);
+	await expect(own.contribute(0, 2)).rejects.toMatchObject({ code: "budget.repeated_round" });
+});
