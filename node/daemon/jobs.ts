@@ -22,7 +22,15 @@ const GATHER_MS = 5_000;
 /** The group that a runner's jobs belong to: the federation, or this organization. */
 type JobScope = Pick<
 	JobsOptions,
-	"of" | "network" | "federationId" | "charter" | "charterByHash" | "unconfirmed" | "holdsJobs" | "beacons" | "offersOf"
+	| "of"
+	| "network"
+	| "federationId"
+	| "charter"
+	| "charterByHash"
+	| "unconfirmed"
+	| "holdsJobs"
+	| "beacons"
+	| "offersOf"
 >;
 
 /** Opens the runner for single-organization jobs, which need no federation, and returns a view of both runners. */

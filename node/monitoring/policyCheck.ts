@@ -3,12 +3,16 @@ import type { DoctorReport } from "../api/operations/node.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { UNWRITTEN_TECHNIQUES } from "../config/techniques.ts";
 
-/** Names the techniques that the node allows although its operator never listed them. */
+/** Names the techniques that the node allows although its operator never listed them, and fast rounds that are off. */
 export function policyChecks({
 	techniques,
-}: Pick<NodeConfig["policy"], "techniques">): DoctorReport["checks"] {
-	// The schema's default is this very array, and a written list never is.
-	if (techniques !== UNWRITTEN_TECHNIQUES) return [];
-	const detail = `node.yaml has no policy.techniques, so this node allows ${techniques.join(", ")}. Write the list to allow fewer or others`;
-	return [{ name: "policy", state: "ok", detail }];
+	fastRounds,
+}: Pick<NodeConfig["policy"], "techniques" | "fastRounds">): DoctorReport["checks"] {
+	const details = [
+		// The schema's default is this very array, and a written list never is.
+		techniques === UNWRITTEN_TECHNIQUES &&
+			`node.yaml has no policy.techniques, so this node allows ${techniques.join(", ")}. Write the list to allow fewer or others`,
+		fastRounds === false && "policy.fastRounds is false, so every job with this node runs full rounds",
+	];
+	return details.flatMap((detail) => (detail ? { name: "policy", state: "ok", detail } : []));
 }

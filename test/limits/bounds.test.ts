@@ -126,7 +126,11 @@ const EDGES: Record<string, Edge[]> = {
 			/raise it to 40/,
 			(n) =>
 				requireValidatable(
-					{ robustness: { mode: "norm_bound" }, training: { schedule: "buffered" }, aggregation: {} } as never,
+					{
+						robustness: { mode: "norm_bound" },
+						training: { schedule: "buffered" },
+						aggregation: {},
+					} as never,
 					among(n, 32, 8),
 				),
 		],

@@ -1,8 +1,8 @@
 /** Measures each round's traffic and time at this node, from one {@link RoundMeter.take} to the next. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { processorClock } from "../../workers/processorClock.ts";
 import type { Packet } from "../../network/port.ts";
+import { processorClock } from "../../workers/processorClock.ts";
 
 /** The resources that a round used at this node. */
 export interface RoundUsage {
