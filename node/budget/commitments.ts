@@ -48,6 +48,7 @@ export class Commitments {
 	}
 
 	has(jobId: string): boolean {
+		this.#dropEnded();
 		return this.#byJob.has(jobId);
 	}
 

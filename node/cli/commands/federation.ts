@@ -3,7 +3,6 @@ import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FederationView, JoinOutcome, PendingRequest } from "../../api/federation/membership.ts";
 import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
-import { HOW_TO_CONFIRM } from "../../federation/confirmation.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
@@ -75,6 +74,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 				);
 			}
 			const declaration = options.declaration === undefined ? {} : await readObject(options.declaration);
+			const { HOW_TO_CONFIRM } = await import("../../federation/confirmation.ts");
 			// A script from before `confirm` would wait for ever.
 			const holdJobs = options.holdJobs ?? (!out.json && process.stdout.isTTY);
 			const params = { ticket, declaration, waitSeconds: options.wait, ...(holdJobs && { holdJobs }) };

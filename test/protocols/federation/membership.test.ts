@@ -100,7 +100,10 @@ test("a person's approval is enough where the policy says nothing, and rejection
 	net.do(d, d.machine.approve(requestId, net.nowMs));
 	net.run(30_000);
 	expect(candidate.machine.chain?.head.version).toBe(6);
-	expect(() => a.machine.approve(requestId, net.nowMs)).toThrow(
+	// A decided request can still be approved, because the key's resharing may wait for that.
+	net.do(e, e.machine.approve(requestId, net.nowMs));
+	expect(e.machine.answerTo(requestId)).toBe(true);
+	expect(() => a.machine.approve("0".repeat(requestId.length), net.nowMs)).toThrow(
 		expect.objectContaining({ code: "federation.unknown_request" }),
 	);
 });

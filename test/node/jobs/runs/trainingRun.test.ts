@@ -24,7 +24,11 @@ const spec = digitsJob({ model: { kind: "multilayer_perceptron", hidden: [1024, 
 const plan = planJob(spec, WHO) as SumPlan;
 const SEED = new Uint8Array(32);
 const parameters = () => new Float32Array(parameterCount((plan.planned as TrainingPlan).model)).fill(0.5);
-const kind = trainingRuns({ self: participants[0], tasks: () => undefined } as unknown as LocalWork);
+const kind = trainingRuns({
+	self: participants[0],
+	tasks: () => undefined,
+	charges: { reopen() {} },
+} as unknown as LocalWork);
 
 let directory: string;
 let blobs: Blobs;
