@@ -26,7 +26,9 @@ const untilThreshold = (wanted: number) =>
 		fleet.nodes.map((node) =>
 			node.until(`a threshold of ${wanted}`, async () => {
 				const { key } = await node.call("keys.show", {});
-				return key?.threshold === wanted && key.holders.every(({ ready }) => ready) ? key : undefined;
+				return key?.threshold === wanted && key.holders.some(({ self, ready }) => self && ready)
+					? key
+					: undefined;
 			}),
 		),
 	);
