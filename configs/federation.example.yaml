@@ -13,6 +13,8 @@ assumedCorruptFraction: 0.2
 minimumCohort: 3
 # Fraction of a round's participants that must remain for its sum to be revealed.
 minimumSurvivorFraction: 0.8
+# Set to true, with minimumCohort: 2, to let two members compute sums. Each then learns the other's totals.
+sumsOfTwo: false
 privacyFloor:
   # Set to true to allow jobs without differential privacy: exact statistics, studies, MPC, PSI and training
   # without noise. Exact results can reveal single records.

@@ -82,7 +82,7 @@ it("finds the faults that are planted as controls", async () => {
 		expect.arrayContaining(["- node 0 job 0.state = completed", "+ node 0 job 0.state = failed"]),
 	);
 	expect(leaving?.findings[0]?.what).toContainEqual(
-		expect.stringMatching(/ job 0\.history\.\d\.survivors\./),
+		expect.stringMatching(/ job 0\.(history\.\d|finalEvaluation)\.survivors\./),
 	);
 	expect(changing?.findings).toEqual([
 		{
