@@ -60,7 +60,7 @@ export function generatedTicket(
 		federation: head.federation,
 		federationId,
 		organization: generatedDeclaration(candidate).organization,
-		expiresAt: "2031-01-01T00:00:00.000Z",
+		expiresAt: "2030-01-31T00:00:00.000Z",
 		addresses: generatedDeclaration(inviter).addresses,
 		...(isLarge(head.rules) && { large: true as const }),
 	};
