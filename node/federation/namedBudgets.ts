@@ -1,6 +1,7 @@
 /** Adds the names of organizations, access tokens and jobs to privacy budget views. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { OWNER_TOKEN_NAME } from "../../src/audit/actor.ts";
 import { ambiguity, membersNamed, type NamedMember } from "../../src/audit/memberNames.ts";
 import type { CallContext } from "../api/call.ts";
 import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
@@ -64,7 +65,9 @@ export class NamedBudgets extends LocalBudgetService {
 		const analysts = new Map(budgets.ledger.history().map(({ jobId, analyst }) => [jobId, analyst]));
 		const rows: BudgetReport["rows"] = [];
 		for (const row of report.rows) {
-			const analyst = budgets.ledger.tokenOf(row.job) ?? analysts.get(row.job);
+			// The data directory's token names no person, so the organization says more.
+			const token = budgets.ledger.tokenOf(row.job);
+			const analyst = token === undefined || token === OWNER_TOKEN_NAME ? analysts.get(row.job) : token;
 			const spender = analyst === undefined ? undefined : (organizations.get(analyst) ?? analyst);
 			// A charge without a job has an id such as `query-...`.
 			const purpose = (await store.jobs.get(row.job))?.name ?? /^[a-z]+(?=-)/.exec(row.job)?.[0];

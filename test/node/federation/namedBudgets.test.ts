@@ -56,11 +56,14 @@ it("reports who spent the budget for what", async () => {
 	await budgets.chargeForGood("patients", "0c2d", "12D3KooWNorth", [cost]);
 	await budgets.recordSubmitter("4e5f", "carol");
 	await budgets.chargeForGood("patients", "4e5f", "12D3KooWSelf", [cost]);
+	await budgets.recordSubmitter("6a7b", "data-directory");
+	await budgets.chargeForGood("patients", "6a7b", "12D3KooWNorth", [cost]);
 	const { rows } = await office.report({});
 	expect(rows.map(({ spender, purpose }) => [spender, purpose])).toEqual([
 		["carol", "query"],
 		["North Clinic", undefined],
 		["carol", undefined],
+		["North Clinic", undefined],
 	]);
 });
 
