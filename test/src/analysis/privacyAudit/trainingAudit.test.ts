@@ -17,9 +17,9 @@ import {
 	claimOf,
 	type SumVectors,
 	type TrainingAudit,
+	type TrainingRun,
 } from "../../../../src/analysis/privacyAudit/trainingAudit.ts";
 import { requireNoViolation } from "../../../../src/analysis/privacyAudit/violation.ts";
-import type { Participation } from "../../../../src/jobs/participation.ts";
 import type { Clipping } from "../../../../src/learning/clipping.ts";
 import { type Batch, createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
 import {
@@ -42,7 +42,7 @@ const RECORDS = 100;
 const WITHOUT_SAMPLING = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 1 };
 const SAMPLED = { ...WITHOUT_SAMPLING, samplingRate: 0.5 };
 
-function jobOf(privacy: object = WITHOUT_SAMPLING, rounds = 4): ResolvedJobSpec {
+function jobOf(privacy: object = WITHOUT_SAMPLING, rounds = 4, features = FEATURES): ResolvedJobSpec {
 	return resolveJobSpec(
 		checkJobSpec({
 			name: "audited",
@@ -52,24 +52,25 @@ function jobOf(privacy: object = WITHOUT_SAMPLING, rounds = 4): ResolvedJobSpec 
 				description: {
 					name: "synthetic",
 					label: { kind: "class", column: "y", classes: ["a", "b"] },
-					features: { count: FEATURES, bounds: [-1, 1], scale: "symmetric" },
+					features: { count: features, bounds: [-1, 1], scale: "symmetric" },
 				},
 			},
 			model: { kind: "softmax_regression" },
-			training: { rounds, serverLearningRate: 0.1, expectedBatch: 1500 },
+			training: { rounds, serverLearningRate: 0.1, expectedBatch: 1.5 * features },
 			privacy,
 		}),
 	);
 }
 
 const random = seededRandomForTests(5);
-const records = {
-	features: Float32Array.from({ length: RECORDS * FEATURES }, () => 2 * random() - 1),
+const recordsWith = (features: number) => ({
+	features: Float32Array.from({ length: RECORDS * features }, () => 2 * random() - 1),
 	labels: Float32Array.from({ length: RECORDS }, (_, row) => row % 2),
 	rows: RECORDS,
-	columns: Array.from({ length: FEATURES }, (_, i) => `x${i}`),
+	columns: Array.from({ length: features }, (_, i) => `x${i}`),
 	labelNames: ["a", "b"],
-};
+});
+const records = recordsWith(FEATURES);
 const data: LocalData = { train: records, heldOut: records };
 const trainers: Trainer[] = [];
 afterAll(() => Promise.all(trainers.map((trainer) => trainer.dispose())));
@@ -90,7 +91,7 @@ async function audit(
 	job: ResolvedJobSpec,
 	broken: { plan?: (plan: TrainingPlan) => TrainingPlan; trainer?: (trainer: Trainer) => Trainer } = {},
 	canariesOf: (plan: TrainingPlan) => Canary[] = everyParameter,
-	{ who = WHO, ...how }: { who?: Participation; sum?: SumVectors; attacker?: "sums" | "model" } = {},
+	{ who = WHO, ...how }: Partial<Pick<TrainingRun, "who" | "sum" | "attacker" | "data">> = {},
 ): Promise<TrainingAudit> {
 	const plan = planTraining(job, who);
 	const trainer = await createTrainer({ model: plan.model });
@@ -157,10 +158,14 @@ describe("gradient canaries in one run", () => {
 
 describe("the smaller shares of fast rounds", () => {
 	const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
-	const job = jobOf({ ...WITHOUT_SAMPLING, tightNoise: true });
+	// Only every second round is fast, so the fault is half as large as others and takes more canaries to show.
+	const features = 5 * FEATURES;
+	const job = jobOf({ ...WITHOUT_SAMPLING, tightNoise: true }, 4, features);
+	const wide = recordsWith(features);
+	const how = { who, data: { train: wide, heldOut: wide } };
 
 	it("keep the claim", { tags: "slow" }, async () => {
-		expect((await audit(job, {}, everyParameter, { who })).violated).toBe(false);
+		expect((await audit(job, {}, everyParameter, how)).violated).toBe(false);
 	});
 
 	it("are caught if they are too small", { tags: "slow" }, async () => {
@@ -168,7 +173,7 @@ describe("the smaller shares of fast rounds", () => {
 			...sound,
 			shareCounts: { minimumSurvivors: 1.2, knownShares: 1 },
 		});
-		expect((await audit(job, { plan }, everyParameter, { who })).violated).toBe(true);
+		expect((await audit(job, { plan }, everyParameter, how)).violated).toBe(true);
 	});
 });
 
