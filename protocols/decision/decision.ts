@@ -8,7 +8,7 @@ import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";
 import { type Electorate, type QuorumRule, quorumOfAll } from "./electorate.ts";
-import type { DecisionMessage } from "./messages.ts";
+import { type DecisionMessage, MAX_CERTIFICATES } from "./messages.ts";
 import { isFree, NOTHING_SIGNED, type Own, type Proven, RULES, type Rules } from "./rules.ts";
 import {
 	type Certificate,
@@ -537,7 +537,8 @@ export class Decision {
 		const receivers = to.filter((peer) => peer !== this.#options.self.peer);
 		if (receivers.length === 0) return;
 		const { members } = this.#options.electorate;
-		const atOnce = Math.max(1, Math.floor(CERTIFICATE_BYTES / (64 * members.length)));
+		const fitting = Math.max(1, Math.floor(CERTIFICATE_BYTES / (64 * members.length)));
+		const atOnce = Math.min(fitting, MAX_CERTIFICATES);
 		while (certificates.length > atOnce || statements.length > MAX_STATEMENTS_AT_ONCE) {
 			// Omits this member's iteration. Otherwise a member that is behind would send one request for each
 			// part.

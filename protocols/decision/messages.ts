@@ -10,7 +10,7 @@ import {
 } from "./statements.ts";
 
 /** The maximum number of iterations whose certificates are sent together. */
-const MAX_CERTIFICATES = 128;
+export const MAX_CERTIFICATES = 128;
 /** Twice the statements that the largest electorate gossips for two iterations. */
 const MAX_STATEMENTS = 4096;
 

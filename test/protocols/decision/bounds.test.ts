@@ -146,3 +146,16 @@ it("who is behind hears the way in as many messages as it takes, and asks once",
 	expect(behind.decision.iteration).toBe(5);
 	expect(behind.sent.filter(({ message }) => message.asks)).toEqual([]);
 });
+
+it("sends the certificates of 200 skipped iterations in messages that a peer can read", () => {
+	const { keys, peers, sent, receive } = member(2, 0);
+	for (let iteration = 0; iteration < 200; iteration++) {
+		const statement: Statement = { kind: "skip", iteration };
+		const signatures = new Map(keys.map((key) => [key.peer, signStatement(key, SLOT, statement).signature]));
+		receive(1, { certificates: [certificateOf(peers, statement, signatures)] });
+	}
+	sent.length = 0;
+
+	receive(1, { asks: true });
+	expect(sent.flatMap(({ message }) => decisionMessageSchema.parse(message).certificates)).toHaveLength(200);
+});
