@@ -184,6 +184,8 @@ export interface Restored {
 	readonly lost: CertifiedResult | undefined;
 	/** The checkpoint that this node works from: one round ahead if it had already computed the next result. */
 	readonly head: Checkpoint;
+	/** The uncertified result that this node had continued from, if its state is missing. */
+	readonly lostHead: RoundResult | undefined;
 	readonly sums: Map<number, SumRecords>;
 	/** The rounds for which this node reveals no more shares. */
 	readonly closed: ReadonlySet<number>;
@@ -220,6 +222,7 @@ export function restore(options: TrainingJobOptions): Restored {
 	const state = next && stateOf(next);
 	const head = next === undefined || state === undefined ? certified : checkpointAfter(next, state);
 	const unfinished = lost === undefined ? head.round : lost.content.round + 1;
+	const latest = computed.at(-1);
 	const roundsOf = (kind: "closed" | "agreed") =>
 		new Set(promises.flatMap((promise) => (promise.kind === kind ? [promise.round] : [])));
 	return {
@@ -227,6 +230,7 @@ export function restore(options: TrainingJobOptions): Restored {
 		proof,
 		lost,
 		head,
+		lostHead: latest !== undefined && latest.round >= unfinished ? latest : undefined,
 		sums,
 		closed: roundsOf("closed"),
 		agreed: roundsOf("agreed"),

@@ -56,7 +56,7 @@ export class TrainingJob
 	 */
 	constructor(options: TrainingJobOptions) {
 		const { self, federationId, jobId, hasNoise = true } = options;
-		const { sums, closed, lost, agreed, interrupted, ...checkpoints } = restore(options);
+		const { sums, closed, lost, lostHead, agreed, interrupted, ...checkpoints } = restore(options);
 		const membership = new Membership(options);
 		const chain = new CheckpointChain(options, membership, { ...checkpoints, lost });
 		// Throws if the participants cannot be assigned to cohorts.
@@ -65,7 +65,11 @@ export class TrainingJob
 			const known = membership.of(generation);
 			return known && { electorate: known.electorate, isQuorum: quorumOf(known) };
 		};
-		const catchUp = new CatchUp({ federationId, jobId, self: self.peer, participants }, () => chain);
+		const catchUp = new CatchUp(
+			{ federationId, jobId, self: self.peer, participants },
+			() => chain,
+			lostHead,
+		);
 		const consent = new Consent(hasNoise, { agreed, interrupted });
 		const rounds = new OpenRounds(options, membership, sums, (round) => consent.has(round));
 		this.#options = options;

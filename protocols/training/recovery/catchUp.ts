@@ -1,6 +1,6 @@
 /**
  * Detects that other participants are ahead or started from a different result, and fetches the missing
- * result with its state. The result must be certified, or named by f + 1 participants.
+ * result with its state. The result must be certified, or named by f + 1 participants or by this node's own journal.
  */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
@@ -60,6 +60,7 @@ export class CatchUp {
 	readonly fetch = new StateFetch(() => this.#electorate.corruption);
 	readonly #job: JobMembers;
 	readonly #standing: () => Standing;
+	readonly #lostHead: RoundResult | undefined;
 	readonly #vouching = new Vouching();
 	readonly #quota = new ReplyQuota();
 	/** The latest result that is proven certified, with the round that starts from it. */
@@ -67,7 +68,9 @@ export class CatchUp {
 	#asked = 0;
 	#askedAtPoll = 0;
 
-	constructor(job: JobMembers, standing: () => Standing) {
+	/** @param lostHead the result that this node had continued from before its disk lost the state */
+	constructor(job: JobMembers, standing: () => Standing, lostHead?: RoundResult) {
+		this.#lostHead = lostHead;
 		this.#job = job;
 		this.#standing = standing;
 	}
@@ -104,9 +107,15 @@ export class CatchUp {
 		const { members, corruption } = this.#electorate;
 		const proven = this.#proven;
 		const isNews = proven !== undefined && proven.round > certified.round && proven.round >= head.round;
-		if (isNews && !equalBytes(proven.hash, head.previous))
-			return { hash: proven.hash, holders: members.filter((peer) => peer !== this.#job.self) };
-		return this.#vouching.choose(head, certified.round >= head.round, corruption);
+		const ofAnyone = (hash: Uint8Array) => ({
+			hash,
+			holders: members.filter((peer) => peer !== this.#job.self),
+		});
+		if (isNews && !equalBytes(proven.hash, head.previous)) return ofAnyone(proven.hash);
+
+		const vouched = this.#vouching.choose(head, certified.round >= head.round, corruption);
+		const own = this.#lostHead;
+		return vouched ?? (own?.round === head.round ? ofAnyone(resultHash(own)) : undefined);
 	}
 
 	/** Repeats the open requests. Call it every {@link ASK_MS}. */

@@ -16,6 +16,7 @@ interface Rounds {
 	computed(out: Collector, content: RoundResult, state: JobState, nowMs: number): void;
 	advance(out: Collector, record: TrainingWriteAhead, next: Checkpoint, nowMs: number): void;
 	certifyIfProven(out: Collector): void;
+	concede(out: Collector, partner: PeerId, hash: Uint8Array, nowMs: number): void;
 }
 
 interface RecoveryParts {
@@ -51,6 +52,7 @@ export class Recovery {
 		};
 		switch (message.kind) {
 			case "status":
+				rounds.concede(out, from, message.from, nowMs);
 				catchUp.compare(out, from, message);
 				return;
 			case "certified":

@@ -2,9 +2,11 @@
  * The round lifecycle: start the round after the head, drive its sum, record the result as the new head, and certify
  * that result when the next round's decision names it.
  */
+
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { PAIR } from "../../../src/jobs/smallSums.ts";
 import type { RoundEffects, RoundSum, SumOutput, SumValue } from "../../aggregation/index.ts";
 import { type CertifiedResult, proofOf } from "../certified.ts";
 import { type Checkpoint, checkpointAfter } from "../checkpoint.ts";
@@ -181,6 +183,21 @@ export class RoundLifecycle {
 	computed(out: Collector, content: RoundResult, state: JobState, nowMs: number): void {
 		const next = checkpointAfter(content, state);
 		if (this.#parts.chain.accepts(next)) this.advance(out, { kind: "computed", content }, next, nowMs);
+	}
+
+	/**
+	 * Follows the partner of a pair that has voided the last round, because no third member can vouch for either result.
+	 * A cheating partner gains nothing: it can void any round by withholding its shares.
+	 * @param hash of the result that the partner continues from
+	 */
+	concede(out: Collector, partner: PeerId, hash: Uint8Array, nowMs: number): void {
+		const { chain, rounds } = this.#parts;
+		const round = rounds.get(chain.head.round - 1);
+		if (round === undefined || chain.round > round.start.round || !chain.isReleased(round.start.round))
+			return;
+
+		const { members } = round.rules.electorate;
+		if (members.length === PAIR && members.includes(partner)) this.outcomes.conceded(out, round, hash, nowMs);
 	}
 
 	/** Persists a result with its state, makes it the head, and starts the next round. */

@@ -15,7 +15,7 @@ import {
 import type { CheckpointChain } from "../checkpointChain.ts";
 import type { Collector, TrainingJobOptions, TrainingTaskResult } from "../contract.ts";
 import type { JobState } from "../jobState.ts";
-import type { RoundResult } from "../result.ts";
+import { type RoundResult, resultHash } from "../result.ts";
 import { encodeWriteAhead } from "../writeAhead.ts";
 import type { Released, Round } from "./openRounds.ts";
 
@@ -94,12 +94,22 @@ export class Outcomes {
 
 	/** The decided sum was not unmasked in time. This node reveals no more shares of it, and continues without it. */
 	lost(out: Collector, round: Round, nowMs: number): void {
-		out.persist(encodeWriteAhead({ kind: "closed", round: round.start.round }));
-		round.sum.close();
+		close(out, round);
 		const why = round.voided ?? lostSum(round);
 		// The beacon is overdue too. If it still arrives, the result with it replaces this one.
 		if (round.beacon === "asked") this.#void(out, round, why, nowMs);
 		this.#voidWithBeacon(out, round, why, nowMs);
+	}
+
+	/** Gives up a sum that this node unmasked, if `hash` is that of the result which losing the sum would have had here. */
+	conceded(out: Collector, round: Round, hash: Uint8Array, nowMs: number): void {
+		const why = [undefined, drawnIn(round)]
+			.map((drawn) => ({ ...lostSum(round), drawn }))
+			.find((one) => equalBytes(resultHash(this.#voidResult(round, one)), hash));
+		if (why === undefined) return;
+
+		close(out, round);
+		this.#void(out, round, why, nowMs);
 	}
 
 	/** The beacon task has finished. If it failed, the round is treated as if its sum had not been unmasked. */
@@ -168,16 +178,29 @@ export class Outcomes {
 	#voidWithBeacon(out: Collector, round: Round, why: Voided, nowMs: number): void {
 		if (this.#chain.certified.round > round.start.round) return;
 		requestBeacon(out, round);
-		const { beacon } = round;
-		const beaconKey = round.sum.value?.beaconKey;
-		if (beacon === "asked") round.voided = why;
-		else this.#void(out, round, { ...why, drawn: beacon && beaconKey && { beacon, beaconKey } }, nowMs);
+		if (round.beacon === "asked") round.voided = why;
+		else this.#void(out, round, { ...why, drawn: drawnIn(round) }, nowMs);
 	}
 
-	#void(out: Collector, { start, sum }: Round, why: Omit<Voided, "generation">, nowMs: number): void {
-		const voided = { ...why, generation: sum.value?.generation };
-		this.#onResult(out, voidResult(start, this.#job.jobId, voided), start.state, nowMs);
+	#void(out: Collector, round: Round, why: Omit<Voided, "generation">, nowMs: number): void {
+		this.#onResult(out, this.#voidResult(round, why), round.start.state, nowMs);
 	}
+
+	#voidResult({ start, sum }: Round, why: Omit<Voided, "generation">): RoundResult {
+		return voidResult(start, this.#job.jobId, { ...why, generation: sum.value?.generation });
+	}
+}
+
+/** Stops revealing shares of a round's sum, also after a restart. */
+function close(out: Collector, { start, sum }: Round): void {
+	out.persist(encodeWriteAhead({ kind: "closed", round: start.round }));
+	sum.close();
+}
+
+/** Returns the beacon that the federation's key has yielded for a round. */
+function drawnIn({ beacon, sum }: Round): Voided["drawn"] {
+	const beaconKey = sum.value?.beaconKey;
+	return beacon instanceof Uint8Array && beaconKey !== undefined ? { beacon, beaconKey } : undefined;
 }
 
 /** Requests the beacon once, and only after the decision, when no participant can change the sum to bias it. */

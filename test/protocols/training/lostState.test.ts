@@ -40,9 +40,32 @@ describe("a participant without the state that its journal names", () => {
 		afterLosingAnUncertifiedResult(3).check();
 	});
 
-	// Its secrets are lost too, so it cannot unmask the sum again, and one voice is not believed.
-	test.fails("recovers an uncertified result in a pair", () => {
+	// Its secrets are lost too, so it cannot unmask the sum again, and its partner's word alone is not believed.
+	test("fetches the uncertified result that its own journal names, in a pair", () => {
 		afterLosingAnUncertifiedResult(2).check();
+	});
+
+	test.each([
+		["the leader", 0, undefined],
+		["the other", 1, undefined],
+		["the leader, with a beacon key", 0, new Uint8Array(32).fill(9)],
+	])("finishes in a pair, whenever the files are lost at %s", { tags: "slow" }, (_, index, key) => {
+		for (let atMs = 0; atMs < 620; atMs += 10) {
+			const job = new JobSimulation({
+				...{ members: 2, corruption: 1, minimumSurvivors: 2, rounds: 2, latencyMs: [20, 20] },
+				configure: (options) => ({ ...options, beaconKey: () => key }),
+			});
+			job.simulation.at(atMs, () => restartWithoutStates(job, index));
+			job.run(120_000);
+			job.check();
+		}
+	});
+
+	test("voids the round with its partner if it has lost its secrets before the sum", () => {
+		const job = new JobSimulation({ members: 2, corruption: 1, minimumSurvivors: 2, latencyMs: [20, 20] });
+		job.simulation.at(250, () => restartWithoutStates(job, 0));
+		job.run(120_000);
+		expect(job.check().map(({ outcome }) => outcome)).toEqual(["void", "released", "released"]);
 	});
 
 	test("has a completed job's model again as soon as somebody else is there", () => {
