@@ -46,8 +46,10 @@ export class Withdrawals {
 		return this.#byJob.has(jobId);
 	}
 
+	/** Whether more budget would help. It must not lift the refusal of a repeated round, which peers can provoke. */
 	lacksBudget(jobId: string): boolean {
-		return this.#byJob.get(jobId)?.error.code.startsWith("budget.") ?? false;
+		const code = this.#byJob.get(jobId)?.error.code ?? "";
+		return code.startsWith("budget.") && awaitsRemedy(code);
 	}
 
 	reasonOf(jobId: string): string | undefined {

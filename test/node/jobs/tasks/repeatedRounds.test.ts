@@ -1,8 +1,11 @@
 /** A node pays for every vector that leaves it, whatever the protocol has been made to believe. */
+
 import { describe, expect, test } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { settlementOf } from "../../../../node/jobs/runs/settlement.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
+import { Withdrawals } from "../../../../node/jobs/runtime/withdrawals.ts";
 import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import type { Specification } from "../../../../src/jobs/specification.ts";
@@ -102,4 +105,13 @@ test("a pair's one vector a round holds for two at once, and after the round is 
 	expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
 	await own.settle(true);
 	await expect(own.contribute(0, 2)).rejects.toMatchObject({ code: "budget.repeated_round" });
+});
+
+test.each([
+	["budget.exceeded", true],
+	["budget.repeated_round", false],
+] as const)("a change of the budget resumes a job after %s: %s", (code, resumes) => {
+	const withdrawals = new Withdrawals();
+	withdrawals.note("job", { error: new AlthingError(code, "refused"), round: 0 }, 0);
+	expect(withdrawals.lacksBudget("job")).toBe(resumes);
 });
