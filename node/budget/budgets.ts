@@ -432,7 +432,8 @@ export class Budgets {
 
 	#requireRoomForJobs(release: PlannedJob): void {
 		const { jobId, dataset, costs } = release;
-		const fitsBeside = this.ledger.affordsAfter(this.commitments.besides(jobId), release);
+		const accepted = this.commitments.besides(jobId);
+		const fitsBeside = accepted.length === 0 || this.ledger.affordsAfter(accepted, release);
 		// The ledger words the refusal of a release that does not fit by itself.
 		if (fitsBeside || !this.ledger.affords(dataset, costs, release)) return;
 		throw new AlthingError(

@@ -2,8 +2,10 @@
  * What the jobs that this node has accepted will cost. Admission counts it, because two jobs that each fit a budget can
  * spend it together before either has a result. Only the ledger enforces limits, so nothing here is stored.
  */
+
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger, PlannedJob } from "../../src/privacy/budget/ledger.ts";
+import { accountsAbove } from "./accountPath.ts";
 
 /** A job's last refused charges. */
 interface Refusal {
@@ -66,6 +68,17 @@ export class Commitments {
 	besides(jobId: string): PlannedJob[] {
 		this.#dropEnded();
 		return [...this.#byJob.values()].flatMap(({ job }) => (job.jobId === jobId ? [] : job));
+	}
+
+	/** Returns the accepted jobs under an account whose remaining rounds no longer fit their budgets. */
+	unaffordable(account: string): string[] {
+		this.#dropEnded();
+		const id = this.#ledger.account(account)?.id;
+		const jobs = [...this.#byJob.values()].map(({ job }) => job);
+		const isBelow = ({ dataset }: PlannedJob) =>
+			accountsAbove(this.#ledger, dataset).some((one) => one.id === id);
+		const fits = (job: PlannedJob) => this.#ledger.affordsAfter(jobs, { ...job, costs: [] });
+		return jobs.filter((job) => isBelow(job) && !fits(job)).map(({ jobId }) => jobId);
 	}
 
 	#dropEnded(): void {

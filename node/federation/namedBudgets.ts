@@ -4,7 +4,13 @@ import { AlthingError } from "../../crypto/error.ts";
 import { OWNER_TOKEN_NAME } from "../../src/audit/actor.ts";
 import { ambiguity, membersNamed, type NamedMember } from "../../src/audit/memberNames.ts";
 import type { CallContext } from "../api/call.ts";
-import type { Budget, BudgetAccount, BudgetReport, BudgetReportQuery } from "../api/data/budget.ts";
+import type {
+	Budget,
+	BudgetAccount,
+	BudgetLimits,
+	BudgetReport,
+	BudgetReportQuery,
+} from "../api/data/budget.ts";
 import { LocalBudgetService, type LocalBudgetServiceOptions } from "../budget/budgetService.ts";
 
 export interface KnownNames {
@@ -41,6 +47,12 @@ export class NamedBudgets extends LocalBudgetService {
 				return name === undefined ? limited : { ...limited, name };
 			}),
 		}));
+	}
+
+	override async set(limits: BudgetLimits, context: CallContext): Promise<Budget> {
+		const [budget] = this.#withExactResults([await super.set(limits, context)]);
+		const unaffordableJobs = this.#parts.budgets.commitments.unaffordable(limits.dataset);
+		return { ...(budget as Budget), ...(unaffordableJobs.length > 0 && { unaffordableJobs }) };
 	}
 
 	override async tree(): Promise<BudgetAccount[]> {

@@ -101,6 +101,8 @@ export const budget = budgetAccount.extend({
 			epsilonAfter: stated,
 		}),
 	),
+	/** From `budget.set`: the accepted jobs that the new limits cannot pay for to their end. */
+	unaffordableJobs: z.array(z.string()).optional(),
 	/** Changes to the account, oldest first. Present only when a single account is requested. */
 	changes: z.array(z.object({ at: time, by: z.string(), change: z.string() })).optional(),
 });

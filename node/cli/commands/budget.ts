@@ -56,6 +56,10 @@ export function registerBudget(program: Command, bind: Bind): void {
 		async ({ client, out }, [dataset = ""], { epsilon, delta }) => {
 			const limits = await (await client()).call("budget.set", { dataset, epsilon, delta });
 			out.result(limits, (value) => budgetTable([value], out));
+			for (const job of limits.unaffordableJobs ?? [])
+				out.note(
+					`Job ${job} no longer fits, and will wait when the budget is spent. Raise the limit, or abort the job.`,
+				);
 		},
 	);
 

@@ -2,6 +2,7 @@
  * Estimates, before a job starts, what it would cost its dataset's privacy budget and which limit would block
  * it.
  */
+
 import { isPeerId } from "../../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
@@ -10,6 +11,7 @@ import type { Cost } from "../../../src/privacy/budget/balances.ts";
 import type { BudgetLedger, PlannedJob } from "../../../src/privacy/budget/ledger.ts";
 import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
 import { acceptsUnit, PERSONS_ONLY, type Protected, withUnit } from "../../../src/privacy/budget/units.ts";
+import { accountsAbove } from "../../budget/accountPath.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
 import type { Judgement } from "./judgement.ts";
 
@@ -168,16 +170,6 @@ export function outlookOf(
 		epsilonLimit: limits.epsilon,
 		delta: limits.delta,
 	};
-}
-
-/** Returns the dataset's account and its ancestors. */
-function accountsAbove(ledger: BudgetLedger, dataset: string): readonly Account[] {
-	const path: Account[] = [];
-	for (let at = ledger.account(dataset); at !== undefined; ) {
-		path.push(at);
-		at = at.parent === undefined ? undefined : ledger.account(at.parent);
-	}
-	return path;
 }
 
 function nameOf({ kind, id }: Account): string {

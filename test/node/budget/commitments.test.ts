@@ -30,3 +30,16 @@ it("drops a job whose dataset's name now has another budget", () => {
 	change({ type: "register", dataset: "copy", account: "labs", dealing: "second" });
 	expect(commitments.besides("next")).toEqual([]);
 });
+
+it("names the accepted jobs that a lower limit cannot pay for", () => {
+	const ledger = new BudgetLedger();
+	const change = (record: ChangeRecord) => ledger.prepareChange(record, stamp);
+	for (const account of ["visits", "labs"]) change({ type: "open", account, kind: "dataset", ...terms });
+	const commitments = new Commitments(ledger);
+	commitments.add(planned("accepted", "visits", [1]), () => true);
+	expect(commitments.unaffordable("visits")).toEqual([]);
+
+	change({ type: "limits", account: "visits", epsilonLimit: 0.5, deltaLimit: 1e-6 });
+	expect(commitments.unaffordable("visits")).toEqual(["accepted"]);
+	expect(commitments.unaffordable("labs")).toEqual([]);
+});

@@ -1490,6 +1490,7 @@ class Budget(TypedDict):
     epsilonPlanned: NotRequired[float]
     chargeCount: int
     charges: List[BudgetCharges]
+    unaffordableJobs: NotRequired[List[str]]
     changes: NotRequired[List[BudgetChanges]]
 
 
