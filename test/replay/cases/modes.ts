@@ -56,6 +56,7 @@ const training = [
 		{ training: { rounds: 3 } },
 		{ members: 5, corrupt: 1, mustMove: true, only: /training record with extreme/ },
 	),
+	network("two members", {}, { ...TWO, mustMove: true, only: /training record with extreme/ }),
 	network("per-layer clipping", { privacy: { clipping: "per_layer" } }),
 	network("automatic clipping", { privacy: { clipping: "automatic" } }),
 	network("tree-correlated noise", {

@@ -162,6 +162,7 @@ function rulesFor(members: number, corrupt: number): Record<string, unknown> {
 	return {
 		assumedCorruptFraction: Math.min(1 / 3, (corrupt + 0.5) / members),
 		minimumCohort: Math.min(3, members),
+		...(members === 2 && { sumsOfTwo: true }),
 		minimumSurvivorFraction: 0.6,
 		privacyFloor: {
 			maximumEpsilon: 100,
