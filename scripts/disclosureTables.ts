@@ -23,7 +23,7 @@ export function shippedJobs(): Specification[] {
 
 /** The shipped jobs, and the variants without noise of those that ship with noise only. */
 function examples() {
-	const shipped = shippedJobs().map(asProposed);
+	const shipped = shippedJobs().map((spec) => asProposed(spec));
 	const withoutNoise = shipped
 		.filter(({ name }) => ["breast-cancer-vertical", "spambase-boosted-trees"].includes(name))
 		.map((job) => checkAnyJob({ ...job, privacy: { mechanism: "none" } }));

@@ -2,20 +2,16 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
-import { withChosenPrivacy } from "../../src/catalog/openPrivacy.ts";
-import {
-	checkAnyJob,
-	type ResolvedSpecification,
-	resolveSpecification,
-} from "../../src/catalog/specification.ts";
-import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
+import { type ResolvedSpecification, resolveSpecification } from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import type { JsonObject } from "../api/common.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { foreseen } from "./admission/foresight.ts";
+import { proposedJob } from "./admission/proposedJob.ts";
 import { requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
-import { forOldestMember, requireEnoughUpgraded } from "./admission/upgrades.ts";
+import { requireEnoughUpgraded } from "./admission/upgrades.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -41,17 +37,10 @@ export class JobDrafts {
 	async draft(given: JsonObject, charter: Charter): Promise<Draft> {
 		const { self, datasets, evaluatedModels, network } = this.#options;
 		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
-		const notices: string[] = [];
-		const checked = checkAnyJob(
-			await this.#parts.protocols.named(await datasets.attachedJobs.named(job)),
-			(notice) => notices.push(notice),
-			(name) => datasets.get(name)?.description,
-		);
-		const own = datasets.get(checked.data.set);
-		const spec = withChosenPrivacy(checked, job, own?.description, charter.rules.privacyFloor);
-		const proposed = await evaluatedModels.withDerivation(
-			asProposed(forOldestMember(spec, charter, network)),
-		);
+		const named = await this.#parts.protocols.named(await datasets.attachedJobs.named(job));
+		const { spec, notices } = proposedJob(named, charter, this.#options);
+		const own = datasets.get(spec.data.set);
+		const proposed = await evaluatedModels.withDerivation(spec);
 		const asked = withSumProtection(resolveSpecification(proposed, own?.description), charter);
 		const who = this.#parts.decisions.expected(asked, charter);
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };

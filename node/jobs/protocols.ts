@@ -3,7 +3,6 @@
  * federation on this machine.
  */
 
-import { withChosenPrivacy } from "../../src/catalog/openPrivacy.ts";
 import {
 	AUTOMATIC,
 	anyReading,
@@ -12,15 +11,15 @@ import {
 	protocolOf,
 } from "../../src/catalog/protocolChoice.ts";
 import {
-	checkAnyJob,
 	type ResolvedSpecification,
 	resolveSpecification,
 	techniqueNamedBy,
 } from "../../src/catalog/specification.ts";
-import { ALL_TECHNIQUES, asProposed } from "../../src/catalog/techniques.ts";
+import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/jobs/jobs.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
+import { proposedJob } from "./admission/proposedJob.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
@@ -87,15 +86,10 @@ export class Protocols {
 		if (!ALL_TECHNIQUES.some(({ name, trains }) => trains && name === techniqueNamedBy(job)))
 			return undefined;
 		const { charter, datasets } = this.#options;
-		const notices: string[] = [];
-		const checked = checkAnyJob(
-			await datasets.attachedJobs.named(job),
-			(notice) => notices.push(notice),
-			(name) => datasets.get(name)?.description,
-		);
-		const own = datasets.get(checked.data.set)?.description;
-		const chosen = withChosenPrivacy(checked, job, own, charter().rules.privacyFloor);
-		const spec = withSumProtection(resolveSpecification(asProposed(chosen), own), charter());
+		const named = await datasets.attachedJobs.named(job);
+		const { spec: proposed, notices } = proposedJob(named, charter(), this.#options);
+		const own = datasets.get(proposed.data.set)?.description;
+		const spec = withSumProtection(resolveSpecification(proposed, own), charter());
 		return { spec, who: requireCharter(spec, charter()), notices };
 	}
 

@@ -22,7 +22,7 @@
 export { decodeMembers, encodeMembers } from "../memberSet.ts";
 export type { BufferRules } from "./cohort/admission.ts";
 export { smallestRoster } from "./cohort/cohort.ts";
-export { graphSeedOf } from "./cohort/cohortGraph.ts";
+export { completeThreshold, graphSeedOf } from "./cohort/cohortGraph.ts";
 export { type CohortParameters, cohortParameters, corruptionAmong } from "./cohort/cohortParameters.ts";
 export type { AggregationConfig } from "./configuration/configuration.ts";
 export { PairKeys } from "./fast/pairKeys.ts";

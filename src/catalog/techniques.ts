@@ -40,8 +40,11 @@ export function techniqueOf({ technique, model }: { technique: string; model?: u
 }
 
 /** A job that is about to be proposed, with the defaults that signed jobs do not get. */
-export function asProposed(spec: Specification): Specification {
-	return techniqueOf(spec).proposed?.(spec) ?? spec;
+export function asProposed(
+	spec: Specification,
+	allSupport: (capability: JobCapability) => boolean = () => true,
+): Specification {
+	return techniqueOf(spec).proposed?.(spec, allSupport) ?? spec;
 }
 
 export function traitsOf(spec: Specification): JobTraits {

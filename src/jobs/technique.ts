@@ -61,8 +61,9 @@ export interface Technique<
 	/**
 	 * Fills in the defaults that only new jobs get. Signed jobs are resolved again whenever they are loaded, so a default
 	 * in {@link resolved} would change them.
+	 * @param allSupport whether no member is known to lack a capability. A default must not shut a member out
 	 */
-	proposed?(spec: Submitted): Submitted;
+	proposed?(spec: Submitted, allSupport: (capability: JobCapability) => boolean): Submitted;
 	/**
 	 * Fills in what the file leaves out, above all the dataset schema.
 	 * @param own this organization's schema of the dataset, used if the submitter gave none

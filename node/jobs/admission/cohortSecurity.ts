@@ -5,6 +5,7 @@
 import {
 	type CohortParameters,
 	cohortParameters,
+	completeThreshold,
 	corruptionAmong,
 } from "../../../protocols/aggregation/index.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
@@ -99,12 +100,11 @@ function described(
 ): CohortSecurity {
 	const { participants: members } = sums;
 	if (cohort.graph === "complete") {
-		const threshold = Math.min(Math.floor(members / 2) + 1, members - 1);
 		return {
 			...sums,
 			graph: "complete",
 			shareHolders: members - 1,
-			threshold,
+			threshold: completeThreshold(members),
 			maskedNeighbours: members - 1,
 		};
 	}

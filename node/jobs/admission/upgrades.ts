@@ -9,7 +9,7 @@ import { type Charter, electorateOf } from "../../../protocols/federation/index.
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import { lackedBy } from "../../../protocols/version.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
-import { asProposed, capabilitiesOf } from "../../../src/catalog/techniques.ts";
+import { capabilitiesOf } from "../../../src/catalog/techniques.ts";
 import { JOB_CAPABILITIES, type JobCapability } from "../../../src/jobs/capabilities.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
@@ -57,17 +57,13 @@ export function outdatedMembers(
 	});
 }
 
-/** Turns the default `privacy.tightNoise` off while a member lacks it. The job then has more noise, and runs as it used to. */
-export function forOldestMember(
-	spec: Specification,
+/** Returns the test of whether no member is known to lack a capability. */
+export function supportAmong(
 	{ members }: Charter,
 	{ versions }: Known,
-): Specification {
-	const { privacy } = spec as { readonly privacy?: object };
-	const isDefault = privacy !== undefined && !("tightNoise" in privacy);
-	const isLacked = members.some(({ peer }) => knownToLack(versions?.of(peer), ["tight-noise"]).length > 0);
-	if (!isDefault || !isLacked || !("tightNoise" in Reflect.get(asProposed(spec), "privacy"))) return spec;
-	return { ...spec, privacy: { ...privacy, tightNoise: false } } as Specification;
+): (capability: JobCapability) => boolean {
+	return (capability) =>
+		members.every(({ peer }) => knownToLack(versions?.of(peer), [capability]).length === 0);
 }
 
 /**

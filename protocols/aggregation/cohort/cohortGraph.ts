@@ -134,9 +134,8 @@ class CompleteGraph implements CohortGraph {
 		return this.holderIndex(member, other);
 	}
 
-	/** Returns t = floor(n/2)+1, which is safe in combination with the single certificate. In a pair, the one holder suffices. */
 	threshold(rosterSize: number): number {
-		return Math.min(Math.floor(rosterSize / 2) + 1, rosterSize - 1);
+		return completeThreshold(rosterSize);
 	}
 
 	thinSpot(): undefined {
@@ -269,4 +268,9 @@ function hasBit(set: Uint8Array, bit: number | undefined): boolean {
 
 function positionsIn(order: readonly PeerId[]): ReadonlyMap<PeerId, number> {
 	return new Map(order.map((member, position) => [member, position]));
+}
+
+/** Returns t = floor(n/2)+1, which is safe in combination with the single certificate. In a pair, the one holder suffices. */
+export function completeThreshold(rosterSize: number): number {
+	return Math.min(Math.floor(rosterSize / 2) + 1, rosterSize - 1);
 }

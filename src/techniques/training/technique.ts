@@ -61,7 +61,8 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	schema: jobFileSchema,
 	validated,
 	replaced: withoutRetiredOptions,
-	proposed: (spec) => withTightNoise(withSingleMomentum(withFinalEvaluation(spec))),
+	proposed: (spec, allSupport) =>
+		withTightNoise(withSingleMomentum(withFinalEvaluation(spec)), allSupport("tight-noise")),
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
 	traits,

@@ -74,7 +74,10 @@ export function centralForm<Submitted extends Federated, Resolved extends Submit
 			together.replaced?.(federated(spec), where, own);
 			return undefined;
 		},
-		proposed: (spec) => ({ ...(together.proposed?.(federated(spec)) ?? spec), technique: NAME }),
+		proposed: (spec, allSupport) => ({
+			...(together.proposed?.(federated(spec), allSupport) ?? spec),
+			technique: NAME,
+		}),
 		resolved: (spec, own) => ({ ...together.resolved(federated(spec), own), technique: NAME }),
 		hash: (spec) => hashFields("althing/alone-job/1", encodeCanonical(spec as never)),
 		traits(spec) {

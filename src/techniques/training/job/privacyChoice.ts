@@ -189,9 +189,12 @@ export function personBounds(
 }
 
 /** Fills in `tightNoise` for a new job. A signed job without the key keeps its plan, and earlier builds refuse any value. */
-export function withTightNoise<Spec extends { readonly privacy: PrivacyChoice }>(spec: Spec): Spec {
+export function withTightNoise<Spec extends { readonly privacy: PrivacyChoice }>(
+	spec: Spec,
+	isSupported = true,
+): Spec {
 	if (spec.privacy.mechanism !== "distributed_gaussian") return spec;
-	const { tightNoise = spec.privacy.correlation === "none", ...privacy } = spec.privacy;
+	const { tightNoise = isSupported && spec.privacy.correlation === "none", ...privacy } = spec.privacy;
 	return { ...spec, privacy: tightNoise ? { ...privacy, tightNoise } : privacy };
 }
 

@@ -51,7 +51,7 @@ function jobOf({ training: keys, ...rest }: { readonly training?: object; readon
 		aggregation: { updateNormBound: 4 },
 		...rest,
 	});
-	return resolveJobSpec(training.proposed!(spec));
+	return resolveJobSpec(training.proposed!(spec, () => true));
 }
 
 function numbers(from: number, rows: number) {

@@ -1,0 +1,27 @@
+/** Turns a job file into the specification that this node would propose. */
+import type { Charter } from "../../../protocols/federation/index.ts";
+import { withChosenPrivacy } from "../../../src/catalog/openPrivacy.ts";
+import type { OpenJob } from "../../../src/catalog/protocolChoice.ts";
+import { checkAnyJob } from "../../../src/catalog/specification.ts";
+import { asProposed } from "../../../src/catalog/techniques.ts";
+import type { Specification } from "../../../src/jobs/specification.ts";
+import type { JobsOptions } from "../jobsOptions.ts";
+import { supportAmong } from "./upgrades.ts";
+
+/**
+ * Validates a job, and fills in the defaults that depend on the charter and on the members' builds.
+ * @param job with its trainer and its protocol named
+ * @returns the specification, and a notice for each retired option that was replaced
+ * @throws AlthingError `job.invalid`
+ */
+export function proposedJob(
+	job: OpenJob,
+	charter: Charter,
+	{ datasets, network }: Pick<JobsOptions, "datasets" | "network">,
+): { spec: Specification; notices: string[] } {
+	const notices: string[] = [];
+	const descriptionOf = (name: string) => datasets.get(name)?.description;
+	const checked = checkAnyJob(job, (notice) => notices.push(notice), descriptionOf);
+	const chosen = withChosenPrivacy(checked, job, descriptionOf(checked.data.set), charter.rules.privacyFloor);
+	return { spec: asProposed(chosen, supportAmong(charter, network)), notices };
+}
