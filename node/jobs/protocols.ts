@@ -19,9 +19,9 @@ import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { JobPlan, JobPlanRequest } from "../api/jobs/jobs.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
-import { proposedJob } from "./admission/proposedJob.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
+import { proposedJob } from "./proposedJob.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
 /** Assumed link properties. Bandwidth is never measured, and round trip time only to connected members. */

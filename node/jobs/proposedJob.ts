@@ -1,12 +1,12 @@
 /** Turns a job file into the specification that this node would propose. */
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { withChosenPrivacy } from "../../../src/catalog/openPrivacy.ts";
-import type { OpenJob } from "../../../src/catalog/protocolChoice.ts";
-import { checkAnyJob } from "../../../src/catalog/specification.ts";
-import { asProposed } from "../../../src/catalog/techniques.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import type { JobsOptions } from "../jobsOptions.ts";
-import { supportAmong } from "./upgrades.ts";
+import type { Charter } from "../../protocols/federation/index.ts";
+import { withChosenPrivacy } from "../../src/catalog/openPrivacy.ts";
+import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
+import { checkAnyJob } from "../../src/catalog/specification.ts";
+import { asProposed } from "../../src/catalog/techniques.ts";
+import type { Specification } from "../../src/jobs/specification.ts";
+import { supportAmong } from "./admission/upgrades.ts";
+import type { JobsOptions } from "./jobsOptions.ts";
 
 /**
  * Validates a job, and fills in the defaults that depend on the charter and on the members' builds.
