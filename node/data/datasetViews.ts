@@ -5,7 +5,7 @@ import { columnsOf, isLenient } from "../../src/data/features/featureColumns.ts"
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { columnOrderWarning } from "../../src/data/schema.ts";
-import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
+import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
 import { publicSizeOf } from "../../src/jobs/keys/recordCap.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -14,6 +14,7 @@ import type { DeliveryView } from "../api/data/deliveries.ts";
 import { deliveryBalance } from "../budget/accountView.ts";
 import { exactSizes, publicSizes } from "./publicSize.ts";
 import { locationOf, mappingOf, type RegisteredDataset, trainerOf } from "./registered.ts";
+import { reportOf } from "./report.ts";
 
 /** Returns the summary view. The RPC layer uses `capacity` to derive the sizes that a data scientist sees. */
 export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacity?: number } {
@@ -63,12 +64,13 @@ export function detailOf(
 	const mapping = mappingOf(dataset);
 	// Files with a built-in schema have a known column order.
 	const byPlace = dataset.source === "inline" ? columnOrderWarning(dataset.description) : undefined;
+	const report = summary && reportOf(summary);
 	const warnings = [
 		...(byPlace === undefined ? [] : [byPlace]),
 		...(isForDataScientist
 			? accountWarning(dataset)
 			: [...budgetWarning(dataset), ...uncomparedWarning(dataset)]),
-		...(summary === undefined ? [] : summaryWarnings(summary)),
+		...(report?.warnings ?? []),
 	];
 	return {
 		...viewOf(dataset),
@@ -86,7 +88,7 @@ export function detailOf(
 		...(stated === undefined ? {} : { stated }),
 		...(formats === undefined || formats.length === 0 ? {} : { formats }),
 		...(warnings.length === 0 ? {} : { warnings }),
-		...(summary === undefined ? {} : { summary: plain(summary) }),
+		...(report && { summary: report.summary }),
 		...(reading ? { reading } : {}),
 	};
 }
@@ -108,10 +110,6 @@ export function deliveryViews(
 	}));
 }
 
-export function summaryWarnings(summary: DataSummary): string[] {
-	return [...doubtful(summary).map(warned), ...(summary.warnings ?? [])];
-}
-
 /**
  * Returns the declared formats that other roles may see. `althing train` declares formats inferred from few
  * records, which would reveal those records. It does so only for the label and for columns with `unreadable:
@@ -121,7 +119,7 @@ function statedForOthers(dataset: RegisteredDataset): StatedFormats | undefined 
 	const { stated = {}, description } = dataset;
 	const strict = columnsOf(description.features).filter((column) => !isLenient(column));
 	const shown = new Set(strict.map(({ name }) => caseless(name)));
-	const { formats = {}, ...common } = stated;
+	const { formats = {}, encoding: _, ...common } = stated;
 	const columns = Object.entries(mappingOf(dataset) ? {} : formats).flatMap(([name, format]) => {
 		if (shown.has(caseless(name))) return Object.keys(format).length === 0 ? [] : [[name, format] as const];
 		const { missingValues } = format;
@@ -162,17 +160,4 @@ function budgetWarning({ name, account, overlaps, budgetChosen, description }: R
 		: [
 				`It has the same records as dataset ${account} and shares its budget: a charge to either counts against both.`,
 			];
-}
-
-function warned(doubt: string): string {
-	return `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`;
-}
-
-function plain({
-	rows,
-	columns,
-	persons,
-	unseenClasses,
-}: DataSummary): NonNullable<DatasetDetail["summary"]> {
-	return { rows, columns: [...columns], ...(persons && { persons }), unseenClasses: [...unseenClasses] };
 }

@@ -22,7 +22,7 @@ import { RecordIndex } from "./accounts/recordIndex.ts";
 import { type AdmissionView, admissionView } from "./admissionView.ts";
 import { dataAdded } from "./auditEntries.ts";
 import { deliveryViews, detailOf, viewOf } from "./datasetViews.ts";
-import { type DeclaredDataset, declaredDataset, type NewDataset, requireLikely } from "./declarations.ts";
+import { type DeclaredDataset, declaredDataset, type NewDataset } from "./declarations.ts";
 import { DeliveryStore, editionOf } from "./deliveries/deliveryStore.ts";
 import { extend } from "./deliveries/extension.ts";
 import { exportsOf, joinedLocation, partsOf } from "./deliveries/joined.ts";
@@ -43,6 +43,7 @@ import {
 	splitForPasses,
 	trainerOf,
 } from "./registered.ts";
+import { requireLikely } from "./report.ts";
 import { SharedWhileHeld } from "./sharedWhileHeld.ts";
 import { locate } from "./sources/locate.ts";
 import { RegisteredFiles } from "./sources/registeredFiles.ts";
@@ -262,7 +263,7 @@ export class Datasets implements DataService {
 	async reserve(
 		params: Pick<
 			NewDataset,
-			"name" | "path" | "description" | "decimal" | "sheet" | "stream" | keyof BudgetOverride
+			"name" | "path" | "description" | "decimal" | "encoding" | "sheet" | "stream" | keyof BudgetOverride
 		>,
 		context?: CallContext,
 	): Promise<RegisteredDataset> {

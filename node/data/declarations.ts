@@ -11,7 +11,6 @@ import { mappingShapeFor } from "../../src/data/mapping/check.ts";
 import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
 import type { Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
-import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import { explainIssues, issueText } from "../../src/yaml/issues.ts";
 import type { BudgetOverride } from "./accounts/budgetChoice.ts";
 import type { UnreadDataset } from "./firstReading.ts";
@@ -78,7 +77,10 @@ export function schemaFrom(given: string | Record<string, unknown>): DatasetSche
 }
 
 /** @throws AlthingError `data.bad_mapping` */
-function mappingFrom(given: Record<string, unknown> | undefined, schema: DatasetSchema): Mapping | undefined {
+export function mappingFrom(
+	given: Record<string, unknown> | undefined,
+	schema: DatasetSchema,
+): Mapping | undefined {
 	if (given === undefined) return undefined;
 	if ("heldBy" in schema.features)
 		throw new AlthingError(
@@ -93,16 +95,4 @@ function validated<T>(given: unknown, shape: z.ZodType<T>, code: string, what: s
 	if (parsed.success) return parsed.data;
 	const problems = explainIssues(shape, given, parsed.error).map((issue) => issueText(issue));
 	throw new AlthingError(code, `The ${what} is not valid. ${problems.join("; ")}`);
-}
-
-/** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
-export function requireLikely(description: DatasetSchema, summary: DataSummary): void {
-	if ("count" in description.features) return;
-	const doubts = doubtful(summary);
-	if (doubts.length === 0) return;
-	throw new AlthingError(
-		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check their units and the schema. To register the dataset anyway, pass --accept.`,
-		{ doubts },
-	);
 }

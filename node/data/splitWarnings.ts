@@ -1,10 +1,16 @@
 /** Registration warnings about repeated rows. They depend on exact counts, so only the operator sees them. */
 
+import type { DatasetSchema } from "../../src/data/schema.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";
+import { type FileSamples, repetitionsAmong } from "../../src/data/survey/repeatedRecords.ts";
+import { isIdentifierName } from "./describing/identifiers.ts";
 import { personAdvice } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
+import { shortList } from "./report.ts";
+import { fileName } from "./sources/folders/localFile.ts";
+import type { FolderLocation } from "./sources/location.ts";
 
 /** Far outside the error of the sketch's estimate of distinct rows. */
 const MIN_DISTINCT_SHARE = 0.75;
@@ -16,6 +22,49 @@ export function repeatedKeyWarning(
 	const atLeast = isPartial ? "at least " : "";
 	const advice = personAdvice(columns.length === 1 ? columns[0]! : "COLUMN");
 	return `The key "${columns.join(", ")}" repeats: ${atLeast}${keys} ${keys === 1 ? "key has" : "keys have"} more than one row, and the most frequent has ${atLeast}${maxRows}. Jobs that join records by key refuse repeated keys. ${advice}`;
+}
+
+/** Whether two different records are unlikely to have equal rows. */
+export function hasIds({ key }: DatasetSchema, columns: readonly string[] = []): boolean {
+	return key !== undefined || columns.some(isIdentifierName);
+}
+
+export const COUNTED_TWICE =
+	"If they are the same records, they count twice, and epsilon covers only one copy.";
+
+/** Warns of files that repeat records of earlier ones. Samples miss a small file, so whole files are compared too. */
+export function repeatedFileWarnings(
+	folder: FolderLocation,
+	samples: FileSamples,
+	isIdentified: boolean,
+): string[] {
+	const found = new Map(
+		repetitionsAmong(samples.files, samples.rate, isIdentified).map((one) => [one.part, one]),
+	);
+	const firstOf = new Map<string, number>();
+	for (const [part, { fingerprint, records: rows }] of folder.files.entries()) {
+		const earlier = firstOf.get(`${fingerprint}/${rows}`);
+		if (earlier === undefined) firstOf.set(`${fingerprint}/${rows}`, part);
+		else found.set(part, { part, earlier, rows });
+	}
+	const files = [...found.values()].map(
+		({ part, earlier, rows }) =>
+			`${fileName(folder, part)} has ${samples.rate < 1 ? "about " : ""}${rows} of ${fileName(folder, earlier)}`,
+	);
+	if (files.length === 0) return [];
+	return [
+		`Files repeat records of earlier files: ${shortList(files)}. ${COUNTED_TWICE} Export the table to an empty folder.`,
+	];
+}
+
+/** Estimates the number of rows that two tables with the same columns have in common beyond chance. */
+export function equalRowsIn(one: Sketch, other: Sketch, isIdentified: boolean): number {
+	const threshold = Math.min(one.threshold, other.threshold);
+	const samples = [one, other].map(
+		({ digests, counts }) =>
+			new Map([...digests].flatMap((digest, row) => (digest < threshold ? [[digest, counts[row]!]] : []))),
+	);
+	return repetitionsAmong(samples, threshold / DIGEST_RANGE, isIdentified)[0]?.rows ?? 0;
 }
 
 /** @param earlier the registration whose split the dataset continues */

@@ -72,6 +72,8 @@ export interface SourceTexts {
 		readonly holds: "texts" | "numbers" | "dates";
 		/** Whether the column holds R or pandas row names, which are not part of a record. */
 		readonly isRowNames?: boolean | undefined;
+		/** In a delivery: the column's name in the split and the sketches if it differs, or null if they leave it out. */
+		readonly hashedAs?: string | null | undefined;
 		/** A warning to show the operator if the column is read. */
 		readonly warning?: string | undefined;
 	}[];

@@ -19,17 +19,25 @@ export class RecordTally {
 	}
 }
 
+export interface FilePlace {
+	readonly file?: string;
+	readonly unit: "line" | "record";
+	/** Within the file, from 1. */
+	readonly number: number;
+}
+
 /**
- * Finds the starting line of each record, given in ascending order. Returns undefined for a source without
- * lines.
+ * Finds the starting line of each record, given in ascending order, or its place in a folder. Returns undefined for a
+ * source without lines.
  */
-export type LineFinder = (records: readonly number[]) => Promise<readonly number[] | undefined>;
+export type LineFinder = (records: readonly number[]) => Promise<readonly (number | FilePlace)[] | undefined>;
 
 export type Tallied = Pick<RecordTally, "count" | "first">;
 
 /**
  * Looks up the lines of all tallies in one pass.
- * @returns a function that names a tally's first records: `line 4`, `lines 4, 9, 12, ...`, or `records 3, 8`
+ * @returns a function that names a tally's first records: `line 4`, `lines 4, 9, 12, ...`, `records 3, 8`, or
+ *   `line 4 of a.csv; line 2 of b.csv`
  */
 export async function placeNamer(
 	tallies: readonly Tallied[],
@@ -37,10 +45,20 @@ export async function placeNamer(
 ): Promise<(tally: Tallied) => string> {
 	const records = [...new Set(tallies.flatMap(({ first }) => first))].sort((a, b) => a - b);
 	const lines = records.length === 0 ? undefined : await linesOf?.(records);
-	const lineOf = new Map(lines?.map((line, i) => [records[i]!, line]));
+	const found = new Map(lines?.map((line, i) => [records[i]!, line]));
+	const placeOf = (record: number): FilePlace => {
+		const line = found.get(record);
+		return typeof line === "object"
+			? line
+			: { unit: line === undefined ? "record" : "line", number: line ?? record };
+	};
 	return ({ count, first }) => {
-		const unit = `${lines === undefined ? "record" : "line"}${count === 1 ? "" : "s"}`;
-		const places = first.map((record) => lineOf.get(record) ?? record);
-		return `${unit} ${places.join(", ")}${count > first.length ? ", ..." : ""}`;
+		const byFile = [...Map.groupBy(first.map(placeOf), ({ file }) => file)];
+		const texts = byFile.map(([file, places], i) => {
+			const hasMore = count > first.length && i === byFile.length - 1;
+			const numbers = [...places.map(({ number }) => number), ...(hasMore ? ["..."] : [])];
+			return `${places[0]!.unit}${numbers.length === 1 ? "" : "s"} ${numbers.join(", ")}${file ? ` of ${file}` : ""}`;
+		});
+		return texts.join("; ");
 	};
 }

@@ -1,5 +1,5 @@
 /** Detects the character encoding of a text file. */
-import { isUtf8 } from "node:buffer";
+import { isAscii, isUtf8 } from "node:buffer";
 
 export type Encoding = "utf-8" | "utf-16le" | "utf-16be" | "windows-1252";
 
@@ -25,8 +25,40 @@ export function encodingOf(start: Buffer): Encoding {
 	return isUtf8(withoutCutLetter(start)) ? "utf-8" : "windows-1252";
 }
 
+/** A well-formed sequence of two to four bytes (Unicode, table 3-7), in a text that was decoded as Latin-1. */
+const UTF8_LETTER =
+	/[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}/;
+
+/** What the bytes of a whole text say of its encoding, wherever its chunks end. */
+export class EncodingSigns {
+	/** Whether it has a UTF-8 sequence of several bytes, which is rare in any other encoding. */
+	hasLetters = false;
+	#hasOthers = false;
+	#cut: Buffer = Buffer.alloc(0);
+
+	add(chunk: Buffer): void {
+		const whole = this.#cut.length === 0 ? chunk : Buffer.concat([this.#cut, chunk]);
+		const checked = withoutCutLetter(whole);
+		this.#cut = whole.subarray(checked.length);
+		this.#check(checked);
+	}
+
+	/** Ends the text, and returns whether all of it is UTF-8. */
+	end(): boolean {
+		this.#check(this.#cut);
+		return !this.#hasOthers;
+	}
+
+	#check(bytes: Buffer): void {
+		if (isAscii(bytes)) return;
+		const isValid = isUtf8(bytes);
+		this.#hasOthers ||= !isValid;
+		this.hasLetters ||= isValid || UTF8_LETTER.test(bytes.toString("latin1"));
+	}
+}
+
 /** Drops a trailing UTF-8 sequence that may be incomplete. */
-export function withoutCutLetter(bytes: Buffer): Buffer {
+function withoutCutLetter(bytes: Buffer): Buffer {
 	for (let back = 1; back <= Math.min(3, bytes.length); back++) {
 		const byte = bytes[bytes.length - back]!;
 		if (byte < 0x80) break;

@@ -5,6 +5,7 @@ import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";
 import { deliveryView, type Extended, type Extension } from "./deliveries.ts";
+import { summary } from "./summary.ts";
 
 export const dataset = z.object({
 	name: shortName,
@@ -62,33 +63,7 @@ export const datasetDetail = dataset.extend({
 	/** Possible problems with the dataset, and their remedies. */
 	warnings: z.array(z.string()).optional(),
 	/** Exact counts from the first read. Shown only to the operator who registers the dataset. */
-	summary: z
-		.object({
-			rows: count,
-			columns: z.array(
-				z.object({
-					name: z.string(),
-					kind: z.string(),
-					missing: count,
-					/** The number of cells that cannot be parsed, and the first record that has one. */
-					unreadable: count,
-					firstUnreadable: count.optional(),
-					/** The number of cells outside the public bounds or list of values. */
-					outside: count,
-					/** Whether clamping to the bounds collapses different values into one. */
-					flattened: z.boolean(),
-					/** The first such cells: `lines 4, 9`, or `records 3, 8` for a source without lines. */
-					where: z
-						.object({ missing: z.string(), unreadable: z.string(), outside: z.string() })
-						.partial()
-						.optional(),
-				}),
-			),
-			/** The number of persons, and the median and maximum of rows per person. */
-			persons: z.object({ count, medianRows: count, maxRows: count }).optional(),
-			unseenClasses: z.array(z.string()),
-		})
-		.optional(),
+	summary: summary.optional(),
 });
 
 export type Dataset = z.infer<typeof dataset>;

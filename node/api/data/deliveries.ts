@@ -1,7 +1,9 @@
 /** The deliveries of a dataset that grows. */
+
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { count, shortName, time } from "../common.ts";
+import { count, jsonObject, shortName, time } from "../common.ts";
+import { summary } from "./summary.ts";
 
 const numbers = { first: z.int().min(1), last: z.int().min(1) };
 
@@ -40,6 +42,8 @@ export const extension = z.strictObject({
 	replace: z.strictObject(numbers).optional(),
 	/** Why an estimated overlap with known records is false. It is recorded in the audit log. */
 	reason: z.string().trim().min(1).max(256).optional(),
+	/** As for `data.add`. Defaults to the mapping of the latest delivery, or of those replaced. `{}` means none. */
+	mapping: jsonObject.optional(),
 	/** The remaining fields are those of `data.add`. */
 	stream: z.boolean().optional(),
 	accept: z.boolean().optional(),
@@ -56,6 +60,7 @@ export const extended = z.object({
 	/** The exact numbers of its files and rows. */
 	files: count,
 	rows: count,
+	summary,
 	warnings: z.array(z.string()),
 });
 

@@ -16,6 +16,7 @@ export const trainOpenRequest = z.strictObject({
 			person: z.string().min(1).optional(),
 			stream: z.boolean().optional(),
 			decimal: z.enum(["point", "comma"]).optional(),
+			encoding: z.literal("windows-1252").optional(),
 			sheet: z.string().min(1).max(256).optional(),
 		})
 		.optional(),

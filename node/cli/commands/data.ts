@@ -6,13 +6,14 @@ import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { headerLineOption, parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
-import { fields, printable, table } from "../common/text.ts";
+import { fields, table } from "../common/text.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
-import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
 import { type Grounds, withGroundsFlags } from "../data/statement/flags.ts";
+import { summaryText } from "../data/summaryText.ts";
 
 export function registerData(program: Command, bind: Bind): void {
 	const data = program.command("data").description("manage this organization's datasets");
@@ -55,6 +56,7 @@ export function registerData(program: Command, bind: Bind): void {
 			.addOption(formatOption("decimal"))
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
+			.addOption(encodingOption())
 			.addOption(sheetOption())
 			.option(
 				"--capacity <records>",
@@ -115,6 +117,7 @@ export function registerData(program: Command, bind: Bind): void {
 		person?: string;
 		output?: string;
 		decimal?: "point" | "comma";
+		encoding?: "windows-1252";
 		sheet?: string;
 		headerLine?: number;
 		force?: true;
@@ -132,6 +135,7 @@ export function registerData(program: Command, bind: Bind): void {
 			)
 			.option("--force", "overwrite an existing file")
 			.addOption(new Option("--decimal <mark>", "decimal mark of all columns").choices(["point", "comma"]))
+			.addOption(encodingOption())
 			.addOption(sheetOption())
 			.addOption(headerLineOption()),
 		async ({ out }, [file = ""], options) => {
@@ -265,36 +269,4 @@ function formatsText(formats: NonNullable<DatasetDetail["formats"]>): string {
 		]),
 		"No formats.",
 	);
-}
-
-const FINDINGS = [
-	["missing", "missing"],
-	["unreadable", "invalid value"],
-	["outside", "out of bounds"],
-] as const;
-
-/** Formats exact counts, which only the person who adds the dataset may see. */
-function summaryText({
-	rows,
-	columns,
-	persons,
-	unseenClasses,
-}: NonNullable<DatasetDetail["summary"]>): string {
-	const cells = table(
-		["COLUMN", "KIND", "MISSING", "INVALID", "OUT OF BOUNDS"],
-		columns.map(({ name, kind, missing, unreadable, outside }) => [name, kind, missing, unreadable, outside]),
-		"No columns.",
-	);
-	const unseen = unseenClasses.length === 0 ? "" : `\n\nNo record has the class ${unseenClasses.join(", ")}.`;
-	const places = columns.flatMap(({ name, where = {} }) =>
-		FINDINGS.flatMap(([key, finding]) =>
-			where[key] === undefined ? [] : [`\n${printable(name)}: ${finding} in ${where[key]}`],
-		),
-	);
-	const lines = places.length === 0 ? "" : `\n${places.join("")}`;
-	const perPerson =
-		persons === undefined
-			? ""
-			: `\n\nPersons: ${persons.count}. Rows per person: median ${persons.medianRows}, maximum ${persons.maxRows}.`;
-	return `Exact counts for ${rows} records (do not share):\n${cells}${lines}${unseen}${perPerson}`;
 }

@@ -6,7 +6,7 @@ import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import { headerLineOption, repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
-import { type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../jobs/derivationArguments.ts";
 import { isTreeKind, MODEL_KINDS, statedModel } from "../train/models.ts";
@@ -81,6 +81,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.addOption(formatOption("decimal"))
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
+			.addOption(encodingOption())
 			.addOption(sheetOption())
 			.addOption(headerLineOption().conflicts("description"))
 			.option(
@@ -112,7 +113,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			if (data !== undefined) return trainOnDataset(session, { ...options, data });
 			if (label === undefined) throw misuse("required option '--label <column>' not specified");
 			const { passphraseFile, decimal, dateFormat, missingValues, ...others } = options;
-			const formats = await statedByFlags({ decimal, dateFormat, missingValues });
+			const formats = await statedByFlags({ decimal, dateFormat, missingValues, encoding: options.encoding });
 			return trainOnFile(session, file!, { ...others, label, ...formats }, passphraseFile);
 		},
 	);

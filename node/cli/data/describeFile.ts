@@ -29,6 +29,7 @@ export interface DescribeOptions {
 	readonly output?: string;
 	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
+	readonly encoding?: "windows-1252";
 	readonly headerLine?: number;
 	readonly credentials?: string;
 	readonly force?: true;
@@ -98,7 +99,7 @@ export async function describeFile(
 
 function lookAt(
 	path: string,
-	{ sheet, credentials, decimal, label, person, headerLine }: DescribeOptions,
+	{ sheet, credentials, decimal, encoding, label, person, headerLine }: DescribeOptions,
 ): Promise<FileLook> {
 	const file = locate({ path, sheet, credentials });
 	if (file.kind !== "file")
@@ -108,7 +109,9 @@ function lookAt(
 		);
 	const columns = [label, person].filter((column) => column !== undefined);
 	// No node takes part: the user's own process reads, with the user's own credentials.
-	return lookInto({ ...file, given: { columns, line: headerLine } }, decimal, { remote: {} });
+	return lookInto({ ...file, stated: { encoding }, given: { columns, line: headerLine } }, decimal, {
+		remote: {},
+	});
 }
 
 /** Derives a valid schema name from a file name. */

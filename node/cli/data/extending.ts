@@ -1,15 +1,18 @@
 /** `althing data extend`, and the table of a dataset's deliveries. */
+
 import { resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { DeliveryView, Extended, Extension } from "../../api/data/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
+import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
-import { type FormatFlags, formatOption, statedByFlags } from "./formatOptions.ts";
+import { encodingOption, formatOption, type InputFlags, statedByFlags } from "./formatOptions.ts";
 import { LONGEST_PASS_MS, withPassProgress } from "./passProgress.ts";
+import { summaryText } from "./summaryText.ts";
 
-type Flags = FormatFlags & Omit<Extension, keyof FormatFlags | "name" | "path">;
+type Flags = InputFlags & Omit<Extension, keyof InputFlags | "name" | "path">;
 
 export function registerExtending(data: Command, bind: Bind): void {
 	bind<Flags>(
@@ -34,11 +37,17 @@ export function registerExtending(data: Command, bind: Bind): void {
 				"--reason <text>",
 				"why a reported overlap with known records is false, recorded in the audit log",
 			)
+			.option(
+				"--mapping <file>",
+				"YAML file that maps its column names, units and codes to the schema (default: the latest delivery's)",
+			)
+			.option("--no-mapping", "the files have the schema's names, units and codes")
 			.option("--stream", "stream the dataset from now on")
 			.option("--credentials <file>", "YAML file with S3 credentials (mode 0600), for another folder on S3")
 			.addOption(formatOption("decimal"))
 			.addOption(formatOption("dateFormat"))
 			.addOption(formatOption("missingValues"))
+			.addOption(encodingOption())
 			.addOption(sheetOption())
 			.option("--accept", "add the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", location], options) => {
@@ -46,14 +55,25 @@ export function registerExtending(data: Command, bind: Bind): void {
 			const path = location && !/^[a-z][a-z0-9]*:\/\//.test(location) ? resolve(location) : location;
 			const credentials = options.credentials && resolve(options.credentials);
 			const source = { path, credentials, sheet, stream, ...(await statedByFlags(options)) };
-			const params = { name, ...source, capacity, disjoint, replace, reason, accept };
 			const node = await client();
+			const mapped = await mappingOf(node, name, options.mapping);
+			const params = { name, ...source, ...mapped, capacity, disjoint, replace, reason, accept };
 			const call = node.call("data.extend", params, { timeoutMs: LONGEST_PASS_MS });
 			const extended = await withPassProgress(node, out, {}, call);
 			for (const warning of extended.warnings) out.note(`warning: ${warning}`);
 			out.result(extended, () => extendedText(name, extended));
 		},
 	);
+}
+
+async function mappingOf(
+	node: RpcClient,
+	name: string,
+	flag: InputFlags["mapping"],
+): Promise<Pick<Extension, "mapping">> {
+	if (typeof flag !== "string") return flag === false ? { mapping: {} } : {};
+	const { mappingParam } = await import("./mappingFile.ts");
+	return mappingParam(flag, (await node.call("data.show", { name })).records ?? {});
 }
 
 function parseRange(text: string): Extension["replace"] {
@@ -65,12 +85,16 @@ function parseRange(text: string): Extension["replace"] {
 
 const VERBS = { added: "Added", compacted: "Compacted", corrected: "Corrected" };
 
-function extendedText(name: string, { change, delivery, newAccount, files, rows }: Extended): string {
+function extendedText(
+	name: string,
+	{ change, delivery, newAccount, files, rows, summary }: Extended,
+): string {
 	const left = `epsilon ${figure(delivery.epsilonRemaining)} at delta ${delivery.delta}`;
 	const kept = change === "added" ? "shares the budget of earlier records or persons" : "keeps its budget";
 	return [
 		`${VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
 		newAccount ? `It has a new privacy budget of ${left}.` : `It ${kept}, with ${left} left.`,
+		`\n${summaryText(summary)}`,
 	].join("\n");
 }
 

@@ -10,6 +10,7 @@ export interface FormatFlags {
 	readonly decimal?: readonly string[] | undefined;
 	readonly dateFormat?: readonly string[] | undefined;
 	readonly missingValues?: readonly string[] | undefined;
+	readonly encoding?: StatedFormats["encoding"];
 }
 
 /** The flags for a model's input file. `mapping` is a path, or false for `--no-mapping`. */
@@ -24,9 +25,14 @@ const FLAGS = {
 } as const;
 
 /** Creates the command-line option for a format flag. */
-export function formatOption(key: keyof FormatFlags): Option {
+export function formatOption(key: keyof typeof FLAGS): Option {
 	const [flag, value, about] = FLAGS[key];
 	return new Option(`${flag} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(repeated);
+}
+
+export function encodingOption(): Option {
+	const about = "encoding of a text file whose bytes leave it in doubt";
+	return new Option("--encoding <name>", about).choices(["windows-1252"]);
 }
 
 /** Adds the options for {@link InputFlags} and `--sheet`. */
@@ -35,6 +41,7 @@ export function withInputOptions(command: Command): Command {
 		.addOption(formatOption("decimal"))
 		.addOption(formatOption("dateFormat"))
 		.addOption(formatOption("missingValues"))
+		.addOption(encodingOption())
 		.addOption(sheetOption())
 		.option("--mapping <file>", "mapping of the file to the schema (default: that of the job's dataset)")
 		.option("--no-mapping", "the file already has the schema's names, units and codes");
@@ -48,8 +55,8 @@ export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> 
 	// Imported lazily, so that other commands start without loading these modules.
 	const { columnFormatSchema } = await import("../../../src/data/features/columnFormat.ts");
 	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
-	let [forAll, forOne]: [StatedFormats, StatedFormats] = [{}, {}];
-	for (const key of Object.keys(FLAGS) as (keyof FormatFlags)[])
+	let [forAll, forOne]: [StatedFormats, StatedFormats] = [{ encoding: flags.encoding }, {}];
+	for (const key of Object.keys(FLAGS) as (keyof typeof FLAGS)[])
 		for (const text of flags[key] ?? []) {
 			const equals = text.lastIndexOf("=");
 			const value = text.slice(equals + 1);

@@ -37,7 +37,10 @@ export async function planned({ options, out }: Run, name: string, file: Undescr
 	const { person, output } = options;
 	const label = fileLabel(options);
 	if (label !== undefined && !header.includes(label)) throw noColumn(label, header);
-	const declared = declarationsOf(options, header);
+	const lacked = file.partial
+		.filter((name) => name !== label)
+		.map((name) => [name, { kind: "ignored" }] as const);
+	const declared = new Map([...lacked, ...declarationsOf(options, header)]);
 	const named = namedColumns(header, options);
 	requireFeatures(
 		header.filter((column) => column !== person),

@@ -53,6 +53,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		...(options.stream && { stream: true }),
 		...(sheet === undefined ? {} : { sheet }),
 		...(decimal === undefined ? {} : { decimal }),
+		...(options.encoding && { encoding: options.encoding }),
 	};
 	const { publicTrainingRows, filter, warnings } = await client.call(
 		"train.open",
@@ -123,6 +124,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		accept: true,
 		...(sheet === undefined ? {} : { sheet }),
 		...(decimal === undefined ? {} : { decimal }),
+		...(options.encoding && { encoding: options.encoding }),
 		formats: formatsFor(schema, tallies),
 	});
 	if (!isMeasured) await beforeUse();

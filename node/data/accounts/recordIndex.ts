@@ -1,4 +1,5 @@
 /** Finds the datasets, current or removed, whose records or persons a new one overlaps. */
+
 import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
 import type { Relation } from "../overlap/overlap.ts";
@@ -8,6 +9,7 @@ import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
 import { accountOf, locationOf, personColumnOf, type RegisteredDataset, trainerOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
+import { equalRowsIn, hasIds } from "../splitWarnings.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
 import type { Match } from "./budgetChoice.ts";
@@ -40,6 +42,8 @@ export interface Related extends SketchedRecords {
 	readonly rows: Relation | "same";
 	/** `many` is enough for two datasets to share an account. */
 	readonly persons: "none" | "some" | "many";
+	/** For the same dataset: the estimated number of equal rows, or 0 if chance explains them. */
+	readonly equalRows: number;
 }
 
 export class RecordIndex {
@@ -168,7 +172,11 @@ export class RecordIndex {
 			});
 			for (const [i, { sketch: other, ...records }] of batch.splice(0).entries()) {
 				const rows = hasSameRecords(records, added) ? "same" : found[i]!;
-				related.push({ ...records, rows, persons: personsIn(other) });
+				const isOwn = records.dataset === added.name;
+				const equalRows = isOwn
+					? equalRowsIn(other, sketch, hasIds(added.description, added.description.ignore))
+					: 0;
+				related.push({ ...records, rows, persons: personsIn(other), equalRows });
 			}
 		};
 		for await (const earlier of this.#sketches.all()) if (batch.push(earlier) === BATCH) await compareBatch();
@@ -256,7 +264,7 @@ export class RecordIndex {
 		const sketchKey = await this.key();
 		if (streams.isStopped) return undefined;
 		const { location } = set;
-		const { decimal, sheet } = (location.kind === "csv" && location.format) || {};
+		const { decimal, sheet, encoding } = (location.kind === "csv" && location.format) || {};
 		// A copied or restored file has a different modification time, so compare its content instead.
 		const source =
 			"path" in location && location.kind !== "folder"
@@ -264,6 +272,7 @@ export class RecordIndex {
 						kind: "file",
 						path: location.path,
 						decimal,
+						stated: encoding === "windows-1252" ? { encoding } : undefined,
 						sheet: sheet?.name,
 						mapping: location.mapping,
 					} as const)
@@ -272,6 +281,7 @@ export class RecordIndex {
 		const known = {
 			formats: location.kind === "file" ? undefined : location.formats,
 			...(location.kind === "csv" && { texts: location.texts }),
+			...("columns" in location && { columns: location.columns }),
 		};
 		const surveyed = await streams
 			.survey({ ...set, location: source, split: "raw", sketchKey, known })

@@ -1,4 +1,5 @@
 /** Adds a delivery to a dataset, or replaces deliveries by their compacted or corrected files. */
+
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
@@ -10,10 +11,11 @@ import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { RecordIndex } from "../accounts/recordIndex.ts";
 import { dataExtended } from "../auditEntries.ts";
-import { deliveryViews, summaryWarnings } from "../datasetViews.ts";
+import { deliveryViews } from "../datasetViews.ts";
 import { accountsOfAll, type Delivery, type DeliveryRange, isWithin } from "../delivery.ts";
 import { placed, type StreamingConfig } from "../firstReading.ts";
 import { accountOf, type RegisteredDataset, splitIdOf, splitKind } from "../registered.ts";
+import { reportOf } from "../report.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
@@ -79,7 +81,7 @@ async function drafted(extension: Extension, context: ExtensionContext): Promise
 		);
 	const kept = deliveries.filter((one) => !replaced.includes(one));
 	const { capacity = capacityOf(replaced.length > 0 ? replaced : deliveries.slice(-1)) } = extension;
-	const reading = { ...context, kept, sketchKey: await index.key() };
+	const reading = { ...context, kept, replaced, sketchKey: await index.key() };
 	const { records, ...read } = await newFiles(extension, dataset, replaced, settings)
 		.then((files) => readDelivery(files, { ...extension, capacity }, reading))
 		.catch((error: unknown) => {
@@ -175,13 +177,15 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 		audit.append(dataExtended(grown, delivery, { actor, change, reason })),
 		context.keep(delivery),
 	]);
+	const report = reportOf(summary);
 	return {
 		change,
 		delivery: deliveryViews(alone, budgets.ledger)![0]!,
 		newAccount: hasNewAccount,
 		files: filesOf(delivery).length,
 		rows: summary.rows,
-		warnings: [...summaryWarnings(summary), ...shared, ...(known?.warnings ?? [])],
+		summary: report.summary,
+		warnings: [...report.warnings, ...shared, ...(known?.warnings ?? [])],
 	};
 }
 

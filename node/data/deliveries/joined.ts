@@ -129,13 +129,15 @@ export function filesOf({
 	trainingRows,
 	heldOutRows,
 }: Delivery): FolderFile[] {
-	const { texts, formats, mapping: _, ...source } = location;
+	const { texts, columns, formats, mapping, ...source } = location;
 	const header = source.kind === "folder" ? source.header : undefined;
 	const delivery = {
 		path: location.path,
 		header,
 		texts,
+		columns,
 		formats,
+		mapping,
 		numbering: repeatedRows > 0 ? serial : null,
 	};
 	const files =

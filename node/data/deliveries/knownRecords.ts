@@ -1,11 +1,14 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Related } from "../accounts/recordIndex.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
+import { shortList } from "../report.ts";
 import { hasSameRecords } from "../splitChoice.ts";
+import { COUNTED_TWICE } from "../splitWarnings.ts";
 import { digestsOf, filesOf } from "./joined.ts";
 
 export interface KnownRecords {
@@ -57,8 +60,22 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	return {
 		accounts,
 		mayChangeSides: own.length > 0,
-		warnings: doubts.length === 0 ? [] : [doubt],
+		warnings: [...(doubts.length === 0 ? [] : [doubt]), ...repetitionWarning(compared)],
 	};
+}
+
+/** An overlap that is too small to be refused still doubles the sensitivity of its records. */
+function repetitionWarning({ kept, related }: Compared): string[] {
+	const repeated = kept.flatMap((one) => {
+		const rows = related.find(
+			({ content, equalRows }) => content === one.content && equalRows > 0,
+		)?.equalRows;
+		return rows === undefined ? [] : `about ${rows} of ${deliveriesText(one)}`;
+	});
+	if (repeated.length === 0) return [];
+	return [
+		`The new files repeat earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Export them without these, and use --replace.`,
+	];
 }
 
 /** If the accounts of all deliveries with a person are nested, the innermost are charged for every release about them. */

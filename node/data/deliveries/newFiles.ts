@@ -54,8 +54,7 @@ export async function newFiles(
 	const listed = (await isFolder(located.path)) ? await listFolder(located, settings) : [located];
 	const except = listed.map((file) => file.path).filter((file) => known.has(file) || !isUnder(file, path));
 	if (except.length === listed.length) throw nothingNew(name);
-	const { mapping } = deliveries[0]!.location;
-	return { location: { ...located, ...(mapping && { mapping }) }, except };
+	return { location: located, except };
 }
 
 export function nothingNew(name: string): AlthingError {

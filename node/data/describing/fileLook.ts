@@ -2,21 +2,24 @@
  * Infers the kind of each column of a file, for `althing data describe`. It never infers bounds or
  * categories: a schema is public, so those must come from public knowledge and not from the records.
  */
+
+import type { SourceTexts } from "../../../src/data/columns.ts";
 import { ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
 import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../../../src/data/features/numberTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
-import type { TableColumn } from "../sources/engine/table.ts";
-import { textSql } from "../sources/engine/tableTexts.ts";
-import { isFolder, listFolder } from "../sources/folders/listing.ts";
+import type { ListedFile } from "../sources/folders/listing.ts";
+import { type Examined, examinedFiles } from "../sources/folders/manifest.ts";
+import { type StreamSettings, textFormatsOf, type UnreadFile } from "../sources/location.ts";
+import { examiningOptions } from "../sources/openLocation.ts";
 import type { FileAccess } from "../sources/remoteSettings.ts";
-import { isPartitionColumn, partitionOf } from "../sources/tables/partitions.ts";
+import { type Partition, partitionOf } from "../sources/tables/partitions.ts";
 import { isIdentifierName } from "./identifiers.ts";
 import { WORDS } from "./publicWords.ts";
 import { isRepeatedId } from "./repeatedIds.ts";
-import { type NamedFile, type OpenedTable, openUndescribed, visitFolder } from "./undescribed.ts";
+import { type NamedFile, UNDESCRIBED_READING, undescribed, withTexts } from "./undescribed.ts";
 
 export interface ColumnLook {
 	readonly name: string;
@@ -52,83 +55,75 @@ const YES_NO: FeatureColumn = { name: "", kind: "yes-no" };
 
 /**
  * Infers each column's kind from the first records of a file, or of several files of a folder.
- * @throws AlthingError as {@link visitFolder}
+ * @throws AlthingError as {@link undescribed}
  */
 export async function lookInto(
 	file: NamedFile,
 	decimal?: DecimalMark,
 	access: FileAccess = {},
 ): Promise<FileLook> {
-	if (await isFolder(file.path)) return lookIntoFolder(file, decimal, access);
-	const opened = await openUndescribed(file);
-	try {
-		const looks: ColumnLook[] = [];
-		for (const column of ownColumns(opened))
-			looks.push(lookOf(column, await cellCounts(opened, column, SAMPLE_ROWS), decimal));
-		return fileLookOf(opened, looks);
-	} finally {
-		opened.engine.close();
-	}
-}
-
-/** Takes files from all over the folder, because partitions differ and persons recur across them. */
-async function lookIntoFolder(
-	folder: NamedFile,
-	decimal: DecimalMark | undefined,
-	access: FileAccess,
-): Promise<FileLook> {
-	const files = await listFolder(folder, access);
-	const groups = Map.groupBy(files, (_, index) => Math.floor((index * SAMPLE_FILES) / files.length));
-	const cells: Map<string, number>[] = [];
-	const [first] = await visitFolder(folder, [...groups.values()], access, async (opened) => {
-		const columns = ownColumns(opened);
-		const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / columns.length / groups.size));
-		for (const [place, column] of columns.entries()) {
-			cells[place] ??= new Map();
-			for (const [text, count] of await cellCounts(opened, column, rows))
-				cells[place].set(text, count + (cells[place].get(text) ?? 0));
-		}
-		return opened;
+	const settings = { ...UNDESCRIBED_READING, ...access };
+	let partitions: Partition = [];
+	const found = await undescribed(file, settings, async (folder, files, take) => {
+		partitions = files.flatMap(({ path }) => partitionOf(folder.path, path));
+		take(await sampledFiles(folder, files, settings));
 	});
-	const partitions = files.flatMap(({ path }) => partitionOf(folder.path, path));
-	const looks = ownColumns(first!).map((column, place) => {
-		const inPaths = isPartitionColumn(column) ? partitions.filter(({ name }) => name === column.name) : [];
-		return lookOf(
-			column,
-			new Map([...inPaths.map(({ value }) => [value, 1] as const), ...cells[place]!]),
-			decimal,
-		);
+
+	const { location, columns, partial } = found;
+	const parts =
+		location.kind === "folder" ? location.files.map((one) => ({ ...location, files: [one] })) : [location];
+	const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / columns.length / parts.length));
+	const cells = columns.map(() => new Map<string, number>());
+	for (const part of parts)
+		await withTexts({ location: part, columns }, settings, (texts) => countCells(texts, rows, cells));
+
+	const looks = columns.flatMap(({ name, isRowNames }, place): ColumnLook | [] => {
+		if (isRowNames) return [];
+		const inPaths = partitions.flatMap((cell) => (cell.name === name ? [[cell.value, 1] as const] : []));
+		const look = lookOf(name, new Map([...inPaths, ...cells[place]!]), decimal);
+		return partial.includes(name) ? { name, kind: "names", hasGaps: true, isMeasured: false } : look;
 	});
-	return fileLookOf(first!, looks);
-}
-
-function ownColumns({ table }: OpenedTable): TableColumn[] {
-	return table.columns.filter(({ isRowNames }) => !isRowNames);
-}
-
-function fileLookOf({ table, format }: OpenedTable, columns: readonly ColumnLook[]): FileLook {
-	const ofColumns = table.columns.flatMap(({ name, isRowNames, warning }) =>
+	const ofColumns = columns.flatMap(({ name, isRowNames, warning }) =>
 		isRowNames ? rowNamesWarning(name) : (warning ?? []),
 	);
-	return {
-		columns,
-		hasHeader: format?.header !== "none",
-		warnings: [...(table.warnings ?? []), ...ofColumns],
-	};
+	const hasHeader = textFormatsOf(location)[0]?.header !== "none";
+	return { columns: looks, hasHeader, warnings: [...found.warnings, ...ofColumns] };
 }
 
-/** Counts each distinct text in a column's first `rows` records. The order depends on the records. */
-export async function cellCounts(
-	{ table, engine }: OpenedTable,
-	column: TableColumn,
+/** Takes files with records from all over the folder, because partitions differ and persons recur across them. */
+async function sampledFiles(
+	folder: UnreadFile,
+	files: readonly ListedFile[],
+	settings: StreamSettings,
+): Promise<Examined[]> {
+	const sampled = new Map<number, Examined>();
+	for (const [first, file] of files.entries()) {
+		const group = Math.floor((first * SAMPLE_FILES) / files.length);
+		if (sampled.has(group)) continue;
+		const [found] = await examinedFiles(
+			folder,
+			{ files: [file], first },
+			undefined,
+			examiningOptions(settings, undefined),
+		);
+		if (found?.file.records) sampled.set(group, found);
+	}
+	return [...sampled.values()];
+}
+
+/** Counts each distinct text in the first `rows` records of each column. */
+async function countCells(
+	texts: SourceTexts,
 	rows: number,
-): Promise<Map<string, number>> {
-	const cells = `SELECT ${textSql(column)} AS cell FROM ${table.from} LIMIT ${rows}`;
-	const counted = `SELECT cell, count(*) FROM (${cells}) GROUP BY cell`;
-	const found = await engine.connection.runAndReadAll(counted).catch((error: unknown) => {
-		throw table.explain(error);
-	});
-	return new Map(found.getRows().map(([cell, count]) => [String(cell), Number(count)]));
+	counts: readonly Map<string, number>[],
+): Promise<void> {
+	let left = rows;
+	for await (const chunk of texts.chunks([...counts.keys()])) {
+		for (const [place, own] of counts.entries())
+			for (const text of chunk[place]!.slice(0, left)) own.set(text, (own.get(text) ?? 0) + 1);
+		left -= chunk[0]!.length;
+		if (left <= 0) return;
+	}
 }
 
 /**
@@ -136,11 +131,7 @@ export async function cellCounts(
  * which format.
  * @param cells the count of each distinct cell
  */
-export function lookOf(
-	{ name, type }: Pick<TableColumn, "name" | "type">,
-	cells: ReadonlyMap<string, number>,
-	decimal?: DecimalMark,
-): ColumnLook {
+export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal?: DecimalMark): ColumnLook {
 	const answer = codeOf(YES_NO);
 	const present = [...cells].filter(([text]) => !Number.isNaN(answer(text)));
 	const texts = present.map(([text]) => text);
@@ -155,7 +146,7 @@ export function lookOf(
 		records >= FEWEST_NAMED &&
 		(isIdentifierName(name) || /(?:^|[^a-z])(?:id|key|nr|no|number)$/i.test(name));
 	if (isKey) return { ...look, kind: "names" };
-	if (type === "BOOLEAN" || (texts.length <= 2 && readsAll(answer))) return { ...look, kind: "yes-no" };
+	if (texts.length <= 2 && readsAll(answer)) return { ...look, kind: "yes-no" };
 	const words = wordsIn(texts);
 	if (words !== undefined) return { ...look, kind: "yes-no", words };
 	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];

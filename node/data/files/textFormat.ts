@@ -5,7 +5,7 @@
 import { z } from "zod";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { encodingOf } from "../../../src/data/textEncoding.ts";
+import { type Encoding, encodingOf } from "../../../src/data/textEncoding.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
@@ -56,8 +56,9 @@ export interface TextExpectation {
 	readonly description?: DatasetSchema | undefined;
 	/** Identifies the header of a file without a schema. */
 	readonly given?: GivenHeader | undefined;
-	/** The decimal mark declared by the operator. */
+	/** What the operator has declared. */
 	readonly decimal?: "." | "," | undefined;
+	readonly encoding?: Encoding | undefined;
 }
 
 /** The sample size for detecting the header, separator and notation. */
@@ -72,14 +73,19 @@ const NAMED_LINES = 5;
  */
 export async function textFormat(
 	file: PackedText,
-	{ description, given, decimal }: TextExpectation = {},
+	{ description, given, decimal, encoding }: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { guessed, ...sample } = await sampleOf(file);
 	const layout = layoutOf({ path, ...sample, separator: sheet && "," }, description, given);
 	const { separator, blankSeparated, headerRow, header, cells, names } = layout;
 	const hasQuotedCells = /^\ufeff?"/.test(sample.text.split(/\r\n?|\n/, headerRow + 1)[headerRow] ?? "");
-	const checked = await checkText({ ...file, blankSeparated }, guessed, layout, hasQuotedCells);
+	const checked = await checkText(
+		{ ...file, blankSeparated, stated: encoding },
+		guessed,
+		layout,
+		hasQuotedCells,
+	);
 	const { bytes, records, isFilled, oneLineEnd, blankRows } = checked.structure;
 	if (records === 0) throw empty(path);
 	const width = Math.max(isFilled.lastIndexOf(1) + 1, lastFilled(names));

@@ -2,13 +2,15 @@
  * Full scans of a delimited text file that determine its encoding, its faults and the line number of each
  * record.
  */
-import { isAscii, isUtf8 } from "node:buffer";
-import { type Encoding, withoutCutLetter } from "../../../src/data/textEncoding.ts";
+import { type Encoding, EncodingSigns } from "../../../src/data/textEncoding.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import { malformed, swallowedRecords, twoEncodings } from "./textFaults.ts";
 import type { TextLayout } from "./textLayout.ts";
 import { type ScannedLayout, TextScan, type TextStructure } from "./textScan.ts";
+
+/** A text, with the encoding that the operator has declared. */
+type StatedText = PackedText & { readonly stated?: Encoding | undefined };
 
 interface Scanned {
 	readonly structure: TextStructure;
@@ -29,7 +31,7 @@ export interface CheckedText extends Scanned {
  * @throws AlthingError `data.malformed`, `data.past_limit`, `data.unreadable`
  */
 export async function checkText(
-	text: PackedText,
+	text: StatedText,
 	guessed: Encoding,
 	layout: TextLayout,
 	hasQuotedCells: boolean,
@@ -49,26 +51,27 @@ export async function checkText(
 }
 
 /** Also determines the encoding, because the first non-ASCII character may come late in the file. */
-async function scan(text: PackedText, guessed: Encoding, layout: ScannedLayout): Promise<Scanned> {
+async function scan(text: StatedText, guessed: Encoding, layout: ScannedLayout): Promise<Scanned> {
 	const structure = new TextScan(layout);
-	let encoding: Encoding = guessed.startsWith("utf-16") ? guessed : "utf-8";
-	let hasLetters = false;
-	let cut: Buffer = Buffer.alloc(0);
-	for await (const chunk of inUtf8(text, encoding)) {
+	const signs = new EncodingSigns();
+	const isWide = guessed.startsWith("utf-16");
+	for await (const chunk of inUtf8(text, isWide ? guessed : "utf-8")) {
 		structure.add(chunk);
-		if (structure.isPastLimit) break;
-		if (encoding !== "utf-8") continue;
-		const whole = cut.length === 0 ? chunk : Buffer.concat([cut, chunk]);
-		const checked = withoutCutLetter(whole);
-		cut = whole.subarray(checked.length);
-		if (isAscii(checked)) continue;
-		if (isUtf8(checked)) hasLetters = true;
-		// Valid multibyte UTF-8 is implausible in another encoding, so the file mixes two.
-		else if (hasLetters || /[^\0-\x7f\ufffd]/.test(checked.toString())) throw twoEncodings(text.path);
-		else encoding = "windows-1252";
+		if (structure.isPastLimit) return { structure: structure.end(), encoding: guessed };
+		if (!isWide) signs.add(chunk);
 	}
-	if (cut.length > 0 && !isUtf8(cut)) encoding = "windows-1252";
-	return { structure: structure.end(), encoding };
+	return { structure: structure.end(), encoding: isWide ? guessed : chosenEncoding(text, signs) };
+}
+
+/**
+ * No bytes of one record or person may change how another's are read. So a text with signs of both encodings is refused,
+ * and a stated encoding can only refuse a text, but never yield to it.
+ */
+function chosenEncoding({ path, sheet, stated }: StatedText, signs: EncodingSigns): Encoding {
+	const isUtf8 = signs.end();
+	if (sheet !== undefined || !signs.hasLetters) return isUtf8 ? "utf-8" : "windows-1252";
+	if (isUtf8 === (stated !== undefined)) throw twoEncodings(path, isUtf8);
+	return stated ?? "utf-8";
 }
 
 /**

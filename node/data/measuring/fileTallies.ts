@@ -2,18 +2,27 @@
  * Reads a file that has no schema, for its header, size and exact histograms. The results are for the
  * operator only.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
+import type { SourceTexts } from "../../../src/data/columns.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
-import { type NamedFile, openTexts } from "../describing/undescribed.ts";
+import {
+	type NamedFile,
+	UNDESCRIBED_READING,
+	type Undescribed,
+	undescribed,
+	withTexts,
+} from "../describing/undescribed.ts";
+import { textFormatsOf } from "../sources/location.ts";
 import { pointConventionOf } from "../sources/sourceFormats.ts";
 import { ColumnTally } from "./columnTally.ts";
 import type { MeasuringPlan } from "./measuringPlan.ts";
-import { oneRowOfEach } from "./personRows.ts";
+import { oneRowOfEach, withDrawnRows } from "./personRows.ts";
 
 export interface FileTallies {
 	/** The number of rows that were tallied: all of them, or one of each person. */
@@ -35,6 +44,8 @@ export interface FileTallies {
 
 export interface UndescribedFile {
 	readonly header: readonly string[];
+	/** The columns that some file of a folder lacks. */
+	readonly partial: readonly string[];
 	/** The number of records, or of persons, rounded up to two digits. */
 	readonly publicRows: number;
 	/** Reads all records. Memory is bounded, except for two bytes per record for each integer column. */
@@ -43,8 +54,6 @@ export interface UndescribedFile {
 
 /** @param isDrawn whether the histograms count the cell's row */
 type CellReader = (cell: string, isDrawn: boolean) => void;
-
-const LIMITS = { threads: 1, memoryMiB: 512 };
 
 /**
  * Opens a file or folder for the duration of `use`.
@@ -56,15 +65,31 @@ export async function withUndescribedFile<T>(
 	stated: StatedFormats,
 	use: (file: UndescribedFile) => Promise<T>,
 ): Promise<T> {
-	const { table, texts, format, kind, records: allRows, close } = await openTexts(file, LIMITS);
+	const found = await undescribed({ ...file, stated }, UNDESCRIBED_READING);
+	return withTexts(found, UNDESCRIBED_READING, async (texts, source) =>
+		use(await tallier({ ...found, texts, source, stated, person: file.person })),
+	);
+}
+
+interface OpenedFile extends Undescribed {
+	readonly texts: SourceTexts;
+	/** The name in messages. */
+	readonly source: string;
+	readonly stated: StatedFormats;
+	readonly person: string | undefined;
+}
+
+async function tallier(file: OpenedFile): Promise<UndescribedFile> {
+	const { texts, source, stated, location, partial, records: allRows } = file;
+	const [format] = textFormatsOf(location);
 
 	async function pass(readers: ReadonlyMap<string, CellReader>, isDrawn?: Uint8Array): Promise<void> {
-		const places = table.columns.flatMap(({ name }, place) => (readers.has(name) ? [place] : []));
+		const places = texts.columns.flatMap(({ name }, place) => (readers.has(name) ? [place] : []));
 		if (places.length === 0) return;
 		let first = 0;
 		for await (const chunk of texts.chunks(places)) {
 			for (const [index, place] of places.entries()) {
-				const read = readers.get(table.columns[place]!.name)!;
+				const read = readers.get(texts.columns[place]!.name)!;
 				let row = first;
 				for (const cell of chunk[index]!) read(cell, isDrawn === undefined || isDrawn[row++] === 1);
 			}
@@ -72,81 +97,77 @@ export async function withUndescribedFile<T>(
 		}
 	}
 
-	try {
-		const drawn =
-			file.person === undefined ? undefined : await oneRowOfEach(table, texts, file.person, allRows);
-		const rows = drawn?.persons ?? allRows;
-		const publicRows = roundedCount(rows);
-		const header = table.columns.map(({ name }) => name);
-		// Unnamed columns at the end are listed whether or not a record fills them.
-		for (let place = header.length; place < (format?.cells ?? 0); place++) header.push(`column ${place + 1}`);
+	const drawn =
+		file.person === undefined ? undefined : await oneRowOfEach(source, texts, file.person, allRows);
+	const rows = drawn?.persons ?? allRows;
+	const publicRows = roundedCount(rows);
+	const header = texts.columns.map(({ name }) => name);
+	// Unnamed columns at the end are listed whether or not a record fills them.
+	for (let place = header.length; place < (format?.cells ?? 0); place++) header.push(`column ${place + 1}`);
 
-		const tally = async (plan: MeasuringPlan): Promise<FileTallies> => {
-			if (plan.person !== file.person)
-				throw new AlthingError(
-					"data.no_person",
-					"The file and its measuring plan name different person columns.",
-				);
-			const { formats, toRestate, warnings } = await decideFormats({
-				source: table.name,
-				texts,
-				columns: table.columns.flatMap(({ name }, place) => formatColumn(plan, name, place) ?? []),
-				stated,
-				pointConvention: pointConventionOf({ kind, format }),
-			});
-			const formatOf = new Map(formats.map((one) => [one.column, one]));
-			const columns = new Map<string, ColumnTally>();
-			const readable = new Map<string, number>();
-			const readers = new Map<string, CellReader>();
-			let everyLabel: ColumnTally | undefined;
-			let missingLabels = 0;
-			for (const name of header) {
-				const declared = plan.declared.get(name);
-				if (declared === undefined) {
-					const findsBounds = plan.columns.some((column) => column.name === name && column.findsBounds);
-					const isLabel = name === plan.label;
-					const options = { format: formatOf.get(name) ?? {}, publicRows, asValues: isLabel || !findsBounds };
-					const column = new ColumnTally(options);
-					const whole = isLabel && drawn !== undefined ? new ColumnTally(options) : undefined;
-					if (isLabel) everyLabel = whole ?? column;
-					columns.set(name, column);
-					readers.set(name, (cell, isDrawn) => {
-						if (isDrawn) column.add(cell);
-						whole?.add(cell);
-					});
-				} else if (declared.kind !== "ignored") {
-					const codeOfCell = codeOf({ ...declared, name }, formatOf.get(name));
-					readable.set(name, 0);
-					readers.set(name, (cell) => {
-						const code = codeOfCell(cell);
-						const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
-						if (isReadable) readable.set(name, readable.get(name)! + 1);
-						if (name === plan.label && Number.isNaN(code)) missingLabels++;
-					});
-				}
+	const tally = async (plan: MeasuringPlan): Promise<FileTallies> => {
+		if (plan.person !== file.person)
+			throw new AlthingError(
+				"data.no_person",
+				"The file and its measuring plan name different person columns.",
+			);
+		const { formats, toRestate, warnings } = await decideFormats({
+			source,
+			texts: drawn === undefined ? texts : withDrawnRows(texts, drawn),
+			columns: texts.columns.flatMap(({ name }, place) => formatColumn(plan, name, place) ?? []),
+			stated,
+			pointConvention: pointConventionOf(location),
+		});
+		const formatOf = new Map(formats.map((one) => [one.column, one]));
+		const columns = new Map<string, ColumnTally>();
+		const readable = new Map<string, number>();
+		const readers = new Map<string, CellReader>();
+		let everyLabel: ColumnTally | undefined;
+		let missingLabels = 0;
+		for (const name of header) {
+			const declared = plan.declared.get(name);
+			if (declared === undefined) {
+				const findsBounds = plan.columns.some((column) => column.name === name && column.findsBounds);
+				const isLabel = name === plan.label;
+				const options = { format: formatOf.get(name) ?? {}, publicRows, asValues: isLabel || !findsBounds };
+				const column = new ColumnTally(options);
+				const whole = isLabel && drawn !== undefined ? new ColumnTally(options) : undefined;
+				if (isLabel) everyLabel = whole ?? column;
+				columns.set(name, column);
+				readers.set(name, (cell, isDrawn) => {
+					if (isDrawn) column.add(cell);
+					whole?.add(cell);
+				});
+			} else if (declared.kind !== "ignored") {
+				const codeOfCell = codeOf({ ...declared, name }, formatOf.get(name));
+				readable.set(name, 0);
+				readers.set(name, (cell) => {
+					const code = codeOfCell(cell);
+					const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
+					if (isReadable) readable.set(name, readable.get(name)! + 1);
+					if (name === plan.label && Number.isNaN(code)) missingLabels++;
+				});
 			}
-			await pass(readers, drawn?.isDrawn);
-			const again = plan.columns.flatMap(({ name }): [string, CellReader][] => {
-				const read = columns.get(name)!.secondPass();
-				return read === undefined ? [] : [[name, (cell, isDrawn) => isDrawn && read(cell)]];
-			});
-			await pass(new Map(again), drawn?.isDrawn);
-			const ofColumns = table.columns.flatMap(({ name, warning }) => (readers.has(name) && warning) || []);
-			return {
-				rows,
-				columns,
-				allRows,
-				labelKinds: everyLabel?.kinds,
-				missingLabels: everyLabel?.kinds.missing ?? missingLabels,
-				readable,
-				formats: toRestate,
-				warnings: [...(table.warnings ?? []), ...ofColumns, ...warnings],
-			};
+		}
+		await pass(readers, drawn?.isDrawn);
+		const again = plan.columns.flatMap(({ name }): [string, CellReader][] => {
+			const read = columns.get(name)!.secondPass();
+			return read === undefined ? [] : [[name, (cell, isDrawn) => isDrawn && read(cell)]];
+		});
+		await pass(new Map(again), drawn?.isDrawn);
+		const ofColumns = texts.columns.flatMap(({ name, warning }) => (readers.has(name) && warning) || []);
+		return {
+			rows,
+			columns,
+			allRows,
+			labelKinds: everyLabel?.kinds,
+			missingLabels: everyLabel?.kinds.missing ?? missingLabels,
+			readable,
+			formats: toRestate,
+			warnings: [...file.warnings, ...ofColumns, ...warnings],
 		};
-		return await use({ header, publicRows, tally });
-	} finally {
-		close();
-	}
+	};
+	return { header, partial, publicRows, tally };
 }
 
 /** Returns undefined for an omitted column. Only public inputs determine which columns are omitted. */

@@ -7,8 +7,6 @@ import type { SourceTexts } from "../../../src/data/columns.ts";
 import { drawRows } from "../../../src/data/persons/drawRows.ts";
 import { PERSON_WORDS, personHashes } from "../../../src/data/persons/personIds.ts";
 import { personOrder } from "../../../src/data/persons/personOrder.ts";
-import type { Table } from "../sources/engine/table.ts";
-import { personColumn } from "../sources/tableSource.ts";
 
 export interface DrawnRows {
 	readonly persons: number;
@@ -21,21 +19,21 @@ export interface DrawnRows {
  * @throws AlthingError `data.no_person` if there is no such column, `data.missing_person`
  */
 export async function oneRowOfEach(
-	table: Pick<Table, "name" | "columns">,
+	source: string,
 	texts: SourceTexts,
 	person: string,
 	rows: number,
 ): Promise<DrawnRows> {
-	const place = table.columns.findIndex(({ name }) => name === person);
+	const place = texts.columns.findIndex(({ name }) => name === person);
 	if (place < 0)
-		throw new AlthingError(
-			"data.no_person",
-			`${table.name} has no person column "${person}". Check the name.`,
-			{
-				column: person,
-			},
-		);
-	const column = personColumn(table, place);
+		throw new AlthingError("data.no_person", `${source} has no person column "${person}". Check the name.`, {
+			column: person,
+		});
+	const column = {
+		source,
+		name: person,
+		type: texts.columns[place]!.holds === "numbers" ? "number" : "text",
+	} as const;
 	const hashes = new Uint32Array(rows * PERSON_WORDS);
 	let read = 0;
 	for await (const [ids = []] of texts.chunks([place])) {
@@ -43,10 +41,24 @@ export async function oneRowOfEach(
 		read += ids.length;
 	}
 	if (read !== rows)
-		throw new AlthingError("data.changed", `${table.name} changed while it was being read. Try again.`);
+		throw new AlthingError("data.changed", `${source} changed while it was being read. Try again.`);
 	const { order, personStarts } = personOrder(hashes);
 	const persons = personStarts.length - 1;
 	const isDrawn = new Uint8Array(rows);
 	for (let one = 0; one < persons; one++) isDrawn[order[drawRows(personStarts, one, 1)[0]!]!] = 1;
 	return { persons, isDrawn };
+}
+
+/** Returns the texts with every row empty that was not drawn, so that no person weighs more than another. */
+export function withDrawnRows(texts: SourceTexts, { isDrawn }: DrawnRows): SourceTexts {
+	return {
+		...texts,
+		async *chunks(...asked) {
+			let first = 0;
+			for await (const chunk of texts.chunks(...asked)) {
+				yield chunk.map((cells) => cells.map((cell, row) => (isDrawn[first + row] === 1 ? cell : "")));
+				first += chunk[0]!.length;
+			}
+		},
+	};
 }

@@ -18,6 +18,7 @@ import type { Store } from "../../store/index.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
 import { counterpartOf } from "../describing/publicWords.ts";
 import { type RegisteredDataset, registeredSchema } from "../registered.ts";
+import { recognized } from "../sources/location.ts";
 import { headerSchema } from "./headerSchema.ts";
 
 type Stores = Pick<Store, "collection" | "mechanismExecutions" | "audit">;
@@ -161,20 +162,26 @@ async function valuesInFile(
 	path: string,
 	columns: readonly CategoryColumn[],
 ): Promise<(readonly [string, number])[][]> {
-	const { openUndescribed } = await import("../describing/undescribed.ts");
-	const { cellCounts } = await import("../describing/fileLook.ts");
-	const opened = await openUndescribed({ path, given: { columns: columns.map(({ name }) => name) } });
+	const { openTable } = await import("../sources/fileSource.ts");
+	const { textSql } = await import("../sources/engine/tableTexts.ts");
+	const location = await recognized({ path, given: { columns: columns.map(({ name }) => name) } });
+	const { table, engine } = await openTable(location, { limits: { threads: 1, memoryMiB: 256 } });
 	try {
 		const lists = [];
 		for (const { name } of columns) {
-			const column = opened.table.columns.find((one) => one.name === name);
-			const counts = column === undefined ? [] : [...(await cellCounts(opened, column, LISTED_ROWS))];
-			const values = counts.map(([cell, count]) => [normalText(cell), count] as const);
+			const column = table.columns.find((one) => one.name === name);
+			const cells = `SELECT ${column ? textSql(column) : "''"} AS cell FROM ${table.from} LIMIT ${LISTED_ROWS}`;
+			const counted = await engine.connection
+				.runAndReadAll(`SELECT cell, count(*) FROM (${cells}) GROUP BY cell`)
+				.catch((error: unknown) => Promise.reject(table.explain(error)));
+			const values = counted
+				.getRows()
+				.map(([cell, count]) => [normalText(String(cell)), Number(count)] as const);
 			lists.push(values.filter(([value]) => !isMissingWord(value)).slice(0, LISTED_VALUES));
 		}
 		return lists;
 	} finally {
-		opened.engine.close();
+		engine.close();
 	}
 }
 

@@ -1,9 +1,11 @@
 /** Opens a local file as a record source. */
+
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
+import { aligned, placesIn } from "./engine/alignment.ts";
 import {
 	type EngineLimits,
 	type LockedEngine,
@@ -11,6 +13,7 @@ import {
 	type SharedEngine,
 } from "./engine/lockedEngine.ts";
 import { plainIndexes, type Table } from "./engine/table.ts";
+import { tableTexts } from "./engine/tableTexts.ts";
 import { openIdx } from "./idxSource.ts";
 import type { FileLocation } from "./location.ts";
 import type { FileAccess } from "./remoteSettings.ts";
@@ -26,7 +29,7 @@ export interface FileOptions extends TableSourceOptions, FileAccess {
 	readonly partition?: Partition;
 }
 
-type OpenedFile = Pick<FileLocation, "kind" | "path" | "format" | "records" | "texts">;
+type OpenedFile = Pick<FileLocation, "kind" | "path" | "format" | "records" | "texts" | "columns">;
 type PlainIndexes = (columns: ReturnType<typeof textColumns>) => ReadonlySet<number>;
 
 /** @throws AlthingError `data.*`: see openTable, and sourceColumns */
@@ -36,17 +39,43 @@ export async function openFile(
 	options: FileOptions,
 ): Promise<RecordSource> {
 	if (file.kind === "idx") return openIdx(file.path, description);
-	// Release 0.1 supported only numeric columns.
-	const texts = file.format === undefined ? [] : file.texts;
 	const { partition = [] } = options;
-	const { table, engine } = await openTable(file, options, (columns) =>
-		plainIndexes(description, [...columns, ...notAmong(partition, columns)], `Data file ${file.path}`, texts),
-	);
+	const { table, engine } = await openTable(file, options, (inFile) => {
+		const own = [...inFile, ...notAmong(partition, inFile)];
+		const places = file.columns && placesIn(own, file.columns);
+		// Release 0.1 supported only numeric columns.
+		const texts = file.format === undefined ? [] : file.texts?.map((place) => places?.[place] ?? place);
+		return plainIndexes(description, own, `Data file ${file.path}`, texts);
+	});
 	try {
-		return new TableSource(engine, withPartition(table, partition), description, options);
+		return new TableSource(
+			engine,
+			aligned(withPartition(table, partition), file.columns),
+			description,
+			options,
+		);
 	} catch (error) {
 		engine.close();
 		throw error;
+	}
+}
+
+/** Returns a file's own columns and its number of records. @throws AlthingError as {@link openTable} */
+export async function inspected(file: OpenedFile, options: Omit<FileOptions, "raw">) {
+	const { table, engine } = await openTable(file, options);
+	try {
+		const count = async () => {
+			const result = await engine.connection
+				.runAndReadAll(`SELECT count(*) FROM ${table.from}`)
+				// The engine's own errors may quote a record.
+				.catch((error: unknown) => Promise.reject(table.explain(error)));
+			return Number(result.getRows()[0]![0]);
+		};
+		const { name, records = await count(), warnings = [] } = table;
+		const { columns } = tableTexts(engine, withPartition(table, options.partition ?? []));
+		return { name, columns, records, warnings };
+	} finally {
+		engine.close();
 	}
 }
 

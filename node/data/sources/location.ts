@@ -11,6 +11,7 @@ import { changed } from "../../../src/data/split/split.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
 import { type TextExpectation, type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
+import { commonColumnSchema } from "./engine/alignment.ts";
 import { digestOf, FileDigests, versionOf } from "./fileDigest.ts";
 import type { RemoteSettings } from "./remoteSettings.ts";
 import { isOnS3 } from "./s3/endpoint.ts";
@@ -19,6 +20,8 @@ import { isOnS3 } from "./s3/endpoint.ts";
 const formats = decidedFormatsSchema.optional();
 /** Part of the location, so that no pass can read the source without it. `formats` names the source's own columns. */
 const mapping = mappingShape.optional();
+/** The columns that every file is presented with. Absent if each has exactly those of the dataset. */
+const columns = z.array(commonColumnSchema).optional();
 
 export const fileLocationSchema = z.strictObject({
 	kind: z.enum(["csv", "json", "parquet", "idx"]),
@@ -36,16 +39,17 @@ export const fileLocationSchema = z.strictObject({
 	format: textFormatSchema.optional(),
 	/** The indices of CSV columns that are read as text, because some cells are not plain numbers. */
 	texts: z.array(z.int()).optional(),
+	columns,
 	formats,
 	mapping,
 });
 export type FileLocation = z.infer<typeof fileLocationSchema>;
 
-/** The column names of a CSV folder. They are stored once, and `format.columns` of each file is empty. */
+/** The column names of a folder's first text file. Every file that has the same has an empty `format.columns`. */
 const header = textFormatSchema.shape.columns.optional();
 
 const folderFileSchema = fileLocationSchema
-	.omit({ texts: true, formats: true, mapping: true })
+	.omit({ texts: true, columns: true, formats: true, mapping: true })
 	.required({ records: true })
 	.extend({
 		/** The file's terms in the dataset's digests of these names. They add up modulo 2^52, however the records are filed. */
@@ -55,7 +59,7 @@ const folderFileSchema = fileLocationSchema
 		credentialsFile: z.string().optional(),
 		/** In a dataset that has grown, the values of the file's own delivery. They replace the folder's. */
 		delivery: fileLocationSchema
-			.pick({ path: true, texts: true, formats: true })
+			.pick({ path: true, texts: true, columns: true, formats: true, mapping: true })
 			.extend({ header, numbering: z.int().nullable() })
 			.optional(),
 	});
@@ -64,10 +68,11 @@ export type FolderFile = z.infer<typeof folderFileSchema>;
 export const folderLocationSchema = z.strictObject({
 	kind: z.literal("folder"),
 	path: z.string(),
-	/** The manifest: the files that had records at registration, in reading order. They have the same columns. */
+	/** The manifest: the files that had records at registration, in reading order. */
 	files: z.array(folderFileSchema).min(1),
 	header,
 	texts: fileLocationSchema.shape.texts,
+	columns,
 	formats,
 	mapping,
 });
@@ -134,6 +139,8 @@ export interface UnreadFile {
 	readonly mapping?: Mapping | undefined;
 	/** The worksheet to read. Required if several may hold the table. */
 	readonly sheet?: string | undefined;
+	/** Identifies the header of a file without a schema. */
+	readonly given?: TextExpectation["given"];
 }
 
 /** Resource limits for reading, from the node's configuration. */
@@ -156,7 +163,7 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, textFormat and countJsonRecords
  */
 export async function recognized(
-	{ path, decimal, sheet: name, mapping, given }: Omit<UnreadFile, "kind"> & Pick<TextExpectation, "given">,
+	{ path, decimal, sheet: name, mapping, given, stated }: Omit<UnreadFile, "kind">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { kind, gzip } = await fileKind(path);
@@ -182,7 +189,10 @@ export async function recognized(
 		kind === "zip"
 			? await (await import("../files/workbook/sheetText.ts")).findSheet(path, name, description)
 			: undefined;
-	const format = await textFormat({ path, gzip, sheet }, { description, given, decimal });
+	const format = await textFormat(
+		{ path, gzip, sheet },
+		{ description, given, decimal, encoding: stated?.encoding },
+	);
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(
 			"data.no_header",

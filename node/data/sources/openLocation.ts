@@ -1,15 +1,18 @@
 /** Opens a dataset's location with the reader for its kind: a local file or folder, a Postgres table or a remote object. */
 
+import { hasCode } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
+import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
 import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import { CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
 import { isFolder } from "./folders/listing.ts";
 import type { Examiner } from "./folders/manifest.ts";
 import {
+	type FileLocation,
 	type FolderLocation,
 	recognized,
 	requireUnchanged,
@@ -49,11 +52,11 @@ export async function openLocation(
 	}
 	const found =
 		location.kind === "file" ? (await examined(location, description, settings)).location : location;
-	const open = (schema: DatasetSchema) => openReader(found, schema, settings, options);
-	return found.mapping === undefined ? open(description) : mappedSource(description, found.mapping, open);
+	// Each delivery of a folder has its own mapping.
+	const mapping = found.kind === "folder" ? undefined : found.mapping;
+	return mappedSource(description, mapping, (schema) => openReader(found, schema, settings, options));
 }
 
-/** @param description in the source's own names, units and codes */
 async function openReader(
 	location: StreamedLocation,
 	description: DatasetSchema,
@@ -83,11 +86,20 @@ export interface ExaminingPasses {
 	readonly gather: (folder: FolderLocation) => EvidenceGatherer;
 }
 
+export interface EarlierReading {
+	/** The latest delivery's. */
+	readonly location: FileLocation | FolderLocation;
+	/** The latest format of each column, by its name in the new files. */
+	readonly formats: DecidedFormats;
+}
+
 interface Examining {
 	readonly stated?: StatedFormats | undefined;
 	readonly signal?: AbortSignal | undefined;
 	/** The paths of a folder's files to leave out. */
 	readonly except?: readonly string[] | undefined;
+	/** For a delivery: how the dataset's earlier files are read. */
+	readonly earlier?: EarlierReading | undefined;
 	readonly passes?: ExaminingPasses | undefined;
 }
 
@@ -100,27 +112,70 @@ export async function examined(
 	unread: StreamedLocation | UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,
-	{ stated = statedOf(unread), signal, except, passes }: Examining = {},
+	{ stated = statedOf(unread), ...how }: Examining = {},
 ): ReturnType<typeof withFormats> {
-	if (unread.kind === "file" && (await isFolder(unread.path))) {
-		const { manifestOf } = await import("./folders/manifest.ts");
-		const listed = await manifestOf(unread, description, examiningOptions(settings, signal), {
-			except,
-			examine: passes?.examine,
-		});
-		const { location, warnings } = await examined(listed.location, description, settings, {
-			stated,
-			signal,
-			passes,
-		});
-		return { location, warnings: [...listed.warnings, ...warnings] };
-	}
-	const found = unread.kind === "file" ? await recognized(unread, description) : unread;
+	const { signal, passes, earlier } = how;
+	const listed: Parts =
+		unread.kind === "file"
+			? await partsOf({ ...unread, stated }, description, settings, how)
+			: { location: unread };
+	const { location: found, warnings: ofFiles = [] } = listed;
 	if (found.kind === "idx") return { location: found, warnings: [] };
+
 	const source = await openLocation(found, description, settings, { raw: false, signal });
-	const local = fileSchema(description, found.mapping);
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
-	return withFormats(found, source, local, stated, signal, gather).finally(() => source.close());
+	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
+		...{ stated, signal, gather },
+		earlier: earlier?.formats,
+	}).finally(() => source.close());
+	return { location, warnings: [...ofFiles, ...warnings] };
+}
+
+interface Parts {
+	readonly location: StreamedLocation;
+	readonly warnings?: readonly string[];
+}
+
+/** Recognizes a file, or each file of a folder, and matches their columns. */
+async function partsOf(
+	unread: UnreadFile,
+	description: DatasetSchema,
+	settings: StreamSettings,
+	{ signal, except, earlier, passes }: Examining,
+): Promise<Parts> {
+	const options = examiningOptions(settings, signal);
+	const expected = earlier && (await expectedColumns(earlier, unread, description, settings));
+	if (await isFolder(unread.path)) {
+		const { manifestOf } = await import("./folders/manifest.ts");
+		return manifestOf(unread, description, options, { except, expected, examine: passes?.examine });
+	}
+
+	const location = await recognized(unread, description);
+	if (expected === undefined || location.kind === "idx") return { location };
+	const columns = new CommonColumns(expected);
+	columns.add((await (await import("./fileSource.ts")).inspected(location, options)).columns);
+	return { location: { ...location, ...columns.field } };
+}
+
+/** Returns a dataset's columns under the names that new files have for them, or undefined if its files are gone. */
+async function expectedColumns(
+	{ location }: EarlierReading,
+	{ mapping }: UnreadFile,
+	description: DatasetSchema,
+	settings: StreamSettings,
+): Promise<ExpectedColumn[] | undefined> {
+	const first = location.kind === "folder" ? { ...location, files: location.files.slice(0, 1) } : location;
+	const source = await openLocation(first, description, settings).catch((error: unknown) => {
+		if (!hasCode(error, "data.changed")) throw error;
+	});
+	await source?.close();
+
+	const renamed = renamer(description, location.mapping, mapping);
+	return source?.texts?.columns.flatMap(({ name: before, isRowNames, hashedAs = before }) => {
+		const name = renamed(before);
+		if (hashedAs === null) return [];
+		return { name, ...(isRowNames && { isRowNames }), ...(hashedAs !== name && { hashedAs }) };
+	});
 }
 
 export function examiningOptions(settings: StreamSettings, signal: AbortSignal | undefined) {

@@ -5,25 +5,20 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { chunksUntil } from "../../../src/data/cancellation.ts";
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
-import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { decideFormats, type EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
+import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
+import { decideFormats, type FormatRequest } from "../../../src/data/formats/decideFormats.ts";
 import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { TextFormat } from "../files/textFormat.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
 import { inOneNotation } from "./folders/notation.ts";
 import { type StreamedLocation, textFormatsOf } from "./location.ts";
 
 /** Returns how strongly this kind of source implies that the point in 1.234 is a decimal mark. */
-export function pointConventionOf({
-	kind,
-	format,
-}: {
-	readonly kind: StreamedLocation["kind"];
-	readonly format?: TextFormat | undefined;
-}): Convention {
+export function pointConventionOf(location: StreamedLocation): Convention {
+	const { kind } = location.kind === "folder" ? location.files[0]! : location;
+	const [format] = textFormatsOf(location);
 	if (kind === "json" || format?.sheet !== undefined) return "firm";
 	return format === undefined || format.separator === "," || format.blankSeparated ? "weak" : "none";
 }
@@ -37,14 +32,16 @@ export async function withFormats(
 	given: StreamedLocation,
 	source: RecordSource,
 	description: DatasetSchema,
-	stated: StatedFormats,
-	signal: AbortSignal | undefined,
-	gather?: EvidenceGatherer,
+	{
+		stated,
+		signal,
+		...more
+	}: Pick<FormatRequest, "stated" | "gather" | "earlier"> & { readonly signal: AbortSignal | undefined },
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
 	const header = texts.columns.map((column) => column.name);
-	const { features, label, ignoredRowNames } = describedColumns(description, texts.columns, name);
+	const { features, label, person, ignoredRowNames } = describedColumns(description, texts.columns, name);
 	const described = [
 		...features,
 		...(label === undefined ? [] : [{ ...label, as: labelColumn(description) }]),
@@ -52,10 +49,11 @@ export async function withFormats(
 	const { formats, plain, ...decided } = await decideFormats({
 		source: name,
 		texts: textsUntil(source, signal),
-		gather,
+		...more,
+		person,
 		columns: described.map(({ place, as }) => ({ place, as, name: header[place]! })),
 		stated: overriding(formatsIn(description), stated),
-		pointConvention: pointConventionOf({ kind: given.kind, format: textFormatsOf(given)[0] }),
+		pointConvention: pointConventionOf(given),
 	});
 	await requireOneMark(name, texts, formats);
 	const warnings = [

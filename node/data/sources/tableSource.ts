@@ -67,7 +67,6 @@ export class TableSource implements RecordSource {
 		description: DatasetSchema,
 		{ raw, cells = false, keysOnly = false, formats }: TableSourceOptions,
 	) {
-		const names = table.columns.map(({ name }) => name);
 		const described = describedColumns(description, table.columns, table.name);
 		const keys = described.keys.map(({ place }) => textSql(table.columns[place]!));
 		const { features, label } = keysOnly ? { features: [], label: undefined } : described;
@@ -81,7 +80,7 @@ export class TableSource implements RecordSource {
 		this.#label = label && plan.code(label.place, labelColumn(description));
 		this.#key = keys.length === 0 ? undefined : keys.join(` || ${sqlText(BETWEEN_KEY_COLUMNS)} || `);
 		this.#person = described.person && personColumn(table, described.person.place);
-		const byName = inOrderOfNames(names);
+		const byName = inOrderOfNames(table.columns.map(({ name, hashedAs = name }) => hashedAs));
 		this.allColumns = byName.map(({ name }) => name);
 		this.allPlaces = byName.map(({ place }) => place);
 		this.#raw = raw ? byName.map(({ place }) => plan.value(place)) : [];
@@ -185,7 +184,7 @@ export class TableSource implements RecordSource {
 }
 
 /** Describes a table's person column, with the SQL for its cells as text. */
-export function personColumn(
+function personColumn(
 	table: Pick<Table, "name" | "columns">,
 	place: number,
 ): PersonColumn & { readonly sql: string } {

@@ -29,6 +29,7 @@ import type { Sketch, SketchPart } from "../overlap/sketch.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type { Examined, FileRun } from "../sources/folders/manifest.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
+import type { EarlierReading } from "../sources/openLocation.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
 
 /** A dataset's location, schema and split, with the limits for reading it. */
@@ -53,7 +54,9 @@ export interface SurveyedSet extends StreamedSet {
 	/** The column formats declared by the operator. */
 	readonly stated?: StatedFormats | undefined;
 	/** The stored formats of a registered dataset, which are not detected again. */
-	readonly known?: Pick<FileLocation, "formats" | "texts">;
+	readonly known?: Pick<FileLocation, "formats" | "texts" | "columns">;
+	/** For a delivery: how the dataset's earlier files are read. */
+	readonly earlier?: EarlierReading | undefined;
 }
 
 /** A registered dataset, with its record counts. */
@@ -107,6 +110,7 @@ export interface SurveyPart {
 	readonly sketch: SketchPart | undefined;
 	readonly rawHeldOutRows: number;
 	readonly files: readonly FileDigests[];
+	readonly samples: readonly Map<number, number>[];
 }
 
 export type RegistrationTask =

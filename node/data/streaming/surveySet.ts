@@ -24,7 +24,7 @@ import { PersonSketchBuilder } from "../overlap/personSketch.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
 import { examined, openLocation } from "../sources/openLocation.ts";
-import { repeatedKeyWarning } from "../splitWarnings.ts";
+import { hasIds, repeatedFileWarnings, repeatedKeyWarning } from "../splitWarnings.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
 import { checksRepeats, SurveyTotals } from "./registration/surveyTotals.ts";
@@ -37,7 +37,7 @@ import type { Surveyed, SurveyedSet } from "./streamTasks.ts";
  * @throws AlthingError `data.*` with everything that is wrong with the records; `data.pass_ended`
  */
 export async function surveySet(
-	{ except, ...set }: SurveyedSet,
+	{ except, earlier, ...set }: SurveyedSet,
 	signal: AbortSignal,
 	executor?: MapExecutor,
 ): Promise<Surveyed> {
@@ -59,6 +59,7 @@ export async function surveySet(
 		stated,
 		signal,
 		except,
+		earlier,
 		passes,
 	});
 	const surveyed = await surveyOf(location);
@@ -102,7 +103,12 @@ async function surveyAt(
 			if (byPerson !== undefined) {
 				const { heldOutRows, persons } = byPerson;
 				// The file's name for the column: a mapping that takes the persons from another one is another split.
-				return { split: kind, dealtBy: digestOfNames([caseless(local.person!)]), heldOutRows, persons };
+				return {
+					split: kind,
+					dealtBy: digestOfNames([personName(source, local.person!)]),
+					heldOutRows,
+					persons,
+				};
 			}
 			if (isLegacySplit(kind)) {
 				const heldOutRows =
@@ -124,6 +130,10 @@ async function surveyAt(
 			: [];
 		const files =
 			location.kind === "folder" && location.files.map((file, i) => ({ ...file, ...totals.files[i] }));
+		if (files && totals.samples)
+			warnings.push(
+				...repeatedFileWarnings({ ...location, files }, totals.samples, hasIds(local, source.cellColumns)),
+			);
 		const isNewFile = "sizeBytes" in location && set.known === undefined;
 		const version = isNewFile && (await versionOf(location));
 		const digest = isNewFile && (await digestOf(location, signal));
@@ -155,6 +165,11 @@ async function repetitionWarnings(
 	const key = keyColumnsOf(description);
 	const ids = await repeatedIdsIn(source, description, key.length === 1 ? key : [], signal, sampler);
 	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ids.map(repeatedIdWarning)];
+}
+
+/** A delivery's mapping may rename the person column, and the split stays the same. */
+function personName({ texts }: RecordSource, person: string): string {
+	return caseless(texts?.columns.find(({ name }) => caseless(name) === caseless(person))?.hashedAs ?? person);
 }
 
 function digestOfNames(names: readonly string[] = []): string {

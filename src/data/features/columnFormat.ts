@@ -49,6 +49,10 @@ export type ColumnFormat = z.infer<typeof columnFormatSchema>;
  */
 export const statedFormatsSchema = columnFormatSchema.extend({
 	formats: z.record(z.string(), columnFormatSchema).optional(),
+	encoding: z
+		.literal("windows-1252")
+		.optional()
+		.describe("Encoding of a text file whose bytes leave it in doubt."),
 });
 export type StatedFormats = z.infer<typeof statedFormatsSchema>;
 

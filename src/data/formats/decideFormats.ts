@@ -1,9 +1,12 @@
 /** Decides the decimal mark or date format of each column that is read, from all its cells. */
+
 import type { SourceTexts } from "../columns.ts";
 import type { ColumnFormat, DecidedFormats, StatedFormats } from "../features/columnFormat.ts";
 import { DATE_ORDERS } from "../features/dateTexts.ts";
 import { isLenient } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../features/numberTexts.ts";
+import { caseless } from "../features/text.ts";
+import { personHashes } from "../persons/personIds.ts";
 import { answerer, type Question } from "./formatAnswers.ts";
 import type { Convention } from "./formatChoice.ts";
 import { DateEvidence, type EvidencePart, NumberEvidence } from "./formatEvidence.ts";
@@ -17,13 +20,17 @@ export interface FormatRequest {
 	/** The columns to inspect. Ignored columns do not affect the decision. */
 	readonly columns: readonly FormatColumn[];
 	readonly stated: StatedFormats;
+	/** The person column, if the evidence is to be counted in persons. */
+	readonly person?: { readonly place: number; readonly name: string } | undefined;
+	/** The formats of the dataset's earlier deliveries. */
+	readonly earlier?: DecidedFormats | undefined;
 	/** How strongly the file type implies that the point in 1.234 is a decimal mark. */
 	readonly pointConvention: Convention;
 	/** Reads the cells instead of `texts`. */
 	readonly gather?: EvidenceGatherer | undefined;
 }
 
-export type EvidenceRequest = Pick<FormatRequest, "columns" | "stated">;
+export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "stated" | "person" | "earlier">;
 
 export interface ShardEvidence {
 	readonly rows: number;
@@ -56,12 +63,13 @@ const FORMATS: Readonly<Record<Question["key"], readonly string[]>> = {
  * @throws AlthingError as {@link reportFindings} and {@link formatsByColumn}, and any read error
  */
 export async function decideFormats(request: FormatRequest): Promise<FormatDecision> {
-	const { source, texts, columns, pointConvention } = request;
+	const { texts, gather, pointConvention, ...asked } = request;
+	const { source, columns } = asked;
 	const stated = formatsByColumn(request.stated, columns);
-	const questions = columns.flatMap((column, i) => questionsOf(column, stated[i]!, texts));
-	if (request.gather === undefined) await gatherEvidence(texts, questions);
-	else if (questions.length > 0)
-		await request.gather({ columns, stated: request.stated }, merging(questions));
+	const inquiry = new Inquiry(texts, asked);
+	const { questions } = inquiry;
+	if (gather === undefined) await inquiry.read();
+	else if (questions.length > 0) await gather(asked, merging(questions));
 
 	const formats = new Map(columns.map((column, i) => [column, stated[i]!]));
 	const toRestate = new Map(formats);
@@ -92,14 +100,10 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 }
 
 /** Collects the evidence of one shard. @throws AlthingError as {@link formatsByColumn}, and any read error */
-export async function evidenceIn(
-	texts: SourceTexts,
-	{ columns, stated }: EvidenceRequest,
-): Promise<ShardEvidence> {
-	const formats = formatsByColumn(stated, columns);
-	const questions = columns.flatMap((column, i) => questionsOf(column, formats[i]!, texts));
-	const rows = await gatherEvidence(texts, questions);
-	return { rows, parts: questions.map(({ evidence }) => evidence.part()) };
+export async function evidenceIn(texts: SourceTexts, request: EvidenceRequest): Promise<ShardEvidence> {
+	const inquiry = new Inquiry(texts, request);
+	const rows = await inquiry.read();
+	return { rows, parts: inquiry.questions.map(({ evidence }) => evidence.part()) };
 }
 
 function merging(questions: readonly Question[]): (shard: ShardEvidence) => void {
@@ -116,40 +120,73 @@ function listed(formats: ReadonlyMap<FormatColumn, ColumnFormat>): DecidedFormat
 	);
 }
 
-function questionsOf(column: FormatColumn, format: ColumnFormat, texts: SourceTexts): Question[] {
-	const { as, place } = column;
-	const { holds } = texts.columns[place]!;
-	const question = (key: Question["key"], evidence: Question["evidence"]): Question => {
-		const stated = FORMATS[key].indexOf(format[key] ?? "");
-		return { column, key, evidence, stated, isLenient: as === undefined || isLenient(as) };
-	};
-	// Typed numbers can be dates of eight digits.
-	const hasDates = as?.kind === "date" ? holds !== "dates" : as === undefined && holds === "texts";
-	return [
-		...(mayHold(as, "number") && holds === "texts"
-			? [question("decimal", new NumberEvidence(as, format))]
-			: []),
-		...(hasDates
-			? [question("dateFormat", new DateEvidence(as?.kind === "date" ? as : undefined, format))]
-			: []),
-	];
-}
+/** The open questions about a source's columns, and the pass that gathers their evidence. */
+class Inquiry {
+	readonly questions: readonly Question[];
+	readonly #texts: SourceTexts;
+	readonly #request: EvidenceRequest;
+	/** The person cells of the current chunk. */
+	#ids: readonly string[] = [];
+	#before = 0;
 
-/** @returns the number of records read */
-async function gatherEvidence(texts: SourceTexts, questions: readonly Question[]): Promise<number> {
-	const places = [...new Set(questions.map(({ column }) => column.place))];
-	if (places.length === 0) return 0;
-	const indexOf = new Map(places.map((place, index) => [place, index]));
-	const withStandIns = new Set(places);
-	for (const { column, evidence } of questions)
-		if (!evidence.takesStandIns) withStandIns.delete(column.place);
-	let before = 0;
-	for await (const chunk of texts.chunks(places, withStandIns)) {
-		for (const { column, evidence } of questions) {
-			const cells = chunk[indexOf.get(column.place)!]!;
-			for (let row = 0; row < cells.length; row++) evidence.add(cells[row]!, before + row + 1);
-		}
-		before += chunk[0]!.length;
+	constructor(texts: SourceTexts, request: EvidenceRequest) {
+		this.#texts = texts;
+		this.#request = request;
+		const formats = formatsByColumn(request.stated, request.columns);
+		this.questions = request.columns.flatMap((column, i) => this.#questionsOf(column, formats[i]!));
 	}
-	return before;
+
+	#questionsOf(column: FormatColumn, format: ColumnFormat): Question[] {
+		const { as, place, name } = column;
+		const { holds } = this.#texts.columns[place]!;
+		const before = this.#request.earlier?.find((one) => caseless(one.column) === caseless(name));
+		const question = (key: Question["key"], evidence: Question["evidence"]): Question => {
+			const [stated, earlier] = [
+				FORMATS[key].indexOf(format[key] ?? ""),
+				FORMATS[key].indexOf(before?.[key] ?? ""),
+			];
+			return { column, key, evidence, stated, earlier, isLenient: as === undefined || isLenient(as) };
+		};
+		const personOf = this.#request.person && ((record: number) => this.#personOf(record));
+		// Typed numbers can be dates of eight digits.
+		const hasDates = as?.kind === "date" ? holds !== "dates" : as === undefined && holds === "texts";
+		return [
+			...(mayHold(as, "number") && holds === "texts"
+				? [question("decimal", new NumberEvidence(as, format, personOf))]
+				: []),
+			...(hasDates
+				? [question("dateFormat", new DateEvidence(as?.kind === "date" ? as : undefined, format, personOf))]
+				: []),
+		];
+	}
+
+	/** `17` and `017` are one person. */
+	#personOf(record: number): string {
+		const { source, person } = this.#request;
+		const type = this.#texts.columns[person!.place]!.holds === "numbers" ? "number" : "text";
+		const id = this.#ids[record - this.#before - 1]!;
+		return personHashes([id], { source, name: person!.name, type }, record - 1).join();
+	}
+
+	/** @returns the number of records read */
+	async read(): Promise<number> {
+		const { questions } = this;
+		const { person } = this.#request;
+		const asked = [...new Set(questions.map(({ column }) => column.place))];
+		if (asked.length === 0) return 0;
+
+		const indexOf = new Map(asked.map((place, index) => [place, index]));
+		const withStandIns = new Set(asked);
+		for (const { column, evidence } of questions)
+			if (!evidence.takesStandIns) withStandIns.delete(column.place);
+		for await (const chunk of this.#texts.chunks(person ? [...asked, person.place] : asked, withStandIns)) {
+			this.#ids = chunk.at(-1)!;
+			for (const { column, evidence } of questions) {
+				const cells = chunk[indexOf.get(column.place)!]!;
+				for (let row = 0; row < cells.length; row++) evidence.add(cells[row]!, this.#before + row + 1);
+			}
+			this.#before += this.#ids.length;
+		}
+		return this.#before;
+	}
 }

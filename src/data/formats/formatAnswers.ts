@@ -2,7 +2,7 @@
  * Resolves each column's format, and collects warnings for the operator. If a single record could switch a
  * column between two interpretations, the file is rejected (see formatChoice.ts).
  */
-import { type Convention, chooseFormat, pooledObjections, type Witness } from "./formatChoice.ts";
+import { type Convention, chooseFormat, FIRM_PROOF, pooledObjections, type Witness } from "./formatChoice.ts";
 import { DateEvidence } from "./formatEvidence.ts";
 import { type FormatFinding, isRefusal } from "./formatFindings.ts";
 import type { FormatColumn } from "./statedFormats.ts";
@@ -13,6 +13,8 @@ export interface Question extends Witness {
 	readonly key: FormatFinding["key"];
 	/** Index of the format that is stated; -1 for none. */
 	readonly stated: number;
+	/** Index of the format of earlier deliveries; -1 for none. */
+	readonly earlier: number;
 }
 
 type Finding = Pick<FormatFinding, "kind" | "records">;
@@ -38,7 +40,7 @@ export function answerer(
 		const answer = inferred(question, pooled, pooledByValues, convention);
 		return question.column.as === undefined
 			? withoutSchema(question, answer, pooled)
-			: withCentury(question, answer);
+			: withCentury(question, besideEarlier(question, answer, convention));
 	};
 }
 
@@ -57,13 +59,30 @@ function inferred(
 	if (choice.kind === "mixed") return { format, findings: [{ kind: "mixed", records: against[format]! }] };
 	if (choice.basis === undefined) return { format, findings: [] };
 	if (choice.basis === "one record") {
-		const records = against.find(({ count }, other) => count === 1 && evidence.differ(format, other))!;
+		const records = against.find(({ weight }, other) => weight === 1 && evidence.differ(format, other))!;
 		return { format, findings: [{ kind: choice.basis, records }] };
 	}
 	// Codes such as 401.9 among other texts prove nothing about numbers elsewhere.
 	const isShown =
 		hasTextsAmongNumbers(question) || chooseFormat(question, pooledByValues, convention).kind === "chosen";
 	return isShown ? { format, findings: [{ kind: choice.basis, records: ambiguous }] } : ambiguity(question);
+}
+
+/**
+ * Refuses to read a delivery otherwise than earlier ones, unless its own cells prove the change. Their format is not simply
+ * adopted, because one of their records may have decided it.
+ */
+function besideEarlier({ key, evidence, earlier }: Question, answer: Answer, convention: Convention): Answer {
+	const { format = earlier, findings } = answer;
+	const isTyped = key === "decimal" && convention === "firm" && format === 0;
+	if (earlier < 0 || format === earlier || isTyped || findings.some(isRefusal)) return answer;
+
+	const proofs = evidence.against[earlier]!;
+	if (evidence.differ(format, earlier) && proofs.weight < FIRM_PROOF)
+		return { format, findings: [{ kind: "unlike earlier", records: evidence.ambiguous }] };
+	return proofs.count === 0
+		? answer
+		: { format, findings: [...findings, { kind: "changed", records: proofs }] };
 }
 
 function ambiguity({ evidence }: Question): Answer {
@@ -99,7 +118,8 @@ function asStated(question: Question, convention: Convention): Answer {
 	// JSON and workbooks write their typed numbers with a point, whatever their texts have.
 	if (key === "decimal" && convention === "firm" && stated !== 0) {
 		const records = against[0]!.count > 0 ? against[0]! : open;
-		const commas = against[0]!.count + open.count;
+		// One person may be in both.
+		const commas = new Set([...against[0]!.persons, ...open.persons]).size || against[0]!.count + open.count;
 		if (commas === 0)
 			return { format: 0, findings: ambiguous.count > 0 ? [{ kind: "typed", records: ambiguous }] : [] };
 		if (commas === 1 && (evidence.hasConventional || against[1]!.count > 0))

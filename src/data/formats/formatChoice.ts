@@ -3,7 +3,8 @@
  *
  * If a file is accepted both with and without some record, all its other records are read the same way in
  * both cases. A choice may therefore depend on a single record only if the file without that record would be
- * refused or read identically.
+ * refused or read identically. If the source names a person, the same holds for all rows of one person, which count as one
+ * record here.
  */
 import type { FormatEvidence } from "./formatEvidence.ts";
 
@@ -31,13 +32,13 @@ export type FormatChoice =
 	| { readonly kind: "mixed"; readonly format: number };
 
 /** The number of records needed to rule out a format even after any one of them is removed. */
-const FIRM_PROOF = 2;
+export const FIRM_PROOF = 2;
 /** A lenient column may have one stray cell per this many cells that confirm its format. */
 const PROOFS_PER_STRAY = 10;
 
 /** For each format, the records that rule it out, not counting the stray cells of a lenient column. */
 function objections({ evidence, isLenient }: Witness): number[] {
-	const counts = evidence.against.map(({ count }) => count);
+	const counts = evidence.against.map(({ weight }) => weight);
 	const [least = 0, next = 0] = counts.toSorted((a, b) => a - b);
 	const hasStrays = isLenient && least * PROOFS_PER_STRAY <= next;
 	return counts.map((count) => (hasStrays && count === least ? 0 : count));

@@ -16,21 +16,54 @@ import { ANY_FRACTION, ANY_WHOLE } from "./standIns.ts";
 
 /** The evidence of some consecutive records, as plain data. */
 export interface EvidencePart extends Pick<FormatEvidence, "values" | "valuesWithoutFormat" | "texts"> {
-	readonly tallies: readonly Tallied[];
+	readonly tallies: readonly (Tallied & Partial<Pick<Testimony, "persons">>)[];
 	readonly differences: readonly number[];
 	readonly isPlain?: NumberEvidence["isPlain"];
+}
+
+/** More persons than this are not told apart. Even a thousand with stray cells are then outweighed. */
+const MAX_PERSONS = 10_000;
+
+/** Returns an identifier of a record's person. */
+export type PersonFinder = (record: number) => string;
+
+/** Records that can decide a format. All rows of a person weigh as one, because epsilon covers them together. */
+export class Testimony extends RecordTally {
+	readonly persons = new Set<string>();
+	readonly #personOf: PersonFinder | undefined;
+
+	constructor(personOf: PersonFinder | undefined) {
+		super();
+		this.#personOf = personOf;
+	}
+
+	/** The number of persons, or of records if the source names no person. */
+	get weight(): number {
+		return this.persons.size || this.count;
+	}
+
+	override add(record: number): void {
+		super.add(record);
+		if (this.#personOf !== undefined && this.persons.size < MAX_PERSONS)
+			this.persons.add(this.#personOf(record));
+	}
+
+	override merge(part: EvidencePart["tallies"][number], before: number): void {
+		super.merge(part, before);
+		for (const person of part.persons ?? []) if (this.persons.size < MAX_PERSONS) this.persons.add(person);
+	}
 }
 
 /** Each format is an index into {@link DECIMAL_MARKS} or {@link DATE_ORDERS}. The first is the conventional one. */
 export abstract class FormatEvidence {
 	/** For each format, the records that rule it out: it cannot read them, and another format can. */
-	readonly against: readonly RecordTally[];
+	readonly against: readonly Testimony[];
 	/** Records that two formats read differently. */
 	readonly ambiguous = new RecordTally();
 	/**
 	 * The ambiguous records that no convention resolves: 1,234 and 03/04/1980, but not 1.234 and 03.04.1980.
 	 */
-	readonly open = new RecordTally();
+	readonly open: Testimony;
 	/** For each format, the records whose value differs from their value without a format. */
 	readonly changedBy: readonly RecordTally[];
 	/**
@@ -45,8 +78,9 @@ export abstract class FormatEvidence {
 	/** For each format, a bit for each format that reads some record differently. */
 	readonly #differences: number[];
 
-	constructor(formats: number) {
-		this.against = Array.from({ length: formats }, () => new RecordTally());
+	constructor(formats: number, personOf: PersonFinder | undefined) {
+		this.against = Array.from({ length: formats }, () => new Testimony(personOf));
+		this.open = new Testimony(personOf);
 		this.changedBy = Array.from({ length: formats }, () => new RecordTally());
 		this.#differences = new Array<number>(formats).fill(0);
 	}
@@ -132,8 +166,8 @@ export class NumberEvidence extends FormatEvidence {
 	readonly isPlain = { point: true, comma: true };
 	readonly #isCode: ReturnType<typeof missingCodeTest> | undefined;
 
-	constructor(column: FeatureColumn = ANY_NUMBER, format: ColumnFormat = {}) {
-		super(DECIMAL_MARKS.length);
+	constructor(column: FeatureColumn = ANY_NUMBER, format: ColumnFormat = {}, personOf?: PersonFinder) {
+		super(DECIMAL_MARKS.length, personOf);
 		if (missingCodesOf(column, format).length > 0) this.#isCode = missingCodeTest(column, format);
 		else this.takesStandIns = true;
 	}
@@ -190,8 +224,12 @@ export class DateEvidence extends FormatEvidence {
 	 * @param column undefined for a column without a schema, where two-digit years and eight-digit numbers are
 	 *   not read as dates
 	 */
-	constructor(column: Extract<FeatureColumn, { kind: "date" }> | undefined, format: ColumnFormat) {
-		super(DATE_ORDERS.length);
+	constructor(
+		column: Extract<FeatureColumn, { kind: "date" }> | undefined,
+		format: ColumnFormat,
+		personOf?: PersonFinder,
+	) {
+		super(DATE_ORDERS.length, personOf);
 		this.#bounds = column && dayBounds(column);
 		this.#isCode = missingCodeTest(column ?? ANY_DATE, format);
 	}

@@ -2,8 +2,16 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts";
 
-const REFUSALS = ["ambiguous", "unproven", "half texts", "mixed", "not as stated", "no century"] as const;
-type Warning = "one record" | "other columns" | "read as text" | "typed" | "missing century";
+const REFUSALS = [
+	"ambiguous",
+	"unproven",
+	"half texts",
+	"mixed",
+	"not as stated",
+	"no century",
+	"unlike earlier",
+] as const;
+type Warning = "one record" | "other columns" | "read as text" | "typed" | "missing century" | "changed";
 
 export interface FormatFinding {
 	readonly column: string;
@@ -69,8 +77,12 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 			return `Column "${column}" is stated to have ${cells} with ${name}, but has ${records.count} written otherwise (${places}).`;
 		case "no century":
 			return `Column "${column}" has two-digit years for which its bounds allow no century, or more than one (${places}).`;
+		case "unlike earlier":
+			return `Column "${column}" would be read with ${name}, unlike in earlier deliveries, and its cells do not prove that the format has changed (${places}).`;
+		case "changed":
+			return `Column "${column}" has ${cells} with ${name}, unlike in earlier deliveries (${places}).`;
 		case "one record":
-			return `Column "${column}" is read as ${cells} with ${name}, which only ${places} shows.`;
+			return `Column "${column}" is read as ${cells} with ${name}, which only ${records.count === 1 ? places : `one person's rows (${places})`} show${records.count === 1 ? "s" : ""}.`;
 		case "other columns":
 			return `Column "${column}" is read as ${cells} with ${name}, as other columns are; its own cells do not show it (${places}).`;
 	}

@@ -48,7 +48,7 @@ export function formatsIn({ label, features }: DatasetSchema): StatedFormats {
  * Missing-value codes accumulate.
  */
 export function overriding(earlier: StatedFormats, later: StatedFormats): StatedFormats {
-	const { decimal, dateFormat } = later;
+	const { decimal, dateFormat, encoding = earlier.encoding } = later;
 	const formats = new Map<string, ColumnFormat>();
 	for (const [name, format] of Object.entries(earlier.formats ?? {}))
 		formats.set(
@@ -61,6 +61,7 @@ export function overriding(earlier: StatedFormats, later: StatedFormats): Stated
 	}
 	return {
 		...merged(earlier, later),
+		...(encoding && { encoding }),
 		...(formats.size === 0 ? {} : { formats: Object.fromEntries(formats) }),
 	};
 }

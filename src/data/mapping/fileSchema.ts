@@ -7,7 +7,7 @@ import { missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
 import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
 import { numberIn } from "../features/numberTexts.ts";
-import { normalText } from "../features/text.ts";
+import { caseless, normalText } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, type Mapping } from "./keys.ts";
 import { type LocalCode, listCodes, localWords, unclaimed } from "./localCodes.ts";
@@ -31,6 +31,20 @@ const OTHER_CLASS = "\u0000";
 /** Returns the schema by which a file is read: the shared one, unless there is a mapping. */
 export function fileSchema(schema: DatasetSchema, mapping: Mapping | undefined): DatasetSchema {
 	return mapping === undefined ? schema : restated(schema, mapping).local;
+}
+
+/** Builds the function from a column's name in a file with one mapping to its name in a file with another. */
+export function renamer(
+	schema: DatasetSchema,
+	from: Mapping | undefined,
+	to: Mapping | undefined,
+): (name: string) => string {
+	const [before, after] = [fileNamer(from), fileNamer(to)];
+	const named = [...columnsNamed(schema), ...(schema.ignore ?? [])].filter(
+		(name) => before(name) !== after(name),
+	);
+	const names = new Map(named.map((name) => [caseless(before(name)), after(name)]));
+	return (name) => names.get(caseless(name)) ?? name;
 }
 
 /**

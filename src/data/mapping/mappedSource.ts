@@ -15,9 +15,10 @@ import type { Mapping } from "./keys.ts";
  */
 export async function mappedSource(
 	schema: DatasetSchema,
-	mapping: Mapping,
+	mapping: Mapping | undefined,
 	open: (local: DatasetSchema) => Promise<RecordSource>,
 ): Promise<RecordSource> {
+	if (mapping === undefined) return open(schema);
 	const { local, features, label } = restated(schema, mapping);
 	const source = await open(local).catch((error: unknown) => {
 		throw hasCode(error, "data.wrong_columns") ? withMappingAdvice(error as AlthingError) : error;

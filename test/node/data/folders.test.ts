@@ -186,7 +186,7 @@ describe("a folder", { tags: "slow" }, () => {
 		await write(name, { "a.csv": HEADER + rows, "b.csv": HEADER + rows });
 		await write("", { [`${name}-file`]: HEADER + rows + rows });
 		await add(`${name}-file`, { description: schema });
-		expect(JSON.stringify(await add(name, { description: schema }))).toContain("copies of another");
+		expect(JSON.stringify(await add(name, { description: schema }))).toContain("b.csv has 100 of a.csv");
 		await expectSame(name);
 		const canceled = datasets.streams.sums(datasets.source(name), COUNT as never, "job");
 		void datasets.streams.forget("job");
@@ -247,7 +247,7 @@ describe("a folder", { tags: "slow" }, () => {
 		expect(JSON.stringify(await add("blank"))).toContain("only empty cells");
 	});
 
-	it("is refused if only a later file has timestamps of an unknown zone", async () => {
+	it("warns if only a later file has timestamps of an unknown zone", async () => {
 		const path = await write("zones", { _SUCCESS: "" });
 		const engine = await DuckDBInstance.create(":memory:", { threads: "1" });
 		const connection = await engine.connect();
@@ -255,7 +255,9 @@ describe("a folder", { tags: "slow" }, () => {
 			await connection.run(`COPY (SELECT '2021-01-01'::${type} AS seen) TO '${path}/${i}.parquet'`);
 		connection.closeSync();
 		engine.closeSync();
-		await expect(add("zones")).rejects.toThrow("timestamps of unknown time zone");
+		const seen = { kind: "date", bounds: ["2020-01-01", "2030-01-01"] };
+		const dated = { name: "zones", label: { kind: "none" }, features: { scale: "unit", columns: { seen } } };
+		expect((await add("zones", { description: dated })).warnings?.join()).toContain("no known time zone");
 	});
 
 	it("decides the decimal mark over all files", async () => {
@@ -281,11 +283,11 @@ describe("a folder", { tags: "slow" }, () => {
 	});
 
 	it.each([
-		["column names", "year=SECRET/b.csv", "id,age,ill,more\na,1,no,2\n"],
+		['"more" is not in the schema', "year=SECRET/b.csv", "id,age,ill,more\na,1,no,2\n"],
 		["separator", "year=SECRET/b.csv", "id;age;ill\na;1;no\n"],
-		["partition columns", "zone=SECRET/b.csv", "id,age,ill\na,1,no\n"],
+		['"year" is missing', "zone=SECRET/b.csv", "id,age,ill\na,1,no\n"],
 		["with a header", "year=SECRET/b.csv", "7,1,no\n8,2,yes\n"],
-		["neither", "year=SECRET/b.json", '{"age":1}\n'],
+		["file format", "year=SECRET/b.json", '{"age":1,"ill":"no"}\n'],
 		["transaction log", "_delta_log/0.json", "{}"],
 		["unfinished", "_temporary/0", ""],
 		["a name contains", "year=SECRET/*.csv", ""],
@@ -295,7 +297,10 @@ describe("a folder", { tags: "slow" }, () => {
 			[file]: text,
 		});
 		const error = await add("bad", { path }).catch((thrown) => thrown);
-		expect(error).toMatchObject({ code: "data.bad_folder", message: expect.stringContaining(why) });
+		expect(error).toMatchObject({
+			code: why.includes('"') ? "data.wrong_columns" : "data.bad_folder",
+			message: expect.stringContaining(why),
+		});
 		expect(JSON.stringify([error.message, error.facts])).not.toContain("SECRET");
 	});
 

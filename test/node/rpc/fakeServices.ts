@@ -332,6 +332,7 @@ export function fakeServices(): Fakes {
 					epsilonRemaining: 1,
 				},
 				newAccount: true,
+				summary: { rows: 0, columns: [], unseenClasses: [] },
 				files: 1,
 				rows: 7,
 				warnings: [],

@@ -17,7 +17,11 @@ export function markingRowNames<Column extends { readonly name: string }>(
 interface NamedColumn {
 	readonly name: string;
 	readonly isRowNames?: boolean | undefined;
+	readonly isAbsent?: boolean | undefined;
 }
+
+/** Stands in the header for a column that a file lacks, so that it is missing if the schema reads it. */
+const ABSENT = "\0";
 
 /**
  * Matches a table's columns with a schema, ignoring row names unless the schema names them or counts them as features.
@@ -30,14 +34,14 @@ export function describedColumns(
 ): SourceColumns & { readonly ignoredRowNames: readonly string[] } {
 	const { features, ignore = [] } = description;
 	const named = new Set([...columnsNamed(description), ...ignore].map(caseless));
-	const others = columns.filter(({ name }) => !named.has(caseless(name)));
+	const others = columns.filter(({ name, isAbsent }) => !isAbsent && !named.has(caseless(name)));
 	const isCounted = "count" in features && features.count === others.length;
 	const ignoredRowNames = isCounted
 		? []
 		: others.filter(({ isRowNames }) => isRowNames).map(({ name }) => name);
-	const header = columns.map(({ name }) => name);
+	const header = columns.map(({ name, isAbsent }) => (isAbsent ? ABSENT : name));
 	return {
-		...sourceColumns({ ...description, ignore: [...ignore, ...ignoredRowNames] }, header, source),
+		...sourceColumns({ ...description, ignore: [...ignore, ...ignoredRowNames, ABSENT] }, header, source),
 		ignoredRowNames,
 	};
 }

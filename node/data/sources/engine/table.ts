@@ -1,4 +1,5 @@
 /** A table that the locked engine reads, and the rules for its columns that all readers share. */
+
 import type { AlthingError } from "../../../../crypto/error.ts";
 import type { SourceTexts } from "../../../../src/data/columns.ts";
 import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellCodes.ts";
@@ -23,7 +24,12 @@ export interface TableColumn {
 	/** For a zoned timestamp, the SQL expression of its local time. */
 	readonly localSql?: string;
 	/** A warning for the operator, shown if the column is read. */
-	readonly warning?: string;
+	readonly warning?: string | undefined;
+	/** Set if the file lacks this column of its dataset, which is then empty. */
+	readonly isAbsent?: boolean;
+	/** What the dataset's files hold in it, and its name in their hashes: see alignment.ts. */
+	readonly holds?: SourceTexts["columns"][number]["holds"];
+	readonly hashedAs?: string | null | undefined;
 }
 
 export interface Table {
@@ -62,12 +68,12 @@ export function labelColumn({ label }: DatasetSchema): ReadColumn {
 	return { kind: "category", name: "", values: classes.map(normalText), ...other };
 }
 
-/** Sorts columns by caseless name, so that neither their order nor their case matters. */
+/** Sorts columns by caseless name, so that neither their order nor their case matters. A null leaves its column out. */
 export function inOrderOfNames(
-	names: readonly string[],
+	names: readonly (string | null)[],
 ): { readonly place: number; readonly name: string }[] {
 	return names
-		.map((name, place) => ({ place, name: caseless(name) }))
+		.flatMap((name, place) => (name === null ? [] : { place, name: caseless(name) }))
 		.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.place - b.place));
 }
 

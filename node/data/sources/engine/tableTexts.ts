@@ -32,7 +32,10 @@ export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {
 			name: column.name,
 			isRowNames: column.isRowNames,
 			warning: column.warning,
-			holds: isNumeric(column) ? "numbers" : /^(?:DATE|TIMESTAMP)/.test(column.type) ? "dates" : "texts",
+			hashedAs: column.hashedAs,
+			holds:
+				column.holds ??
+				(isNumeric(column) ? "numbers" : /^(?:DATE|TIMESTAMP)/.test(column.type) ? "dates" : "texts"),
 		})),
 		warnings: table.warnings,
 		linesOf: table.linesOf,

@@ -2,13 +2,15 @@
 
 import { passEnded } from "../../../../src/data/cancellation.ts";
 import type { ColumnChunk, RecordSource, SourcePart } from "../../../../src/data/columns.ts";
+import { mappedSource } from "../../../../src/data/mapping/mappedSource.ts";
+import type { FilePlace } from "../../../../src/data/recordTally.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
 import { isOnS3 } from "../s3/endpoint.ts";
 import { partitionOf } from "../tables/partitions.ts";
-import { type LocalFile, localFile } from "./localFile.ts";
+import { fileName, type LocalFile, localFile } from "./localFile.ts";
 import { renamedIn, withoutValues } from "./shownPaths.ts";
 
 type Read<T> = (source: RecordSource, file: FolderFile) => AsyncIterable<T>;
@@ -60,20 +62,16 @@ export async function openFolder(
 		// A pass can take hours, so the check at its start is not enough.
 		const alone = { ...folder, files: [file] };
 		await requireUnchanged(alone);
-		const { path, header, texts } = file.delivery ?? folder;
-		const format = file.format && { ...file.format, ...(header && { columns: header }) };
+		const { path, header = [], texts, columns, mapping } = file.delivery ?? folder;
+		const format = file.format?.columns.length === 0 ? { ...file.format, columns: header } : file.format;
 		const { formats } = file.delivery ?? options;
 		let local: LocalFile | undefined;
 		let source: RecordSource | undefined;
 		try {
 			local = await take(file, signal);
-			const partition = partitionOf(path, file.path);
-			source = await openFile({ ...file, path: local.path, format, texts }, description, {
-				...options,
-				formats,
-				shared,
-				partition,
-			});
+			const own = { ...file, path: local.path, format, texts, columns };
+			const reading = { ...options, formats, shared, partition: partitionOf(path, file.path) };
+			source = await mappedSource(description, mapping, (schema) => openFile(own, schema, reading));
 			opened.set(source, local);
 			if (signal.aborted) throw passEnded(name);
 			yield* read(source, file);
@@ -94,9 +92,25 @@ export async function openFolder(
 
 	async function ask<T>(file: FolderFile, signal: AbortSignal, question: (source: RecordSource) => T) {
 		const answers = ofFile(file, signal, async function* (source) {
-			yield question(source);
+			yield await question(source);
 		});
 		return (await Array.fromAsync(answers))[0] as Awaited<T>;
+	}
+
+	async function placesOf(numbers: readonly number[]): Promise<FilePlace[]> {
+		const places: FilePlace[] = [];
+		for (const [index, some] of Map.groupBy(numbers, (record) =>
+			starts.findLastIndex((start) => start < record),
+		)) {
+			const file = files[index]!;
+			const own = some.map((record) => record - starts[index]!);
+			const lines = file.format && (await ask(file, passSignal(), ({ texts }) => texts!.linesOf!(own)));
+			const found = { file: fileName(folder, index), unit: lines ? "line" : "record" } as const;
+			places.push(
+				...own.map((record, i) => ({ ...found, number: (lines?.[i] as number | undefined) ?? record })),
+			);
+		}
+		return places;
 	}
 
 	const sample = await ask(files[0]!, passSignal(), (source) => source).catch(async (error: unknown) => {
@@ -112,6 +126,12 @@ export async function openFolder(
 		texts: {
 			columns: sample.texts!.columns,
 			chunks: (...asked) => ofAll((source) => source.texts!.chunks(...asked)),
+			linesOf: placesOf,
+			async hasTypedFractions(place) {
+				for (const file of files.filter(({ kind }) => kind === "json"))
+					if (await ask(file, passSignal(), ({ texts }) => texts!.hasTypedFractions!(place))) return true;
+				return false;
+			},
 		},
 		async parts() {
 			const parts: SourcePart[] = [];

@@ -6,12 +6,14 @@ import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { passEnded } from "../../../../src/data/cancellation.ts";
 import { caseless } from "../../../../src/data/features/text.ts";
+import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { changed } from "../../../../src/data/split/split.ts";
+import { type CommonColumn, CommonColumns, type ExpectedColumn } from "../engine/alignment.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";
-import { tableTexts } from "../engine/tableTexts.ts";
+import { describedColumns } from "../engine/rowNames.ts";
 import { digestOf } from "../fileDigest.ts";
-import { type FileOptions, openTable } from "../fileSource.ts";
+import { type FileOptions, inspected } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
 import { partitionOf } from "../tables/partitions.ts";
 import { badFolder, type ListedFile, listFolder } from "./listing.ts";
@@ -22,8 +24,9 @@ type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | unde
 
 export interface Examined {
 	readonly file: FolderFile;
-	/** What all files must share, by its name in messages. */
-	readonly traits: Readonly<Record<string, unknown>>;
+	readonly columns: readonly CommonColumn[];
+	/** The names of those that the schema reads as features. */
+	readonly features: readonly string[];
 	readonly warnings: readonly string[];
 }
 
@@ -40,72 +43,110 @@ export type Examiner = (
 	take: (found: readonly (Examined | undefined)[]) => void,
 ) => Promise<void>;
 
+interface Choice {
+	/** The paths of files to leave out. */
+	readonly except?: readonly string[] | undefined;
+	/** The columns of the dataset that the files join. */
+	readonly expected?: readonly ExpectedColumn[] | undefined;
+	readonly examine?: Examiner | undefined;
+}
+
+export interface Manifest {
+	readonly location: FolderLocation;
+	readonly columns: CommonColumns;
+	readonly warnings: readonly string[];
+}
+
 const MAX_FILE_WARNINGS = 10;
 /** A stored value has at most 16 MiB, and also holds the schema and the digests of each file's records. */
 const MAX_MANIFEST_BYTES = 15 * 2 ** 20;
 const BLANK_ROWS =
 	"Rows that have only empty cells are left out, although their partition has values. If they are records, export the table as Parquet.";
 
-/** @throws AlthingError `data.bad_folder`, `data.empty`, `data.pass_ended`, and the errors of a single file */
+/**
+ * @param description undefined for a folder that has no schema yet
+ * @throws AlthingError `data.bad_folder`, `data.empty`, `data.pass_ended`, and the errors of a single file
+ */
 export async function manifestOf(
 	unread: UnreadFile,
-	description: DatasetSchema,
+	description: DatasetSchema | undefined,
 	options: Options,
-	{
-		except,
-		examine,
-	}: { readonly except?: readonly string[] | undefined; readonly examine?: Examiner | undefined } = {},
-): Promise<{ readonly location: FolderLocation; readonly warnings: readonly string[] }> {
+	{ except, expected, examine }: Choice = {},
+): Promise<Manifest> {
 	const { path: folder, mapping } = unread;
 	const known = new Set(except);
 	const paths = (await listFolder(unread, options)).filter(({ path }) => !known.has(path));
 	const files: FolderFile[] = [];
+	const columns = new CommonColumns(expected);
 	const doubts: string[] = [];
-	let shared: Examined["traits"] | undefined;
 	let header: string[] | undefined;
+	let features: ReadonlySet<string> | undefined;
 	let seen = 0;
+	let empty = 0;
 	const add = (found: Examined | undefined) => {
 		seen++;
-		if (found === undefined || found.file.records === 0) return;
-		const shown = `${shownPath(folder, found.file.path)} (file ${seen})`;
-		shared ??= found.traits;
-		for (const [trait, value] of Object.entries(shared))
-			if (!isDeepStrictEqual(value, found.traits[trait]))
-				throw badFolder(
-					folder,
-					`${shown} differs from the files before it in its ${trait}. Export all files alike, or move it out`,
-				);
-		const { format } = found.file;
+		if (found === undefined || found.file.records === 0) return void empty++;
+		const { file } = found;
+		const shown = `${shownPath(folder, file.path)} (file ${seen})`;
+		// Files of different programs may mean different numbers by 2.117.
+		if (!isDeepStrictEqual(dialectOf(file), dialectOf(files[0] ?? file)))
+			throw badFolder(
+				folder,
+				`${shown} differs from the files before it in its file format or separator. Move it out, and add it with \`althing data extend\``,
+			);
+
+		// A schema that counts its features would take any columns.
+		features ??= new Set(found.features.map(caseless));
+		const other = found.features.find((name) => !features!.has(caseless(name)));
+		if (other !== undefined)
+			throw badFolder(
+				folder,
+				`${shown} has the feature "${other}", which the files before it lack. Name the columns alike`,
+			);
+
+		const { format } = file;
 		header ??= format?.columns;
-		files.push({ ...found.file, ...(format && { format: { ...format, columns: [] } }) });
+		const hasHeader = format !== undefined && isDeepStrictEqual(format.columns, header);
+		files.push(hasHeader ? { ...file, format: { ...format, columns: [] } } : file);
+		columns.add(found.columns);
 		doubts.push(...found.warnings.map((warning) => `${shown}: ${warning}`));
 	};
 	const take = (found: readonly (Examined | undefined)[]) => found.forEach(add);
 	await (examine?.(unread, paths, take) ??
 		examinedFiles(unread, { files: paths, first: 0 }, description, options).then(take));
+
 	if (files.length === 0)
 		throw new AlthingError(
 			"data.empty",
-			`Data folder ${folder} has no ${except ? "new " : ""}Parquet or CSV file with records. Check the path.`,
+			`Data folder ${folder} has no ${except ? "new " : ""}file with records. Check the path.`,
 			{ path: folder },
 		);
-	if (encodeCanonical(files as Encodable).length > MAX_MANIFEST_BYTES)
+	const location = {
+		kind: "folder",
+		path: folder,
+		files,
+		...(header && { header }),
+		...columns.field,
+	} as const;
+	if (encodeCanonical(location as Encodable).length > MAX_MANIFEST_BYTES)
 		throw badFolder(folder, "the list of its files is too long to store. Merge them, or shorten their paths");
-	const distinct = new Set(
-		files.map(({ path, digest }) => JSON.stringify([partitionOf(folder, path), digest])),
-	);
+
 	const counted = [
 		["Further warnings about single files", doubts.length - MAX_FILE_WARNINGS],
-		["Files that have no records and are left out", paths.length - files.length],
-		["Files that are copies of another, so that their records count again", files.length - distinct.size],
+		["Files that have no records and are left out", empty],
 	] as const;
 	return {
-		location: { kind: "folder", path: folder, files, ...(header && { header }), ...(mapping && { mapping }) },
+		location: { ...location, ...(mapping && { mapping }) },
+		columns,
 		warnings: [
 			...doubts.slice(0, MAX_FILE_WARNINGS),
 			...counted.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}.`),
 		],
 	};
+}
+
+function dialectOf({ kind, format }: FolderFile): unknown[] {
+	return [kind, format?.sheet === undefined, format?.separator, format?.blankSeparated];
 }
 
 /**
@@ -116,7 +157,7 @@ export async function manifestOf(
 export async function examinedFiles(
 	unread: UnreadFile,
 	{ files, first }: FileRun,
-	description: DatasetSchema,
+	description: DatasetSchema | undefined,
 	options: Options,
 ): Promise<(Examined | undefined)[]> {
 	const found: (Examined | undefined)[] = [];
@@ -147,47 +188,38 @@ async function examinedFile(
 	unread: UnreadFile,
 	listed: ListedFile,
 	path: string,
-	description: DatasetSchema,
+	description: DatasetSchema | undefined,
 	options: Options,
 ): Promise<Examined> {
 	const folder = unread.path;
 	const unsupported = () =>
-		badFolder(folder, `${path} is neither Parquet nor CSV with a header. Convert it, or move it out`);
-	const { mapping: _, ...file } = await recognized({ ...unread, path }, description).catch((error: unknown) =>
+		badFolder(
+			folder,
+			`${path} is neither Parquet, JSON nor a table with a header. Convert it, or move it out`,
+		);
+	const { mapping, ...file } = await recognized({ ...unread, path }, description).catch((error: unknown) =>
 		Promise.reject(hasCode(error, "data.no_header") ? unsupported() : error),
 	);
 	const { kind, format } = file;
-	if (kind !== "parquet" && (kind !== "csv" || format?.sheet !== undefined || format?.header === "none"))
-		throw unsupported();
-	const keys = partitionOf(folder, listed.path).map(({ name }) => caseless(name));
-	if (new Set(keys).size < keys.length)
+	if (kind === "idx" || format?.header === "none") throw unsupported();
+	const partition = partitionOf(folder, listed.path);
+	if (new Set(partition.map(({ name }) => caseless(name))).size < partition.length)
 		throw badFolder(folder, `${path} has a partition column twice. Rename one`);
-	const { table, engine } = await openTable(file, options);
-	try {
-		const count = async () => {
-			const result = await engine.connection
-				.runAndReadAll(`SELECT count(*) FROM ${table.from}`)
-				.catch((error: unknown) => Promise.reject(table.explain(error)));
-			return Number(result.getRows()[0]![0]);
-		};
-		const records = table.records ?? (await count());
-		const digest = await digestOf(file, options.signal);
-		if (options.signal?.aborted) throw passEnded(folder);
-		if (digest === undefined) throw changed(table.name);
-		const { columns } = tableTexts(engine, table);
-		const traits = {
-			"file format": kind,
-			separator: [format?.separator, format?.blankSeparated],
-			"partition columns": keys,
-			"column names or their order": columns.map(({ name, isRowNames = false }) => [name, isRowNames]),
-			"column types": columns.map(({ holds }) => holds),
-			// Only the first file's columns are warned about.
-			"timestamps of unknown time zone": columns.map(({ warning }) => warning !== undefined),
-		};
-		const losesRows = keys.length > 0 && format !== undefined && format.blankRows !== "none";
-		const warnings = [...(table.warnings ?? []), ...(losesRows ? [BLANK_ROWS] : [])];
-		return { file: { ...file, ...listed, records, digest }, traits, warnings };
-	} finally {
-		engine.close();
-	}
+
+	const { name, columns, records, warnings } = await inspected(file, { ...options, partition });
+	const described =
+		description && records > 0
+			? describedColumns(fileSchema(description, mapping), columns, name)
+			: undefined;
+	const digest = await digestOf(file, options.signal);
+	if (options.signal?.aborted) throw passEnded(folder);
+	if (digest === undefined) throw changed(name);
+
+	const losesRows = partition.length > 0 && format !== undefined && format.blankRows !== "none";
+	return {
+		file: { ...file, ...listed, records, digest },
+		columns,
+		features: described?.features.map((one) => one.name) ?? [],
+		warnings: [...warnings, ...(losesRows ? [BLANK_ROWS] : [])],
+	};
 }

@@ -1,9 +1,11 @@
 /** Partition columns: subfolders named `key=value`, as Hive, Spark, Arrow and DuckDB write them. */
+
 import { dirname, relative, sep } from "node:path";
 import { unescape as percentDecoded } from "node:querystring";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
+import { widened } from "../engine/alignment.ts";
 import { sqlName, sqlText } from "../engine/lockedEngine.ts";
-import type { Table, TableColumn } from "../engine/table.ts";
+import type { Table } from "../engine/table.ts";
 
 /** The cells that a file's path gives to all its records. */
 export type Partition = readonly { readonly name: string; readonly value: string }[];
@@ -37,19 +39,11 @@ export function withPartition(table: Table, partition: Partition): Table {
 	}));
 	if (added.length === 0) return table;
 	const cells = added.map(({ value, alias }) => `${sqlText(value)} AS ${sqlName(alias)}`);
-	const widened = (from: string) => `(SELECT *, ${cells.join(", ")} FROM ${from})`;
 	return {
-		...table,
-		from: widened(table.from),
+		...widened(table, cells),
 		columns: [
 			...table.columns,
 			...added.map(({ name, alias }) => ({ name, sqlName: alias, type: "VARCHAR" })),
 		],
-		...(table.seekable && { seekable: { ...table.seekable, from: widened(table.seekable.from) } }),
 	};
-}
-
-/** Whether {@link withPartition} added a column. */
-export function isPartitionColumn(column: TableColumn): boolean {
-	return column.sqlName === column.name + ALIAS_SUFFIX;
 }

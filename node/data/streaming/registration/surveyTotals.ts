@@ -1,4 +1,5 @@
 /** Everything that registration counts, in a form that merges over consecutive shards. */
+
 import { chunksUntil } from "../../../../src/data/cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
 import { MAX_DISTINCT } from "../../../../src/data/occurrenceCounter.ts";
@@ -6,6 +7,7 @@ import { type Splitter, splitterOf } from "../../../../src/data/split/split.ts";
 import { DIGEST_RANGE, SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
+import { FileSamples } from "../../../../src/data/survey/repeatedRecords.ts";
 import { HELD_OUT_FRACTION } from "../../../../src/techniques/training/local/localData.ts";
 import { SketchBuilder } from "../../overlap/sketch.ts";
 import type { FolderFile } from "../../sources/location.ts";
@@ -17,6 +19,8 @@ export class SurveyTotals {
 	readonly keys: KeyTally;
 	/** One entry for each file of a folder. */
 	readonly files: FileDigests[] = [];
+	/** Undefined unless the source is a folder. */
+	readonly samples: FileSamples | undefined;
 	sketch: SketchBuilder | undefined;
 	/** The size of the test set under the split `raw`. */
 	rawHeldOutRows = 0;
@@ -38,6 +42,7 @@ export class SurveyTotals {
 		this.records = new RecordSurvey(set.description);
 		this.split = new SplitSurvey({ ...split, isShard: set.shardRows !== undefined });
 		this.keys = KeyTally.forRows(folderRows);
+		this.samples = folderRows > 0 && set.known === undefined ? new FileSamples(folderRows) : undefined;
 	}
 
 	/**
@@ -71,6 +76,7 @@ export class SurveyTotals {
 			sketch: sketch?.part(),
 			rawHeldOutRows,
 			files,
+			samples: this.samples?.files ?? [],
 		};
 	}
 
@@ -82,6 +88,7 @@ export class SurveyTotals {
 		this.#sketchOf(this.#source.allColumns!.length)?.merge(part.sketch!);
 		this.rawHeldOutRows += part.rawHeldOutRows;
 		this.files.push(...part.files);
+		this.samples?.files.push(...part.samples);
 	}
 
 	#add(chunk: ColumnChunk): void {
@@ -89,6 +96,7 @@ export class SurveyTotals {
 		this.records.add(chunk);
 		this.#sketchOf(raw.length)?.add(raw, rows);
 		this.split.add(chunk);
+		this.samples?.add(chunk);
 		if (checksRepeats(this.#set)) this.keys.add(keys);
 		for (let row = 0; row < rows; row++) if (this.#rawSplitter?.isHeldOut(chunk, row)) this.rawHeldOutRows++;
 	}

@@ -199,7 +199,7 @@ describe("reading", slow, () => {
 					{ column: "x", equals: 1.5 },
 				]),
 			).toBe(2);
-			const path = await site.write("bare.csv", "x,y,ill,month\n1,2,no,4\n");
+			const path = await site.write("bare.csv", "id,x,y,ill\ns,1,2,no\n");
 			expect(await codeOf(site.extend("m", { path }))).toBe("data.wrong_columns");
 		},
 	);

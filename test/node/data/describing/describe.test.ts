@@ -67,12 +67,11 @@ describe("lookInto", () => {
 		["empty", [""], "category"],
 	])("takes %s with %j for %s", (name, cells, kind) => {
 		const counted = new Map(cells.map((cell) => [cell, 1]));
-		expect(lookOf({ name, type: "VARCHAR" }, counted).kind).toBe(kind);
+		expect(lookOf(name, counted).kind).toBe(kind);
 	});
 
 	it("takes few whole numbers for classes, and fractions for a quantity", () => {
-		const look = (cells: string[]) =>
-			lookOf({ name: "a", type: "VARCHAR" }, new Map(cells.map((cell) => [cell, 5])));
+		const look = (cells: string[]) => lookOf("a", new Map(cells.map((cell) => [cell, 5])));
 		expect(look(["1", "2", "3"]).isMeasured).toBe(false);
 		expect(look(["1", "2.5", "3"]).isMeasured).toBe(true);
 	});

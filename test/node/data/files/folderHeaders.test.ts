@@ -7,6 +7,6 @@ const { folder, saved } = scratch();
 it("asks for a header in a folder, where columnOrder would not help", { tags: "core" }, async () => {
 	saved("7,20,1\n8,31,2\n");
 	await expect(surveyed(unread(folder), schemaOf({ age: NUMBER }))).rejects.toMatchObject(
-		refusal("data.bad_folder", /CSV with a header/),
+		refusal("data.bad_folder", /table with a header/),
 	);
 });

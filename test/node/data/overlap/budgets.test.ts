@@ -109,7 +109,7 @@ function schemaOf([row = {}]: readonly Row[], label = "ill") {
 			? { kind: "number", bounds: [0, 400] }
 			: typeof cell === "boolean"
 				? { kind: "yes-no" }
-				: { kind: "category", values: ["north", "south"] };
+				: { kind: "category", values: ["north", "south", "intensive care unit"] };
 	const columns = Object.entries(row).flatMap(([name, cell]) =>
 		name === label ? [] : [[name, columnOf(cell)]],
 	);

@@ -77,7 +77,7 @@ describe("registering a folder in shards", { tags: "slow" }, () => {
 		expect(alone).toMatchObject({ ...whole, location: { formats: location.formats } });
 		expect(alone.occurrences?.repeatedRows).toBe(30);
 		expect(alone.summary.unseenClasses).toEqual(["maybe"]);
-		expect(alone.summary.columns[0]!.where).toEqual({ outside: "record 31" });
+		expect(alone.summary.columns[0]!.where).toEqual({ outside: "line 2 of 2.csv" });
 		expect(alone.summary.warnings?.join()).toMatch(/30 keys have.*"patient_id" looks like/);
 		for (const digest of ["content", "fingerprint"] as const) {
 			const sum = (alone.location as FolderLocation).files.reduce(
@@ -114,7 +114,7 @@ describe("registering a folder in shards", { tags: "slow" }, () => {
 		const [one] = await examinedFiles(
 			folder,
 			{ files: await listFolder(folder), first: 0 },
-			description,
+			undefined,
 			options,
 		);
 		const manifest = (pathLength: number) => {

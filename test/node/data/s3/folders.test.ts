@@ -8,7 +8,7 @@ import { describe, expect, it } from "vitest";
 import { requireStandIn } from "../../../../node/analysis/evaluation/forecastBasis.ts";
 import { withRows } from "../../../../node/cli/models/rowsFile.ts";
 import { lookInto } from "../../../../node/data/describing/fileLook.ts";
-import { openTexts } from "../../../../node/data/describing/undescribed.ts";
+import { undescribed, withTexts } from "../../../../node/data/describing/undescribed.ts";
 import { listFolder } from "../../../../node/data/sources/folders/listing.ts";
 import type { StreamedLocation } from "../../../../node/data/sources/location.ts";
 import { examined, openLocation } from "../../../../node/data/sources/openLocation.ts";
@@ -161,17 +161,20 @@ describe("a local folder", { tags: "slow" }, () => {
 
 	it("can be measured and predicted", async () => {
 		const path = await folderOf(SPARK);
-		const { records, texts } = await openTexts({ path }, { threads: 1, memoryMiB: 256 });
-		expect(records).toBe(4);
-		expect((await Array.fromAsync(texts.chunks([1]))).flat(2).sort()).toEqual(["", ...WARDS].sort());
+		const found = await undescribed({ path }, SETTINGS);
+		expect(found.records).toBe(4);
+		const cells = await withTexts(found, SETTINGS, (texts) => Array.fromAsync(texts.chunks([1])));
+		expect(cells.flat(2).sort()).toEqual(["", ...WARDS].sort());
 		expect(await withRows(path, schema, {}, async ({ count }) => count)).toBe(4);
 	});
 
-	it("is described with the persons that recur across its files, unless their columns differ", async () => {
+	it("is described with the persons that recur across its files, and ignores a column that one lacks", async () => {
 		const text = `patient_id\n${Array.from({ length: 30 }, (_, id) => id).join("\n")}`;
 		const { columns } = await lookInto({ path: await folderOf({ a: text, b: text }) });
 		expect(columns).toMatchObject([{ isRepeatedId: true }]);
-		await expect(lookInto({ path: await folderOf({ a: text, b: "age\n1\n" }) })).rejects.toThrow("differs");
+		const uneven = await lookInto({ path: await folderOf({ a: "age,note\n1,x\n2,y\n", b: "age\n3\n" }) });
+		expect(uneven.columns.map(({ kind }) => kind)).toEqual(["number", "names"]);
+		expect(uneven.warnings).toEqual(['Column "note" is ignored, because some files lack it.']);
 		await expect(lookInto({ path: await folderOf({ _SUCCESS: "" }) })).rejects.toMatchObject({
 			code: "data.empty",
 		});

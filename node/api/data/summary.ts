@@ -1,0 +1,30 @@
+/** Exact counts from the first read of a dataset or a delivery. They are shown only to the operator. */
+import { z } from "zod";
+import { count } from "../common.ts";
+
+export const summary = z.object({
+	rows: count,
+	columns: z.array(
+		z.object({
+			name: z.string(),
+			kind: z.string(),
+			missing: count,
+			/** The number of cells that cannot be parsed, and the first record that has one. */
+			unreadable: count,
+			firstUnreadable: count.optional(),
+			/** The number of cells outside the public bounds or list of values. */
+			outside: count,
+			/** Whether clamping to the bounds collapses different values into one. */
+			flattened: z.boolean(),
+			/** The first such cells: `lines 4, 9`, or `records 3, 8` for a source without lines. */
+			where: z
+				.object({ missing: z.string(), unreadable: z.string(), outside: z.string() })
+				.partial()
+				.optional(),
+		}),
+	),
+	/** The number of persons, and the median and maximum of rows per person. */
+	persons: z.object({ count, medianRows: count, maxRows: count }).optional(),
+	unseenClasses: z.array(z.string()),
+});
+export type Summary = z.infer<typeof summary>;

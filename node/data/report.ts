@@ -1,0 +1,61 @@
+/** The operator's report on records that have just been read, for a new dataset and for a delivery alike. */
+import { AlthingError } from "../../crypto/error.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
+import type { Summary } from "../api/data/summary.ts";
+
+/** The shares of a column's cells from which the operator is warned. */
+const MANY = { missing: 0.25, outside: 0.1 };
+
+/** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
+export function requireLikely(description: DatasetSchema, summary: DataSummary): void {
+	if ("count" in description.features) return;
+	const doubts = doubtful(summary);
+	if (doubts.length === 0) return;
+	throw new AlthingError(
+		"data.unlikely_values",
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check their units and the schema. To register the dataset anyway, pass --accept.`,
+		{ doubts },
+	);
+}
+
+/** Returns the exact counts and the warnings. */
+export function reportOf(found: DataSummary): { summary: Summary; warnings: string[] } {
+	const { rows, columns, persons, unseenClasses, warnings = [] } = found;
+	const doubts = doubtful(found).map(
+		(doubt) => `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`,
+	);
+	return {
+		summary: { rows, columns: [...columns], ...(persons && { persons }), unseenClasses: [...unseenClasses] },
+		warnings: [...doubts, ...manyCells(found), ...warnings],
+	};
+}
+
+function manyCells(found: DataSummary): string[] {
+	const { rows, columns } = found;
+	const listed = (finding: keyof typeof MANY, isCategory?: boolean) =>
+		columns
+			.filter(({ kind }) => (isCategory ?? kind === "category") === (kind === "category"))
+			.filter((column) => column[finding] >= MANY[finding] * rows)
+			.filter((column) => finding === "missing" || doubtful({ ...found, columns: [column] }).length === 0)
+			.map((column) => `"${column.name}" (${Math.round((100 * column[finding]) / rows)}%)`);
+	const findings = [
+		[listed("missing"), "are empty", "Check that the export is complete"],
+		[
+			listed("outside", false),
+			"are out of bounds, and are clamped",
+			"Check the unit; --mapping can convert it",
+		],
+		[listed("outside", true), "are not listed categories", "Check the codes; --mapping can translate them"],
+	] as const;
+	return findings.flatMap(([names, what, advice]) =>
+		names.length === 0 ? [] : `Many cells ${what}: ${shortList(names)}. ${advice}.`,
+	);
+}
+
+const MAX_LISTED = 10;
+
+export function shortList(items: readonly string[]): string {
+	const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : "";
+	return items.slice(0, MAX_LISTED).join(", ") + more;
+}

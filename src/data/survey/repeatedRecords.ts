@@ -1,0 +1,114 @@
+/**
+ * Finds records that occur in two parts of a dataset, as when an export is repeated. Epsilon covers only one copy of such
+ * a record. Rows can also be equal by chance, but then they are so within a part too.
+ */
+import type { ColumnChunk } from "../columns.ts";
+
+/** The number of rows with each hash, in a sample of one part. */
+export type RowCounts = ReadonlyMap<number, number>;
+
+export interface Repetition {
+	/** The index of the later part. */
+	readonly part: number;
+	/** The index of the earlier part that has most of them. */
+	readonly earlier: number;
+	/** The number of sampled rows that earlier parts have too. */
+	readonly rows: number;
+}
+
+/** About this many rows of a folder are compared. */
+const SAMPLED_ROWS = 2 ** 18;
+
+const pairsAmong = (rows: number) => (rows * (rows - 1)) / 2;
+const total = (counts: Iterable<number>) => [...counts].reduce((sum, count) => sum + count, 0);
+
+/**
+ * Returns the parts that have more rows in common with earlier ones than chance explains.
+ * @param parts sampled by the same hash at the same rate
+ * @param rate the fraction of distinct rows that is sampled
+ * @param hasIds whether a column identifies records. One equal row then counts, unless a part repeats rows itself
+ */
+export function repetitionsAmong(parts: readonly RowCounts[], rate: number, hasIds: boolean): Repetition[] {
+	const pairsWithin = parts.map((counts) => total([...counts.values()].map(pairsAmong)));
+	const isCertain = hasIds && total(pairsWithin) === 0;
+	const seen = new Map<number, { count: number; readonly part: number }>();
+	let pairsBefore = 0;
+
+	return parts.flatMap((counts, part) => {
+		let pairsAcross = 0;
+		const byPart = new Map<number, number>();
+		for (const [hash, count] of counts) {
+			const known = seen.get(hash);
+			if (known === undefined) {
+				seen.set(hash, { count, part });
+				continue;
+			}
+			pairsAcross += count * known.count;
+			byPart.set(known.part, (byPart.get(known.part) ?? 0) + Math.min(count, known.count));
+			known.count += count;
+		}
+
+		const byChance = isCertain ? 0 : maxPairsByChance(pairsWithin[part]!, pairsBefore);
+		pairsBefore += pairsAcross + pairsWithin[part]!;
+		if (pairsAcross <= byChance) return [];
+		const [earlier] = [...byPart].reduce((most, one) => (one[1] > most[1] ? one : most));
+		return { part, earlier, rows: Math.round(total(byPart.values()) / rate) };
+	});
+}
+
+/**
+ * Bounds the pairs of equal rows across two independent tables, from those within each. By the Cauchy-Schwarz inequality
+ * at most 2 sqrt(one other) are expected, even if the tables have different distributions. The margins are on square roots
+ * of counts, whose standard deviation is 1/2.
+ */
+function maxPairsByChance(one: number, other: number): number {
+	return (Math.sqrt(2 * (Math.sqrt(one) + 1) * (Math.sqrt(other) + 1)) + 2) ** 2;
+}
+
+/** Samples the rows of each file of a folder by a hash of their canonical cells. */
+export class FileSamples {
+	/** One entry for each file that has been read. */
+	readonly files: Map<number, number>[] = [];
+	readonly rate: number;
+	#high = new Int32Array(0);
+	#low = new Int32Array(0);
+
+	/** @param rows of the whole folder */
+	constructor(rows: number) {
+		this.rate = Math.min(1, SAMPLED_ROWS / rows);
+	}
+
+	add({ cells = [], rows, file = 0 }: ColumnChunk): void {
+		if (this.#high.length < rows) [this.#high, this.#low] = [new Int32Array(rows), new Int32Array(rows)];
+		const [high, low] = [this.#high.fill(0x811c9dc5), this.#low.fill(0x9e3779b1)];
+		for (const column of cells) mixColumn(column, rows, high, low);
+
+		this.files[file] ??= new Map();
+		const counts = this.files[file];
+		for (let row = 0; row < rows; row++) {
+			if (high[row]! >>> 0 >= this.rate * 2 ** 32) continue;
+			const hash = (high[row]! >>> 0) * 2 ** 21 + (low[row]! >>> 11);
+			counts.set(hash, (counts.get(hash) ?? 0) + 1);
+		}
+	}
+}
+
+/** Mixes a column into two 32-bit hashes of each row. They hide nothing, and only need to spread evenly. */
+function mixColumn(column: Float64Array, rows: number, high: Int32Array, low: Int32Array): void {
+	const words = new Int32Array(column.buffer, column.byteOffset, 2 * rows);
+	for (let row = 0; row < rows; row++) {
+		// NaN and zero have several bit patterns.
+		const isPlain = column[row]! > 0 || column[row]! < 0;
+		const first = isPlain ? words[2 * row]! : Number(column[row] === 0);
+		const second = isPlain ? words[2 * row + 1]! : 0;
+		const mixed = spread(spread(high[row]! ^ first) ^ second);
+		low[row] = spread(low[row]! + mixed) ^ first;
+		high[row] = mixed ^ low[row]!;
+	}
+}
+
+function spread(word: number): number {
+	const once = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
+	const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
+	return twice ^ (twice >>> 16);
+}

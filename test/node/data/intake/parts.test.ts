@@ -1,0 +1,267 @@
+/** A table is the same as one file, as a folder and as a series of deliveries. */
+import { join } from "node:path";
+import { DuckDBInstance } from "@duckdb/node-api";
+import fc from "fast-check";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import type { Extension } from "../../../../node/api/data/deliveries.ts";
+import type { Summary } from "../../../../node/api/data/summary.ts";
+import { Site } from "../deliveries/site.ts";
+import { numbers, PLAIN, VISITS, visits } from "../deliveries/visits.ts";
+import { shareReaders } from "../sharedReaders.ts";
+
+shareReaders();
+
+const site = new Site();
+beforeAll(() => site.start());
+afterAll(() => site.end());
+
+const number = (most: number, more = {}) => ({ kind: "number", bounds: [0, most], ...more });
+const WARD = { kind: "category", values: ["icu", "surgery"] };
+const SEEN = { kind: "date", bounds: ["2020-01-01", "2030-01-01"] };
+const schema = (columns: object, more = {}) => ({
+	name: "stays",
+	label: { kind: "none" },
+	features: { scale: "unit", columns },
+	ignore: ["id", "note"],
+	...more,
+});
+
+let count = 0;
+
+async function add(path: string, description: object, more = {}) {
+	const name = `set-${count++}`;
+	await site.datasets.add({ name, path, description: { ...description }, accept: true, ...more });
+	await vi.waitUntil(() => site.datasets.get(name), { timeout: 100_000 });
+	const { warnings = [], summary } = await site.datasets.show({ name }, {
+		caller: { role: "admin" },
+	} as never);
+	// Earlier datasets of the same records share its budget.
+	return { name, summary: summary!, warnings: warnings.filter((warning) => !warning.includes("budget")) };
+}
+
+const file = (text: string) => site.write(`file-${count++}.csv`, text);
+
+async function folder(...texts: string[]): Promise<string> {
+	const name = `folder-${count++}`;
+	for (const [i, text] of texts.entries()) await site.write(`${name}/${i}.csv`, text);
+	return site.path(name);
+}
+
+const extend = async (name: string, text: string, more: Partial<Extension> = {}) =>
+	site.extend(name, { path: await file(text), ...more });
+const cellsOf = async (name: string) => [...(await site.datasets.records(name)).features];
+const lines = (header: string, rows: number, row: (i: number) => string) =>
+	[header, ...numbers(0, rows).map(row), ""].join("\n");
+
+describe("any partition of a table", () => {
+	const COLUMNS = ["id", "cost", "ward", "seen", "note"] as const;
+	const STAYS = schema({ cost: number(500, { missing: 0 }), ward: WARD, seen: SEEN });
+	const row = fc.record({
+		cost: fc.option(
+			fc.nat(6000).map((tenths) => `${tenths / 10}`),
+			{ nil: "" },
+		),
+		ward: fc.constantFrom("icu", "surgery", "other", ""),
+		seen: fc.nat(27).map((day) => `2024-03-${`${day + 1}`.padStart(2, "0")}`),
+		note: fc.constantFrom("", "", "late"),
+	});
+	const part = fc.record({
+		rows: fc.array(row, { minLength: 1, maxLength: 6 }),
+		order: fc.shuffledSubarray([...COLUMNS], { minLength: COLUMNS.length }),
+		isUpperCase: fc.boolean(),
+		isParquet: fc.boolean(),
+	});
+	type Row = Record<(typeof COLUMNS)[number], string>;
+
+	const csv = (rows: readonly Row[], order: readonly (keyof Row)[], isUpperCase = false) =>
+		lines(isUpperCase ? order.join().toUpperCase() : order.join(), rows.length, (i) =>
+			order.map((name) => rows[i]![name]).join(),
+		);
+	/** Lets the engine infer each file's types, as pandas does. */
+	async function asParquet(path: string): Promise<string> {
+		const engine = await DuckDBInstance.create();
+		const connection = await engine.connect();
+		await connection.run(`COPY (FROM read_csv('${path}', header = true)) TO '${path}.parquet'`);
+		engine.closeSync();
+		return `${path}.parquet`;
+	}
+	const countsOf = (...summaries: Summary[]) =>
+		summaries[0]!.columns.map((_, i) =>
+			(["missing", "outside"] as const).map((key) =>
+				summaries.reduce((sum, { columns }) => sum + columns[i]![key], 0),
+			),
+		);
+
+	it("has the same records, counts and warnings", { timeout: 120_000 }, async () => {
+		const property = fc.asyncProperty(fc.array(part, { minLength: 2, maxLength: 3 }), async (drawn) => {
+			const parts = drawn.map((one) => ({
+				...one,
+				rows: one.rows.map((cells) => ({ ...cells, id: `r${count++}` })),
+			}));
+			// An export leaves out a column that it has no value for. The first delivery fixes the hashed columns.
+			const texts = parts.map(({ rows, order, isUpperCase }, i) => {
+				const hasNotes = i === 0 || rows.some(({ note }) => note !== "");
+				return csv(
+					rows,
+					order.filter((name) => name !== "note" || hasNotes),
+					isUpperCase,
+				);
+			});
+			const paths: string[] = [];
+			for (const [i, text] of texts.entries())
+				paths.push(parts[i]!.isParquet ? await asParquet(await file(text)) : await file(text));
+
+			const grown = await add(paths[0]!, STAYS);
+			const reports: { summary: Summary }[] = [grown];
+			for (const path of paths.slice(1)) reports.push(await site.extend(grown.name, { path }));
+			const whole = await add(
+				await file(
+					csv(
+						parts.flatMap(({ rows }) => rows),
+						COLUMNS,
+					),
+				),
+				STAYS,
+			);
+			const filed = await add(await folder(...texts), STAYS);
+
+			const [expected, ...others] = [whole, filed, grown].map(({ name }) => site.datasets.require(name));
+			for (const { name, fingerprint, heldOutRows } of others) {
+				expect(await cellsOf(name)).toEqual(await cellsOf(whole.name));
+				expect([fingerprint, heldOutRows]).toEqual([expected!.fingerprint, expected!.heldOutRows]);
+			}
+			expect(countsOf(filed.summary)).toEqual(countsOf(whole.summary));
+			expect(countsOf(...reports.map(({ summary }) => summary))).toEqual(countsOf(whole.summary));
+			expect(filed.warnings).toEqual(whole.warnings);
+		});
+		await fc.assert(property, { seed: 51, numRuns: 6, endOnFailure: true });
+	});
+});
+
+describe("a folder", () => {
+	const STAYS = schema({ age: number(110), ward: WARD });
+
+	it.each([
+		["empty-category", 40],
+		["empty-ignored", 40],
+		["filtered-rows", 37],
+		["column-order", 40],
+		["absent-ignored", 40],
+	])("from pandas is read: %s", async (name, rows) => {
+		const added = await add(join(import.meta.dirname, "pandas", name), STAYS, { stream: true });
+		expect(added.summary.rows).toBe(rows);
+		expect(await cellsOf(added.name)).toHaveLength(2 * rows);
+	});
+
+	it("names the file and the column of a mismatch", async () => {
+		const good = "age,ward\n1,icu\n";
+		await expect(add(await folder(good, "ward\nicu\nicu\n"), STAYS)).rejects.toThrow(/1\.csv/);
+		await expect(add(await folder(good, "id,ward\na,icu\n"), STAYS)).rejects.toThrow(
+			/1\.csv.*"age" is missing/,
+		);
+		await expect(add(await folder(good, `${good}old,icu\n`), STAYS)).rejects.toThrow(
+			/"age".*line 3 of 1\.csv/,
+		);
+	});
+
+	it("matches counted features by name", async () => {
+		const counted = { ...STAYS, features: { count: 2, bounds: [0, 9], scale: "unit" } };
+		expect(await cellsOf((await add(await folder("a,b\n1,2\n", "b,a\n4,3\n"), counted)).name)).toEqual([
+			1, 2, 3, 4,
+		]);
+		await expect(add(await folder("a,b\n1,2\n", "a,c\n3,4\n"), counted)).rejects.toThrow(/1\.csv.*"c"/);
+	});
+
+	it("warns of an export that is repeated, and of a few repeated ids", async () => {
+		const bare = (rows: number[]) => visits(rows).replace(/^\w+,/gm, "");
+		const twice = await add(await folder(bare(numbers(0, 300)), bare(numbers(0, 320))), VISITS);
+		expect(twice.warnings).toEqual([expect.stringContaining("1.csv has 300 of 0.csv")]);
+		const few = await add(await folder(visits(numbers(1000)), visits(numbers(1098))), VISITS);
+		expect(few.warnings.join()).toContain("1.csv has 2 of 0.csv");
+	});
+});
+
+describe("a delivery", () => {
+	const STAYS = schema({ age: number(110, { missing: 50 }), crp: number(500), ward: WARD });
+	const stays = (prefix: string) => lines("id,age,crp,ward", 40, (i) => `${prefix}${i},${20 + i},${i}.5,icu`);
+
+	it("reports its cells as a new dataset does", async () => {
+		const { name } = await add(await file(stays("a")), STAYS);
+		const text = lines(
+			"id,age,crp,ward",
+			40,
+			(i) => `b${i},,${i < 30 ? 600 + i : i},${i % 2 ? "ICU 2" : "icu"}`,
+		);
+		const { summary, warnings } = await extend(name, text);
+		expect(summary.columns.map(({ missing, outside }) => [missing, outside])).toEqual([
+			[40, 0],
+			[0, 30],
+			[0, 20],
+		]);
+		expect(warnings.join()).toMatch(
+			/empty: "age" \(100%\).*bounds.*"crp" \(75%\).*categories: "ward" \(50%\)/,
+		);
+		expect(await add(await file(text), STAYS)).toMatchObject({ summary, warnings });
+	});
+
+	it("takes a mapping, which later ones keep", async () => {
+		const { name } = await add(await file("id,age,crp,ward\nc,30,5,icu\n"), STAYS);
+		const mapping = {
+			crp: { column: "crp_dl", factor: 10 },
+			ward: { values: { I: "icu", S: "surgery" } },
+			ignore: ["bed"],
+		};
+		await extend(name, "ward,crp_dl,age,bed\nS,2,40,7\n", { mapping });
+		const { warnings } = await extend(name, "id,ward,crp_dl,age\nd,I,3,50\n");
+		expect(warnings.join()).toContain("as delivery 2 is, through its mapping");
+		await extend(name, "id,age,crp,ward\ne,60,4,surgery\n", { mapping: {} });
+		await expect(extend(name, "age,crp,ward\n1,2,icu\n", { mapping: { pulse: "p" } })).rejects.toMatchObject({
+			code: "data.bad_mapping",
+		});
+
+		await site.stop();
+		await site.start();
+		expect(await cellsOf(name)).toEqual([30, 5, 0, 40, 20, 1, 50, 30, 0, 60, 4, 1]);
+	});
+
+	it("keeps each person's side if a mapping renames the person column", async () => {
+		const personOf = (row: number) => row % 100;
+		const { name } = await add(await file(visits(numbers(30_000), personOf)), { ...PLAIN, person: "id" });
+		const before = site.datasets.require(name);
+		const later = visits(numbers(30_100), personOf).replace("id", "mrn");
+		await extend(name, later, { mapping: { id: "mrn" } });
+		expect(site.datasets.require(name)).toMatchObject({
+			persons: before.persons,
+			heldOutRows: 2 * before.heldOutRows,
+		});
+	});
+
+	it("is refused if it repeats records without their ignored column, and warns of a few", async () => {
+		const { name } = await add(await file(visits(numbers(20_000, 500))), VISITS);
+		const bare = visits(numbers(20_000, 500)).replace(/^\w+,/gm, "");
+		await expect(extend(name, bare)).rejects.toMatchObject({ code: "data.known_records" });
+		expect((await extend(name, visits(numbers(20_480, 500)))).warnings.join()).toContain(
+			"about 20 of delivery 1",
+		);
+	});
+
+	it.each([
+		["cost", number(10_000), '"1.107,5"', "2.117", "2.5", { decimal: "comma" }, 2117],
+		[
+			"seen",
+			SEEN,
+			"01.25.2024",
+			"02.03.2024",
+			"25.01.2024",
+			{ dateFormat: "mdy" },
+			Date.UTC(2024, 1, 3) / 864e5,
+		],
+	] as const)("changes no format in silence: %s", async (column, kind, first, open, proof, stated, value) => {
+		const text = (cell: string) => lines(`id,${column}`, 3, () => `g${count++},${cell}`);
+		const { name } = await add(await file(text(first)), schema({ [column]: kind }));
+		await expect(extend(name, text(open))).rejects.toThrow(/unlike in earlier deliveries.*--d/);
+		await extend(name, text(open), stated);
+		expect((await cellsOf(name)).at(-1)).toBe(value);
+		expect((await extend(name, text(proof))).warnings.join()).toContain("unlike in earlier deliveries");
+	});
+});
