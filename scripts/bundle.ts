@@ -34,6 +34,13 @@ const ENTRIES = {
 /** Modules that only define their exports and can be dropped if none is used: ours, and some libraries. */
 const WITHOUT_SIDE_EFFECTS = [/\.ts$/, /node_modules.(yaml|libsodium[\w-]*|protobufjs.light\.js)\b/];
 
+/**
+ * AWS's profile provider loads these on demand. They contact metadata addresses or bypass the node's proxy, and
+ * node/data/sources/s3/providers.ts refuses the profiles that need them.
+ */
+const UNUSED_AWS_PROVIDERS =
+	/^@(?:aws-sdk|smithy)\/(?:credential-provider-(?:env|http|imds|login|sso)$|nested-clients)/;
+
 /** Files that the bundle reads from its own folder at run time. */
 const ASSETS = [
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm.wasm",
@@ -76,6 +83,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			"onnxruntime-node",
 			// TensorFlow.js loads it only where there is no global fetch.
 			"node-fetch",
+			UNUSED_AWS_PROVIDERS,
 		],
 		output: {
 			dir: directory,

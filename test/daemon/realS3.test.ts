@@ -47,6 +47,21 @@ async function start([program, ...args]: readonly string[], ready: string, HOME?
 	});
 }
 
+/** Writes profile.yaml, whose credential_process prints keys that last ten seconds. */
+async function writeProcessLogin(root: string): Promise<void> {
+	const keys = JSON.stringify({ Version: 1, AccessKeyId: login.keyId, SecretAccessKey: login.secret });
+	const files = {
+		"keys.cjs": `console.log(JSON.stringify({ ...${keys}, Expiration: new Date(Date.now() + 10000) }))`,
+		config: `[profile lake]\ncredential_process = ${process.execPath} ${root}/keys.cjs`,
+		"profile.yaml": JSON.stringify({
+			profile: "lake",
+			configFile: `${root}/config`,
+			endpoint: login.endpoint,
+		}),
+	};
+	for (const [name, text] of Object.entries(files)) await writeFile(join(root, name), text, { mode: 0o600 });
+}
+
 /** @param holder a process in the network to use */
 async function expectRead(holder: number, ray?: RayConfig): Promise<void> {
 	const files: Files = {
@@ -58,6 +73,7 @@ async function expectRead(holder: number, ray?: RayConfig): Promise<void> {
 	for (let i = 0; i < 1000; i++) files[`${FOLDER}.${i}.crc`] = "";
 	for (const [i, name] of ODD_NAMES.entries()) files[`${FOLDER}year=202${i}/${name}.csv`] = rowsOf(i);
 	const root = await folderOf(files);
+	await writeProcessLogin(root);
 	const inside = ["nsenter", `--target=${holder}`, "--net"];
 	const server = [
 		...["rclone", "serve", "s3", join(root, "store"), `--addr=${login.endpoint}`, "--dir-cache-time=0"],
@@ -75,7 +91,7 @@ async function expectRead(holder: number, ray?: RayConfig): Promise<void> {
 	const command = [...inside, process.execPath, PROGRAM, "--data-dir", directory];
 	await start([...command, "start", "--passphrase-file", passphraseFile], "althing is running", root);
 	const althing = async (words: string, ...more: string[]) => {
-		const options = { cwd: root, env: { PATH, NODE_EXTRA_CA_CERTS: AUTHORITY } };
+		const options = { cwd: root, env: { PATH, HOME: root, NODE_EXTRA_CA_CERTS: AUTHORITY } };
 		const { stdout } = await promisify(execFile)("env", [...command, ...words.split(" "), ...more], options);
 		return stdout;
 	};
@@ -87,7 +103,7 @@ async function expectRead(holder: number, ray?: RayConfig): Promise<void> {
 	);
 	expect(await althing("data describe --credentials login.yaml", ADDRESS)).toContain("year");
 	const added = await althing(
-		"--json data add visits --schema schema.yaml --credentials login.yaml --stream",
+		"--json data add visits --schema schema.yaml --credentials profile.yaml --stream",
 		ADDRESS,
 	);
 	expect(JSON.parse(added)).toMatchObject({ rows: 600, path: ADDRESS });

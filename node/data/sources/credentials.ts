@@ -9,23 +9,50 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { decodedText } from "../../../src/data/textEncoding.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 
-/** The credentials of a Postgres role. */
+const text = z.string().trim().min(1).optional();
+/** The node, the command line and Ray workers have different working directories. */
+const absolutePath = z.string().startsWith("/").optional();
+
+/** The credentials of a Postgres role. Each of the optional keys asks for TLS. */
 export const databaseCredentialsSchema = z.strictObject({
 	user: z.string().min(1),
 	password: z.string(),
-	/** A PEM file with the server's certificate authority. Defaults to the system's authorities. */
-	certificateAuthority: z.string().min(1).optional(),
+	tls: z.literal(true).optional(),
+	/** A PEM file with the server's certificate authority. It replaces all other authorities. */
+	certificateAuthority: text,
+	/** The name or address in the server's certificate, if the node connects to another, such as a tunnel's. */
+	serverName: z.union([z.string().regex(/^[\w.-]{1,254}$/), z.ipv6()]).optional(),
 });
 
-/** The credentials of an S3 bucket. */
-export const bucketCredentialsSchema = z.strictObject({
-	keyId: z.string().min(1),
-	secret: z.string().min(1),
-	sessionToken: z.string().min(1).optional(),
-	region: z.string().min(1).optional(),
-	/** The host of an S3-compatible store. */
-	endpoint: z.string().min(1).optional(),
-});
+/** The credentials of an S3 bucket, from one source: written keys, an AWS profile or a web identity token. */
+export const bucketCredentialsSchema = z
+	.strictObject({
+		keyId: text,
+		secret: text,
+		sessionToken: text,
+		profile: text,
+		configFile: absolutePath,
+		webIdentity: z.strictObject({ tokenFile: absolutePath, roleArn: text }).optional(),
+		region: text,
+		/** The host of an S3-compatible store. */
+		endpoint: text,
+		stsEndpoint: text,
+	})
+	.refine(
+		({ keyId, profile, webIdentity }) => [keyId, profile, webIdentity].filter(Boolean).length === 1,
+		"needs exactly one of keyId, profile and webIdentity",
+	)
+	.refine(
+		({ keyId, secret, sessionToken }) => (keyId ? secret : !secret && !sessionToken),
+		"needs keyId and secret together",
+	)
+	.refine(({ profile, configFile }) => profile || !configFile, "needs a profile for its configFile");
+export type BucketCredentials = z.output<typeof bucketCredentialsSchema>;
+
+/** @param why continues "The credentials file PATH" */
+export function badCredentials(path: string, why: string): AlthingError {
+	return new AlthingError("data.credentials", `The credentials file ${path} ${why}.`, { path });
+}
 
 /**
  * Reads a YAML credentials file. Errors never quote its content.
@@ -36,12 +63,11 @@ export async function readCredentials<Schema extends z.ZodType>(
 	path: string,
 	schema: Schema,
 ): Promise<z.output<Schema>> {
-	const refuse = (why: string): AlthingError =>
-		new AlthingError("data.credentials", `The credentials file ${path} ${why}.`, { path });
-	let text: string;
+	const refuse = (why: string) => badCredentials(path, why);
+	let yaml: string;
 	try {
 		await refuseOpenToOthers(path);
-		text = decodedText(await readFile(path));
+		yaml = decodedText(await readFile(path));
 	} catch (error) {
 		if (error instanceof AlthingError) throw error;
 		throw refuse(`cannot be read (${(error as NodeJS.ErrnoException).code ?? "unknown reason"})`);
@@ -49,16 +75,17 @@ export async function readCredentials<Schema extends z.ZodType>(
 	let content: unknown;
 	try {
 		// The parser's warnings would print the line with the secret.
-		content = parse(text, { logLevel: "error" });
+		content = parse(yaml, { logLevel: "error" });
 	} catch {
 		throw refuse("is not valid YAML");
 	}
 	const parsed = schema.safeParse(content);
 	if (parsed.success) return parsed.data;
 	const issue = parsed.error.issues[0];
+	if (issue?.code === "custom") throw refuse(issue.message);
 	const where =
 		issue?.path.join(".") || (issue?.code === "unrecognized_keys" ? "an unknown key" : "the top level");
 	throw refuse(
-		`is not valid at ${where}; see docs/how-to/prepare-data.md for its keys, and put the values in quotes`,
+		`is not valid at ${where}; see docs/how-to/prepare-data.md (Postgres) or folders.md (S3) for its keys, and put the values in quotes`,
 	);
 }

@@ -1,13 +1,15 @@
 /**
- * Streams a Parquet file from https:// or s3:// with DuckDB's httpfs extension, if the node's configuration
- * allows it. The operator installs the extension. The node never downloads it.
+ * Reads a Parquet file from https:// or s3://, if the node's configuration allows it. DuckDB's httpfs extension
+ * streams it. The operator installs the extension, and the node never downloads it.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { bucketCredentialsSchema, readCredentials } from "./credentials.ts";
-import { type EngineLimits, openLockedEngine, sqlText } from "./engine/lockedEngine.ts";
-import { allowedRemote, type RemoteSettings } from "./remoteSettings.ts";
+import { type BucketCredentials, bucketCredentialsSchema, readCredentials } from "./credentials.ts";
+import { type EngineLimits, type LockedEngine, openLockedEngine, sqlText } from "./engine/lockedEngine.ts";
+import { allowedRemote, type FileAccess } from "./remoteSettings.ts";
+import { download } from "./s3/download.ts";
+import { findObject } from "./s3/listObjects.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
 import { parquetTable } from "./tables/parquetTable.ts";
 
@@ -17,9 +19,14 @@ export interface RemoteFile {
 	readonly credentialsFile?: string | undefined;
 }
 
-export interface RemoteOptions extends TableSourceOptions {
+export interface RemoteOptions extends TableSourceOptions, FileAccess {
 	readonly limits: EngineLimits;
-	readonly remote: RemoteSettings | undefined;
+}
+
+interface Opened {
+	readonly engine: LockedEngine;
+	/** Where the engine reads the file. */
+	readonly path: string;
 }
 
 const EXTENSION = "httpfs";
@@ -28,19 +35,32 @@ const EXTENSION = "httpfs";
  * @throws AlthingError `data.remote_not_allowed`, `data.extension_missing`, `data.credentials`, `data.unreadable`
  */
 export async function openRemote(
-	{ url, credentialsFile }: RemoteFile,
+	file: RemoteFile,
 	description: DatasetSchema,
-	{ limits, remote, ...options }: RemoteOptions,
+	options: RemoteOptions,
 ): Promise<RecordSource> {
-	const { extensionDirectory } = allowedRemote(remote, url);
+	const { engine, path } = await openEngine(file, options);
+	try {
+		return new TableSource(engine, await parquetTable(engine, path, file.url), description, options);
+	} catch (error) {
+		engine.close();
+		throw error;
+	}
+}
+
+async function openEngine({ url, credentialsFile }: RemoteFile, options: RemoteOptions): Promise<Opened> {
+	const { extensionDirectory } = allowedRemote(options.remote, url);
+	const credentials = credentialsFile && (await readCredentials(credentialsFile, bucketCredentialsSchema));
+	if (credentials && credentials.keyId === undefined) return openCopy(url, credentialsFile, options);
+
 	if (extensionDirectory === undefined)
 		throw new AlthingError(
 			"data.extension_missing",
 			`${url} is a single file, which needs DuckDB's ${EXTENSION} extension. Install it and set data.streaming.remote.extensionDirectory. A folder on S3 needs no extension: end its address with a slash.`,
 			{ url },
 		);
-	const secret = credentialsFile === undefined ? [] : [await secretOf(credentialsFile, url)];
-	const engine = await openLockedEngine([url], limits, {
+	const secret = credentials ? [secretOf(credentials, url)] : [];
+	const engine = await openLockedEngine([url], options.limits, {
 		extensionDirectory,
 		beforeLock: [`LOAD ${EXTENSION}`, ...secret],
 	}).catch((error: unknown) => {
@@ -54,20 +74,30 @@ export async function openRemote(
 			{ url },
 		);
 	});
-	try {
-		return new TableSource(engine, await parquetTable(engine, url, url), description, options);
-	} catch (error) {
-		engine.close();
+	return { engine, path: url };
+}
+
+/** The extension cannot renew a provider's keys during a pass, so the node downloads such a file itself. */
+async function openCopy(url: string, credentialsFile: string, options: RemoteOptions): Promise<Opened> {
+	const object = await findObject(decodeURIComponent(url), credentialsFile, options);
+	const { path, release } = await download({ ...object, credentialsFile }, options);
+
+	const engine = await openLockedEngine([path], options.limits).catch(async (error) => {
+		await release();
 		throw error;
-	}
+	});
+	const close = () => {
+		engine.close();
+		release().catch(() => {});
+	};
+	return { engine: { ...engine, close }, path };
 }
 
 /** Returns the statement that gives DuckDB the bucket's credentials, scoped to this file. */
-async function secretOf(file: string, url: string): Promise<string> {
-	const { keyId, secret, sessionToken, region, endpoint } = await readCredentials(
-		file,
-		bucketCredentialsSchema,
-	);
+function secretOf(
+	{ keyId = "", secret = "", sessionToken, region, endpoint }: BucketCredentials,
+	url: string,
+): string {
 	const options = [
 		"TYPE s3",
 		`KEY_ID ${sqlText(keyId)}`,

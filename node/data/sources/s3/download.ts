@@ -88,7 +88,8 @@ async function fill(file: FileHandle, object: PinnedObject, access: FileAccess):
 			}
 		}
 	};
-	await getFromS3({ bucket, key, credentialsFile, headers }, access, read).catch(restated(path));
+	const request = { bucket, key, credentialsFile, headers, receivedBytes: () => receivedBytes };
+	await getFromS3(request, access, read).catch(restated(path));
 	if (receivedBytes !== sizeBytes || (digest !== undefined && digest !== hash.digest("hex"))) throw differs();
 }
 
@@ -107,7 +108,9 @@ export async function probeObject(
 function restated(path: string): (error: unknown) => never {
 	return (error) => {
 		const hasChanged =
-			error instanceof S3Failure && CHANGED_STATUSES.includes(error.status) && !error.lacksBucket;
+			error instanceof S3Failure &&
+			CHANGED_STATUSES.includes(error.status) &&
+			error.refusal !== "NoSuchBucket";
 		throw hasChanged ? changed(`Data file ${path}`) : error;
 	};
 }

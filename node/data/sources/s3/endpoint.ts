@@ -1,10 +1,17 @@
-/** S3 addresses, and the server that holds a bucket. */
-import { AlthingError } from "../../../../crypto/error.ts";
+/** S3 addresses, and the servers of a bucket and of its keys. */
 import { isLoopback } from "../../../outbound/loopback.ts";
 import { endpointOf } from "../../../outbound/proxy.ts";
+import { badCredentials } from "../credentials.ts";
 
 export const DEFAULT_REGION = "us-east-1";
 const SCHEME = "s3://";
+/** Link-local addresses, and the IPv6 range of EC2's and EKS's metadata services, as a URL normalizes them. */
+const METADATA_HOST = /^(?:169\.254\.\d+\.\d+$|\[(?:::ffff:a9fe|fd00:ec2|fe80):)/;
+
+interface Place {
+	readonly region?: string | undefined;
+	readonly endpoint?: string | undefined;
+}
 
 export function isOnS3(path: string): boolean {
 	return path.startsWith(SCHEME);
@@ -21,23 +28,30 @@ export function bucketAndKey(path: string): { readonly bucket: string; readonly 
  * @param file the credentials file, for messages
  * @throws AlthingError `data.credentials`
  */
-export function bucketUrl(
-	bucket: string,
-	{ region = DEFAULT_REGION, endpoint }: { region?: string | undefined; endpoint?: string | undefined },
-	file: string,
-): URL {
-	const refuse = (why: string) =>
-		new AlthingError("data.credentials", `The credentials file ${file} ${why}.`, { path: file });
+export function bucketUrl(bucket: string, place: Place, file: string): URL {
+	const server = serverOf("s3", place, file);
+	// Amazon's wildcard certificate does not cover a name with dots.
+	const isInHost = place.endpoint === undefined && /^[a-z\d-]+$/.test(bucket);
+	return isInHost ? new URL(`https://${bucket}.${server.host}/`) : new URL(`/${bucket}/`, server);
+}
+
+/** Returns the URL of the Security Token Service. @throws as {@link bucketUrl} */
+export function stsUrl(place: Place, file: string): URL {
+	return serverOf("sts", place, file);
+}
+
+function serverOf(service: string, { region = DEFAULT_REGION, endpoint }: Place, file: string): URL {
+	const refuse = (why: string) => badCredentials(file, why);
 	if (!/^[\w-]+$/.test(region)) throw refuse("needs a region such as eu-central-1");
-	if (endpoint === undefined) {
-		const host = `s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
-		// Amazon's wildcard certificate does not cover a name with dots.
-		return new URL(/^[a-z\d-]+$/.test(bucket) ? `https://${bucket}.${host}/` : `https://${host}/${bucket}/`);
-	}
+	if (endpoint === undefined)
+		return new URL(`https://${service}.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`);
+
 	const url = URL.parse(endpoint.includes("://") ? endpoint : `https://${endpoint}`);
 	if (url === null || url.href !== `${url.origin}/`)
 		throw refuse("needs an endpoint of the form HOST[:PORT]");
 	if (url.protocol !== "https:" && !(url.protocol === "http:" && isLoopback(endpointOf(url).host)))
 		throw refuse("needs an https:// endpoint. Only a loopback address may use http://");
-	return new URL(`/${bucket}/`, url);
+	if (METADATA_HOST.test(url.hostname))
+		throw refuse("names a metadata address, which the node never contacts");
+	return url;
 }

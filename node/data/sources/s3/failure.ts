@@ -1,51 +1,77 @@
 /** Errors of S3. They never quote the server, whose answers echo credentials and keys with partition values. */
 import type { IncomingMessage } from "node:http";
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { OutboundError } from "../../../outbound/failure.ts";
 
 export class S3Failure extends AlthingError {
 	/** Whether the same request may succeed later. */
 	readonly isTransient: boolean;
 	/** The HTTP status, or 0 if the server did not refuse the request. */
 	readonly status: number;
-	/** Whether the bucket is missing, and not just an object. */
-	readonly lacksBucket: boolean;
+	/** S3's name for the refusal, such as NoSuchBucket. Empty unless this file has advice for it. */
+	readonly refusal: string;
 
 	/** @param why whole sentences */
-	constructor(bucket: string, why: string, { isTransient = false, status = 0, lacksBucket = false } = {}) {
+	constructor(bucket: string, why: string, { isTransient = false, status = 0, refusal = "" } = {}) {
 		super("data.unreadable", `Cannot read from s3://${bucket}. ${why}`, { bucket });
 		this.isTransient = isTransient;
 		this.status = status;
-		this.lacksBucket = lacksBucket;
+		this.refusal = refusal;
 	}
 }
 
 /** A page of 1,000 keys of 1,024 escaped bytes has less than 4 MiB. */
 const MAX_DOCUMENT_BYTES = 8 * 2 ** 20;
-const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504];
 const CHECK_REGION = "Check region and endpoint in the credentials file";
 const ADVICE = new Map([
 	["AuthorizationHeaderMalformed", CHECK_REGION],
-	["ExpiredToken", "Renew the credentials in the credentials file"],
-	["InvalidAccessKeyId", "Check keyId in the credentials file"],
+	["ExpiredToken", "Renew the keys in the credentials file or its profile"],
+	["InvalidAccessKeyId", "Check keyId in the credentials file, or the keys of its profile"],
 	["InvalidObjectState", "Restore the archived objects"],
-	["InvalidToken", "Check sessionToken in the credentials file"],
+	["InvalidToken", "Check sessionToken in the credentials file, or the keys of its profile"],
 	["NoSuchBucket", "Check the bucket's name"],
 	["RequestTimeTooSkewed", "Set this machine's clock"],
-	["SignatureDoesNotMatch", "Check secret in the credentials file"],
+	["SignatureDoesNotMatch", "Check secret in the credentials file, or the keys of its profile"],
 ]);
 
-/** Explains an answer that is no success. */
-export async function refusalOf(bucket: string, answer: IncomingMessage): Promise<S3Failure> {
+export function isTransientStatus(status: number): boolean {
+	return [408, 429, 500, 502, 503, 504].includes(status);
+}
+
+/** Whether a connection may succeed later. A bad certificate, an unknown name and a proxy's refusal last. */
+export function mayPass({ isTimeout, status = 0, systemCode = "" }: OutboundError): boolean {
+	return (
+		isTimeout || status >= 500 || /^E(?:CONN|PIPE|TIMEDOUT|AI_AGAIN|(?:HOST|NET)UNREACH)/.test(systemCode)
+	);
+}
+
+/** Returns the text of the first XML element with this name, or an empty string. */
+export function elementOf(xml: string, name: string): string {
+	return new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1]?.trim() ?? "";
+}
+
+/** Explains an answer that is no success. @param region the one for which the request was signed */
+export async function refusalOf(bucket: string, region: string, answer: IncomingMessage): Promise<S3Failure> {
 	const status = answer.statusCode ?? 0;
-	const code = /<Code>(\w+)<\/Code>/.exec(await documentOf(bucket, answer))?.[1] ?? "";
-	const isTransient = TRANSIENT_STATUSES.includes(status) || code === "RequestTimeout";
-	const advice = ADVICE.get(code) ?? (isTransient ? "Try again later" : adviceFor(status));
-	const named = ADVICE.has(code) ? ` (${code})` : "";
-	return new S3Failure(bucket, `The server answered HTTP ${status}${named}. ${advice}.`, {
-		isTransient,
-		status,
-		lacksBucket: code === "NoSuchBucket",
-	});
+	const xml = await documentOf(bucket, answer);
+	const code = elementOf(xml, "Code");
+	const isTransient = isTransientStatus(status) || code === "RequestTimeout";
+	const home = (status <= 400 && regionIn(answer, xml)) || region;
+	const advice =
+		home === region
+			? (ADVICE.get(code) ?? (isTransient ? "Try again later" : adviceFor(status)))
+			: `The bucket is in the region ${home}, not ${region}. Set region: ${home} in the credentials file`;
+	const refusal = ADVICE.has(code) ? code : "";
+	const why = `The server answered HTTP ${status}${refusal && ` (${refusal})`}. ${advice}.`;
+	return new S3Failure(bucket, why, { isTransient, status, refusal });
+}
+
+/** Returns the bucket's region, if the answer has one in the form of a region's name. */
+function regionIn({ headers }: IncomingMessage, xml: string): string | undefined {
+	const target = `${elementOf(xml, "Endpoint")} ${headers.location}`;
+	const inHost = /\bs3[.-](?:dualstack\.)?([a-z-]{5,30}-\d)\.amazonaws\.com/.exec(target)?.[1];
+	const names = [headers["x-amz-bucket-region"], elementOf(xml, "Region"), inHost];
+	return names.find((name): name is string => typeof name === "string" && /^[a-z][a-z\d-]{1,31}$/.test(name));
 }
 
 function adviceFor(status: number): string {

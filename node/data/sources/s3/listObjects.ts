@@ -3,7 +3,7 @@ import { SaxesParser } from "saxes";
 import { z } from "zod";
 import type { FileAccess } from "../remoteSettings.ts";
 import { bucketAndKey } from "./endpoint.ts";
-import { badAnswer, documentOf } from "./failure.ts";
+import { badAnswer, documentOf, S3Failure } from "./failure.ts";
 import { getFromS3 } from "./request.ts";
 
 export interface ListedObject {
@@ -66,6 +66,17 @@ export async function* listObjects(
 		token = next;
 	}
 	throw badAnswer(bucket, `a list of more than ${MAX_PAGES} pages`);
+}
+
+/** Returns the object at an address. @throws as {@link getFromS3} */
+export async function findObject(
+	path: string,
+	credentialsFile: string,
+	access: FileAccess,
+): Promise<ListedObject> {
+	for await (const object of listObjects(path, credentialsFile, access))
+		if (object.path === path) return object;
+	throw new S3Failure(bucketAndKey(path).bucket, `It has no object ${path}. Check the address.`);
 }
 
 function pageOf(

@@ -1,19 +1,19 @@
 /**
  * GET requests to S3, signed with Signature Version 4 and sent through the node's proxy and certificate authorities.
- * Credentials come from the dataset's file alone, and redirects are never followed.
+ * Redirects are never followed.
  */
 import { type IncomingMessage, request } from "node:http";
+import { setTimeout as pause } from "node:timers/promises";
 import aws4 from "aws4";
-import pRetry from "p-retry";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { passEnded } from "../../../../src/data/cancellation.ts";
-import { Connector } from "../../../outbound/connector.ts";
 import { explain, OutboundError } from "../../../outbound/failure.ts";
 import { endpointOf } from "../../../outbound/proxy.ts";
-import { bucketCredentialsSchema, readCredentials } from "../credentials.ts";
+import { connectorFor } from "../connectors.ts";
 import { allowedRemote, type FileAccess } from "../remoteSettings.ts";
-import { bucketUrl, DEFAULT_REGION } from "./endpoint.ts";
-import { refusalOf, S3Failure } from "./failure.ts";
+import { bucketUrl } from "./endpoint.ts";
+import { mayPass, refusalOf, S3Failure } from "./failure.ts";
+import { type Login, type LoginRequest, logIn } from "./login.ts";
 
 export interface S3Request {
 	readonly bucket: string;
@@ -22,13 +22,15 @@ export interface S3Request {
 	readonly query?: Readonly<Record<string, string>>;
 	/** Called for each attempt. */
 	readonly headers?: () => Readonly<Record<string, string>>;
+	/** How much of the object has arrived. Each new maximum starts the count of retries again. */
+	readonly receivedBytes?: () => number;
 	readonly credentialsFile: string;
 }
 
-const BACKOFF = { minTimeout: 100, maxTimeout: 20_000, randomize: true };
-
-/** Of this thread, by their authorities. A connector parses hundreds of certificates on first use. */
-const connectors = new Map<string, Connector>();
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 20_000;
+/** Refusals of keys that were revoked or replaced before they were due for renewal. */
+const STALE_KEYS = ["ExpiredToken", "InvalidAccessKeyId", "InvalidToken"];
 
 /**
  * Sends a request, and repeats it after a transient failure, including one while the body is read.
@@ -40,33 +42,48 @@ export async function getFromS3<T>(
 	{ remote, signal }: FileAccess,
 	read: (answer: IncomingMessage) => Promise<T>,
 ): Promise<T> {
-	const name = `s3://${sent.bucket}`;
-	const { authorities, retries, timeoutSeconds } = allowedRemote(remote, name);
-	const trust = authorities.join();
-	const connector = connectors.get(trust) ?? new Connector({ environment: process.env, authorities });
-	connectors.set(trust, connector);
-	try {
-		return await pRetry(() => attempt(sent, { connector, timeoutMs: timeoutSeconds * 1000, signal }, read), {
-			...BACKOFF,
-			retries,
-			signal,
-			shouldRetry: ({ error }) => error instanceof S3Failure && error.isTransient,
-		});
-	} catch (error) {
-		throw signal?.aborted ? passEnded(name) : error;
+	const { bucket, credentialsFile, receivedBytes = () => 0 } = sent;
+	const { authorities, retries, timeoutSeconds } = allowedRemote(remote, `s3://${bucket}`);
+	const how = {
+		bucket,
+		credentialsFile,
+		signal,
+		connector: connectorFor(authorities),
+		timeoutMs: timeoutSeconds * 1000,
+	};
+
+	let repeats = { mostBytes: 0, failures: 0, hasRenewed: false };
+	while (!signal?.aborted) {
+		let login: Login | undefined;
+		try {
+			login = await logIn(how);
+			return await attempt(sent, login, how, read);
+		} catch (error) {
+			if (signal?.aborted) break;
+			if (!(error instanceof S3Failure)) throw error;
+			if (receivedBytes() > repeats.mostBytes)
+				repeats = { mostBytes: receivedBytes(), failures: 0, hasRenewed: false };
+
+			// The operator may correct the profile before the next request.
+			if (error.status >= 300 && error.status <= 403) login?.discard?.();
+			if (login?.discard && STALE_KEYS.includes(error.refusal) && !repeats.hasRenewed)
+				repeats.hasRenewed = true;
+			else if (error.isTransient && repeats.failures < retries) {
+				const pauseMs = FIRST_PAUSE_MS * 2 ** repeats.failures++ * (1 + Math.random());
+				await pause(Math.min(pauseMs, LONGEST_PAUSE_MS), undefined, { signal }).catch(() => {});
+			} else throw error;
+		}
 	}
+	throw passEnded(`s3://${bucket}`);
 }
 
 async function attempt<T>(
 	sent: S3Request,
-	{
-		connector,
-		timeoutMs,
-		signal,
-	}: { connector: Connector; timeoutMs: number; signal: AbortSignal | undefined },
+	login: Login,
+	{ connector, timeoutMs, signal }: LoginRequest,
 	read: (answer: IncomingMessage) => Promise<T>,
 ): Promise<T> {
-	const { url, path, headers } = await signed(sent);
+	const { url, path, headers } = signed(sent, login);
 	const isTls = url.protocol === "https:";
 	const silence = new AbortController();
 	const ended = AbortSignal.any([silence.signal, ...(signal ? [signal] : [])]);
@@ -82,7 +99,8 @@ async function attempt<T>(
 					.on("error", reject)
 					.end();
 			});
-			if (answer.statusCode !== 200 && answer.statusCode !== 206) throw await refusalOf(sent.bucket, answer);
+			if (answer.statusCode !== 200 && answer.statusCode !== 206)
+				throw await refusalOf(sent.bucket, login.region, answer);
 			return await read(answer);
 		} finally {
 			socket.destroy();
@@ -96,18 +114,11 @@ async function attempt<T>(
 	}
 }
 
-/** A bad certificate, an unknown name and a proxy's refusal last. */
-function mayPass({ isTimeout, status = 0, systemCode = "" }: OutboundError): boolean {
-	return (
-		isTimeout || status >= 500 || /^E(?:CONN|PIPE|TIMEDOUT|AI_AGAIN|(?:HOST|NET)UNREACH)/.test(systemCode)
-	);
-}
-
-/** The file is read for each request, so that temporary credentials can be renewed during a pass. */
-async function signed({ bucket, key, query, headers, credentialsFile }: S3Request) {
-	const credentials = await readCredentials(credentialsFile, bucketCredentialsSchema);
-	const { keyId, secret, sessionToken, region = DEFAULT_REGION } = credentials;
-	const url = bucketUrl(bucket, credentials, credentialsFile);
+function signed(
+	{ bucket, key, query, headers, credentialsFile }: S3Request,
+	{ keys, region, endpoint }: Login,
+) {
+	const url = bucketUrl(bucket, { region, endpoint }, credentialsFile);
 	const search = query ? `?${new URLSearchParams(query)}` : "";
 	const { path, headers: all } = aws4.sign(
 		{
@@ -117,11 +128,7 @@ async function signed({ bucket, key, query, headers, credentialsFile }: S3Reques
 			path: url.pathname + key.split("/").map(uriEncoded).join("/") + search,
 			headers: { "user-agent": "althing", ...headers?.() },
 		},
-		{
-			accessKeyId: keyId.trim(),
-			secretAccessKey: secret.trim(),
-			...(sessionToken && { sessionToken: sessionToken.trim() }),
-		},
+		keys,
 	);
 	return { url, path, headers: all };
 }

@@ -104,6 +104,23 @@ describe("a request", () => {
 		expect(other.requests).toEqual([]);
 	});
 
+	it.each([
+		[301, { "x-amz-bucket-region": "eu-west-1" }, ""],
+		[400, {}, "<Code>AuthorizationHeaderMalformed</Code><Region>eu-west-1</Region>"],
+		[301, {}, "<Code>PermanentRedirect</Code><Endpoint>lake.s3.eu-west-1.amazonaws.com</Endpoint>"],
+		[307, {}, "<Code>TemporaryRedirect</Code><Endpoint>lake.s3-eu-west-1.amazonaws.com</Endpoint>"],
+	])("names the bucket's region after HTTP %i with %j %s", async (status, headers, xml) => {
+		const { file, faults } = await oneObject();
+		faults.push((response) => response.writeHead(status, headers).end(xml));
+		await expect(textOf(file)).rejects.toThrow("not us-east-1. Set region: eu-west-1 in");
+	});
+
+	it.each(["us-east-1", "SECRET/key+"])("does not advise the region %s", async (region) => {
+		const { file, faults } = await oneObject();
+		faults.push((response) => response.writeHead(301, { "x-amz-bucket-region": region }).end());
+		await expect(textOf(file)).rejects.toThrow("Check region and endpoint");
+	});
+
 	it("uses renewed credentials, and never sends the secret", async () => {
 		const { file, requests, changeLogin } = await oneObject();
 		await changeLogin({ sessionToken: "renewed\n" });
@@ -167,6 +184,25 @@ describe("a download", () => {
 		);
 	});
 
+	it("counts its retries from the last new byte", { tags: "slow" }, async () => {
+		const { file, faults, requests } = await oneObject();
+		const oneByte: Fault = (response, { headers }) => {
+			const first = Number(/\d+/.exec(headers.range ?? "0"));
+			const range = { "content-range": `bytes ${first}-9/10`, "content-length": TEXT.length - first };
+			response.writeHead(206, { etag, ...range }).write(TEXT[first], () => response.socket!.end());
+		};
+		const access = { remote: { retries: 1 } };
+		faults.push(oneByte, oneByte, oneByte);
+		expect(await textOf(file, access)).toBe(TEXT);
+		faults.push(oneByte, refusing(503));
+		await expect(textOf(file, access)).rejects.toThrow("HTTP 503");
+		// The same bytes again are no progress.
+		requests.length = 0;
+		faults.push(cutShort, cutShort, cutShort);
+		await expect(textOf(file, access)).rejects.toThrow("transfer failed");
+		expect(requests.length).toBeLessThanOrEqual(3);
+	});
+
 	it.each<[string, Fault]>([
 		["missing", refusing(404)],
 		["replaced", refusing(412)],
@@ -222,6 +258,8 @@ describe("addresses", () => {
 		{ endpoint: "http://store.example" },
 		{ endpoint: "a:b@store.example" },
 		{ region: "a.example/" },
+		{ endpoint: "169.254.0.1" },
+		{ endpoint: "[fd00:ec2::1]" },
 	])("are refused with %o", (keys) =>
 		expect(() => bucketUrl("lake", keys, "login")).toThrow("credentials file"),
 	);
