@@ -1,7 +1,8 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { getCACertificates, setDefaultCACertificates } from "node:tls";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { examined } from "../../../node/data/sources/openLocation.ts";
 import type { PostgresTable } from "../../../node/data/sources/postgres/postgresConnection.ts";
 import { openPostgres } from "../../../node/data/sources/postgres/postgresSource.ts";
@@ -9,6 +10,7 @@ import { passOver } from "../../../src/data/batches/streamedPass.ts";
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { personHashes } from "../../../src/data/persons/personIds.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { AUTHORITY, identity, TLS } from "../outbound/fixtures.ts";
 import { SETTINGS } from "./reading.ts";
 import { type Script, type ScriptedPostgres, scriptedPostgres } from "./scriptedPostgres.ts";
 
@@ -250,6 +252,75 @@ describe("a Postgres table", () => {
 		const { address, server } = await serve();
 		await server.close();
 		expect((await failure(() => openPostgres(address, description))).code).toBe("data.unreachable");
+	});
+});
+
+describe("TLS on loopback", () => {
+	const certificateAuthority = join(TLS, "authority.crt");
+	const secured = { tls: identity(), refusesPlain: { sqlState: "28000" } };
+
+	async function open(
+		keys: object,
+		{ host = "127.0.0.1", authorities = [] as string[] } = {},
+		changes: Partial<Script> = secured,
+	) {
+		const { address, server } = await serve(changes);
+		const file = credentials("tls.yaml", JSON.stringify({ user: "reader", password: "pa'ss", ...keys }));
+		const source = await openPostgres({ ...address, host, credentialsFile: file }, description, authorities);
+		await source.close();
+		return server.greetings;
+	}
+
+	it("is used with the file's authority, which replaces the others", async () => {
+		expect(await open({ certificateAuthority })).toEqual(["tls"]);
+		const other = { certificateAuthority: "test/node/rpc/tls/localhost.crt" };
+		await expect(open(other, { authorities: [AUTHORITY] })).rejects.toThrow("authority is not trusted");
+		await expect(open({ certificateAuthority: join(folder, "none") })).rejects.toMatchObject({
+			code: "egress.bad_file",
+		});
+	});
+
+	it("is used with the node's authorities", async () => {
+		expect(await open({ tls: true }, { authorities: [AUTHORITY] })).toEqual(["tls"]);
+		await expect(open({ tls: true })).rejects.toThrow("authority is not trusted");
+	});
+
+	it("trusts the machine's authorities beside the node's", async () => {
+		const before = getCACertificates();
+		onTestFinished(() => setDefaultCACertificates(before));
+		setDefaultCACertificates([AUTHORITY]);
+		const authorities = [readFileSync("test/node/rpc/tls/localhost.crt", "utf8")];
+		expect(await open({ tls: true }, { authorities })).toEqual(["tls"]);
+	});
+
+	it.each(["127.0.0.1", "localhost"])("verifies the server name through a tunnel at %s", async (host) => {
+		expect(await open({ serverName: "node.test" }, { host, authorities: [AUTHORITY] })).toEqual(["tls"]);
+		await expect(open({ certificateAuthority, serverName: "other.test" }, { host })).rejects.toThrow(
+			"set serverName",
+		);
+	});
+
+	it("is never given up once it is asked for", async () => {
+		await expect(open({ tls: true }, {}, {})).rejects.toThrow("does not offer TLS");
+		await expect(open({ certificateAuthority }, {}, { tls: identity("expired") })).rejects.toThrow(
+			"has expired",
+		);
+		for (const keys of [{ tls: false }, { serverName: "/run/socket" }])
+			await expect(open(keys)).rejects.toThrow("is not valid at");
+	});
+
+	it.each([
+		{ sqlState: "28000", message: "kein pg_hba.conf-Eintrag", routine: "ClientAuthentication" },
+		{ sqlState: "08P01", message: "SSL required" },
+	])("is advised after the refusal $message", async (refusesPlain) => {
+		const { message } = await failure(() => open({}, {}, { refusesPlain }));
+		expect(message).toContain("set tls: true");
+		expect(message).not.toContain("role");
+	});
+
+	it("is not advised for an unknown role", async () => {
+		const refusesPlain = { sqlState: "28000", routine: "InitializeSessionUserId" };
+		await expect(open({}, {}, { refusesPlain })).rejects.toMatchObject({ code: "data.access_refused" });
 	});
 });
 

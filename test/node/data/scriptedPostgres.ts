@@ -17,6 +17,8 @@ export interface Script {
 	readonly password: string;
 	readonly table: ScriptedTable;
 	readonly tls?: { readonly cert: Buffer; readonly key: Buffer };
+	/** Refuses a connection without TLS, with these fields of an error. */
+	readonly refusesPlain?: { readonly sqlState: string; readonly message?: string; readonly routine?: string };
 	/** Refuses settings at the start of a connection, as PgBouncer does. */
 	readonly pooler?: true;
 	/** SQLSTATE that answers a statement which contains the text; the message quotes a record. */
@@ -103,6 +105,11 @@ class Session {
 		if (body.readUInt32BE(0) !== SSL_REQUEST) {
 			if (this.#out === this.#raw) this.#greetings.push("plain");
 			this.#started = true;
+			const refusal = this.#out === this.#raw && this.#script.refusesPlain;
+			if (refusal) {
+				this.#error(refusal.sqlState, refusal.message, refusal.routine);
+				return;
+			}
 			if (this.#script.pooler && body.includes("\0options\0")) {
 				this.#error("08P01");
 				return;
@@ -189,9 +196,8 @@ class Session {
 		this.#send("T", Buffer.concat([int16(types.length), ...fields]));
 	}
 
-	#error(sqlState: string): void {
-		const message = `SERROR\0C${sqlState}\0Minvalid input "a secret record"\0\0`;
-		this.#send("E", Buffer.from(message));
+	#error(sqlState: string, message = 'invalid input "a secret record"', routine = "other"): void {
+		this.#send("E", Buffer.from(`SERROR\0C${sqlState}\0M${message}\0R${routine}\0\0`));
 	}
 
 	#ready(): void {

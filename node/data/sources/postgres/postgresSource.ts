@@ -43,12 +43,17 @@ WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'v', 'm', 'p', 'f
 AND has_column_privilege(c.oid, a.attnum, 'SELECT') ORDER BY a.attnum`;
 
 /**
+ * @param authorities the certificates of `outbound.certificateAuthorities`, as PEM
  * @throws AlthingError `data.credentials`, `data.untrusted_server`, `data.access_refused`, `data.unreachable`,
  *   `data.unreadable`, `data.wrong_columns` and the like
  */
-export async function openPostgres(table: PostgresTable, description: DatasetSchema): Promise<RecordSource> {
+export async function openPostgres(
+	table: PostgresTable,
+	description: DatasetSchema,
+	authorities?: readonly string[],
+): Promise<RecordSource> {
 	const name = nameOf(table);
-	const { client, socket } = await connect(table, name);
+	const { client, socket } = await connect(table, name, authorities);
 	try {
 		// These statements return only metadata, never a record's value.
 		await client.query("BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY");
