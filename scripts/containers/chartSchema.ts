@@ -48,6 +48,10 @@ const valuesSchema = z.strictObject({
 		.strictObject({ existingConfigMap: text, key: text.min(1) })
 		.partial()
 		.optional(),
+	serviceAccount: z
+		.strictObject({ create: z.boolean(), name: text.regex(/^([a-z0-9][a-z0-9.-]*)?$/), annotations: texts })
+		.partial()
+		.optional(),
 	outboundOnly: z.boolean().optional(),
 	secrets: z.array(text.regex(/^[a-z0-9][a-z0-9.-]*$/)),
 	persistence: z.strictObject({

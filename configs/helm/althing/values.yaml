@@ -50,6 +50,12 @@ certificateAuthorities:
   existingConfigMap: ""
   key: ca.crt
 
+# The pod's identity, such as for reading S3 on EKS. The pod never gets a token for the Kubernetes API.
+serviceAccount:
+  create: false
+  name: "" # default: the release's name if it is created, and otherwise the namespace's default account
+  annotations: {} # needs create, e.g. { eks.amazonaws.com/role-arn: "arn:aws:iam::ACCOUNT:role/NAME" }
+
 # Accept no connections from members, and create no Service for them. List relays in config.network.relay.use.
 outboundOnly: false
 

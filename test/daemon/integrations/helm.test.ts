@@ -134,7 +134,24 @@ describe.runIf(isInstalled("helm"))("the chart", () => {
 		});
 	});
 
+	it("runs as a new or an existing service account, without a token for the Kubernetes API", async () => {
+		const podOf = (chart: Awaited<ReturnType<typeof render>>) =>
+			chart["StatefulSet/althing"].spec.template.spec;
+		const annotations = { "eks.amazonaws.com/role-arn": "arn:aws:iam::111122223333:role/lake" };
+		const created = await render({ serviceAccount: { create: true, annotations } });
+		expect(created["ServiceAccount/althing"].metadata.annotations).toEqual(annotations);
+		expect(podOf(created)).toMatchObject({
+			serviceAccountName: "althing",
+			automountServiceAccountToken: false,
+		});
+		const existing = await render({ "serviceAccount.name": "reader" });
+		expect(podOf(existing).serviceAccountName).toBe("reader");
+		expect(existing["ServiceAccount/reader"]).toBeUndefined();
+		expect(podOf(await render())).not.toHaveProperty("serviceAccountName");
+	});
+
 	it.each([
+		[{ "serviceAccount.annotations": { a: "b" } }, /Set serviceAccount.create/],
 		[{ "tls.existingSecret": "althing-tls" }, /Set tls.host/],
 		[{ ...SECURE, outboundOnly: true }, /outboundOnly accepts no connections/],
 		[{ ...SECURE, "tls.port": 4001 }, /tls uses ports 4001 and 8443/],

@@ -3,6 +3,12 @@
 {{ ternary .Release.Name (printf "%s-althing" .Release.Name) (contains "althing" .Release.Name) | trunc 52 | trimSuffix "-" }}
 {{- end }}
 
+{{/* Empty for the namespace's default account. */}}
+{{- define "althing.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{- if $account.name }}{{ $account.name }}{{ else if $account.create }}{{ include "althing.name" . }}{{ end }}
+{{- end }}
+
 {{- define "althing.selector" -}}
 app.kubernetes.io/name: althing
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

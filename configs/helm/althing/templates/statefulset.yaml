@@ -14,9 +14,17 @@ spec:
       labels: {{- merge (include "althing.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         checksum/config: {{ include "althing.config" . | sha256sum | quote }}
+        {{- with (.Values.serviceAccount).annotations }}
+        # EKS reads the account's annotations only when it creates a pod.
+        checksum/service-account: {{ toJson . | sha256sum | quote }}
+        {{- end }}
         kubectl.kubernetes.io/default-container: althing
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
+      {{- with include "althing.serviceAccount" . }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
+      # EKS mounts its own token for a role regardless.
       automountServiceAccountToken: false
       enableServiceLinks: false
       # The node exits within 10 s after draining.
