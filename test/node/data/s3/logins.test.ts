@@ -12,10 +12,11 @@ import { listFolder } from "../../../../node/data/sources/folders/listing.ts";
 import type { RemoteSettings } from "../../../../node/data/sources/remoteSettings.ts";
 import { openRemote } from "../../../../node/data/sources/remoteSource.ts";
 import { stsUrl } from "../../../../node/data/sources/s3/endpoint.ts";
+import { provideLogin } from "../../../../node/data/sources/s3/providers.ts";
 import { methods } from "../../../../node/rpc/methods/index.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { listen } from "../../integrations/alerts/receivers.ts";
-import { AUTHORITY, identity, startProxy } from "../../outbound/fixtures.ts";
+import { AUTHORITY, identity, startProxy, walledConnector } from "../../outbound/fixtures.ts";
 import { type Fault, folderOf, mockBucket } from "./mockBucket.ts";
 
 const MINUTE_MS = 60_000;
@@ -129,6 +130,15 @@ describe("a profile", () => {
 			},
 		]);
 		expect(metadata.asked).toEqual([]);
+	});
+
+	it("gives its endpoint, but not one from its services", async () => {
+		const { write } = await setUp(PROFILE, `[profile lake]\nendpoint_url = https://store.test\n${KEYS}`);
+		const login = () =>
+			provideLogin(PROFILE, "login", { bucket: "lake", connector: walledConnector({}).connector });
+		expect(await login()).toMatchObject({ endpoint: "https://store.test" });
+		await write(".aws/config", `[profile lake]\nservices = store\n${KEYS}`);
+		await expect(login()).rejects.toThrow("needs an endpoint");
 	});
 
 	it("may be its own source", async () => {
