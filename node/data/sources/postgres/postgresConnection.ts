@@ -8,9 +8,9 @@ import pg from "pg";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
 import { readChain } from "../../../outbound/certificates.ts";
+import { Connector } from "../../../outbound/connector.ts";
 import { explain } from "../../../outbound/failure.ts";
 import { isLoopback } from "../../../outbound/loopback.ts";
-import { connectorFor } from "../connectors.ts";
 import { databaseCredentialsSchema, readCredentials } from "../credentials.ts";
 
 export interface PostgresTable {
@@ -62,7 +62,7 @@ export async function connect(
 		user,
 		password,
 		// Always set, because the driver would otherwise take it from the environment.
-		ssl: usesTls && connectorFor(authorities).tlsOptions(serverName ?? host, own || {}),
+		ssl: usesTls && new Connector({ authorities }).tlsOptions(serverName ?? host, own || {}),
 		stream: () => socket,
 		connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
 		keepAlive: true,

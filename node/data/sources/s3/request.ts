@@ -7,9 +7,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import aws4 from "aws4";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { passEnded } from "../../../../src/data/cancellation.ts";
+import { Connector } from "../../../outbound/connector.ts";
 import { explain, OutboundError } from "../../../outbound/failure.ts";
 import { endpointOf } from "../../../outbound/proxy.ts";
-import { connectorFor } from "../connectors.ts";
 import { allowedRemote, type FileAccess } from "../remoteSettings.ts";
 import { bucketUrl } from "./endpoint.ts";
 import { mayPass, refusalOf, S3Failure } from "./failure.ts";
@@ -32,6 +32,9 @@ const LONGEST_PAUSE_MS = 20_000;
 /** Refusals of keys that were revoked or replaced before they were due for renewal. */
 const STALE_KEYS = ["ExpiredToken", "InvalidAccessKeyId", "InvalidToken"];
 
+/** Of this thread, by their authorities. A connector parses hundreds of certificates on first use. */
+const connectors = new Map<string, Connector>();
+
 /**
  * Sends a request, and repeats it after a transient failure, including one while the body is read.
  * @param read consumes an answer with status 200 or 206
@@ -44,13 +47,10 @@ export async function getFromS3<T>(
 ): Promise<T> {
 	const { bucket, credentialsFile, receivedBytes = () => 0 } = sent;
 	const { authorities, retries, timeoutSeconds } = allowedRemote(remote, `s3://${bucket}`);
-	const how = {
-		bucket,
-		credentialsFile,
-		signal,
-		connector: connectorFor(authorities),
-		timeoutMs: timeoutSeconds * 1000,
-	};
+	const trust = authorities.join();
+	const connector = connectors.get(trust) ?? new Connector({ environment: process.env, authorities });
+	connectors.set(trust, connector);
+	const how = { bucket, credentialsFile, signal, connector, timeoutMs: timeoutSeconds * 1000 };
 
 	let repeats = { mostBytes: 0, failures: 0, hasRenewed: false };
 	while (!signal?.aborted) {
