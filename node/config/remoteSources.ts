@@ -32,7 +32,7 @@ export const remoteSources = z
 			.max(100)
 			.default(REMOTE_DEFAULTS.retries)
 			.describe(
-				"How often a request for a folder on S3 is repeated after a transient failure. The pause doubles from 0.1 s to at most 20 s.",
+				"How often a request for a folder on S3 is repeated after transient failures, counted from its last new byte. The pause doubles from 0.1 s to at most 20 s.",
 			),
 	})
 	.optional()

@@ -150,6 +150,7 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 		(dataset) => node.later.jobs?.using(dataset) ?? [],
 		{
 			...node.config.data.streaming,
+			authorities: node.connector.authorities,
 			remote: node.config.data.streaming.remote && {
 				...node.config.data.streaming.remote,
 				authorities: node.connector.authorities,

@@ -152,6 +152,8 @@ export interface StreamSettings {
 	readonly engineThreads: number;
 	/** The number of files of a folder that are read at once. Defaults to the number of cores. */
 	readonly parallelFiles?: number | undefined;
+	/** The certificates of `outbound.certificateAuthorities`, as PEM. Postgres needs them without `remote`. */
+	readonly authorities?: readonly string[];
 	/** Absent if remote sources are not allowed. */
 	readonly remote?: RemoteSettings | undefined;
 	/** The directory for temporary copies. Defaults to the system's temporary directory. */

@@ -64,11 +64,11 @@ async function openReader(
 	options: TableSourceOptions,
 ): Promise<RecordSource> {
 	const limits = limitsOf(settings);
-	const { copiesFolder, remote } = settings;
+	const { copiesFolder, remote, authorities } = settings;
 	const reading = { ...options, formats: location.formats, limits, copiesFolder, remote };
 	switch (location.kind) {
 		case "postgres":
-			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description);
+			return (await import("./postgres/postgresSource.ts")).openPostgres(location, description, authorities);
 		case "remote":
 			return (await import("./remoteSource.ts")).openRemote(location, description, reading);
 		case "folder":
