@@ -6,7 +6,7 @@
 import { quorum } from "../decision/index.ts";
 import { type ChangeRequest, type Charter, type CharterChain, electorateOf } from "../federation/index.ts";
 import type { KnownEpoch } from "./epoch.ts";
-import type { KeyPlan } from "./plan.ts";
+import { type KeyPlan, thresholdOf } from "./plan.ts";
 
 /** A request that is in the chain, with the version that it changed. */
 export interface AppliedRequest {
@@ -22,17 +22,16 @@ export function requestsNeedingConsent(
 ): AppliedRequest[] {
 	if (!plan.passesOn) return [];
 
-	const applied = chain.links
-		.slice(keyset.charterVersion, plan.charterVersion)
-		.flatMap(({ charter }) =>
-			charter.changes.map((request) => ({ request, before: chain.at(charter.version - 1) as Charter })),
-		)
-		.filter(({ request }) => request.change.kind !== "leave");
+	const isLowered = plan.threshold < keyset.threshold;
+	const applied = [
+		...(isLowered ? expulsionsBehind(chain, keyset) : []),
+		...appliedBetween(chain, keyset.charterVersion, plan.charterVersion),
+	];
 	// One small quorum discredits the later ones too, which may consist of the members that it admitted.
 	if (applied.every(({ before }) => quorum(electorateOf(before)) >= keyset.threshold)) return [];
 
 	// Changes can prepare a lower threshold that only a departure brings about, so each of them counts.
-	if (plan.threshold < keyset.threshold) return applied.filter(affectsThreshold);
+	if (isLowered) return applied.filter(affectsThreshold);
 
 	const [first, last] = [keyset, plan].map(({ charterVersion }) => chain.at(charterVersion) as Charter);
 	const newHolders = electorateOf(last!).members.filter((peer) => !keyset.holders.includes(peer));
@@ -43,6 +42,31 @@ export function requestsNeedingConsent(
 		if (change.kind === "rules") return isPrepared && affectsThreshold(one);
 		return change.kind === "join" && newHolders.includes(author);
 	});
+}
+
+/** Returns the requests other than departures that led from one version to a later one. */
+function appliedBetween(chain: CharterChain, first: number, last: number): AppliedRequest[] {
+	return chain.links
+		.slice(first, last)
+		.flatMap(({ charter }) =>
+			charter.changes.map((request) => ({ request, before: chain.at(charter.version - 1) as Charter })),
+		)
+		.filter(({ request }) => request.change.kind !== "leave");
+}
+
+/**
+ * Returns the expulsions since the threshold got its present value. Each was reshared at once, to void the expelled share,
+ * but has brought a lower threshold nearer.
+ */
+function expulsionsBehind(
+	chain: CharterChain,
+	{ charterVersion, threshold }: KnownEpoch["keyset"],
+): AppliedRequest[] {
+	let first = charterVersion;
+	while (first > 1 && thresholdOf(chain.at(first - 1) as Charter) === threshold) first--;
+	return appliedBetween(chain, first, charterVersion).filter(
+		({ request }) => request.change.kind === "expel",
+	);
 }
 
 function preparesLowerThreshold(before: Charter["rules"], after: Charter["rules"]): boolean {
