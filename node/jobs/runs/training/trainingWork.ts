@@ -121,7 +121,8 @@ export class TrainingWork {
 
 	/**
 	 * With correlated noise, a round that starts again from another result gets the same vector. Computing it again would
-	 * begin a new history, so peers could make the job pay for every cycle many times.
+	 * begin a new history, so peers could make the job pay for every cycle many times. For the same reason, a round waits for
+	 * the one that it has overtaken, whose worker still has the history.
 	 */
 	async #contributeOnce(
 		job: ChargedJob,
@@ -133,7 +134,10 @@ export class TrainingWork {
 		if (!traitsOf(job.spec).hasNoiseHistory) return await compute();
 
 		const known = this.#correlated.get(job.jobId);
-		const computed = known?.round === task.round ? known.output.catch(compute) : compute();
+		const computed =
+			known?.round === task.round
+				? known.output.catch(compute)
+				: Promise.resolve(known?.output).then(compute, compute);
 		this.#correlated.set(job.jobId, { round: task.round, output: computed });
 
 		// Masking consumes the vector that it gets.
