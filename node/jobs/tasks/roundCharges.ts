@@ -61,6 +61,8 @@ interface RoundChargesOptions {
 	readonly siteStates: LocalStates;
 }
 
+const PAY_TWICE = "If the job waits for it, either abort the job, or resume it to pay for the round twice.";
+
 export class RoundCharges {
 	readonly #options: RoundChargesOptions;
 	/** Keyed by output, because a round may be computed several times, and the protocol chooses which result it sends. */
@@ -165,7 +167,10 @@ export class RoundCharges {
 		const receipt = await this.#options.budgets.charge(charged).catch((error) => {
 			if (before === undefined) this.#latest.delete(jobId);
 			else this.#latest.set(jobId, before);
-			throw error;
+			// A job that waits for budget resumes by itself, and would then send a second vector.
+			const hasLeft = before?.round === round && isPrivateWithoutMasks(spec, traitsOf(spec));
+			if (!hasLeft || !(error instanceof AlthingError) || !error.code.startsWith("budget.")) throw error;
+			throw new AlthingError("budget.repeated_round", `${error.message} ${PAY_TWICE}`);
 		});
 
 		this.#charged.set(`${jobId}/${round}`, contribution);
@@ -198,7 +203,7 @@ export class RoundCharges {
 		if (sent?.round === round && sent.contribution !== contribution && isPrivateWithoutMasks(spec, traits))
 			throw new AlthingError(
 				"budget.repeated_round",
-				`Nothing was released, because a second contribution to round ${round + 1} would exceed the job's epsilon. If the job waits for it, either abort the job, or restart this node to pay for the round twice.`,
+				`Nothing was released, because a second contribution to round ${round + 1} would exceed the job's epsilon. ${PAY_TWICE}`,
 			);
 	}
 
