@@ -72,6 +72,7 @@ function standing({ epoch, threshold, holders }: NonNullable<KeyStatus["key"]>):
 		name,
 		state: "warning",
 		detail,
-		remedy: "connect more members; until then, nothing can be signed or decrypted",
+		remedy:
+			"after a restart, wait a minute for the holders to report; otherwise connect more members, or nothing can be signed or decrypted",
 	};
 }

@@ -118,6 +118,8 @@ export type TrainingOutput =
 			readonly opened: number | undefined;
 			/** Whether `opened` comes from a decision that this node verified. Only then may other iterations be refunded. */
 			readonly isVerified: boolean;
+			/** Set if this node unmasked the sum in a fast session. */
+			readonly isFast?: boolean;
 			/**
 			 * The participants asked to contribute. For a buffered round, or one that this node missed, its
 			 * survivors.

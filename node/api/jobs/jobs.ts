@@ -75,6 +75,8 @@ export const roundView = z.object({
 	excluded: z.array(peerId).optional(),
 	/** With plaintext robust aggregation, the survivors whose updates the rule discarded. */
 	leftOut: z.array(peerId).optional(),
+	/** Set if this node saw the round's sum open in a fast session, without an allowance for dropouts. */
+	fast: z.boolean().optional(),
 	trainingLoss: z.number().optional(),
 	/** Metrics of the model at the start of the round. */
 	...heldOutMetrics.shape,

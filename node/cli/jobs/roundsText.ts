@@ -46,7 +46,12 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
 	const hasNoise = promise !== undefined && !localMetrics;
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
+	const fast = history.filter((one) => one.fast).length;
+	const missed = history.length === 0 ? 0 : history.at(-1)!.round - history[0]!.round + 1 - history.length;
 	return [
+		fast > 0 && `${fast} of ${history.length} rounds were fast rounds. --json marks them.`,
+		missed > 0 &&
+			`This node was away for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,
 		promise !== undefined &&
 			history.length > 0 &&
 			`EPSILON is the job's total so far, at its delta ${promise.delta}.`,

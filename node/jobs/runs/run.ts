@@ -152,6 +152,7 @@ export interface FinishedRound extends RoundModel {
 	readonly outcome: "released" | "void";
 	/** The participants that were asked to contribute. */
 	readonly invited: readonly PeerId[];
+	readonly isFast?: boolean | undefined;
 	/** The participants whose contributions are in the outcome. */
 	readonly survivors: readonly PeerId[];
 	readonly excluded?: readonly PeerId[] | undefined;

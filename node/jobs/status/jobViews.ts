@@ -176,6 +176,7 @@ export function roundViewOf(finished: FinishedRound, epsilonSpent: number): Roun
 		...(term === undefined ? {} : { term }),
 		...(coordinator === undefined ? {} : { coordinator }),
 		cohort: [...invited],
+		...(finished.isFast && { fast: true }),
 		survivors: [...survivors],
 		...(excluded === undefined ? {} : { excluded: [...excluded] }),
 		...(leftOut === undefined ? {} : { leftOut: [...leftOut] }),

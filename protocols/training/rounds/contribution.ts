@@ -35,6 +35,11 @@ export class Contribution {
 	/** Iterations that were charged for, or are about to be. */
 	readonly #charges = new Map<number, "asked" | "made">();
 
+	/** Whether the round's vector has been charged for, and so may have left. */
+	get mayHaveLeft(): boolean {
+		return this.#charges.size > 0;
+	}
+
 	/**
 	 * Starts a new round.
 	 * @param source the input to training; undefined in a buffered round without a prepared update

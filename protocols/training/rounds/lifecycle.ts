@@ -196,6 +196,9 @@ export class RoundLifecycle {
 		if (round === undefined || chain.round > round.start.round || !chain.isReleased(round.start.round))
 			return;
 
+		// A partner that has asked for an input from this result has it, and would get a second one.
+		if (chain.hasInputs && this.input.mayHaveLeft) return;
+
 		const { members } = round.rules.electorate;
 		if (members.length === PAIR && members.includes(partner)) this.outcomes.conceded(out, round, hash, nowMs);
 	}
@@ -260,6 +263,7 @@ export class RoundLifecycle {
 			resultHash: resultHash(content),
 			generation: round?.start.generation ?? chain.head.generation,
 			opened: rounds.openedIn(content),
+			...(outcome === "released" && round?.released?.isFast && { isFast: true }),
 			isVerified: rounds.decidedIn(content.round) !== undefined,
 			invited:
 				round !== undefined && outcome === "released" ? round.rules.askedIn(attempt, survivors) : survivors,

@@ -33,6 +33,10 @@ export class OwnInput {
 		this.#preparation = options.buffer && new Preparation();
 	}
 
+	get mayHaveLeft(): boolean {
+		return this.#contribution.mayHaveLeft;
+	}
+
 	begin(out: Collector, { rules }: Round, nowMs: number): void {
 		const { head } = this.#chain;
 		const { peer } = this.#options.self;

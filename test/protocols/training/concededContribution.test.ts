@@ -42,8 +42,8 @@ function exactPair(lies: boolean) {
 		}
 		return undefined;
 	});
-	job.run();
-	job.check();
+	job.run(60_000);
+	job.check({ done: false });
 	return { models: models.size, vectors };
 }
 

@@ -444,6 +444,7 @@ class TrainingRun implements Run {
 				attempt,
 				outcome,
 				invited,
+				isFast: round.isFast,
 				survivors,
 				excluded: content.excluded,
 				leftOut: content.leftOut,

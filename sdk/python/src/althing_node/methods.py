@@ -780,6 +780,7 @@ class RoundView(TypedDict):
     survivors: List[str]
     excluded: NotRequired[List[str]]
     leftOut: NotRequired[List[str]]
+    fast: NotRequired[bool]
     trainingLoss: NotRequired[float]
     evaluationLoss: NotRequired[float]
     evaluationLossInterval: NotRequired[List[float]]
