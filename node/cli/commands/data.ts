@@ -39,7 +39,7 @@ export function registerData(program: Command, bind: Bind): void {
 	>(
 		withGroundsFlags(data.command("add <name> <location>"))
 			.description(
-				"register a file, a folder of Parquet or CSV files on disk or S3, a Postgres table or a remote Parquet file as a dataset",
+				"register a file, a folder of files on disk or S3, a Postgres table or a remote Parquet file as a dataset",
 			)
 			.requiredOption(
 				"--schema, --description <name|file>",
