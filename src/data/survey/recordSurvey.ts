@@ -3,6 +3,7 @@ import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureCol
 import type { PersonSummary } from "../persons/personSurvey.ts";
 import { type LineFinder, placeNamer, RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
+import { NonRecords, type NonRecordsPart, nonRecordWarnings } from "./nonRecords.ts";
 
 const FINDINGS = ["missing", "unreadable", "outside"] as const;
 
@@ -40,13 +41,14 @@ export function withWarnings(summary: DataSummary, more: readonly string[]): Dat
 
 type TallyPart = Record<(typeof FINDINGS)[number], Tallied> & Record<"least" | "largest", number>;
 
-/** The survey of some consecutive records, as plain data. */
+/** The survey of some consecutive whole files, as plain data. */
 export interface RecordsPart {
 	readonly rows: number;
 	readonly content: number;
 	readonly tallies: readonly TallyPart[];
 	/** The number of records of each class. */
 	readonly seen: readonly number[];
+	readonly nonRecords: NonRecordsPart;
 }
 
 /** Running statistics of one column's codes. */
@@ -123,18 +125,22 @@ export class RecordSurvey {
 	readonly #features: readonly { readonly column: FeatureColumn; readonly tally: Tally }[];
 	readonly #label: Tally | undefined;
 	readonly #seen: readonly { readonly name: string; count: number }[];
+	readonly #nonRecords: NonRecords;
 	#rows = 0;
 	#content = 0;
 
 	constructor(description: DatasetSchema) {
 		const { features, label } = description;
 		this.#description = description;
+		this.#nonRecords = new NonRecords(description);
 		this.#features = columnsOf(features).map((column) => ({ column, tally: new Tally(boundsOf(column)) }));
 		if (label.kind !== "none") this.#label = new Tally(label.kind === "number" ? label.bounds : undefined);
 		this.#seen = label.kind === "class" ? label.classes.map((name) => ({ name, count: 0 })) : [];
 	}
 
-	add({ rows, columns, labels, raw }: ColumnChunk): void {
+	add(chunk: ColumnChunk): void {
+		const { rows, columns, labels, raw } = chunk;
+		this.#nonRecords.add(chunk, this.#rows);
 		for (const [i, { tally }] of this.#features.entries()) tally.add(columns[i]!, rows, this.#rows);
 		this.#label?.add(labels, rows, this.#rows);
 		if (this.#seen.length > 0)
@@ -148,11 +154,13 @@ export class RecordSurvey {
 
 	part(): RecordsPart {
 		const tallies = this.#tallies.map((tally) => tally.part());
-		return { rows: this.#rows, content: this.#content, tallies, seen: this.#seen.map(({ count }) => count) };
+		const seen = this.#seen.map(({ count }) => count);
+		return { rows: this.#rows, content: this.#content, tallies, seen, nonRecords: this.#nonRecords.part() };
 	}
 
 	/** Adds the survey of the next records. */
-	merge({ rows, content, tallies, seen }: RecordsPart): void {
+	merge({ rows, content, tallies, seen, nonRecords }: RecordsPart): void {
+		this.#nonRecords.merge(nonRecords, this.#rows);
 		for (const [i, tally] of this.#tallies.entries()) tally.merge(tallies[i]!, this.#rows);
 		for (const [i, own] of this.#seen.entries()) own.count += seen[i]!;
 		this.#rows += rows;
@@ -171,8 +179,12 @@ export class RecordSurvey {
 	/** @param names the source's feature names, for a positional schema */
 	async summary(names: readonly string[], linesOf: LineFinder | undefined): Promise<DataSummary> {
 		const { label } = this.#description;
+		const nonRecords = this.#nonRecords.finish();
 		const placesOf = await placeNamer(
-			this.#tallies.flatMap((tally) => FINDINGS.map((finding) => tally[finding])),
+			[
+				...this.#tallies.flatMap((tally) => FINDINGS.map((finding) => tally[finding])),
+				...Object.values(nonRecords),
+			],
 			linesOf,
 		);
 		const columns = this.#features.map(({ column, tally }, place) =>
@@ -181,7 +193,10 @@ export class RecordSurvey {
 		if (this.#label !== undefined && label.kind !== "none")
 			columns.push(summaryOf(label.column, "label", this.#label, placesOf));
 		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
-		return { rows: this.#rows, columns, unseenClasses };
+		return withWarnings(
+			{ rows: this.#rows, columns, unseenClasses },
+			nonRecordWarnings(nonRecords, placesOf),
+		);
 	}
 }
 
