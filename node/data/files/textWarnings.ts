@@ -4,13 +4,14 @@
  */
 import type { TextFormat } from "./textFormat.ts";
 
-const NAMED_COLUMNS = 12;
+const MAX_NAMED = 12;
 
 export function textWarnings(format: TextFormat): string[] {
 	const { sheet, header, headerRow, literalQuotes, doubtfulLines, recordsAbove } = format;
 	return [
 		sheet?.isFound &&
 			`The workbook has several sheets with data. Only "${sheet.name}" has the schema's columns, so it is the one read. Choose another with --sheet NAME.`,
+		sheet?.totalRows !== undefined && totalsWarning(sheet.totalRows),
 		header === "none" && headerlessWarning(format),
 		recordsAbove !== undefined &&
 			`The header is in line ${headerRow + 1}, and the lines above it are skipped. Records they may hold: ${recordsAbove}. Move the header above them to read them.`,
@@ -21,7 +22,12 @@ export function textWarnings(format: TextFormat): string[] {
 	].filter((warning) => typeof warning === "string");
 }
 
+function totalsWarning(rows: readonly number[]): string {
+	const named = rows.slice(0, MAX_NAMED).join(", ") + (rows.length > MAX_NAMED ? ", ..." : "");
+	return `Rows that the workbook marks as totals, by a table or by their formulas, are left out (row${rows.length > 1 ? "s" : ""} ${named}). If one is a record, replace its formulas with their values.`;
+}
+
 export function headerlessWarning({ columns, headerRow }: TextFormat): string {
-	const order = columns.slice(0, NAMED_COLUMNS).join(", ") + (columns.length > NAMED_COLUMNS ? ", ..." : "");
+	const order = columns.slice(0, MAX_NAMED).join(", ") + (columns.length > MAX_NAMED ? ", ..." : "");
 	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${order}. If it holds the column names, pass --header-line ${headerRow + 1} or use them in the schema. To change the order, list the columns under \`columnOrder\` in the schema.`;
 }

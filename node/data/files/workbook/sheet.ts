@@ -10,5 +10,7 @@ export const sheetSchema = z.strictObject({
 	columns: z.int().gte(1),
 	/** Columns, from 0, in which some numbers are stored as texts with a comma. */
 	commaColumns: z.array(z.int()).optional(),
+	/** The rows, from 1, that the workbook marks as totals and that are left out. Earlier releases kept them. */
+	totalRows: z.array(z.int()).optional(),
 });
 export type Sheet = z.infer<typeof sheetSchema>;

@@ -1,8 +1,9 @@
 /** Streams the cells of one worksheet as text, row by row. */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { columnOf, SheetTotals } from "../../../../src/data/sheetTotals.ts";
 import { pastLimit } from "../limits.ts";
 import { damaged, type XmlVisitor } from "./archive.ts";
-import { RichText, unescaped, type Workbook } from "./workbook.ts";
+import { RichText, tablesOf, unescaped, type Workbook } from "./workbook.ts";
 
 /** Excel's own limits. */
 const MAX_ROWS = 2 ** 20;
@@ -21,6 +22,8 @@ export interface SheetRow {
 	readonly number: number;
 	/** The non-empty cells, left to right. There is always at least one. */
 	readonly cells: readonly SheetCell[];
+	/** Whether the workbook marks the row as a total. */
+	readonly isTotal: boolean;
 }
 
 /**
@@ -30,8 +33,9 @@ export interface SheetRow {
  *   result
  */
 export async function* sheetRows(workbook: Workbook, sheet: string): AsyncGenerator<readonly SheetRow[]> {
-	const visitor = new SheetVisitor(workbook, sheet);
-	for await (const _ of workbook.archive.stream(workbook.sheets.get(sheet) ?? "", visitor))
+	const part = workbook.sheets.get(sheet) ?? "";
+	const visitor = new SheetVisitor(workbook, sheet, new SheetTotals(await tablesOf(workbook.archive, part)));
+	for await (const _ of workbook.archive.stream(part, visitor))
 		if (visitor.rows.length > 0) yield visitor.rows.splice(0);
 }
 
@@ -39,6 +43,7 @@ class SheetVisitor implements XmlVisitor {
 	readonly rows: SheetRow[] = [];
 	readonly #workbook: Workbook;
 	readonly #sheet: string;
+	readonly #totals: SheetTotals;
 	readonly #inline = new RichText();
 	#row = 0;
 	#cells: SheetCell[] = [];
@@ -46,10 +51,13 @@ class SheetVisitor implements XmlVisitor {
 	#cell: Readonly<Record<string, string>> | undefined;
 	#value = "";
 	#hasValue = false;
-	#isInValue = false;
-	#hasFormula = false;
+	#isIn: "v" | "f" | undefined;
+	#formula: { text: string; readonly sharedIndex: string | undefined } | undefined;
+	/** The row's first column whose formula has no stored result. Only a total may have one. */
+	#uncalculatedColumn: number | undefined;
 
-	constructor(workbook: Workbook, sheet: string) {
+	constructor(workbook: Workbook, sheet: string, totals: SheetTotals) {
+		this.#totals = totals;
 		this.#workbook = workbook;
 		this.#sheet = sheet;
 	}
@@ -64,29 +72,39 @@ class SheetVisitor implements XmlVisitor {
 				attributes.r === undefined ? undefined : columnOf(attributes.r),
 			);
 			this.#cell = attributes;
+			this.#isIn = undefined;
 			this.#value = "";
 			this.#hasValue = false;
-			this.#hasFormula = false;
+			this.#formula = undefined;
 		} else if (name === "v") {
 			this.#hasValue = true;
-			this.#isInValue = true;
-		} else if (name === "f") this.#hasFormula = true;
-		else this.#inline.open(name);
+			this.#isIn = name;
+		} else if (name === "f") {
+			this.#formula = { text: "", sharedIndex: attributes.si };
+			this.#isIn = name;
+		} else this.#inline.open(name);
 	}
 
 	text(text: string): void {
-		if (this.#isInValue) this.#value += text;
+		if (this.#isIn === "v") this.#value += text;
+		else if (this.#isIn === "f") this.#formula!.text += text;
 		else this.#inline.text(text);
 	}
 
 	close(name: string): void {
-		if (name === "v") this.#isInValue = false;
+		if (name === this.#isIn) this.#isIn = undefined;
 		else if (name === "c") this.#endCell();
-		else if (name !== "row") this.#inline.close(name);
-		else if (this.#cells.length > 0) {
-			this.rows.push({ number: this.#row, cells: this.#cells });
-			this.#cells = [];
-		}
+		else if (name === "row") this.#endRow();
+		else this.#inline.close(name);
+	}
+
+	#endRow(): void {
+		const isTotal = this.#totals.endRow(this.#row);
+		if (this.#uncalculatedColumn !== undefined && !isTotal)
+			throw this.#uncalculated(this.#uncalculatedColumn);
+		if (this.#cells.length > 0) this.rows.push({ number: this.#row, cells: this.#cells, isTotal });
+		this.#cells = [];
+		this.#uncalculatedColumn = undefined;
 	}
 
 	/** Rows and cells may omit their position, and must ascend. */
@@ -98,9 +116,12 @@ class SheetVisitor implements XmlVisitor {
 	#endCell(): void {
 		const { t: type = "n", s: style = "0" } = this.#cell ?? {};
 		const { path } = this.#workbook.archive;
-		if (this.#hasFormula && this.#lacksResult(type)) throw this.#uncalculated();
-		const text = this.#textOf(type, Number(style));
+		const lacksResult = this.#formula !== undefined && this.#lacksResult(type);
+		if (lacksResult) this.#uncalculatedColumn ??= this.#column;
+		const text = lacksResult ? "#N/A" : this.#textOf(type, Number(style));
 		if (text === undefined) throw damaged(path);
+		if (this.#formula !== undefined) this.#totals.addFormula(this.#row, this.#column, this.#formula);
+		else if (type === "n" && text !== "") this.#totals.addNumber(this.#column);
 		if (text === "") return;
 		if (this.#row > MAX_ROWS || this.#column >= MAX_SHEET_COLUMNS)
 			throw pastLimit(path, "a cell is beyond Excel's limit of 1,048,576 rows and 16,384 columns", {
@@ -132,19 +153,12 @@ class SheetVisitor implements XmlVisitor {
 		}
 	}
 
-	#uncalculated(): AlthingError {
+	#uncalculated(column: number): AlthingError {
 		const { path } = this.#workbook.archive;
 		return new AlthingError(
 			"data.malformed",
-			`Data file ${path}, sheet "${this.#sheet}", row ${this.#row}, column ${this.#column + 1} has a formula that was never calculated. Open the workbook in Excel or LibreOffice, recalculate it and save it.`,
+			`Data file ${path}, sheet "${this.#sheet}", row ${this.#row}, column ${column + 1} has a formula that was never calculated. Open the workbook in Excel or LibreOffice, recalculate it and save it.`,
 			{ path, line: this.#row },
 		);
 	}
-}
-
-/** Returns the zero-based column of a reference such as `AB12`. */
-function columnOf(reference: string): number {
-	let column = 0;
-	for (let i = 0; reference.charCodeAt(i) >= 65; i++) column = 26 * column + reference.charCodeAt(i) - 64;
-	return column - 1;
 }

@@ -84,8 +84,13 @@ async function extentOf(
 	let rows = 0;
 	let textLength = 0;
 	const commas = new CommaColumns(description);
+	const totalRows: number[] = [];
 	for await (const batch of sheetRows(workbook, name)) {
 		for (const row of batch) {
+			if (row.isTotal) {
+				totalRows.push(row.number);
+				continue;
+			}
 			firstColumn = Math.min(firstColumn, row.cells[0]!.column);
 			lastColumn = Math.max(lastColumn, row.cells.at(-1)!.column);
 			for (const { text } of row.cells) textLength += text.length;
@@ -99,21 +104,30 @@ async function extentOf(
 				{ limit: MAX_TEXT_LENGTH },
 			);
 	}
-	if (rows === 0) throw empty(path);
-	return { name, firstColumn, columns: lastColumn - firstColumn + 1, commaColumns: commas.found() };
+	if (rows === totalRows.length) throw empty(path);
+	const columns = lastColumn - firstColumn + 1;
+	return {
+		name,
+		firstColumn,
+		columns,
+		commaColumns: commas.found(),
+		...(totalRows.length > 0 && { totalRows }),
+	};
 }
 
 /** Yields the sheet in UTF-8 with one line per row, so that line numbers match Excel's row numbers. */
 export async function* sheetText(
 	path: string,
-	{ name, firstColumn, columns, commaColumns }: Sheet,
+	{ name, firstColumn, columns, commaColumns, totalRows }: Sheet,
 ): AsyncGenerator<Buffer> {
 	const workbook = await openWorkbook(path);
 	try {
 		const commas = new Set(commaColumns);
+		const totals = new Set(totalRows);
 		let written = 0;
 		for await (const batch of sheetRows(workbook, name)) {
 			const lines = batch.map(({ number, cells }) => {
+				if (totals.has(number)) return "";
 				const row = new Array<string>(columns).fill("");
 				for (const { column, text, isNumber } of cells)
 					row[column - firstColumn] =

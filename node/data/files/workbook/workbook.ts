@@ -3,6 +3,7 @@
  * part 1, 18).
  */
 import { posix } from "node:path";
+import type { TableDefinition } from "../../../../src/data/sheetTotals.ts";
 import { BINARY_WORKBOOK, wrongFormat, ZIP_ARCHIVE } from "../otherFormats.ts";
 import { Archive, damaged } from "./archive.ts";
 import { type NumberWriter, numberWriterOf } from "./numberFormats.ts";
@@ -29,7 +30,7 @@ export async function openWorkbook(path: string): Promise<Workbook> {
 	try {
 		if (!archive.has(WORKBOOK))
 			throw wrongFormat(path, archive.has("xl/workbook.bin") ? BINARY_WORKBOOK : ZIP_ARCHIVE);
-		const parts = await relatedParts(archive);
+		const parts = await relatedParts(archive, WORKBOOK);
 		const partOf = (type: string) => [...parts.values()].find((one) => one.type === type)?.part;
 		const { is1904, ...settings } = await settingsOf(archive, parts);
 		const strings = await sharedStrings(archive, partOf("sharedStrings"));
@@ -43,15 +44,27 @@ export async function openWorkbook(path: string): Promise<Workbook> {
 
 type RelatedParts = Map<string, { readonly type: string; readonly part: string }>;
 
-async function relatedParts(archive: Archive): Promise<RelatedParts> {
+async function relatedParts(archive: Archive, owner: string): Promise<RelatedParts> {
 	const parts: RelatedParts = new Map();
-	await archive.read("xl/_rels/workbook.xml.rels", {
+	const { dir, base } = posix.parse(owner);
+	const list = posix.join(dir, "_rels", `${base}.rels`);
+	if (owner !== WORKBOOK && !archive.has(list)) return parts;
+	await archive.read(list, {
 		open(name, { Id = "", Type = "", Target = "" }) {
 			if (name === "Relationship")
-				parts.set(Id, { type: posix.basename(Type), part: posix.resolve("/xl", Target).slice(1) });
+				parts.set(Id, { type: posix.basename(Type), part: posix.resolve("/", dir, Target).slice(1) });
 		},
 	});
 	return parts;
+}
+
+/** Returns the attributes of each table of a worksheet. */
+export async function tablesOf(archive: Archive, sheetPart: string): Promise<TableDefinition[]> {
+	const tables: TableDefinition[] = [];
+	for (const { type, part } of (await relatedParts(archive, sheetPart)).values())
+		if (type === "table" && archive.has(part))
+			await archive.read(part, { open: (name, attributes) => name === "table" && tables.push(attributes) });
+	return tables;
 }
 
 async function settingsOf(archive: Archive, parts: RelatedParts) {

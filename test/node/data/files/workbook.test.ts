@@ -4,6 +4,7 @@ import { crc32, deflateRawSync } from "node:zlib";
 import { expect, it } from "vitest";
 import { MAX_LINE_BYTES } from "../../../../node/data/files/limits.ts";
 import { RATIO_FROM_BYTES } from "../../../../node/data/files/workbook/archive.ts";
+import type { FileLocation } from "../../../../node/data/sources/location.ts";
 import { recordsIn, surveyed, unread } from "../reading.ts";
 import { DATE, fixture, NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 
@@ -94,7 +95,7 @@ function zipped(parts: Record<string, string>, checksumOf: (text: string) => num
 	return Buffer.concat([files, directory, ...end]);
 }
 
-function workbook(rows: string, strings = "", checksumOf?: (text: string) => number): Buffer {
+function workbook(rows: string, strings = "", checksumOf?: (text: string) => number, table?: string): Buffer {
 	const related = (id: string, type: string) =>
 		`<Relationship Id="${id}" Type="x/${type}" Target="/xl/${id}.xml"/>`;
 	const parts = {
@@ -102,6 +103,10 @@ function workbook(rows: string, strings = "", checksumOf?: (text: string) => num
 		"xl/_rels/workbook.xml.rels": `<r>${related("a", "worksheet")}${related("s", "sharedStrings")}</r>`,
 		"xl/s.xml": `<sst>${strings}</sst>`,
 		"xl/a.xml": `<x:sheetData>${rows}</x:sheetData>`,
+		...(table && {
+			"xl/_rels/a.xml.rels": `<r>${related("t", "table")}</r>`,
+			"xl/t.xml": `<table ${table}/>`,
+		}),
 	};
 	return zipped(parts, checksumOf);
 }
@@ -211,4 +216,38 @@ it.each([
 	await expect(tableIn(saved(zipped({ [part]: "a" })))).rejects.toMatchObject(
 		refusal("data.wrong_format", message),
 	);
+});
+
+const numberRow = (value: number | "", formula = "") => `<row><c>${formula}<v>${value}</v></c></row>`;
+const COSTS = HEADER + [10, 25, 40].map((value) => numberRow(value)).join("");
+
+it("leaves out the total row of a table, and says so", async () => {
+	const read = (table: string) => tableIn(saved(workbook(COSTS + numberRow(75), "", undefined, table)));
+	expect(await read('ref="A1:A5" totalsRowCount="1"')).toMatchObject({
+		rows: [["10"], ["25"], ["40"]],
+		warnings: [expect.stringMatching(/marks as totals.*\(row 5\)/)],
+	});
+	expect(await read('ref="A1:A5"')).toMatchObject({ rows: { length: 4 }, warnings: [] });
+});
+
+it("leaves out subtotals, also shared and uncalculated ones", async () => {
+	const rows = [
+		COSTS,
+		numberRow(75, '<f t="shared" si="0">SUBTOTAL(9,A2:A4)</f>'),
+		...[1, 2, 4].map((value) => numberRow(value)),
+		numberRow(7, '<f t="shared" si="0"/>'),
+		numberRow("", "<f>A5+A9</f>"),
+	];
+	const { rows: read, warnings } = await tableIn(saved(workbook(rows.join(""))));
+	expect(read.flat()).toEqual(["10", "25", "40", "1", "2", "4"]);
+	expect(warnings).toEqual([expect.stringContaining("(rows 5, 9, 10)")]);
+});
+
+it("keeps the total row of a dataset that was stored with it", async () => {
+	const schema = schemaOf({ name: NUMBER });
+	const path = saved(workbook(COSTS + numberRow(75, "<f>SUM(A2:A4)</f>")));
+	const location = (await surveyed(unread(path), schema)).location as FileLocation;
+	const { totalRows, ...sheet } = location.format!.sheet!;
+	const stored = { ...location, format: { ...location.format!, sheet, records: 4 } };
+	expect([totalRows, ...(await recordsIn(stored, schema)).features]).toEqual([[5], 10, 25, 40, 75]);
 });
