@@ -26,7 +26,6 @@ import { type DeclaredDataset, declaredDataset, type NewDataset } from "./declar
 import { DeliveryStore, editionOf } from "./deliveries/deliveryStore.ts";
 import { extend } from "./deliveries/extension.ts";
 import { exportsOf, joinedLocation, partsOf } from "./deliveries/joined.ts";
-import type { Delivery } from "./delivery.ts";
 import {
 	type ReadDataset,
 	readHeld,
@@ -247,7 +246,7 @@ export class Datasets implements DataService {
 			budgets: this.#budgets,
 			audit: this.#audit,
 			actor: actorOf(context?.caller),
-			confirm: (delivery) => this.#files.confirmDelivery(dataset, delivery),
+			confirm: async (delivery) => (await this.#files.confirmDeliveries(dataset, [delivery]))[0]!,
 			isCurrent: () => this.get(dataset.name) === dataset,
 			keep: (delivery) => this.deliveries.add(registration, delivery),
 		});
@@ -461,16 +460,10 @@ export class Datasets implements DataService {
 		location: StreamedSet["location"],
 		dataset = this.#grownAt.get(location) ?? this.#registered().find((one) => locationOf(one) === location),
 	): Promise<StreamedSet["location"]> {
-		if (dataset?.deliveries !== undefined) {
-			const confirmed: Delivery[] = [];
-			for (const one of dataset.deliveries) confirmed.push(await this.#files.confirmDelivery(dataset, one));
-			return joinedLocation(dataset.path, confirmed);
-		}
-		if (dataset !== undefined && location.kind === "folder")
-			return this.#files.confirmFolder(dataset, location);
-		return dataset !== undefined && "sizeBytes" in location
-			? this.#files.confirm(dataset, location)
-			: location;
+		if (dataset?.deliveries !== undefined)
+			return joinedLocation(dataset.path, await this.#files.confirmDeliveries(dataset, dataset.deliveries));
+		const isLocal = location.kind === "folder" || "sizeBytes" in location;
+		return dataset !== undefined && isLocal ? this.#files.confirm(dataset, location) : location;
 	}
 
 	/**

@@ -63,12 +63,12 @@ export class AllJobs implements JobService {
 		return jobs.sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 	}
 
-	async show(params: { job: string }): Promise<JobDetail> {
-		return this.#with(params).show(params);
+	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {
+		return this.#with(params).show(params, context);
 	}
 
-	async status(params: { job: string }): Promise<JobStatus> {
-		return this.#with(params).status(params);
+	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {
+		return this.#with(params).status(params, context);
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {

@@ -63,6 +63,7 @@ import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { type Draft, judgeDraft, ownRefusal } from "./status/jobCheck.ts";
+import { lostFilesOf } from "./status/lostFiles.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 import { LocalWork } from "./tasks/localWork.ts";
@@ -495,12 +496,26 @@ export class Jobs implements Omit<JobService, "check"> {
 		return [...summaries, ...this.#setAside.list()].sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 	}
 
-	async show(params: { job: string }): Promise<JobDetail> {
-		return this.#reports.show(this.find(params.job));
+	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {
+		const job = this.find(params.job);
+		return this.#withLostFiles(await this.#reports.show(job), job, context);
 	}
 
-	async status(params: { job: string }): Promise<JobStatus> {
-		return this.#reports.status(this.find(params.job));
+	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {
+		const job = this.find(params.job);
+		return this.#withLostFiles(await this.#reports.status(job), job, context);
+	}
+
+	/** Names the files that a job lacks, to the operator alone. The stored reason has no paths. */
+	async #withLostFiles<View extends JobSummary>(
+		view: View,
+		job: JobRuntime,
+		context?: CallContext,
+	): Promise<View> {
+		const lacksFiles = this.#withdrawals.lacksFiles(job.jobId) || hasCode(job.lastError, "data.changed");
+		if (!lacksFiles || context?.caller.role !== "admin" || view.reason === undefined) return view;
+		const files = await lostFilesOf(this.#options.datasets, job);
+		return files === undefined ? view : { ...view, reason: `${view.reason} ${files}.` };
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {

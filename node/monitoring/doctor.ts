@@ -3,7 +3,6 @@
  * peers.
  */
 
-import { access, constants } from "node:fs/promises";
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
 import {
 	type Charter,
@@ -21,6 +20,7 @@ import { HOW_TO_CONFIRM, UNCONFIRMED } from "../federation/confirmation.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";
 import { keyChecks } from "../threshold/keyCheck.ts";
+import { type CheckedDatasets, dataChecks } from "./dataChecks.ts";
 import { candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
 import { policyChecks } from "./policyCheck.ts";
 import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
@@ -47,8 +47,7 @@ export async function examineNode(node: {
 	readonly federation: Federation;
 	readonly budgetTime: BudgetTime;
 	readonly journalRecords: number;
-	/** The registered datasets. */
-	readonly datasets?: readonly { readonly name: string; readonly path: string }[];
+	readonly datasets?: CheckedDatasets | undefined;
 	readonly schedules?: readonly ScheduleView[];
 	readonly accounts?: readonly AccountStanding[];
 	/** The status of the federation's key, if this node is a member. */
@@ -69,7 +68,7 @@ export async function examineNode(node: {
 			detail: `${node.journalRecords} journal records, every checksum verified at start`,
 		} as Check,
 		...(await backends(node.config)),
-		...(await files(node.datasets ?? [])),
+		...(node.datasets === undefined ? [] : await dataChecks(node.datasets)),
 		...(node.cluster ?? []),
 		...budgets(node.accounts ?? []),
 		...scheduleChecks(node.schedules ?? []),
@@ -165,32 +164,6 @@ function budgets(accounts: readonly AccountStanding[]): Check[] {
 			},
 		];
 	});
-}
-
-/** Checks that local dataset files are readable. Remote sources are checked when they are read. */
-async function files(
-	datasets: readonly { readonly name: string; readonly path: string }[],
-): Promise<Check[]> {
-	const lost: Check[] = [];
-	for (const { name, path } of datasets.filter((one) => !one.path.includes("://"))) {
-		const reason = await access(path, constants.R_OK).then(
-			() => undefined,
-			(error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? "is missing" : "is not readable"),
-		);
-		if (reason === undefined) continue;
-		lost.push({
-			name: `data set ${name}`,
-			state: "failed",
-			detail: `its file ${path} ${reason}`,
-			remedy: `restore the file and make it readable by this user, or remove the dataset: althing data rm ${name}`,
-		});
-	}
-	const all = {
-		name: "data sets",
-		state: "ok",
-		detail: `${datasets.length} registered; their files can be read`,
-	} as const;
-	return lost.length > 0 || datasets.length === 0 ? lost : [all];
 }
 
 async function backends(config: NodeConfig): Promise<Check[]> {

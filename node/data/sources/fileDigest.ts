@@ -1,13 +1,30 @@
-/** The digest of a data file's bytes, by which a copied or restored file is recognized. */
+/** The digest of a data file's bytes, and the check that a file still has its registered ones. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { stat } from "node:fs/promises";
+import { access, constants, stat } from "node:fs/promises";
 import { labelsBeside } from "./idxSource.ts";
 
 export interface DataFile {
 	readonly kind: string;
 	readonly path: string;
 }
+
+/** A file as it was registered. Without a digest, its size and modification time identify it. */
+interface KnownFile extends DataFile {
+	readonly sizeBytes: number;
+	readonly modifiedMs: number;
+	readonly digest?: string | undefined;
+	readonly version?: string | undefined;
+}
+
+/** What is wrong with a file, as the rest of a sentence about it. */
+export const FAULTS = {
+	gone: "is gone",
+	unreadable: "cannot be read",
+	changed: "has changed since it was registered",
+	touched: "has a new modification time, and no digest to show that its content is the same",
+} as const;
+export type FileFault = keyof typeof FAULTS;
 
 const CHUNK_BYTES = 2 ** 20;
 
@@ -52,6 +69,34 @@ export class FileDigests {
 		digest.then((found) => found ?? forget(), forget);
 		return digest;
 	}
+}
+
+/** Checks that a file can be read and has its size. Unlike its version, these are the same on every machine. */
+export async function faultOf(file: Omit<KnownFile, "modifiedMs">): Promise<FileFault | undefined> {
+	try {
+		for (const path of pathsOf(file)) await access(path, constants.R_OK);
+		return (await stat(file.path)).size === file.sizeBytes ? undefined : "changed";
+	} catch (error) {
+		return ["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")
+			? "gone"
+			: "unreadable";
+	}
+}
+
+/** Returns the present version of a file that still has its registered bytes. It is read only if it was touched. */
+export async function checkFile(
+	file: KnownFile,
+	digests: FileDigests,
+): Promise<{ version: string; fault?: undefined } | { fault: FileFault }> {
+	const [version, fault] = await Promise.all([versionOf(file), faultOf(file)]);
+	if (fault !== undefined || version === undefined) return { fault: fault ?? "gone" };
+
+	if (file.digest === undefined) {
+		const found = await stat(file.path).catch(() => undefined);
+		return found?.mtimeMs === file.modifiedMs ? { version } : { fault: "touched" };
+	}
+	const digest = version === file.version ? file.digest : await digests.of(file);
+	return digest === file.digest ? { version } : { fault: digest === undefined ? "unreadable" : "changed" };
 }
 
 /**

@@ -12,7 +12,7 @@ import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
 import { type TextExpectation, type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
 import { commonColumnSchema } from "./engine/alignment.ts";
-import { digestOf, FileDigests, versionOf } from "./fileDigest.ts";
+import { checkFile, digestOf, FileDigests } from "./fileDigest.ts";
 import type { RemoteSettings } from "./remoteSettings.ts";
 import { isOnS3 } from "./s3/endpoint.ts";
 
@@ -216,26 +216,8 @@ export async function requireUnchanged(location: StreamedLocation): Promise<void
 	if (location.kind === "postgres" || location.kind === "remote") return;
 	const isFolder = location.kind === "folder";
 	for (const file of isFolder ? location.files : [location])
-		if (!isOnS3(file.path) && (await unchangedVersion(file, digests)) === undefined)
+		if (!isOnS3(file.path) && (await checkFile(file, digests)).fault !== undefined)
 			throw changed(`Data ${isFolder ? "folder" : "file"} ${location.path}`);
-}
-
-/**
- * Returns the present version of a file that still has its registered bytes. The file is read only if it was touched.
- * @returns undefined if it has changed or is gone
- */
-export async function unchangedVersion(
-	location: FileLocation,
-	digests: FileDigests,
-): Promise<string | undefined> {
-	const version = await versionOf(location);
-	const found = await stampOf(location.path).catch(() => undefined);
-	if (found?.sizeBytes !== location.sizeBytes) return undefined;
-	const isSame =
-		location.digest === undefined
-			? found.modifiedMs === location.modifiedMs
-			: version === location.version || location.digest === (await digests.of(location));
-	return isSame ? version : undefined;
 }
 
 /** Returns a file's size and modification time. */

@@ -3,18 +3,12 @@
  * version is stored if its digest is the same.
  */
 import { z } from "zod";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { changed } from "../../../src/data/split/split.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Collection, Store } from "../../store/index.ts";
-import { type DataFile, FileDigests, versionOf } from "./fileDigest.ts";
-import {
-	type FileLocation,
-	type FolderFile,
-	type FolderLocation,
-	stampOf,
-	unchangedVersion,
-} from "./location.ts";
+import { checkFile, type DataFile, FAULTS, FileDigests, type FileFault, versionOf } from "./fileDigest.ts";
+import { shownFile } from "./folders/shownPaths.ts";
+import type { FileLocation, FolderFile, FolderLocation } from "./location.ts";
 import { isOnS3 } from "./s3/endpoint.ts";
 
 const confirmedSchema = z.strictObject({ digest: z.string(), version: z.string() });
@@ -30,7 +24,39 @@ interface DeliveredFiles {
 	readonly id?: string | undefined;
 	readonly first: number;
 	readonly last: number;
-	readonly location: FileLocation | FolderLocation;
+	readonly location: Files;
+}
+
+type Files = FileLocation | FolderLocation;
+
+export interface LostFile {
+	/** Its path, without partition values. */
+	readonly shown: string;
+	readonly fault: FileFault;
+}
+
+/** The error `data.changed`. Data scientists read its message and facts, so only `files` has paths. */
+export class LostFiles extends AlthingError {
+	readonly files: readonly LostFile[];
+	readonly remedy: string;
+
+	/** @param otherwise what to do if the files cannot be restored */
+	constructor(name: string, files: readonly LostFile[], otherwise: string) {
+		const { fault } = files[0]!;
+		// The digests of earlier releases ignore the order of the records, on which aligned jobs rely.
+		const restore =
+			fault === "touched"
+				? "Copy the originals again with `cp -p`"
+				: "Restore the files and their permissions";
+		const remedy = `${restore}, or ${otherwise}.`;
+		super(
+			"data.changed",
+			`A file of dataset ${name} ${FAULTS[fault]}. \`althing doctor\` names it. ${remedy}`,
+			{ name },
+		);
+		this.files = files;
+		this.remedy = remedy;
+	}
 }
 
 export class RegisteredFiles {
@@ -50,65 +76,77 @@ export class RegisteredFiles {
 	}
 
 	/**
-	 * Returns the location with the file's present version.
-	 * @throws AlthingError `data.changed`
+	 * Returns a location with the present versions of its local files.
+	 * @throws LostFiles
 	 */
-	async confirm(dataset: Registration, registered: FileLocation): Promise<FileLocation> {
-		const known = { ...registered, ...this.#confirmed.get(keyOf(dataset)) };
-		const version = await unchangedVersion(known, this.#digests);
-		if (version === undefined) throw await refusal(dataset.name, known);
-		// The next use tries again after a failure, and this one does not depend on it.
-		if (known.digest === undefined) this.adopt(dataset, registered).catch(() => {});
-		else if (version !== known.version) await this.#keep(dataset, { digest: known.digest, version });
-		return { ...known, version };
+	async confirm(dataset: Registration, location: Files): Promise<Files> {
+		const lost: LostFile[] = [];
+		const confirmed = await this.#confirm(dataset, location, (file) => lost.push(file));
+		if (lost.length === 0) return confirmed;
+		throw new LostFiles(
+			dataset.name,
+			lost,
+			`remove dataset ${dataset.name} and add it again. It keeps its split key and its budget`,
+		);
 	}
 
-	/**
-	 * Confirms each local file of a manifest. The error names none, because a path may hold partition values.
-	 * @throws AlthingError `data.changed`
-	 */
-	async confirmFolder({ name, addedAt }: Registration, folder: FolderLocation): Promise<FolderLocation> {
+	/** Like {@link confirm}, for deliveries. */
+	async confirmDeliveries<Delivery extends DeliveredFiles>(
+		{ name, addedAt }: Registration,
+		deliveries: readonly Delivery[],
+	): Promise<Delivery[]> {
+		const lost: LostFile[] = [];
+		const confirmed: Delivery[] = [];
+		for (const one of deliveries) {
+			const owner = { name: one.id === undefined ? name : `${name}/${one.id}`, addedAt };
+			const onLost = ({ shown, fault }: LostFile) =>
+				lost.push({ shown: `${shown} of ${deliveriesText(one)}`, fault });
+			confirmed.push({ ...one, location: await this.#confirm(owner, one.location, onLost) });
+		}
+		if (lost.length === 0) return confirmed;
+		throw new LostFiles(
+			name,
+			lost,
+			`register their successors with \`althing data extend ${name} --replace\``,
+		);
+	}
+
+	async #confirm(owner: Registration, location: Files, onLost: (file: LostFile) => void): Promise<Files> {
+		if (location.kind !== "folder")
+			return this.#confirmFile(owner, location, (fault) => onLost({ shown: location.path, fault }));
+
 		const files: FolderFile[] = [];
-		for (const [index, file] of folder.files.entries()) {
-			const { version } = isOnS3(file.path)
-				? file
-				: await this.confirm({ name: `${name}/${index}`, addedAt }, file).catch((error: unknown) => {
-						throw hasCode(error, "data.changed") ? changed(`Data folder ${folder.path}`) : error;
-					});
+		for (const [index, file] of location.files.entries()) {
+			const onFault = (fault: FileFault) =>
+				onLost({ shown: shownFile(location.path, file.path, index), fault });
+			const own = { name: `${owner.name}/${index}`, addedAt: owner.addedAt };
+			const { version } = isOnS3(file.path) ? file : await this.#confirmFile(own, file, onFault);
 			files.push({ ...file, version });
 		}
-		return { ...folder, files };
+		return { ...location, files };
 	}
 
-	/**
-	 * Returns a delivery with the present versions of its files.
-	 * @throws AlthingError `data.changed`
-	 */
-	async confirmDelivery<Delivery extends DeliveredFiles>(
-		{ name, addedAt }: Registration,
-		delivery: Delivery,
-	): Promise<Delivery> {
-		const { id, location } = delivery;
-		const owner = { name: id === undefined ? name : `${name}/${id}`, addedAt };
-		try {
-			const confirmed =
-				location.kind === "folder" ? this.confirmFolder(owner, location) : this.confirm(owner, location);
-			return { ...delivery, location: await confirmed };
-		} catch (error) {
-			if (!hasCode(error, "data.changed")) throw error;
-			throw new AlthingError(
-				"data.changed",
-				`Files of ${deliveriesText(delivery)} of dataset ${name} have changed or are gone. Restore them, or register their successors with \`althing data extend ${name} --replace\`.`,
-				{ name },
-			);
-		}
+	async #confirmFile(
+		owner: Registration,
+		registered: FileLocation,
+		onFault: (fault: FileFault) => void,
+	): Promise<FileLocation> {
+		const known = { ...registered, ...this.#confirmed.get(keyOf(owner)) };
+		const found = await checkFile(known, this.#digests);
+		if (found.fault !== undefined) onFault(found.fault);
+		// The next use tries again after a failure, and this one does not depend on it.
+		else if (known.digest === undefined) this.adopt(owner, registered).catch(() => {});
+		else if (found.version !== known.version)
+			await this.#keep(owner, { digest: known.digest, version: found.version });
+		return found.fault === undefined ? { ...known, version: found.version } : known;
 	}
 
 	/** Takes the digest of a file that was registered without one, if it still has its registered size and time. */
 	async adopt(dataset: Registration, registered: FileLocation): Promise<void> {
 		if (registered.digest !== undefined || this.#confirmed.has(keyOf(dataset))) return;
-		const version = await unchangedVersion(registered, this.#digests);
-		if (version === undefined) return;
+		const found = await checkFile(registered, this.#digests);
+		if (found.fault !== undefined) return;
+		const { version } = found;
 		const digest = await this.#digests.of(registered);
 		if (digest !== undefined && version === (await versionOf(registered)))
 			await this.#keep(dataset, { digest, version });
@@ -124,23 +162,12 @@ function keyOf({ name, addedAt }: Registration): string {
 	return `${name}/${addedAt}`;
 }
 
-async function refusal(
-	name: string,
-	{ path, digest, sizeBytes, modifiedMs }: FileLocation,
-): Promise<AlthingError> {
-	const found = await stampOf(path).catch(() => undefined);
-	const mayBeCopy = digest === undefined && found?.sizeBytes === sizeBytes && found.modifiedMs !== modifiedMs;
-	return mayBeCopy ? unproven(name, path) : changed(`Data file ${path}`);
-}
+const NAMED_FILES = 10;
 
-/**
- * The digests that earlier releases stored ignore the order of the records. They cannot vouch for a file, because
- * aligned jobs refer to records by position.
- */
-function unproven(name: string, path: string): AlthingError {
-	return new AlthingError(
-		"data.changed",
-		`Data file ${path} has a new modification time. An earlier release registered it without a digest, so the node cannot check that its content is the same. Copy the original again with \`cp -p\`, or remove dataset ${name} and add it again. It keeps its split key and its budget.`,
-		{ source: `Data file ${path}` },
+/** Says what is wrong with the first files. It is for the operator. */
+export function lostFilesText(files: readonly LostFile[]): string {
+	const named = files.slice(0, NAMED_FILES).map(({ shown, fault }) => `${shown} ${FAULTS[fault]}`);
+	return [...named, ...(files.length > NAMED_FILES ? [`and ${files.length - NAMED_FILES} more`] : [])].join(
+		"; ",
 	);
 }

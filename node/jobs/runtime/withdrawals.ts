@@ -52,6 +52,10 @@ export class Withdrawals {
 		return code.startsWith("budget.") && awaitsRemedy(code);
 	}
 
+	lacksFiles(jobId: string): boolean {
+		return this.#byJob.get(jobId)?.error.code === "data.changed";
+	}
+
 	reasonOf(jobId: string): string | undefined {
 		return this.#byJob.get(jobId)?.error.message;
 	}

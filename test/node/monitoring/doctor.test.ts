@@ -14,13 +14,13 @@ interface Clocks {
 	readonly hasJumped?: boolean;
 }
 
-type Own = Partial<Pick<Parameters<typeof examineNode>[0], "datasets" | "accounts">>;
+type Own = Partial<Pick<Parameters<typeof examineNode>[0], "accounts">>;
 
 /** What the doctor says of a federation with this many members, all linked. */
 async function examined(
 	names: readonly string[],
 	assumedCorruptFraction: number,
-	{ aheadMs = 0, hasJumped = false, datasets = [], accounts = [] }: Clocks & Own = {},
+	{ aheadMs = 0, hasJumped = false, accounts = [] }: Clocks & Own = {},
 ) {
 	const [founder] = new Simulation("doctor").found(names, assumedCorruptFraction);
 	const peers = names.slice(1).map((peer) => ({ peer, connected: true }));
@@ -38,7 +38,6 @@ async function examined(
 		} as unknown as Federation,
 		budgetTime: { wallMs: Date.now(), trustedMs: Date.now() - 90 * 86_400_000, hasJumped },
 		journalRecords: 1,
-		datasets,
 		accounts,
 	});
 	return (name: string) => checks.find((check) => check.name === name);
@@ -69,28 +68,15 @@ test("the doctor compares the clock with the members', and says when budgets do 
 	expect(wrong("budgets' clock")?.detail).toContain("90 days ahead");
 });
 
-test("the doctor names what jobs are refused for: lost files, frozen and spent budgets, too few members", async () => {
+test("the doctor names what jobs are refused for: frozen and spent budgets, too few members", async () => {
 	const check = await examined(["a", "b"], 0, {
-		datasets: [
-			{ name: "here", path: import.meta.filename },
-			{ name: "gone", path: "/nonexistent/patients.csv" },
-			{ name: "elsewhere", path: "https://data.example/x.parquet" },
-		],
 		accounts: [
 			{ id: "here", epsilonLimit: 10, epsilonLeft: 4 },
 			{ id: "gone", epsilonLimit: 10, epsilonLeft: 0.01 },
 			{ id: "clinic", epsilonLimit: 10, epsilonLeft: 9, frozen: "inquiry" },
 		],
 	});
-	expect(check("data set gone")).toMatchObject({
-		state: "failed",
-		detail: expect.stringContaining("is missing"),
-	});
-	expect([check("data set here"), check("data set elsewhere"), check("budget here")]).toEqual([
-		undefined,
-		undefined,
-		undefined,
-	]);
+	expect(check("budget here")).toBeUndefined();
 	expect(check("budget gone")?.detail).toBe("spent: epsilon 0.010 of 10 is left");
 	expect(check("budget clinic")?.detail).toContain("frozen: inquiry");
 	expect(check("federation")).toMatchObject({

@@ -1,7 +1,7 @@
 /** Checks that this machine can reach a folder's files, without reading a record. */
-import { access, constants, stat } from "node:fs/promises";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { changed } from "../../../../src/data/split/split.ts";
+import { FAULTS, faultOf } from "../fileDigest.ts";
 import type { FolderFile, FolderLocation } from "../location.ts";
 import type { FileAccess } from "../remoteSettings.ts";
 import { bucketAndKey } from "../s3/endpoint.ts";
@@ -20,14 +20,17 @@ export async function probeFolder(folder: FolderLocation, how: FileAccess): Prom
 		});
 }
 
-async function probeFile({ path, sizeBytes, credentialsFile }: FolderFile, how: FileAccess): Promise<void> {
+async function probeFile(
+	{ kind, path, sizeBytes, credentialsFile }: FolderFile,
+	how: FileAccess,
+): Promise<void> {
 	if (credentialsFile !== undefined)
 		return (await import("../s3/download.ts")).probeObject({ path, sizeBytes, credentialsFile }, how);
-	await access(path, constants.R_OK).catch(({ code }: NodeJS.ErrnoException) => {
+	const fault = await faultOf({ kind, path, sizeBytes });
+	if (fault === "changed") throw changed(`Data file ${path}`);
+	if (fault !== undefined)
 		throw new AlthingError(
 			"data.unreadable",
-			`Cannot read data file ${path} (${code}). Check its mount and permissions.`,
+			`Data file ${path} ${FAULTS[fault]}. Check its mount and permissions.`,
 		);
-	});
-	if ((await stat(path)).size !== sizeBytes) throw changed(`Data file ${path}`);
 }

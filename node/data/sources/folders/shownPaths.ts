@@ -8,14 +8,15 @@ export function shownPath(folder: string, path: string): string {
 	return [folder.replace(/\/$/, ""), ...names.map((name) => name.replace(/=.*/s, "=*"))].join("/");
 }
 
-/** Restates an error about a file with its {@link shownPath}. @param index the file's place in the folder */
-export function withoutValues(error: unknown, folder: string, path: string, index?: number): unknown {
+/** Like {@link shownPath}, and tells files apart that it would name alike. @param index the file's place in the folder */
+export function shownFile(folder: string, path: string, index?: number): string {
 	const shown = shownPath(folder, path);
-	return renamedIn(
-		error,
-		path,
-		index === undefined || shown === path ? shown : `${shown} (file ${index + 1})`,
-	);
+	return index === undefined || shown === path ? shown : `${shown} (file ${index + 1})`;
+}
+
+/** Restates an error about a file with its {@link shownFile}. */
+export function withoutValues(error: unknown, folder: string, path: string, index?: number): unknown {
+	return renamedIn(error, path, shownFile(folder, path, index));
 }
 
 /** Restates an error with another name for a path. */

@@ -151,7 +151,7 @@ describe("a pass on a cluster", { tags: "slow", timeout: 60_000 }, () => {
 		});
 		expect(Buffer.concat(seen).toString("latin1")).not.toMatch(/visits|changed/);
 		await rm(join(folder, "2.csv"));
-		await expect(streams.folders.requireReady(set, { signal })).rejects.toThrow("ENOENT");
+		await expect(streams.folders.requireReady(set, { signal })).rejects.toThrow("2.csv is gone");
 		expect((await checks(cluster))[1]).toMatchObject({
 			state: "failed",
 			detail: expect.stringContaining("visits"),

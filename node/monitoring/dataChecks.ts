@@ -1,0 +1,110 @@
+/** The datasets' part of `althing doctor`. It applies the checks of a job, and reads no record. */
+import { once } from "node:events";
+import { AlthingError } from "../../crypto/error.ts";
+import { deliveriesText } from "../api/data/deliveriesText.ts";
+import type { DoctorReport } from "../api/operations/node.ts";
+import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
+import { locationOf } from "../data/registered.ts";
+import { shownFile } from "../data/sources/folders/shownPaths.ts";
+import type { FolderLocation } from "../data/sources/location.ts";
+import { type LostFile, LostFiles, lostFilesText } from "../data/sources/registeredFiles.ts";
+import type { FileAccess } from "../data/sources/remoteSettings.ts";
+
+type Check = DoctorReport["checks"][number];
+
+export type CheckedDatasets = Pick<Datasets, "list" | "require" | "requireUnchanged" | "source" | "streams">;
+
+/** With the cluster's checks, within the time limit of `node.doctor`. */
+const TIMEOUT_MS = 12_000;
+
+/** Returns one check for each dataset that jobs cannot use, or else one for all. */
+export async function dataChecks(
+	datasets: CheckedDatasets,
+	late = AbortSignal.timeout(TIMEOUT_MS),
+): Promise<Check[]> {
+	const all = (await datasets.list()).map(({ name }) => datasets.require(name));
+	const timedOut = late.aborted ? Promise.resolve() : once(late, "abort");
+	const checks = all.map(async (dataset) => {
+		const name = `data set ${dataset.name}`;
+		const unfinished: Check = {
+			name,
+			state: "warning",
+			detail: "its check did not finish in time",
+			remedy:
+				"check its mount or server. If its files were copied or touched, they are being compared: try again later",
+		};
+		const checked = problemOf(datasets, dataset, AbortSignal.any([late])).then((problem): Check[] =>
+			problem === undefined ? [] : [{ name, state: "failed", ...problem }],
+		);
+		return Promise.race([timedOut.then(() => [unfinished]), checked]);
+	});
+	const problems = (await Promise.all(checks)).flat();
+	if (problems.length > 0 || all.length === 0) return problems;
+
+	const unchecked = all
+		.filter((one) => (locationOf(one)?.kind ?? "remote") === "remote")
+		.map(({ name }) => name);
+	const except = unchecked.length === 0 ? "" : `, but only a job can test ${unchecked.join(", ")}`;
+	return [
+		{ name: "data sets", state: "ok", detail: `${all.length} registered; their files can be read${except}` },
+	];
+}
+
+async function problemOf(
+	datasets: CheckedDatasets,
+	dataset: RegisteredDataset,
+	signal: AbortSignal,
+): Promise<Pick<Check, "detail" | "remedy"> | undefined> {
+	try {
+		const set = datasets.source(dataset);
+		const { location, description, settings } = set;
+		await datasets.requireUnchanged(dataset);
+
+		const lost = await lostObjects(dataset, { ...settings, signal });
+		if (lost.length > 0)
+			return {
+				detail: lostFilesText(lost),
+				remedy: "restore the objects, or register the dataset's files again",
+			};
+
+		await datasets.streams.folders.requireReady(set, { signal, isLoaded: dataset.streamed === undefined });
+		if (location.kind === "postgres") {
+			const { openLocation } = await import("../data/sources/openLocation.ts");
+			await (await openLocation(location, description, settings)).close();
+		}
+		return undefined;
+	} catch (error) {
+		if (error instanceof LostFiles) return { detail: lostFilesText(error.files), remedy: error.remedy };
+		if (error instanceof AlthingError) return { detail: error.message };
+		throw error;
+	}
+}
+
+/** A job finds a lost object on S3 only when it comes to download it. A listing shows 1,000 at once. */
+async function lostObjects(dataset: RegisteredDataset, access: FileAccess): Promise<LostFile[]> {
+	const folders = dataset.deliveries?.map((one) => [one.location, ` of ${deliveriesText(one)}`] as const);
+	const listings = new Map<string, ReadonlyMap<string, string>>();
+	const lost: LostFile[] = [];
+	for (const [folder, delivery] of folders ?? [[locationOf(dataset), ""] as const]) {
+		if (folder?.kind !== "folder" || folder.files[0]!.credentialsFile === undefined) continue;
+		const versions = listings.get(folder.path) ?? (await versionsIn(folder, access));
+		listings.set(folder.path, versions);
+
+		for (const [index, { path, version }] of folder.files.entries())
+			if (versions.get(path) !== version)
+				lost.push({
+					shown: shownFile(folder.path, path, index) + delivery,
+					fault: versions.has(path) ? "changed" : "gone",
+				});
+	}
+	return lost;
+}
+
+/** Returns the ETag of each object under a folder's prefix, by address. */
+async function versionsIn({ path, files }: FolderLocation, access: FileAccess): Promise<Map<string, string>> {
+	const { listObjects } = await import("../data/sources/s3/listObjects.ts");
+	const versions = new Map<string, string>();
+	for await (const object of listObjects(path.replace(/\/?$/, "/"), files[0]!.credentialsFile!, access))
+		versions.set(object.path, object.version);
+	return versions;
+}
