@@ -515,7 +515,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const lacksFiles = this.#withdrawals.lacksFiles(job.jobId) || hasCode(job.lastError, "data.changed");
 		if (!lacksFiles || context?.caller.role !== "admin" || view.reason === undefined) return view;
 		const files = await lostFilesOf(this.#options.datasets, job);
-		return files === undefined ? view : { ...view, reason: `${view.reason} ${files}.` };
+		return files === undefined ? view : { ...view, reason: `${files}. ${view.reason}` };
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {

@@ -57,10 +57,9 @@ async function problemOf(
 ): Promise<Pick<Check, "detail" | "remedy"> | undefined> {
 	try {
 		const set = datasets.source(dataset);
-		const { location, description, settings } = set;
 		await datasets.requireUnchanged(dataset);
 
-		const lost = await lostObjects(dataset, { ...settings, signal });
+		const lost = await lostObjects(dataset, { ...set.settings, signal });
 		if (lost.length > 0)
 			return {
 				detail: lostFilesText(lost),
@@ -68,10 +67,6 @@ async function problemOf(
 			};
 
 		await datasets.streams.folders.requireReady(set, { signal, isLoaded: dataset.streamed === undefined });
-		if (location.kind === "postgres") {
-			const { openLocation } = await import("../data/sources/openLocation.ts");
-			await (await openLocation(location, description, settings)).close();
-		}
 		return undefined;
 	} catch (error) {
 		if (error instanceof LostFiles) return { detail: lostFilesText(error.files), remedy: error.remedy };

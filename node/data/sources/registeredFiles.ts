@@ -51,7 +51,7 @@ export class LostFiles extends AlthingError {
 		const remedy = `${restore}, or ${otherwise}.`;
 		super(
 			"data.changed",
-			`A file of dataset ${name} ${FAULTS[fault]}. \`althing doctor\` names it. ${remedy}`,
+			`A file of dataset ${name} ${FAULTS[fault]}. ${remedy} \`althing doctor\` lists such files.`,
 			{ name },
 		);
 		this.files = files;

@@ -24,15 +24,19 @@ export class FolderPasses implements PassService {
 	}
 
 	/**
-	 * Checks the cluster and the buckets that a query of this dataset would use.
+	 * Checks the cluster, the buckets or the database that a query of this dataset would use.
 	 * @param how `isLoaded` if the node loads the records into its own memory
 	 * @throws AlthingError `cluster.*`, `data.*`
 	 */
 	async requireReady(set: RegisteredStream, how: { signal: AbortSignal; isLoaded?: boolean }): Promise<void> {
-		const { location, settings } = set;
+		const { location, description, settings } = set;
 		if (this.#cluster && isSeparable(set) && !how.isLoaded) await this.#cluster.probe?.([set], how.signal);
 		else if (location.kind === "folder" && !isOnDisk(location))
 			await probeFolder(location, { ...settings, signal: how.signal });
+		else if (location.kind === "postgres") {
+			const { openLocation } = await import("../sources/openLocation.ts");
+			await (await openLocation(location, description, settings)).close();
+		}
 	}
 
 	progress(): PassView[] {

@@ -28,9 +28,9 @@ it("names each lost file of each delivery, but not in the error of a job", slow,
 	const shown = site.path("grown/site=*");
 	const detail = `${shown}/1.csv (file 1) of delivery 1 is gone; ${shown}/2.csv (file 1) of delivery 2 has changed since it was registered`;
 	expect(await problemOf("grown")).toMatchObject({ state: "failed", detail });
-	expect(await lostFilesOf(site.datasets, { jobId: "job", spec: { data: { set: "grown" } } } as never)).toBe(
-		detail,
-	);
+	// A job that was accepted before the dataset grew reads only the first delivery.
+	const job = { jobId: "job", spec: { data: { set: "grown" } } } as never;
+	expect(await lostFilesOf(site.datasets, job)).toBe(detail.split("; ")[0]);
 
 	const { code, message, facts } = await site.datasets.requireUnchanged("grown").catch((error) => error);
 	expect([code, facts]).toEqual(["data.changed", { name: "grown" }]);
