@@ -139,7 +139,7 @@ async function examined(
 			epsilonLimit: limits.epsilon,
 			epsilonLeft: ledger.remaining(id, newestDelivery({ deliveries })).epsilon,
 		})),
-		datasets: (await datasets.list()).map(({ name, path }) => ({ name, path })),
+		datasets,
 		witnessing: await auditProofs.doctorChecks(),
 		cluster: cluster && (await clusterChecks(cluster, folders)),
 		key: keys.status,

@@ -6,6 +6,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { Statement } from "../../src/audit/declarations/statement.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import { withMiddles } from "../../src/data/features/middles.ts";
 import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { mappingShapeFor } from "../../src/data/mapping/check.ts";
 import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
@@ -73,7 +74,7 @@ export function schemaFrom(given: string | Record<string, unknown>): DatasetSche
 			`There is no built-in schema "${given}". Choose one of ${[...catalog.keys()].join(", ")}, or provide your own schema.`,
 		);
 	}
-	return validated(given, registeredSchemaShape, "data.bad_description", "schema");
+	return validated(withMiddles(given), registeredSchemaShape, "data.bad_description", "schema");
 }
 
 /** @throws AlthingError `data.bad_mapping` */

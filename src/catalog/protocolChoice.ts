@@ -1,8 +1,10 @@
 /**
  * Chooses among the protocols that can run a job: it estimates the time of each one and picks the fastest.
  */
+
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
+import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { type Effort, type Link, secondsOf } from "../jobs/effort.ts";
 import type { Participation } from "../jobs/participation.ts";
@@ -74,7 +76,7 @@ function* candidates(job: OpenJob, { who, description }: Circumstances): Generat
 }
 
 function underProtocol(job: OpenJob, protocol: string, description: DatasetSchema | undefined) {
-	return resolveSpecification(checkSignedJob({ ...job, protocol }), description);
+	return resolveSpecification(checkSignedJob(withMiddles({ ...job, protocol })), description);
 }
 
 /**

@@ -2,7 +2,9 @@
  * Parses and resolves jobs of any technique. The technique determines the keys of a job file, and every
  * organization signs the resolved specification.
  */
+
 import { z } from "zod";
+import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { checkSpecification, readSpecification } from "../jobs/specification.ts";
@@ -66,7 +68,7 @@ export function checkAnyJob(
 	onNote?: (note: string) => void,
 	schemaOf?: (dataset: string) => DatasetSchema | undefined,
 ): Specification {
-	const spec = checkSignedJob(value);
+	const spec = checkSignedJob(withMiddles(value));
 	return inThisVersion(spec, "job", onNote, schemaOf?.(spec.data.set));
 }
 

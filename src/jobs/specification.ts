@@ -1,6 +1,7 @@
 /** The keys that every job file has, and how a job is read from YAML or checked as an object. */
 
-import type { z } from "zod";
+import { z } from "zod";
+import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { checkValue } from "../yaml/issues.ts";
 import { readYaml } from "../yaml/read.ts";
@@ -30,7 +31,7 @@ export interface Specification {
  * @throws AlthingError `job.invalid_file` with the file, line, column and key, and what is allowed there
  */
 export function readSpecification<T>(text: string, file: string, schema: z.ZodType<T>): T {
-	return readYaml(text, schema, { file, code: "job.invalid_file" }).data;
+	return readYaml(text, z.preprocess(withMiddles, schema), { file, code: "job.invalid_file" }).data;
 }
 
 /**

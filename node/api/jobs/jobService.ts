@@ -23,7 +23,7 @@ export interface JobService {
 	list(context: CallContext): Promise<JobSummary[]>;
 	/** Throws `job.not_found`, as every method below does. `job` is the id or an unambiguous prefix. */
 	show(params: { job: string }, context: CallContext): Promise<JobDetail>;
-	status(params: { job: string }): Promise<JobStatus>;
+	status(params: { job: string }, context?: CallContext): Promise<JobStatus>;
 	rounds(params: { job: string; first: number }): Promise<{ history: RoundView[]; ownFigures: boolean }>;
 	/** Whether the caller may see the metrics of the job's rounds, which in gossip are exact and local. */
 	showsMetrics(params: { job: string }, context: Pick<CallContext, "caller">): Promise<boolean>;

@@ -24,7 +24,7 @@ import {
 	type Prepared,
 	READING,
 	type Run,
-	repeatedIdWarnings,
+	rowWarnings,
 } from "./run.ts";
 import { tooFewRecords, undeclaredColumns } from "./smallTable.ts";
 import { sharesOf } from "./trainingJob.ts";
@@ -128,7 +128,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		formats: formatsFor(schema, tallies),
 	});
 	if (!isMeasured) await beforeUse();
-	run.warnings.push(...repeatedIdWarnings(added), ...omissions(plan, tallies, measured, isLabelOptional));
+	run.warnings.push(...rowWarnings(added), ...omissions(plan, tallies, measured, isLabelOptional));
 	if (
 		[...findings].some(
 			([column, found]) => column !== label && found.kind === "category" && found.values.length > limit,

@@ -28,7 +28,7 @@ import {
 	requireSamePersons,
 	reuseWarnings,
 } from "./reuse.ts";
-import { check, checkRequest, isBySize, type Prepared, type Run, repeatedIdWarnings } from "./run.ts";
+import { check, checkRequest, isBySize, type Prepared, type Run, rowWarnings } from "./run.ts";
 import { sharesOf } from "./trainingJob.ts";
 
 /**
@@ -63,7 +63,7 @@ export async function prepare(asked: Run): Promise<Prepared> {
 		run.warnings.push(
 			...reuseWarnings(detail, schema, options),
 			...measuredClassWarnings(schema, options),
-			...repeatedIdWarnings(detail),
+			...rowWarnings(detail),
 		);
 		const reused = await opened(run, detail, schema);
 		await stateGrounds(reused.dataset);

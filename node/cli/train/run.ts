@@ -2,6 +2,7 @@
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { isNonRecordWarning } from "../../../src/data/survey/nonRecords.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
@@ -157,11 +158,11 @@ export function checkRequest({ options }: Run, prepared: Prepared): ParamsOf<"tr
 	};
 }
 
-/** Returns the warnings of a registration that say which columns seem to identify persons. */
-export function repeatedIdWarnings({ records, warnings = [] }: DatasetDetail): string[] {
+/** Returns the warnings of a registration about columns that seem to identify persons, and rows that seem to be no records. */
+export function rowWarnings({ records, warnings = [] }: DatasetDetail): string[] {
 	const { features, ignore = [] } = datasetSchemaShape.parse(records);
 	const possible = new Set(
 		[...columnsOf(features).map(({ name }) => name), ...ignore].map(repeatedIdWarning),
 	);
-	return warnings.filter((warning) => possible.has(warning));
+	return warnings.filter((warning) => possible.has(warning) || isNonRecordWarning(warning));
 }

@@ -7,14 +7,9 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { isCodeName, isIdentifierName } from "../../data/describing/identifiers.ts";
-import {
-	type ColumnChoice,
-	FILL,
-	MIDDLE,
-	proposalText,
-	type SchemaChoice,
-} from "../../data/describing/proposal.ts";
+import { type ColumnChoice, FILL, proposalText, type SchemaChoice } from "../../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { ColumnTally } from "../../data/measuring/columnTally.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";

@@ -1,13 +1,10 @@
 /** Generates a schema template with placeholders for the user to fill in. */
 import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
-import { z } from "zod";
+import { MIDDLE } from "../../../src/data/features/middles.ts";
 import type { ColumnLook } from "./fileLook.ts";
 
 /** The placeholder that the user must replace. A schema that contains it is invalid. */
 export const FILL = "FILL";
-
-/** The value of `missing` in a schema file that denotes the midpoint of the bounds. */
-export const MIDDLE = "middle";
 
 /** A column's inferred properties, and any that the user has supplied. */
 export interface ColumnChoice {
@@ -98,28 +95,6 @@ export function openIn(value: unknown, path: readonly string[] = []): string[] {
 		openIn(one, Array.isArray(value) ? path : [...path, key]),
 	);
 	return [...new Set(found)];
-}
-
-/** Returns the midpoint of two numbers, or of two dates in the form 1980-12-31. */
-export function middleOf([least, largest]: readonly [number, number] | readonly [string, string]):
-	| number
-	| string {
-	if (typeof least === "number") return least / 2 + Number(largest) / 2;
-	return new Date((Date.parse(least) + Date.parse(String(largest))) / 2).toISOString().slice(0, 10);
-}
-
-const middled = z.object({
-	missing: z.literal(MIDDLE),
-	bounds: z.union([z.tuple([z.number(), z.number()]), z.tuple([z.iso.date(), z.iso.date()])]),
-});
-
-/** A schema file's content with each `missing: middle` replaced by its value. */
-export function withMiddles(value: unknown): unknown {
-	if (Array.isArray(value)) return value.map(withMiddles);
-	if (typeof value !== "object" || value === null) return value;
-	const column = middled.safeParse(value);
-	if (column.success) return { ...value, missing: middleOf(column.data.bounds) };
-	return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, withMiddles(one)]));
 }
 
 function described({

@@ -4,8 +4,8 @@
  */
 
 import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
+import { middleOf } from "../../../src/data/features/middles.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { middleOf } from "../describing/proposal.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
 import type { Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";

@@ -148,7 +148,7 @@ export const jobMethods = [
 		params: one,
 		result: jobStatus,
 		errors: ["job.not_found"],
-		handler: (context, params) => context.services.jobs.status(params),
+		handler: (context, params) => context.services.jobs.status(params, context),
 	}),
 	defineMethod({
 		name: "job.rounds",

@@ -6,6 +6,7 @@
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { withMiddles } from "../../../data/features/middles.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { described } from "../../../jobs/keys/describedRecords.ts";
 import { selectionContradiction } from "../../../jobs/keys/selectionChoice.ts";
@@ -41,7 +42,7 @@ export function parseJobSpec(text: string, file: string): JobSpec {
  * @throws AlthingError `job.invalid`
  */
 export function checkJobSpec(value: unknown): JobSpec {
-	const spec = checkSignedJobSpec(value);
+	const spec = checkSignedJobSpec(withMiddles(value));
 	const replaced = withoutRetiredOptions(spec, "job");
 	return replaced === undefined ? spec : validated(replaced.spec, "job");
 }
