@@ -3,7 +3,7 @@
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";
-import { type FileSamples, repetitionsAmong } from "../../src/data/survey/repeatedRecords.ts";
+import { COUNTED_TWICE, type FileSamples, repetitionsAmong } from "../../src/data/survey/repeatedRecords.ts";
 import { isIdentifierName } from "./describing/identifiers.ts";
 import { personAdvice } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
@@ -28,9 +28,6 @@ export function repeatedKeyWarning(
 export function hasIds({ key }: DatasetSchema, columns: readonly string[] = []): boolean {
 	return key !== undefined || columns.some(isIdentifierName);
 }
-
-export const COUNTED_TWICE =
-	"If they are the same records, they count twice, and epsilon covers only one copy.";
 
 /** Warns of files that repeat records of earlier ones. Samples miss a small file, so whole files are compared too. */
 export function repeatedFileWarnings(

@@ -1,13 +1,14 @@
 /** The datasets' part of `althing doctor`. It applies the checks of a job, and reads no record. */
+
 import { once } from "node:events";
 import { AlthingError } from "../../crypto/error.ts";
 import { deliveriesText } from "../api/data/deliveriesText.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { locationOf } from "../data/registered.ts";
-import { shownFile } from "../data/sources/folders/shownPaths.ts";
-import type { FolderLocation } from "../data/sources/location.ts";
-import { type LostFile, LostFiles, lostFilesText } from "../data/sources/registeredFiles.ts";
+import type { LostFile } from "../data/sources/fileDigest.ts";
+import { objectChecker } from "../data/sources/folders/probe.ts";
+import { LostFiles, lostFilesText } from "../data/sources/registeredFiles.ts";
 import type { FileAccess } from "../data/sources/remoteSettings.ts";
 
 type Check = DoctorReport["checks"][number];
@@ -75,31 +76,14 @@ async function problemOf(
 	}
 }
 
-/** A job finds a lost object on S3 only when it comes to download it. A listing shows 1,000 at once. */
+/** A job finds a lost object on S3 only when it comes to download it. */
 async function lostObjects(dataset: RegisteredDataset, access: FileAccess): Promise<LostFile[]> {
-	const folders = dataset.deliveries?.map((one) => [one.location, ` of ${deliveriesText(one)}`] as const);
-	const listings = new Map<string, ReadonlyMap<string, string>>();
+	const lostIn = objectChecker(access);
+	if (dataset.deliveries === undefined) return lostIn(locationOf(dataset));
+
 	const lost: LostFile[] = [];
-	for (const [folder, delivery] of folders ?? [[locationOf(dataset), ""] as const]) {
-		if (folder?.kind !== "folder" || folder.files[0]!.credentialsFile === undefined) continue;
-		const versions = listings.get(folder.path) ?? (await versionsIn(folder, access));
-		listings.set(folder.path, versions);
-
-		for (const [index, { path, version }] of folder.files.entries())
-			if (versions.get(path) !== version)
-				lost.push({
-					shown: shownFile(folder.path, path, index) + delivery,
-					fault: versions.has(path) ? "changed" : "gone",
-				});
-	}
+	for (const one of dataset.deliveries)
+		for (const { shown, fault } of await lostIn(one.location))
+			lost.push({ shown: `${shown} of ${deliveriesText(one)}`, fault });
 	return lost;
-}
-
-/** Returns the ETag of each object under a folder's prefix, by address. */
-async function versionsIn({ path, files }: FolderLocation, access: FileAccess): Promise<Map<string, string>> {
-	const { listObjects } = await import("../data/sources/s3/listObjects.ts");
-	const versions = new Map<string, string>();
-	for await (const object of listObjects(path.replace(/\/?$/, "/"), files[0]!.credentialsFile!, access))
-		versions.set(object.path, object.version);
-	return versions;
 }

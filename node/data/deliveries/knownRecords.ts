@@ -1,6 +1,7 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import { COUNTED_TWICE } from "../../../src/data/survey/repeatedRecords.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Related } from "../accounts/recordIndex.ts";
@@ -8,7 +9,6 @@ import { accountsOfAll, type Delivery } from "../delivery.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 import { shortList } from "../report.ts";
 import { hasSameRecords } from "../splitChoice.ts";
-import { COUNTED_TWICE } from "../splitWarnings.ts";
 import { digestsOf, filesOf } from "./joined.ts";
 
 export interface KnownRecords {

@@ -1,13 +1,15 @@
 /** Finds the files of a new delivery, and the earlier deliveries whose files have changed. */
+
 import { resolve } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { Extension } from "../../api/data/deliveries.ts";
 import type { Delivery } from "../delivery.ts";
 import type { RegisteredDataset } from "../registered.ts";
 import { isAddress } from "../sources/address.ts";
-import { isFolder, type ListedFile, listFolder } from "../sources/folders/listing.ts";
+import { isFolder, listFolder } from "../sources/folders/listing.ts";
+import { objectChecker } from "../sources/folders/probe.ts";
 import { locate } from "../sources/locate.ts";
-import { isOnDisk, type StreamSettings, type UnreadFile } from "../sources/location.ts";
+import type { StreamSettings, UnreadFile } from "../sources/location.ts";
 import { deliveriesIn, filesOf } from "./joined.ts";
 
 export interface NewFiles {
@@ -74,21 +76,12 @@ export async function changedDeliveries(
 	confirm: (delivery: Delivery) => Promise<unknown>,
 	settings: StreamSettings,
 ): Promise<Delivery[]> {
-	const listings = new Map<string, ReadonlyMap<string, ListedFile>>();
-	const isIntact = async (delivery: Delivery) => {
-		if (isOnDisk(delivery.location))
-			return confirm(delivery).then(
-				() => true,
-				(error: unknown) => (hasCode(error, "data.changed") ? false : Promise.reject(error)),
-			);
-		const { path } = delivery.location;
-		const files = filesOf(delivery);
-		if (!listings.has(path)) {
-			const listed = await listFolder({ path, credentialsFile: files[0]!.credentialsFile }, settings);
-			listings.set(path, new Map(listed.map((file) => [file.path, file])));
-		}
-		return files.every((file) => listings.get(path)!.get(file.path)?.version === file.version);
-	};
+	const lostIn = objectChecker(settings);
+	const isIntact = (delivery: Delivery) =>
+		confirm(delivery).then(
+			async () => (await lostIn(delivery.location)).length === 0,
+			(error: unknown) => (hasCode(error, "data.changed") ? false : Promise.reject(error)),
+		);
 	const changed: Delivery[] = [];
 	for (const delivery of deliveries) if (!(await isIntact(delivery))) changed.push(delivery);
 	return changed;

@@ -26,6 +26,12 @@ export const FAULTS = {
 } as const;
 export type FileFault = keyof typeof FAULTS;
 
+export interface LostFile {
+	/** Its path, without partition values. */
+	readonly shown: string;
+	readonly fault: FileFault;
+}
+
 const CHUNK_BYTES = 2 ** 20;
 
 /**

@@ -6,7 +6,15 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Collection, Store } from "../../store/index.ts";
-import { checkFile, type DataFile, FAULTS, FileDigests, type FileFault, versionOf } from "./fileDigest.ts";
+import {
+	checkFile,
+	type DataFile,
+	FAULTS,
+	FileDigests,
+	type FileFault,
+	type LostFile,
+	versionOf,
+} from "./fileDigest.ts";
 import { shownFile } from "./folders/shownPaths.ts";
 import type { FileLocation, FolderFile, FolderLocation } from "./location.ts";
 import { isOnS3 } from "./s3/endpoint.ts";
@@ -28,12 +36,6 @@ interface DeliveredFiles {
 }
 
 type Files = FileLocation | FolderLocation;
-
-export interface LostFile {
-	/** Its path, without partition values. */
-	readonly shown: string;
-	readonly fault: FileFault;
-}
 
 /** The error `data.changed`. Data scientists read its message and facts, so only `files` has paths. */
 export class LostFiles extends AlthingError {

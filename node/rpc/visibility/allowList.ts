@@ -47,7 +47,7 @@ const FORECAST =
 /** The statement's `held_out_metrics`. localMetrics.ts has already removed those of this organization alone. */
 const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval meanError meanErrorInterval
 	meanErrorMargin tooNoisy lossTooNoisy`;
-const ROUND = `round attempt term coordinator cohort survivors excluded leftOut trainingLoss ${METRICS} epsilonSpent
+const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;
 const CELL = "interval value *list";
@@ -139,7 +139,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		charged{ ${COST} } ${RANGE}`,
 	"tuning.start": TUNING,
 	"tuning.show": TUNING,
-	"budget.show": `budgets{ ${ACCOUNT} dataset epsilonPlanned chargeCount changes{ at by change }
+	"budget.show": `budgets{ ${ACCOUNT} dataset epsilonPlanned chargeCount unaffordableJobs changes{ at by change }
 		charges{ at job round mechanism partition unit sitesPerPerson state analyst deliveries epsilonAfter } }`,
 	"budget.tree": `accounts{ ${ACCOUNT} }`,
 	"budget.report": `rows{ dataset job spender purpose mechanism partition unit charges released held refunded firstAt

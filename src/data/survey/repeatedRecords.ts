@@ -16,6 +16,9 @@ export interface Repetition {
 	readonly rows: number;
 }
 
+export const COUNTED_TWICE =
+	"If they are the same records, they count twice, and epsilon covers only one copy.";
+
 /** About this many rows of a folder are compared. */
 const SAMPLED_ROWS = 2 ** 18;
 
