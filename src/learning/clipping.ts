@@ -16,10 +16,16 @@ import { type Model, parameterLayout } from "./model.ts";
 export type Clipping = (
 	| { readonly mode: "flat" | "automatic"; readonly norm: number }
 	| { readonly mode: "perLayer"; readonly norms: readonly number[] }
-) & {
-	/** The most examples that are added in float32, as the sensitivity assumes. A power of two; 512 by default. */
+) &
+	Summation;
+
+/** How a batch is added up, as the sensitivity assumes. */
+export interface Summation {
+	/** The most examples that are added in float32. A power of two; 512 by default. */
 	readonly chunkRows?: number | undefined;
-};
+	/** Whether the rows of a batch without persons are put into chunks in a secret, uniformly random order. */
+	readonly isShuffled?: boolean | undefined;
+}
 
 /** Added to the norm in automatic clipping: gamma of Bu et al. 2022, arXiv:2206.07136. */
 export const AUTOMATIC_STABILITY = 0.01;

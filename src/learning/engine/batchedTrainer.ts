@@ -4,10 +4,12 @@
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import { shuffled } from "../../data/batches/shuffleWindow.ts";
 import { personCount } from "../../data/persons/drawRows.ts";
+import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { discard } from "../../privacy/values.ts";
 import { type Batch, requireBatch } from "../batch.ts";
-import { type Clipping, clippingTargets, countWithin } from "../clipping.ts";
+import { type Clipping, clippingTargets, countWithin, type Summation } from "../clipping.ts";
 import { drawDropoutMasks } from "../dropout.ts";
 import { allFinite, requirePositive } from "../finite.ts";
 import { exampleLoss, exampleScore, predictionsFromLogits } from "../loss.ts";
@@ -19,7 +21,7 @@ import { EvaluationTotal } from "./evaluationTotal.ts";
 import type { Backend, ProgramKind, ProgramOutputs } from "./operations.ts";
 import { clippedPersonSum } from "./personSums.ts";
 
-interface Limits extends Pick<Clipping, "chunkRows"> {
+interface Limits extends Summation {
 	/** The target norm of each clipping group. */
 	readonly norms: Float32Array;
 }
@@ -46,8 +48,9 @@ export class BatchedTrainer implements EngineTrainer {
 	): Promise<ClippedGradientSum> {
 		const norms = clippingTargets(this.#model, clipping);
 		this.#check(parameters, batch);
-		const { mode, chunkRows } = clipping;
-		const ofRows = (rows: Batch) => this.#clippedRows(mode, parameters, rows, { norms, chunkRows });
+		const { mode, chunkRows, isShuffled } = clipping;
+		const ofRows = (rows: Batch) =>
+			this.#clippedRows(mode, parameters, rows, { norms, chunkRows, isShuffled });
 		const { personStarts } = batch;
 		if (personStarts === undefined) return await ofRows(batch);
 		const unclipped = (rows: Batch) => this.#gradient("gradient", parameters, rows, UNCLIPPED);
@@ -149,21 +152,26 @@ export class BatchedTrainer implements EngineTrainer {
 		kind: ProgramKind,
 		parameters: Float32Array,
 		batch: Batch,
-		{ norms: clippingNorms, chunkRows }: Limits,
+		{ norms: clippingNorms, chunkRows, isShuffled }: Limits,
 		take: (outputs: ProgramOutputs, chunk: Chunk) => void,
 	): Promise<void> {
 		const { inputs } = this.#model;
 		const width = outputUnits(this.#model);
 		const sizes = chunkSizes(this.#model, chunkRows);
 		const largest = sizes.at(-1)!;
+		const order = isShuffled
+			? shuffled([...batch.labels.keys()].slice(0, batch.rows), new RandomWords())
+			: undefined;
 		for (let start = 0; start < batch.rows; start += largest) {
 			const rows = Math.min(largest, batch.rows - start);
 			const size = sizes.find((candidate) => candidate >= rows) ?? largest;
-			const features = padded(
-				batch.features.subarray(start * inputs, (start + rows) * inputs),
-				size * inputs,
-			);
-			const labels = padded(batch.labels.subarray(start, start + rows), size);
+			const chosen = order?.slice(start, start + rows);
+			const chunkOf = (values: Float32Array, width: number) =>
+				chosen
+					? gathered(values, width, chosen, size)
+					: padded(values.subarray(start * width, (start + rows) * width), size * width);
+			const features = chunkOf(batch.features, inputs);
+			const labels = chunkOf(batch.labels, 1);
 			const weights = new Float32Array(size).fill(1, 0, rows);
 			const dropoutMasks = kind === "logits" ? [] : drawDropoutMasks(this.#model, size);
 			const outputs = await this.#backend.run(kind, {
@@ -185,7 +193,7 @@ export class BatchedTrainer implements EngineTrainer {
 			take(outputs, { start, rows, forEachRow });
 			for (const used of [outputs.logits, ...outputs.gradients, ...dropoutMasks]) discard(used);
 			// Unpadded features belong to the caller.
-			if (rows < size) discard(features);
+			if (rows < size || chosen) discard(features);
 		}
 	}
 
@@ -212,5 +220,18 @@ function padded(values: Float32Array, length: number): Float32Array {
 	if (values.length === length) return values;
 	const result = new Float32Array(length);
 	result.set(values);
+	return result;
+}
+
+/** Copies the chosen rows, and pads them to `size` rows. */
+function gathered(
+	values: Float32Array,
+	width: number,
+	chosen: readonly number[],
+	size: number,
+): Float32Array {
+	const result = new Float32Array(size * width);
+	for (const [place, row] of chosen.entries())
+		result.set(values.subarray(row * width, (row + 1) * width), place * width);
 	return result;
 }

@@ -1,6 +1,8 @@
 /** A round of the automatic optimizer: a participant's sum, and the public step from the total to the next state. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Batch } from "../../../learning/batch.ts";
+import type { Summation } from "../../../learning/clipping.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import type { Model } from "../../../learning/model.ts";
 import { applyGradient, type OptimizerState } from "../../../learning/optimizer.ts";
@@ -22,7 +24,7 @@ interface AutomaticJob {
 	readonly spec: ResolvedJobSpec;
 	readonly model: Model;
 	readonly columns: Columns;
-	readonly chunkRows?: number | undefined;
+	readonly summation?: Summation | undefined;
 }
 
 /** The noise level that settings are derived for in a job with less noise, or none. */
@@ -73,7 +75,7 @@ export async function automaticSum(
 		return boundedSum(batch, length, addRow).map((value) => value * bound);
 	}
 	const { clippingNorm } = settingsOf(job, state);
-	const clipping = { mode: "flat", norm: clippingNorm * bound, chunkRows: job.chunkRows } as const;
+	const clipping = { mode: "flat", norm: clippingNorm * bound, ...job.summation } as const;
 	const rows = standardized(columns, state, batch);
 	const { sum } = await trainer.clippedGradientSum(state.weights, rows, clipping);
 	const padded = new Float64Array(length);

@@ -78,15 +78,15 @@ export async function recordUpdate(
 	requireRoom(fitsPublicBatch(spec, trainingExamples(site), plan));
 	const norm = state.clippingNorm ?? privacy.clippingNorm;
 	const batch = streamed?.batches[0] ?? batchOf(site, chosenIn(site, privacy, round, slots));
-	const { model, columns, chunkRows } = plan;
+	const { model, columns, summation } = plan;
 	// A keyed hash spreads records as evenly as random sampling. The rounding error is bounded only up to this
 	// size.
 	requireRoom(personCount(batch) <= maxSampleSize(expectedBatchOf(spec, plan)));
 	if (columns !== undefined)
 		return valuesOf(
-			await automaticSum({ spec, model, columns, chunkRows }, trainer, state.automatic!, batch),
+			await automaticSum({ spec, model, columns, summation }, trainer, state.automatic!, batch),
 		);
-	const clipping = { ...clippingOf(privacy.clipping, model, norm), chunkRows };
+	const clipping = { ...clippingOf(privacy.clipping, model, norm), ...summation };
 	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
 	// Selecting coordinates cannot lengthen a clipped gradient.
 	const sent = reduced(compression, valuesOf(sum));

@@ -1,5 +1,6 @@
 /** The sensitivity of a floating-point gradient sum, and the public batch size up to which it holds. */
 
+import type { Summation } from "../../../learning/clipping.ts";
 import { ROTATION_ERROR } from "../../../learning/compression/rotation.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
 import { recordRate } from "../job/privacyChoice.ts";
@@ -13,27 +14,44 @@ const CHUNK_ROWS = [512, 256, 128] as const;
 /** The share of the sensitivity that the error of float32 sums should stay below. */
 const WANTED_ERROR = 0.025;
 
-/** Returns the largest chunk whose rounding adds little to the sensitivity, or else the smallest. */
-export function chunkRowsFor(expectedBatch: number): number {
+/** With shuffling, two chunks of this size add 1.6%. */
+const SHUFFLED_CHUNK_ROWS = 256;
+
+/**
+ * Returns the largest chunk whose rounding adds little to the sensitivity. If there is none, the batch is shuffled, or else
+ * gets the smallest.
+ */
+export function summationFor(expectedBatch: number, canShuffle: boolean): Summation {
 	const fits = (rows: number) => rows * SUMMATION_ERROR * maxSampleSize(expectedBatch) <= WANTED_ERROR;
-	return CHUNK_ROWS.find(fits) ?? CHUNK_ROWS.at(-1)!;
+	const chunkRows = CHUNK_ROWS.find(fits);
+	if (chunkRows === undefined && canShuffle) return { chunkRows: SHUFFLED_CHUNK_ROWS, isShuffled: true };
+	return { chunkRows: chunkRows ?? CHUNK_ROWS.at(-1)! };
 }
 
 /**
  * Returns an L2 bound on one record's effect on a sum of float32 gradients clipped to `norm`. It includes the
  * record's effect on the rounding of all others in the batch.
+ *
+ * A record shifts all later ones into other chunks, unless the batch is shuffled. A uniform order with the record is one
+ * without it, in which the record takes a uniform place and the displaced one goes last (Fisher-Yates). Under this
+ * coupling only two chunks differ. The privacy loss of a mixture is at most that of its worst component.
  * @param expectedBatch the public expected batch size
  * @param rotated whether the sums with and without the record are rotated, each with its own rounding error
- * @param chunkRows the trainer must be given it as `Clipping.chunkRows`
+ * @param summation the trainer must be given it as part of its `Clipping`
  */
 export function reachOfRecord(
 	norm: number,
 	expectedBatch: number,
 	rotated = false,
-	chunkRows: number = CHUNK_ROWS[0],
+	{ chunkRows = CHUNK_ROWS[0], isShuffled = false }: Summation = {},
 ): number {
-	const error = chunkRows * SUMMATION_ERROR + (rotated ? 4 * ROTATION_ERROR : 0);
-	return norm * (1 + error * maxSampleSize(expectedBatch));
+	const rows = maxSampleSize(expectedBatch);
+	const ofRotation = rotated ? 4 * ROTATION_ERROR : 0;
+	if (!isShuffled) return norm * (1 + (chunkRows * SUMMATION_ERROR + ofRotation) * rows);
+
+	// The chunks are added in double precision, whose rounding may differ for all of them.
+	const ofDoubles = 4 * rows * Number.EPSILON;
+	return norm * (1 + chunkRows * SUMMATION_ERROR * 2 * chunkRows + (ofDoubles + ofRotation) * rows);
 }
 
 /**

@@ -1,5 +1,7 @@
 /** The structure of a training plan: the model, the layout and encoding of the aggregated vector, and the noise. */
+
 import type { Participation } from "../../../jobs/participation.ts";
+import type { Summation } from "../../../learning/clipping.ts";
 import type { Model } from "../../../learning/model.ts";
 import type { CorrelationStrategy } from "../../../privacy/correlatedNoise/strategy.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
@@ -86,8 +88,8 @@ export interface TrainingPlan extends PlannedBatch {
 	readonly noise: readonly RoundNoise[];
 	/** Present if a fast session can get smaller shares of the update's noise. */
 	readonly shareCounts?: ShareCounts;
-	/** The most examples that are added in float32; absent for the engine's own limit. */
-	readonly chunkRows?: number;
+	/** Absent for the engine's own limit on a float32 sum. */
+	readonly summation?: Summation;
 	/** The noise multiplier of the first round. */
 	readonly noiseMultiplier: number;
 	/** The cap on each example's loss in the evaluation. */

@@ -43,13 +43,16 @@ describe("the key", () => {
 });
 
 describe("a plan", () => {
-	it.each([100, 700, 1280])("has at most 1.15 times a curator's noise at a batch of %i", (expectedBatch) => {
-		const plan = planTraining(proposed({ training: { expectedBatch } }), WHO);
-		const { sigmaFast } = splitShareOf(plan, plan.noise[0]!, SET)!;
-		const factor = (sigmaFast * Math.sqrt(5)) / (plan.noiseMultiplier * plan.encoding.scale);
-		expect(factor).toBeGreaterThan(Math.sqrt(5 / 4));
-		expect(factor).toBeLessThan(1.15);
-	});
+	it.each([100, 700, 1280, 4000, 25_000])(
+		"has at most 1.15 times a curator's noise at a batch of %i",
+		(expectedBatch) => {
+			const plan = planTraining(proposed({ training: { expectedBatch } }), WHO);
+			const { sigmaFast } = splitShareOf(plan, plan.noise[0]!, SET)!;
+			const factor = (sigmaFast * Math.sqrt(5)) / (plan.noiseMultiplier * plan.encoding.scale);
+			expect(factor).toBeGreaterThan(Math.sqrt(5 / 4));
+			expect(factor).toBeLessThan(1.15);
+		},
+	);
 
 	it("splits no share without the key, with correlated noise, or if nobody may drop out", () => {
 		const plans = [
@@ -152,7 +155,44 @@ describe("a contribution", () => {
 			({ state } = applyRelease({ spec, plan, state, round, sum, survivors: 1 }));
 		}
 		await trainer.dispose();
-		expect([plan.chunkRows, Math.max(...sizes)]).toEqual([128, 128]);
+		expect([plan.summation?.chunkRows, Math.max(...sizes)]).toEqual([128, 128]);
+	});
+});
+
+describe("a large batch", () => {
+	const large = (overrides: Overrides = {}) =>
+		planTraining(proposed({ ...overrides, training: { expectedBatch: 4000 } }), WHO);
+
+	it("is shuffled, unless it is compressed or its noise is correlated", () => {
+		expect(large().summation).toEqual({ chunkRows: 256, isShuffled: true });
+		for (const other of [{ compression: {} }, { privacy: { ...CORRELATED, tightNoise: true } }])
+			expect(large(other).summation).toEqual({ chunkRows: 128 });
+	});
+
+	it("has the same sum in an order of its own each time", async () => {
+		const { model, parameterCount, summation } = large();
+		const backend = await createOnnxBackend(model);
+		const orders: string[] = [];
+		const run: Backend["run"] = (kind, inputs) => {
+			orders.push(inputs.labels.join(""));
+			return backend.run(kind, inputs);
+		};
+		const trainer = new BatchedTrainer(model, { name: "watched", run, dispose: () => backend.dispose() });
+		const { train } = digitsSites(1)[0]!;
+		const sumWith = async (how: typeof summation) =>
+			(
+				await trainer.clippedGradientSum(new Float32Array(parameterCount), train, {
+					mode: "flat",
+					norm: 1,
+					...how,
+				})
+			).sum;
+
+		const sums = [await sumWith({ chunkRows: 256 }), await sumWith(summation), await sumWith(summation)];
+		await trainer.dispose();
+		expect(new Set(orders).size).toBe(orders.length);
+		for (const sum of sums)
+			expect(Math.hypot(...sum.map((value, i) => value - sums[0]![i]!))).toBeLessThan(1e-3);
 	});
 });
 

@@ -30,7 +30,7 @@ import { planAllocation } from "../adaptiveNoise.ts";
 import { rangeOfCoordinates } from "../compressionPlan.ts";
 import { expectedBatchOf } from "../declaredBatch.ts";
 import { SHARED_EVALUATION } from "../lossReports.ts";
-import { chunkRowsFor, maxSampleSize, reachOfRecord, SAMPLE_TAIL } from "../recordReach.ts";
+import { maxSampleSize, reachOfRecord, SAMPLE_TAIL, summationFor } from "../recordReach.ts";
 import type { TrainingPlan } from "../trainingPlan.ts";
 import { laidOut, type PlanOutline, plannedEvaluations, type RoundNoise } from "../trainingPlan.ts";
 
@@ -66,7 +66,9 @@ export function planSharedNoise(
 	if (outline.compression !== undefined) requireRoomInDelta(privacy.delta, training.rounds);
 	// An attached trainer chooses its own chunks.
 	const hasChunks = privacy.tightNoise && privacy.unit !== "client" && outline.model.tensors === undefined;
-	const chunks = hasChunks ? { chunkRows: chunkRowsFor(batch) } : {};
+	// Persons are grouped by size, and compressed or correlated sums pass through float32 as a whole.
+	const canShuffle = privacy.unit === "record" && (outline.compression ?? outline.correlation) === undefined;
+	const chunks = hasChunks ? { summation: summationFor(batch, canShuffle) } : {};
 	const reach = reachOf(privacy, { ...outline, ...chunks }, batch, withinUnit);
 	const shareCounts = { minimumSurvivors: who.minimumSurvivors, knownShares: knownShares(who) };
 	const counts = { ...shareCounts, maximumContributors: who.participants };
@@ -285,8 +287,8 @@ function reachOf(
 		correlation,
 		compression,
 		columns,
-		chunkRows,
-	}: Pick<TrainingPlan, "correlation" | "compression" | "columns" | "chunkRows">,
+		summation,
+	}: Pick<TrainingPlan, "correlation" | "compression" | "columns" | "summation">,
 	batch: number,
 	withinUnit: number,
 ): Pick<EncodingRequest, "clippingNorm" | "perSiteBound" | "roundings"> {
@@ -297,7 +299,7 @@ function reachOf(
 	if (privacy.unit === "client") return { clippingNorm: norm * (1 + 2 ** -24), perSiteBound: 1 };
 	// Unlike gradients, the automatic optimizer's statistics do not cancel.
 	const perSiteBound = columns === undefined ? Math.max(MIN_LOCAL_BATCH, batch / 2) : maxSampleSize(batch);
-	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true, chunkRows);
+	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true, summation);
 	if (correlation === undefined) return { clippingNorm, perSiteBound };
 	const { columnNorm, rowSum, releases } = participationReach(correlation);
 	return {
