@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { useCompileCache } from "./compileCache.mjs";
+import { sizeThreadPool } from "./threadPool.mjs";
 
 const MIN_NODE = [24, 7];
 const isCheckout = existsSync(new URL("../node/cli/main.ts", import.meta.url));
@@ -65,6 +66,7 @@ function installedNode() {
 export async function startCommand(script, args) {
 	requireSupportedSystem();
 	await requireNewNode(script);
+	sizeThreadPool(args);
 	useCompileCache(dirname(import.meta.dirname));
 	const { main } = await import(isCheckout ? "../node/cli/main.ts" : "../dist/althing.js");
 	return main(args, launchTestnet);

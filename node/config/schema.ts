@@ -297,7 +297,7 @@ const streaming = z
 			.max(256)
 			.optional()
 			.describe(
-				"The number of files of a folder that are read at once, each with its own DuckDB instance. The default is the number of cores.",
+				"The number of files of a folder that are read at once, each with its own DuckDB instance. The default is the number of cores, or as many as fit in three quarters of the memory of the machine or container, at `engineMemoryMiB` plus 128 MiB each. `althing start` sets `UV_THREADPOOL_SIZE` to this number, or that of the cores, plus 8, unless it is set.",
 			),
 		remote: remoteSources,
 	})

@@ -9,6 +9,7 @@ import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { TightAccountant } from "../budget/tightAccounting.ts";
+import { poolWarning, readersOf } from "../config/readers.ts";
 import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
 import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
@@ -144,12 +145,18 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 			"the dataset was removed: its schema, written by an earlier version of althing train, reveals record values. Its spent budget is kept",
 		);
 	}
+
+	const parallelFiles = readersOf(node.config.data.streaming);
+	const warning = poolWarning(parallelFiles);
+	if (warning !== undefined) node.log.warn(warning);
+
 	return Datasets.open(
 		store,
 		(dataset, records) => budgets.openAccount(dataset, records),
 		(dataset) => node.later.jobs?.using(dataset) ?? [],
 		{
 			...node.config.data.streaming,
+			parallelFiles,
 			authorities: node.connector.authorities,
 			remote: node.config.data.streaming.remote && {
 				...node.config.data.streaming.remote,
