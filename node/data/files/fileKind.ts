@@ -1,8 +1,10 @@
 /** Detects the format of a data file from its first bytes. The file name is ignored. */
+
 import { open } from "node:fs/promises";
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";
 import { encodingOf } from "../../../src/data/textEncoding.ts";
+import { bytesIfSmall } from "./fileCalls.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
 
 export interface FileKind {
@@ -19,7 +21,7 @@ const IDX = ["\0\0\x08\x01", "\0\0\x08\x03"];
 
 /** @throws AlthingError `data.unreadable`, `data.empty`, or `data.wrong_format` with the detected format */
 export async function fileKind(path: string): Promise<FileKind> {
-	const packed = await firstBytes(path);
+	const packed = bytesIfSmall(path)?.subarray(0, LOOKED_AT_BYTES) ?? (await firstBytes(path));
 	const gzip = packed[0] === 0x1f && packed[1] === 0x8b;
 	const first = gzip ? await unpackedStart(path, packed) : packed;
 	if (first.length === 0) throw empty(path);
@@ -27,7 +29,8 @@ export async function fileKind(path: string): Promise<FileKind> {
 	const isZip = text.startsWith("PK\x03\x04");
 	if (isZip && text.includes("vnd.oasis.opendocument")) throw wrongFormat(path, OPEN_DOCUMENT);
 	// A header may begin with PAR1, as the name of a parameter. Parquet continues with a Thrift field.
-	if (isZip || (text.startsWith("PAR1") && !/^PAR1[\w,;\t|\r\n ]{2}/.test(text))) {
+	// If it is encrypted, it begins with PARE and a 32-bit length.
+	if (isZip || /^(?:PAR1(?![\w,;\t|\r\n ]{2})|PARE..\0\0)/s.test(text)) {
 		if (gzip) throw wrongFormat(path, GZIPPED_BINARY);
 		return { kind: isZip ? "zip" : "parquet", gzip };
 	}

@@ -3,6 +3,7 @@
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
+import { MAX_LINE_BYTES } from "../files/limits.ts";
 import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
 import { aligned, placesIn } from "./engine/alignment.ts";
@@ -11,6 +12,8 @@ import {
 	type LockedEngine,
 	openLockedEngine,
 	type SharedEngine,
+	sqlList,
+	sqlText,
 } from "./engine/lockedEngine.ts";
 import { plainIndexes, type Table } from "./engine/table.ts";
 import { tableTexts } from "./engine/tableTexts.ts";
@@ -19,7 +22,7 @@ import type { FileLocation } from "./location.ts";
 import type { FileAccess } from "./remoteSettings.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
 import { jsonTable } from "./tables/jsonTable.ts";
-import { parquetTable } from "./tables/parquetTable.ts";
+import { type Footer, parquetTable } from "./tables/parquetTable.ts";
 import { notAmong, type Partition, withPartition } from "./tables/partitions.ts";
 import { textColumns, textTable } from "./tables/textTable.ts";
 
@@ -27,6 +30,13 @@ export interface FileOptions extends TableSourceOptions, FileAccess {
 	readonly limits: EngineLimits;
 	readonly shared?: SharedEngine;
 	readonly partition?: Partition;
+	readonly footer?: Footer | undefined;
+	/** Files of the shared engine that are read after this one, by the same statement: see folders/runs.ts. */
+	readonly later?: readonly {
+		readonly path: string;
+		readonly records: number;
+		readonly partition: Partition;
+	}[];
 }
 
 type OpenedFile = Pick<FileLocation, "kind" | "path" | "format" | "records" | "texts" | "columns">;
@@ -39,7 +49,7 @@ export async function openFile(
 	options: FileOptions,
 ): Promise<RecordSource> {
 	if (file.kind === "idx") return openIdx(file.path, description);
-	const { partition = [] } = options;
+	const { partition = [], later = [] } = options;
 	const { table, engine } = await openTable(file, options, (inFile) => {
 		const own = [...inFile, ...notAmong(partition, inFile)];
 		const places = file.columns && placesIn(own, file.columns);
@@ -48,20 +58,45 @@ export async function openFile(
 		return plainIndexes(description, own, `Data file ${file.path}`, texts);
 	});
 	try {
-		return new TableSource(
-			engine,
-			aligned(withPartition(table, partition), file.columns),
-			description,
-			options,
-		);
+		const partitions = later.map((other) => other.partition);
+		const whole = withPartition(followedBy(table, file, later), partition, partitions);
+		return new TableSource(engine, aligned(whole, file.columns), description, options);
 	} catch (error) {
 		engine.close();
 		throw error;
 	}
 }
 
+function followedBy(
+	table: Table,
+	{ kind, path }: OpenedFile,
+	later: NonNullable<FileOptions["later"]>,
+): Table {
+	if (later.length === 0) return table;
+	const { seekable: _, from, records, ...rest } = table;
+	// By default, each open text would take a buffer of 32 MiB.
+	const buffer = kind === "csv" ? `, buffer_size = ${2 * MAX_LINE_BYTES}` : "";
+	return {
+		...rest,
+		from: from.replace(sqlText(path), () => sqlList([path, ...later.map((file) => file.path)]) + buffer),
+		records: later.reduce((sum, file) => sum + file.records, records!),
+	};
+}
+
 /** Returns a file's own columns and its number of records. @throws AlthingError as {@link openTable} */
 export async function inspected(file: OpenedFile, options: Omit<FileOptions, "raw">) {
+	const { partition = [] } = options;
+	// The scan of a text has found all this, so it needs neither an engine nor a copy.
+	const text = file.format && withPartition(textTable(file.format, file), partition);
+	if (text?.records !== undefined) {
+		const columns = text.columns.map(({ name, isRowNames }) => ({
+			name,
+			isRowNames,
+			holds: "texts" as const,
+		}));
+		return { name: text.name, columns, records: text.records, warnings: text.warnings ?? [] };
+	}
+
 	const { table, engine } = await openTable(file, options);
 	try {
 		const count = async () => {
@@ -72,7 +107,7 @@ export async function inspected(file: OpenedFile, options: Omit<FileOptions, "ra
 			return Number(result.getRows()[0]![0]);
 		};
 		const { name, records = await count(), warnings = [] } = table;
-		const { columns } = tableTexts(engine, withPartition(table, options.partition ?? []));
+		const { columns } = tableTexts(engine, withPartition(table, partition));
 		return { name, columns, records, warnings };
 	} finally {
 		engine.close();
@@ -94,7 +129,7 @@ export async function openTable(
 	try {
 		const table =
 			kind === "parquet"
-				? await parquetTable(engine, path, `Data file ${path}`)
+				? await parquetTable(engine, path, `Data file ${path}`, options.footer)
 				: await jsonTable(engine, path, (await fileKind(path)).gzip, records);
 		return { table, engine };
 	} catch (error) {

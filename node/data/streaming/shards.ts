@@ -10,6 +10,12 @@ export const MAX_SHARD_BYTES = 2 ** 30;
 /** Opening a file takes about as long as reading this much of it. */
 export const OPENING_BYTES = 2 ** 20;
 
+/** Starting a task takes as long as reading dozens of tiny files, so a task gets this many. */
+const TINY_FILES_PER_TASK = 128;
+const MAX_TINY_BYTES = 2 ** 16;
+
+/** These tasks return floating-point sums, which another grouping would change. */
+const FLOATING: readonly MapTask["kind"][] = ["losses", "gradient", "metrics"];
 /** These tasks ignore the split, or leave the numbering of identical rows to the node. */
 const NEEDS_NO_NUMBERS: readonly MapTask["kind"][] = [
 	"sums",
@@ -29,9 +35,14 @@ interface SizedFile {
 export function grouped<File extends Pick<SizedFile, "sizeBytes">>(
 	files: readonly File[],
 	{ minTasks }: Pick<MapExecutor, "minTasks">,
+	joinsTinyFiles = true,
 ): File[][] {
 	const workOf = ({ sizeBytes }: File) => sizeBytes + OPENING_BYTES;
-	const limit = Math.min(MAX_SHARD_BYTES, files.reduce((sum, file) => sum + workOf(file), 0) / minTasks);
+	const bytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+	const isTiny =
+		joinsTinyFiles && files.length > TINY_FILES_PER_TASK && bytes <= files.length * MAX_TINY_BYTES;
+	const share = (bytes + files.length * OPENING_BYTES) / minTasks;
+	const limit = Math.min(MAX_SHARD_BYTES, Math.max(share, isTiny ? TINY_FILES_PER_TASK * OPENING_BYTES : 0));
 	const groups: File[][] = [];
 	let work = Number.POSITIVE_INFINITY;
 	for (const file of files) {
@@ -56,16 +67,18 @@ export function shardTasks<Task extends MapTask>(
 	const isNumbered = set.split === "occurrences" && !NEEDS_NO_NUMBERS.includes(task.kind);
 	const numberingOf = ({ delivery }: FolderFile) => (!isNumbered ? null : delivery ? delivery.numbering : 0);
 	let end = 0;
-	return grouped(inseparable(location.files, numberingOf), executor).map((runs) => {
-		const files = runs.flatMap((run) => run.files);
-		const firstFile = end;
-		end += files.length;
-		const split = isNumbered && files.every((file) => numberingOf(file) === null) ? "cells" : set.split;
-		return {
-			...task,
-			set: { ...set, split, location: { ...location, files }, shardRows: rowsIn(files), firstFile },
-		};
-	});
+	return grouped(inseparable(location.files, numberingOf), executor, !FLOATING.includes(task.kind)).map(
+		(runs) => {
+			const files = runs.flatMap((run) => run.files);
+			const firstFile = end;
+			end += files.length;
+			const split = isNumbered && files.every((file) => numberingOf(file) === null) ? "cells" : set.split;
+			return {
+				...task,
+				set: { ...set, split, location: { ...location, files }, shardRows: rowsIn(files), firstFile },
+			};
+		},
+	);
 }
 
 /** Joins the files across which the split numbers identical rows, because one reader must count them. */

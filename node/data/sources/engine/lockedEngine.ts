@@ -41,7 +41,7 @@ export async function openLockedEngine(
 	try {
 		const connection = await instance.connect();
 		for (const statement of options.beforeLock ?? []) await connection.run(statement);
-		await connection.run(`SET allowed_paths = [${paths.map(sqlText).join(", ")}]`);
+		await connection.run(`SET allowed_paths = ${sqlList(paths)}`);
 		await connection.run("SET enable_external_access = false");
 		await connection.run("SET lock_configuration = true");
 		return {
@@ -77,6 +77,18 @@ export class SharedEngine {
 		return { connection, close: () => connection.closeSync() };
 	}
 
+	/** Asks about several listed files at once. After any failure it returns undefined, so that each is asked alone. */
+	async tryWith<T>(
+		files: readonly { readonly path: string }[],
+		ask: (engine: LockedEngine, paths: readonly string[]) => Promise<T>,
+	): Promise<T | undefined> {
+		const paths = files.map(({ path }) => path);
+		const engine = await this.open(paths[0]!);
+		return ask(engine, paths)
+			.catch(() => undefined)
+			.finally(engine.close);
+	}
+
 	async close(): Promise<void> {
 		const engine = this.#engine;
 		this.#engine = undefined;
@@ -87,6 +99,10 @@ export class SharedEngine {
 /** Quotes an SQL string literal. */
 export function sqlText(text: string): string {
 	return `'${text.replaceAll("'", "''")}'`;
+}
+
+export function sqlList(texts: readonly string[]): string {
+	return `[${texts.map(sqlText).join(", ")}]`;
 }
 
 /** Quotes an SQL identifier. */

@@ -1,26 +1,21 @@
-/** Reads the files of a manifest as one source, in their order. A pass has one file open at a time. */
+/** Reads the files of a manifest as one source, in their order. A pass reads one file, or one run of small ones, at a time. */
 
 import { passEnded } from "../../../../src/data/cancellation.ts";
-import type { ColumnChunk, RecordSource, SourcePart } from "../../../../src/data/columns.ts";
+import type { ColumnChunk, PassHints, RecordSource, SourcePart } from "../../../../src/data/columns.ts";
 import { mappedSource } from "../../../../src/data/mapping/mappedSource.ts";
 import type { FilePlace } from "../../../../src/data/recordTally.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { changed } from "../../../../src/data/split/split.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
 import { isOnS3 } from "../s3/endpoint.ts";
 import { partitionOf } from "../tables/partitions.ts";
 import { fileName, type LocalFile, localFile } from "./localFile.ts";
+import { alikeBatches, type Run, runsOf } from "./runs.ts";
 import { renamedIn, withoutValues } from "./shownPaths.ts";
 
-type Read<T> = (source: RecordSource, file: FolderFile) => AsyncIterable<T>;
-
-function chunksOf(...asked: Parameters<RecordSource["chunks"]>): Read<ColumnChunk> {
-	return async function* (source, { delivery }) {
-		for await (const chunk of source.chunks(...asked))
-			yield delivery ? { ...chunk, numbering: delivery.numbering } : chunk;
-	};
-}
+type Read<T> = (source: RecordSource, run: readonly FolderFile[]) => AsyncIterable<T>;
 
 /** @throws AlthingError as {@link openFile}; a pass also throws `data.changed` */
 export async function openFolder(
@@ -35,6 +30,7 @@ export async function openFolder(
 	let interruption = new AbortController();
 	/** The last file read, so that an object is not downloaded twice in a row. */
 	let kept: { readonly file: FolderFile; readonly local: LocalFile } | undefined;
+	const indexOf = new Map(files.map((file, index) => [file, index]));
 	let records = 0;
 	const starts = files.map((file) => {
 		records += file.records;
@@ -58,10 +54,14 @@ export async function openFolder(
 		return localFile(file, { ...options, signal });
 	}
 
-	async function* ofFile<T>(file: FolderFile, signal: AbortSignal, read: Read<T>): AsyncIterable<T> {
-		// A pass can take hours, so the check at its start is not enough.
-		const alone = { ...folder, files: [file] };
-		await requireUnchanged(alone);
+	const requireSame = (some: readonly FolderFile[]) => requireUnchanged({ ...folder, files: [...some] });
+
+	async function* ofRun<T>(
+		{ files: run, layout }: Run,
+		signal: AbortSignal,
+		read: Read<T>,
+	): AsyncIterable<T> {
+		const file = run[0]!;
 		const { path, header = [], texts, columns, mapping } = file.delivery ?? folder;
 		const format = file.format?.columns.length === 0 ? { ...file.format, columns: header } : file.format;
 		const { formats } = file.delivery ?? options;
@@ -70,11 +70,13 @@ export async function openFolder(
 		try {
 			local = await take(file, signal);
 			const own = { ...file, path: local.path, format, texts, columns };
-			const reading = { ...options, formats, shared, partition: partitionOf(path, file.path) };
+			const [first, ...later] = run.map((one) => ({ ...one, partition: partitionOf(path, one.path) }));
+			const footer = layout && { columns: layout, records: file.records };
+			const reading = { ...options, formats, shared, partition: first!.partition, later, footer };
 			source = await mappedSource(description, mapping, (schema) => openFile(own, schema, reading));
 			opened.set(source, local);
 			if (signal.aborted) throw passEnded(name);
-			yield* read(source, file);
+			yield* read(source, run);
 		} catch (error) {
 			throw withoutValues(renamedIn(error, local?.path ?? file.path, file.path), path, file.path);
 		} finally {
@@ -82,12 +84,50 @@ export async function openFolder(
 			await source?.close();
 			await (source && local && !signal.aborted ? keep({ file, local }) : local?.release());
 		}
-		await requireUnchanged(alone);
+	}
+
+	async function* ofFile<T>(file: FolderFile, signal: AbortSignal, read: Read<T>): AsyncIterable<T> {
+		// A pass can take hours, so the check at its start is not enough.
+		await requireSame([file]);
+		yield* ofRun({ files: [file] }, signal, read);
+		await requireSame([file]);
 	}
 
 	async function* ofAll<T>(read: Read<T>): AsyncIterable<T> {
 		const signal = passSignal();
-		for (const file of files) yield* ofFile(file, signal, read);
+		for (const batch of alikeBatches(folder, options.limits)) {
+			await requireSame(batch);
+			for (const run of await runsOf(batch, shared)) {
+				try {
+					yield* ofRun(run, signal, read);
+				} catch (error) {
+					// Read alone, the faulty file is named, with its own record numbers.
+					if (run.files.length > 1 && !signal.aborted)
+						for (const file of run.files) for await (const _ of ofFile(file, signal, read));
+					throw error;
+				}
+				await requireSame(run.files);
+			}
+		}
+	}
+
+	function chunksOf(parts: readonly SourcePart[] | undefined, how: PassHints | undefined): Read<ColumnChunk> {
+		return async function* (source, run) {
+			const { delivery } = run[0]!;
+			const first = indexOf.get(run[0]!)!;
+			let [place, rows] = [0, 0];
+			for await (const chunk of source.chunks(parts, how)) {
+				rows += chunk.rows;
+				// The engine ends a chunk with its file. The source itself checks the total.
+				if (run.length > 1 && rows > (run[place]?.records ?? 0)) throw changed(name);
+				yield {
+					...chunk,
+					...(delivery && { numbering: delivery.numbering }),
+					...(!parts && { file: first + place }),
+				};
+				if (run.length > 1 && rows === run[place]!.records) [place, rows] = [place + 1, 0];
+			}
+		};
 	}
 
 	async function ask<T>(file: FolderFile, signal: AbortSignal, question: (source: RecordSource) => T) {
@@ -146,13 +186,8 @@ export async function openFolder(
 			return parts;
 		},
 		async *chunks(parts, how) {
+			if (parts === undefined) return yield* ofAll(chunksOf(undefined, how));
 			const signal = passSignal();
-			if (parts === undefined) {
-				for (const [index, file] of files.entries())
-					for await (const chunk of ofFile(file, signal, chunksOf(undefined, how)))
-						yield { ...chunk, file: index };
-				return;
-			}
 			for (const part of parts) {
 				const index = starts.findLastIndex((start) => start <= part.first);
 				const own = { ...part, first: part.first - starts[index]! };

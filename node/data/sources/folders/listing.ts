@@ -1,7 +1,9 @@
 /** Lists the data files of a folder. Only registration does this: passes read the manifest. */
-import { readdir, realpath, stat } from "node:fs/promises";
+
+import { readdir, realpath } from "node:fs/promises";
 import { dirname, join, sep } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { stat } from "../../files/fileCalls.ts";
 import { isS3Folder } from "../address.ts";
 import { versionOf } from "../fileDigest.ts";
 import type { FileAccess } from "../remoteSettings.ts";

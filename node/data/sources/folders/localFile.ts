@@ -27,13 +27,13 @@ export async function localFile(file: PinnedFile, access: FileAccess): Promise<L
 export async function withLocalFile<T>(
 	file: PinnedFile,
 	access: FileAccess,
-	use: (path: string) => Promise<T>,
+	use: (path: string, version: string | undefined) => Promise<T>,
 ): Promise<T> {
 	const { path, release } = await localFile(file, access);
 	try {
 		// The listed version cannot be compared, because another machine's mount may number inodes differently.
 		const before = await versionOf({ kind: "file", path });
-		const result = await use(path);
+		const result = await use(path, before);
 		if (
 			before !== (await versionOf({ kind: "file", path })) ||
 			(await stampOf(path)).sizeBytes !== file.sizeBytes

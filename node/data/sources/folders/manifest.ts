@@ -9,15 +9,18 @@ import { caseless } from "../../../../src/data/features/text.ts";
 import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { changed } from "../../../../src/data/split/split.ts";
+import { fileKind } from "../../files/fileKind.ts";
 import { type CommonColumn, CommonColumns, type ExpectedColumn } from "../engine/alignment.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";
 import { describedColumns } from "../engine/rowNames.ts";
-import { digestOf } from "../fileDigest.ts";
+import { digestOf, versionOf } from "../fileDigest.ts";
 import { type FileOptions, inspected } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, recognized, type UnreadFile } from "../location.ts";
+import { footersOf } from "../tables/parquetTable.ts";
 import { partitionOf } from "../tables/partitions.ts";
 import { badFolder, type ListedFile, listFolder } from "./listing.ts";
 import { withLocalFile } from "./localFile.ts";
+import { batchesOf } from "./runs.ts";
 import { shownPath, withoutValues } from "./shownPaths.ts";
 
 type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
@@ -163,25 +166,38 @@ export async function examinedFiles(
 	const found: (Examined | undefined)[] = [];
 	const shared = new SharedEngine(files, options.limits);
 	try {
-		for (const [i, listed] of files.entries()) {
-			if (options.signal?.aborted) throw passEnded(unread.path);
-			try {
-				found.push(
-					await withLocalFile(listed, options, (local) =>
-						examinedFile(unread, listed, local, description, { ...options, shared }),
-					),
-				);
-			} catch (error) {
-				// A Parquet file without bytes was cut short.
-				if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
-					throw withoutValues(error, unread.path, listed.path, first + i);
-				found.push(undefined);
+		for (const batch of batchesOf(files)) {
+			const footers = await footersAhead(batch, shared);
+			for (const [i, listed] of batch.entries()) {
+				if (options.signal?.aborted) throw passEnded(unread.path);
+				const examine = (path: string, version: string | undefined) => {
+					const footer = footers[i]?.version === version ? footers[i] : undefined;
+					return examinedFile(unread, listed, path, description, { ...options, shared, footer });
+				};
+				try {
+					found.push(await withLocalFile(listed, options, examine));
+				} catch (error) {
+					// A Parquet file without bytes was cut short.
+					if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
+						throw withoutValues(error, unread.path, listed.path, first + found.length);
+					found.push(undefined);
+				}
 			}
 		}
 	} finally {
 		await shared.close();
 	}
 	return found;
+}
+
+/** Reads the footers of a batch, each with its file's version beforehand. Returns none unless all are sound Parquet. */
+async function footersAhead(batch: readonly ListedFile[], shared: SharedEngine) {
+	const found = batch.length > 1 ? await fileKind(batch[0]!.path).catch(() => undefined) : undefined;
+	if (found?.kind !== "parquet") return [];
+
+	const versions = await Promise.all(batch.map(({ path }) => versionOf({ kind: "file", path })));
+	const footers = await shared.tryWith(batch, (engine, paths) => footersOf(engine, paths, "A file"));
+	return footers?.map((footer, i) => ({ ...footer, version: versions[i] })) ?? [];
 }
 
 async function examinedFile(

@@ -12,24 +12,31 @@ const pandasSchema = z.object({
 	),
 });
 
-/** Gives each zoned column its local time, which is what a CSV export of the same data frame holds. */
+/** The engine's time zones. Listing them takes longer than reading a small file. */
+let knownZones: ReadonlySet<unknown> | undefined;
+let arrow: Promise<typeof import("@uwdata/flechette")> | undefined;
+
+/**
+ * Gives each zoned column its local time, which is what a CSV export of the same data frame holds.
+ * @param int96 the columns in which Spark or Hive store times in UTC, which the engine reads as local times
+ */
 export async function withLocalTimes(
-	engine: LockedEngine,
-	location: string,
+	{ connection }: LockedEngine,
 	columns: readonly TableColumn[],
+	zones: ReadonlyMap<unknown, string>,
+	int96: ReadonlySet<string>,
 ): Promise<readonly TableColumn[]> {
-	const int96 = await int96Columns(engine, location);
-	if (int96.size === 0 && !columns.some(({ type }) => type === ZONED)) return columns;
-	const zones = await zonesOf(engine, location);
-	const named = await engine.connection.runAndReadAll("SELECT name FROM pg_timezone_names()");
-	const known = new Set(named.getRows().flat());
+	if (zones.size > 0)
+		knownZones ??= new Set(
+			(await connection.runAndReadAll("SELECT name FROM pg_timezone_names()")).getRows().flat(),
+		);
 	return columns.map((column) => {
 		// The metadata may show that an INT96 column never had a zone.
 		const isInt96 = column.type === "TIMESTAMP" && int96.has(column.name) && zones.get(column.name) !== "";
 		if (column.type !== ZONED && !isInt96) return column;
 		const cell = isInt96 ? `timezone('UTC', ${sqlName(column.sqlName)})` : sqlName(column.sqlName);
 		const zone = zones.get(column.name) ?? "";
-		if (known.has(zone)) return { ...column, localSql: `timezone(${sqlText(zone)}, ${cell})` };
+		if (knownZones?.has(zone)) return { ...column, localSql: `timezone(${sqlText(zone)}, ${cell})` };
 		const utc = `timezone('UTC', ${cell})`;
 		const [, sign, hours, minutes = "0"] = OFFSET.exec(zone) ?? [];
 		if (sign !== undefined)
@@ -42,23 +49,16 @@ export async function withLocalTimes(
 	});
 }
 
-/** Spark and Hive store timestamps as INT96, in UTC, and the engine reads them as local times. */
-async function int96Columns({ connection }: LockedEngine, location: string): Promise<Set<unknown>> {
-	const query = `SELECT name FROM parquet_schema(${sqlText(location)}) WHERE type = 'INT96'`;
-	return new Set((await connection.runAndReadAll(query)).getRows().flat());
-}
-
 /**
  * Returns each column's time zone by column name, empty for a column without one. Unparsable metadata yields
  * no zones.
  */
-async function zonesOf(engine: LockedEngine, location: string): Promise<Map<unknown, string>> {
-	const query = `SELECT decode(key), decode(value) FROM parquet_kv_metadata(${sqlText(location)}) WHERE key IN ('ARROW:schema', 'pandas')`;
-	const metadata = new Map((await engine.connection.runAndReadAll(query)).getRows() as [string, string][]);
-	const [arrow, pandas] = [metadata.get("ARROW:schema"), metadata.get("pandas")];
+export async function zonesIn(metadata: ReadonlyMap<string, string>): Promise<Map<unknown, string>> {
+	const [schema, pandas] = [metadata.get("ARROW:schema"), metadata.get("pandas")];
 	try {
-		if (arrow !== undefined) return await arrowZones(arrow);
-		const { columns } = pandasSchema.parse(JSON.parse(pandas ?? ""));
+		if (schema !== undefined) return await arrowZones(schema);
+		if (pandas === undefined) return new Map();
+		const { columns } = pandasSchema.parse(JSON.parse(pandas));
 		return new Map(columns.map(({ field_name: name, metadata: about }) => [name, about?.timezone ?? ""]));
 	} catch {
 		return new Map();
@@ -67,7 +67,8 @@ async function zonesOf(engine: LockedEngine, location: string): Promise<Map<unkn
 
 /** @param schema an Arrow IPC schema message, in base64 */
 async function arrowZones(schema: string): Promise<Map<string, string>> {
-	const { tableFromIPC } = await import("@uwdata/flechette");
+	arrow ??= import("@uwdata/flechette");
+	const { tableFromIPC } = await arrow;
 	const { fields } = tableFromIPC(new Uint8Array(Buffer.from(schema, "base64"))).schema;
 	return new Map(fields.map(({ name, type }) => [name, ("timezone" in type && type.timezone) || ""]));
 }

@@ -4,12 +4,14 @@ import { dirname, relative, sep } from "node:path";
 import { unescape as percentDecoded } from "node:querystring";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import { widened } from "../engine/alignment.ts";
-import { sqlName, sqlText } from "../engine/lockedEngine.ts";
+import { sqlList, sqlName, sqlText } from "../engine/lockedEngine.ts";
 import type { Table } from "../engine/table.ts";
 
 /** The cells that a file's path gives to all its records. */
 export type Partition = readonly { readonly name: string; readonly value: string }[];
 
+/** DuckDB's virtual column that numbers the files of a statement from 0. */
+export const FILE_INDEX = "file_index";
 const MISSING = "__HIVE_DEFAULT_PARTITION__";
 const ALIAS_SUFFIX = "=(partition)";
 
@@ -31,14 +33,18 @@ export function notAmong(partition: Partition, columns: readonly { readonly name
 	return partition.filter(({ name }) => !columns.some((column) => caseless(column.name) === caseless(name)));
 }
 
-/** Appends a partition's columns to a table, as text. */
-export function withPartition(table: Table, partition: Partition): Table {
-	const added = notAmong(partition, table.columns).map((cell) => ({
-		...cell,
-		alias: cell.name + ALIAS_SUFFIX,
-	}));
+/**
+ * Appends a partition's columns to a table, as text.
+ * @param later the partitions of the table's further files, with the same names
+ */
+export function withPartition(table: Table, partition: Partition, later: readonly Partition[] = []): Table {
+	const added = notAmong(partition, table.columns).map((cell) => {
+		const values = [cell.value, ...later.map((other) => other[partition.indexOf(cell)]!.value)];
+		const sql = later.length === 0 ? sqlText(cell.value) : `${sqlList(values)}[${FILE_INDEX}::BIGINT + 1]`;
+		return { name: cell.name, sql, alias: cell.name + ALIAS_SUFFIX };
+	});
 	if (added.length === 0) return table;
-	const cells = added.map(({ value, alias }) => `${sqlText(value)} AS ${sqlName(alias)}`);
+	const cells = added.map(({ sql, alias }) => `${sql} AS ${sqlName(alias)}`);
 	return {
 		...widened(table, cells),
 		columns: [

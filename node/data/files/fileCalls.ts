@@ -1,0 +1,23 @@
+/**
+ * File calls that are made for each file of a folder. They block a reader thread, because a trip through libuv's pool
+ * costs ten times as much as the call. They never block the main thread.
+ */
+import { readFileSync, type Stats, statSync } from "node:fs";
+import * as files from "node:fs/promises";
+import { isMainThread } from "node:worker_threads";
+
+const MAX_WHOLE_BYTES = 2 ** 18;
+
+export async function stat(path: string): Promise<Stats> {
+	return isMainThread ? files.stat(path) : statSync(path);
+}
+
+/** Returns a small file's bytes on a reader thread. Otherwise, and after any failure, the caller must read the file. */
+export function bytesIfSmall(path: string): Buffer | undefined {
+	try {
+		const size = isMainThread ? 0 : statSync(path).size;
+		return size > 0 && size <= MAX_WHOLE_BYTES ? readFileSync(path) : undefined;
+	} catch {
+		return undefined;
+	}
+}
