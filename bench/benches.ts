@@ -34,6 +34,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	heterogeneity: async () =>
 		(await import("./training/heterogeneity.ts")).heterogeneity as unknown as AnyBench,
 	streaming: async () => (await import("./data/streaming.ts")).streaming as unknown as AnyBench,
+	"small-files": async () => (await import("./data/folderOfSmallFiles.ts")).smallFiles as unknown as AnyBench,
 	folders: async () => (await import("./data/folders.ts")).folders as unknown as AnyBench,
 	overlap: async () => (await import("./data/overlap.ts")).overlap as unknown as AnyBench,
 	robustness: async () => (await import("./robustness/robustness.ts")).robustness as unknown as AnyBench,

@@ -18,20 +18,24 @@ export interface FolderOrder {
 	readonly registered: string;
 	readonly ray: RayConfig | undefined;
 	readonly cores: number;
+	/** The numbers between 0 and 1. The label is `y`. */
 	readonly features: readonly string[];
+	/** The schema's other columns. */
+	readonly others?: { readonly columns: object; readonly ignore: readonly string[] };
 }
 
 export type PassMessage = "started" | "midway" | { readonly result: string };
 
 async function run(
 	streams: DataStreams,
-	{ path, registered, pass, cores, features }: FolderOrder,
+	{ path, registered, pass, cores, features, others }: FolderOrder,
 ): Promise<string> {
 	const columns = Object.fromEntries(features.map((name) => [name, { kind: "number", bounds: [0, 1] }]));
 	const description = schemaFrom({
 		name: "bench",
 		label: { kind: "class", column: "y", classes: ["a", "b"] },
-		features: { scale: "unit", columns },
+		features: { scale: "unit", columns: { ...columns, ...others?.columns } },
+		...(others && { ignore: others.ignore }),
 	});
 	const settings = { batchMemoryMiB: 256, engineMemoryMiB: 256, engineThreads: 1, parallelFiles: cores };
 	const key = new Uint8Array(32);
