@@ -13,6 +13,8 @@ type Format = "parquet" | "csv";
 
 const ZONE = "Europe/Berlin";
 const DATE = { kind: "date", bounds: ["2020-01-01", "2030-01-01"] };
+const CSV_COLUMNS =
+	"{patient_id: VARCHAR, admitted: DATE, seen: TIMESTAMPTZ, risk: DOUBLE, dose: DOUBLE, sex: VARCHAR, y: VARCHAR}";
 const SCHEMA = {
 	features: ["risk", "dose"],
 	others: {
@@ -92,8 +94,10 @@ async function writeFolder(
 }
 
 async function readByDuckDb(connection: DuckDBConnection, path: string, format: Format) {
+	// Guessing the dialect of each text would take far longer than reading it.
+	const options = format === "csv" ? `, auto_detect = false, header = true, columns = ${CSV_COLUMNS}` : "";
 	const [startMs, before] = [performance.now(), process.cpuUsage()];
-	const result = await connection.stream(`FROM read_${format}(${sqlText(join(path, "*"))})`);
+	const result = await connection.stream(`FROM read_${format}(${sqlText(join(path, "*"))}${options})`);
 	while ((await result.fetchChunk())?.rowCount);
 
 	const { user, system } = process.cpuUsage(before);
