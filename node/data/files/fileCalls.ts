@@ -2,7 +2,7 @@
  * File calls that are made for each file of a folder. They block a reader thread, because a trip through libuv's pool
  * costs ten times as much as the call. They never block the main thread.
  */
-import { readFileSync, type Stats, statSync } from "node:fs";
+import { accessSync, constants, readFileSync, type Stats, statSync } from "node:fs";
 import * as files from "node:fs/promises";
 import { isMainThread } from "node:worker_threads";
 
@@ -10,6 +10,10 @@ const MAX_WHOLE_BYTES = 2 ** 18;
 
 export async function stat(path: string): Promise<Stats> {
 	return isMainThread ? files.stat(path) : statSync(path);
+}
+
+export async function requireReadable(path: string): Promise<void> {
+	return isMainThread ? files.access(path, constants.R_OK) : accessSync(path, constants.R_OK);
 }
 
 /** Returns a small file's bytes on a reader thread. Otherwise, and after any failure, the caller must read the file. */

@@ -11,6 +11,7 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import type { Encoding } from "../../../src/data/textEncoding.ts";
 import { BlanksToTabs } from "./blankSeparated.ts";
+import { bytesIfSmall } from "./fileCalls.ts";
 import { brokenGzip, unreadable } from "./fileKind.ts";
 import type { Sheet } from "./workbook/sheet.ts";
 
@@ -32,6 +33,11 @@ export interface PackedText {
 export async function* unpacked({ path, gzip, sheet }: PackedText): AsyncGenerator<Buffer> {
 	if (sheet !== undefined) {
 		yield* (await import("./workbook/sheetText.ts")).sheetText(path, sheet);
+		return;
+	}
+	const whole = gzip ? undefined : bytesIfSmall(path);
+	if (whole !== undefined) {
+		yield whole;
 		return;
 	}
 	const file = createReadStream(path, { highWaterMark: CHUNK_BYTES });

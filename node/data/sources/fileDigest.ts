@@ -1,7 +1,7 @@
 /** The digest of a data file's bytes, and the check that a file still has its registered ones. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { access, constants, stat } from "node:fs/promises";
+import { bytesIfSmall, requireReadable, stat } from "../files/fileCalls.ts";
 import { labelsBeside } from "./idxSource.ts";
 
 export interface DataFile {
@@ -45,8 +45,9 @@ export async function digestOf(file: DataFile, signal?: AbortSignal): Promise<st
 	try {
 		for (const path of pathsOf(file)) {
 			const hash = createHash("sha256");
-			for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_BYTES, signal }))
-				hash.update(chunk);
+			const whole = signal?.aborted ? undefined : bytesIfSmall(path);
+			const chunks = whole ? [whole] : createReadStream(path, { highWaterMark: CHUNK_BYTES, signal });
+			for await (const chunk of chunks) hash.update(chunk);
 			digest += hash.digest("hex");
 		}
 	} catch {
@@ -80,7 +81,7 @@ export class FileDigests {
 /** Checks that a file can be read and has its size. Unlike its version, these are the same on every machine. */
 export async function faultOf(file: Omit<KnownFile, "modifiedMs">): Promise<FileFault | undefined> {
 	try {
-		for (const path of pathsOf(file)) await access(path, constants.R_OK);
+		for (const path of pathsOf(file)) await requireReadable(path);
 		return (await stat(file.path)).size === file.sizeBytes ? undefined : "changed";
 	} catch (error) {
 		return ["ENOENT", "ENOTDIR"].includes((error as NodeJS.ErrnoException).code ?? "")

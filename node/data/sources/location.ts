@@ -1,6 +1,5 @@
 /** The stored location of a dataset, and the check that a file has not changed since registration. */
 
-import { stat } from "node:fs/promises";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { decidedFormatsSchema, type StatedFormats } from "../../../src/data/features/columnFormat.ts";
@@ -8,6 +7,7 @@ import { fileSchema, leavesOrderOpen } from "../../../src/data/mapping/fileSchem
 import { type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed } from "../../../src/data/split/split.ts";
+import { stat } from "../files/fileCalls.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
 import { type TextExpectation, type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
