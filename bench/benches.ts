@@ -36,6 +36,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	streaming: async () => (await import("./data/streaming.ts")).streaming as unknown as AnyBench,
 	"small-files": async () => (await import("./data/folderOfSmallFiles.ts")).smallFiles as unknown as AnyBench,
 	folders: async () => (await import("./data/folders.ts")).folders as unknown as AnyBench,
+	registration: async () => (await import("./data/registration.ts")).registration as unknown as AnyBench,
 	overlap: async () => (await import("./data/overlap.ts")).overlap as unknown as AnyBench,
 	robustness: async () => (await import("./robustness/robustness.ts")).robustness as unknown as AnyBench,
 	screening: async () => (await import("./robustness/screening.ts")).screening as unknown as AnyBench,

@@ -33,6 +33,7 @@ const SECTIONS = {
 	defaults: ["defaults"],
 	members: ["members"],
 	peers: ["peers"],
+	clinical: ["clinical"],
 	folders: ["registration", "query", "evaluation"],
 	steady: ["steady"],
 	sustained: ["distant", "validated", "loopback", "transfer"],
