@@ -1,4 +1,5 @@
 /** Parses dates, given a column's order of day, month and year. */
+import { halfWidth } from "./text.ts";
 
 export const DATE_ORDERS = ["dmy", "mdy", "ymd"] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
@@ -13,6 +14,7 @@ export interface DateParts {
 }
 
 const DAY_MS = 86_400_000;
+const DAYS_IN_400_YEARS = 146_097;
 const MONTH_NAMES =
 	"january february march april may june july august september october november december".split(" ");
 const MONTHS = new Map([
@@ -32,12 +34,13 @@ const LIKELY_YEAR = /^(?:18|19|20|21)\d\d$/;
 
 /**
  * Splits a date into its parts. A date that starts with a four-digit year or a month name needs no order.
- * @param text without surrounding whitespace
+ * @param written without surrounding whitespace; full-width characters count as ASCII
  * @param order undefined if unknown; dates with dots or a month name are then read day first, and others are
  *   not read
  * @returns undefined if the text is not a valid calendar date in this order
  */
-export function dateParts(text: string, order?: DateOrder): DateParts | undefined {
+export function dateParts(written: string, order?: DateOrder): DateParts | undefined {
+	const text = halfWidth(written);
 	const numeric = NUMERIC.exec(text);
 	if (numeric !== null) {
 		const [, first = "", separator, second = "", third = ""] = numeric;
@@ -88,9 +91,11 @@ function checked(year: string, month: string, day: string): DateParts | undefine
 
 /** Days since 1970-01-01; undefined for a day that the month does not have. */
 function dayNumber(year: number, { month, day }: DateParts): number | undefined {
-	const date = new Date(0);
-	date.setUTCFullYear(year, month - 1, day);
-	return date.getUTCMonth() === month - 1 && date.getUTCDate() === day ? date.getTime() / DAY_MS : undefined;
+	if (month < 1 || month > 12 || day < 1) return undefined;
+	// The calendar repeats every 400 years, and Date.UTC would take a year below 100 for one after 1900.
+	const startOf = (index: number) => Date.UTC(year + 400, index, 1) / DAY_MS - DAYS_IN_400_YEARS;
+	const number = startOf(month - 1) + day - 1;
+	return day <= 28 || number < startOf(month) ? number : undefined;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Parses numbers, given a column's decimal mark. */
+import { halfWidth } from "./text.ts";
 
 export const DECIMAL_MARKS = ["point", "comma"] as const;
 export type DecimalMark = (typeof DECIMAL_MARKS)[number];
@@ -17,12 +18,12 @@ const GRAMMARS = { point: grammar(".", ","), comma: grammar(",", "."), unknown: 
 /**
  * Reads a decimal number. Digits may be grouped in threes, and a grouped number never starts with 0, so `0,850` is not
  * 850. Hexadecimal, `Infinity` and `1_000` are not numbers.
- * @param text without surrounding blanks
+ * @param text without surrounding blanks; full-width characters count as ASCII
  * @param decimal undefined where the mark is unknown: a point is then the decimal mark, and a comma is not accepted
  * @returns the nearest float64; undefined for any other text, and beyond the range of float32, which models take
  */
 export function numberIn(text: string, decimal?: DecimalMark): number | undefined {
-	const parts = GRAMMARS[decimal ?? "unknown"].exec(text);
+	const parts = GRAMMARS[decimal ?? "unknown"].exec(halfWidth(text));
 	if (parts === null) return undefined;
 	const [, sign, whole = "", grouper, fraction = "", exponent = ""] = parts;
 	if (grouper !== undefined && exponent !== "") return undefined;

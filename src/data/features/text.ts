@@ -6,6 +6,17 @@ export function normalText(text: string): string {
 	return text.normalize("NFC").trim();
 }
 
+const FULL_WIDTH = /[\uff01-\uff5e\u3000]/;
+const FULL_WIDTH_OFFSET = 0xfee0;
+
+/** Writes the full-width digits, signs and letters of East Asian keyboards in ASCII. */
+export function halfWidth(text: string): string {
+	if (!FULL_WIDTH.test(text)) return text;
+	return text.replace(new RegExp(FULL_WIDTH, "g"), (wide) =>
+		wide === "\u3000" ? " " : String.fromCharCode(wide.charCodeAt(0) - FULL_WIDTH_OFFSET),
+	);
+}
+
 /** Folds case. Uppercasing first merges letters that have two lowercase forms. */
 export function caseless(name: string): string {
 	return normalText(name).toUpperCase().toLowerCase();

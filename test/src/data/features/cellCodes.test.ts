@@ -28,6 +28,9 @@ describe("a number", () => {
 		["+.5e1", 5, undefined],
 		["1,5E-03", undefined, 0.0015],
 		["5.", 5, undefined],
+		["１２３", 123, 123],
+		["－１２．５", -12.5, undefined],
+		["１，２３４", 1234, 1.234],
 	])("%s is %s with a point and %s with a comma", (text, point, comma) => {
 		expect([numberIn(text, "point"), numberIn(text, "comma")]).toEqual([point, comma]);
 	});
@@ -46,6 +49,9 @@ describe("a number", () => {
 		"<0.5",
 		"1,23,456",
 		"5%",
+		"５％",
+		"10²",
+		"①",
 	])("is not %s", (text) =>
 		expect([numberIn(text, "point"), numberIn(text, "comma")]).toEqual([undefined, undefined]),
 	);
