@@ -8,7 +8,7 @@
  * FROZEN. The train/test split of stored datasets is a function of these codes, so nothing here is shared with the
  * reading of described columns.
  */
-import { BLANKS, LONG, LONG_DIGITS, shortened } from "./legacyRawCode.ts";
+import { shortened } from "./legacyRawCode.ts";
 
 const words = (code: number, list: string) => list.split(" ").map((word) => [word, code] as const);
 const WORDS = new Map([
@@ -17,7 +17,7 @@ const WORDS = new Map([
 	...words(0, "false f no n falsch faux falso onwaar"),
 	...words(Number.POSITIVE_INFINITY, "inf +inf -inf infinity +infinity -infinity"),
 ]);
-const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
+export const MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split(" ");
 
 const PLAIN = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/;
 /** Matches a number with digit groups. The decimal mark must differ from the group separator. */
@@ -100,7 +100,7 @@ function minuteIn(time: string): number | undefined {
  * Returns 52 bits from two multiplicative hashes of the UTF-16 code units, scaled beyond the range of numbers
  * found in tables.
  */
-function digest(text: string): number {
+export function digest(text: string): number {
 	let high = 0x811c9dc5;
 	let low = 0x9e3779b1;
 	for (let i = 0; i < text.length; i++) {
@@ -108,20 +108,4 @@ function digest(text: string): number {
 		low = Math.imul((low ^ (low >>> 15)) + text.charCodeAt(i), 0x85ebca6b);
 	}
 	return ((high >>> 12) * 2 ** 32 + (low >>> 0) + 1) * 2 ** 512;
-}
-
-/** Letters of Latin, Cyrillic, Chinese, Japanese and Korean that are in Unicode's composed form (NFC) in any sequence. */
-export const COMPOSED =
-	"[\\x{1}-\\x{2FF}\\x{400}-\\x{482}\\x{48A}-\\x{52F}\\x{3041}-\\x{3096}\\x{30A1}-\\x{30FA}\\x{4E00}-\\x{9FFF}\\x{AC00}-\\x{D7A3}]*";
-
-/**
- * Returns an SQL expression that shortens most long texts without changing their canonical code. Hashing a
- * long text in the engine is cheaper than fetching it.
- * @param quote writes a string literal
- */
-export function shortenedSql(text: string, quote: (literal: string) => string): string {
-	const isTrimmed = ["left", "right"].map((side) => `NOT contains(${quote(BLANKS)}, ${side}(${text}, 1))`);
-	const isComposed = `(strlen(${text}) = length(${text}) OR regexp_full_match(${text}, '${COMPOSED}'))`;
-	const conditions = [`strlen(${text}) > 12`, `left(${text}, 1) > ':'`, ...isTrimmed, isComposed];
-	return `CASE WHEN ${conditions.join(" AND ")} THEN '${LONG}' || left(md5(${text}), ${LONG_DIGITS}) ELSE ${text} END`;
 }

@@ -1,32 +1,26 @@
-/**
- * Decodes a DuckDB text column to numeric codes. Repeated values, such as classes and categories, are decoded
- * once and cached.
- */
+/** Decodes a DuckDB text column to numeric codes. Repeated values, such as dates and categories, are decoded once. */
 import type { Vector } from "@duckdb/node-bindings";
-import bindings from "@duckdb/node-bindings";
 import type { Floats } from "../../../../src/data/dataset.ts";
 import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
-
-/** The size of a DuckDB string cell: its length, followed by the inlined text or a pointer to it. */
-export const CELL_BYTES = 16;
-export const CELL_WORDS = CELL_BYTES / 4;
-/** The length of the longest inlined string. */
-export const SHORT_BYTES = 12;
-export const POINTER_AT = 8;
-/** The number of slots in the direct-mapped cache. */
-const REMEMBERED = 1024;
-const MAX_LONG = 4096;
+import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
+import { visitCells, wholeText } from "../engine/chunkTexts.ts";
+import { type FrozenCode, readId } from "./idCodes.ts";
 
 export class TextColumn {
 	readonly #codes: readonly CellCode[];
-	/** The cached short strings, and below them their codes. */
-	readonly #words = new Uint32Array(REMEMBERED * CELL_WORDS).fill(0xffffffff);
-	readonly #known: Float64Array;
-	readonly #long = new Map<string, Float64Array>();
+	readonly #frozen: readonly FrozenCode[] | undefined;
+	readonly #dictionary: CellDictionary;
+	/** The codes of each cell in the dictionary. */
+	#known = new Float64Array(0);
 
-	constructor(codes: readonly CellCode[]) {
+	/**
+	 * @param columns the number of text columns in the pass
+	 * @param frozen which code each of `codes` is, if the column is outside the schema and so may hold ids
+	 */
+	constructor(codes: readonly CellCode[], columns: number, frozen?: readonly FrozenCode[]) {
 		this.#codes = codes;
-		this.#known = new Float64Array(REMEMBERED * codes.length);
+		this.#frozen = frozen;
+		this.#dictionary = new CellDictionary(columns);
 	}
 
 	/**
@@ -34,58 +28,22 @@ export class TextColumn {
 	 * @param into one array for each code
 	 */
 	copy(vector: Vector, rows: number, into: readonly Floats[]): void {
-		const bytes = bindings.vector_get_data(vector, rows * CELL_BYTES);
-		const words = new Uint32Array(bytes.buffer, bytes.byteOffset, rows * CELL_WORDS);
-		for (let row = 0; row < rows; row++) {
-			const at = row * CELL_WORDS;
-			if (words[at]! > SHORT_BYTES) {
-				const meaning = this.#longText(bytes, row * CELL_BYTES, words[at]!);
-				for (let i = 0; i < into.length; i++) into[i]![row] = meaning[i]!;
-				continue;
+		const [frozen, dictionary] = [this.#frozen, this.#dictionary];
+		const idCodes = new Float64Array(2);
+		visitCells(vector, rows, (bytes, start, end, row) => {
+			if (frozen !== undefined && readId(bytes, start, end, idCodes)) {
+				for (let i = 0; i < into.length; i++) into[i]![row] = idCodes[frozen[i]!]!;
+				return;
 			}
-			const place = this.#shortText(bytes, words, at);
+			const place = dictionary.numberOf(bytes, start, end) * into.length;
+			if (dictionary.isNew) this.#learn(wholeText(bytes, start, end), place);
 			for (let i = 0; i < into.length; i++) into[i]![row] = this.#known[place + i]!;
-		}
+		});
 	}
 
-	/** @returns the offset of the string's codes in the cache */
-	#shortText(bytes: Uint8Array, words: Uint32Array, at: number): number {
-		const length = words[at]!;
-		const first = words[at + 1]!;
-		const second = words[at + 2]!;
-		const third = words[at + 3]!;
-		const mixed = Math.imul(
-			first ^ Math.imul(second ^ Math.imul(third ^ length, 0x9e3779b1), 0x85ebca6b),
-			0xc2b2ae35,
-		);
-		const slot = (mixed ^ (mixed >>> 15)) & (REMEMBERED - 1);
-		const known = slot * CELL_WORDS;
-		const place = slot * this.#codes.length;
-		const remembered = this.#words;
-		if (
-			remembered[known] !== length ||
-			remembered[known + 1] !== first ||
-			remembered[known + 2] !== second ||
-			remembered[known + 3] !== third
-		) {
-			const start = bytes.byteOffset + at * 4 + 4;
-			const text = Buffer.from(bytes.buffer, start, length).toString();
-			for (const [i, code] of this.#codes.entries()) this.#known[place + i] = code(text);
-			remembered.set([length, first, second, third], known);
-		}
-		return place;
-	}
-
-	#longText(bytes: Uint8Array, at: number, length: number): Float64Array {
-		const pointer = bytes.byteOffset + at + POINTER_AT;
-		const found = bindings.get_data_from_pointer(bytes.buffer as ArrayBuffer, pointer, length);
-		const text = Buffer.from(found.buffer, found.byteOffset, length).toString();
-		const known = this.#long.get(text);
-		if (known !== undefined) return known;
-		const meaning = Float64Array.from(this.#codes, (code) => code(text));
-		// Free text does not repeat, so the cache is bounded.
-		if (this.#long.size >= MAX_LONG) this.#long.clear();
-		this.#long.set(text, meaning);
-		return meaning;
+	#learn(text: string, place: number): void {
+		const size = this.#dictionary.capacity * this.#codes.length;
+		if (this.#known.length < size) this.#known = new Float64Array(size);
+		for (let i = 0; i < this.#codes.length; i++) this.#known[place + i] = this.#codes[i]!(text);
 	}
 }

@@ -1,54 +1,72 @@
-/** Copies a chunk of a DuckDB text column into JavaScript strings. */
+/** Reads a chunk of a DuckDB text column, as bytes or as JavaScript strings. */
 import type { Vector } from "@duckdb/node-bindings";
 import bindings from "@duckdb/node-bindings";
-import { CELL_BYTES, CELL_WORDS, POINTER_AT, SHORT_BYTES } from "../columns/textColumn.ts";
 
+/** The size of a DuckDB string cell: its length, followed by the inlined text or a pointer to it. */
+const CELL_BYTES = 16;
+const CELL_WORDS = CELL_BYTES / 4;
+const POINTER_AT = 8;
+/** The length of the longest inlined string. */
+const SHORT_BYTES = 12;
 /** The alignment of strings in DuckDB's memory. */
 const ALIGNED_BYTES = 8;
 
-/** Decodes a cell's UTF-8 bytes in [start, end). */
-export type CellDecoder = (bytes: Buffer, start: number, end: number) => string;
+/** Receives a cell's UTF-8 bytes in [start, end), which are valid during the call. */
+export type CellVisitor<Result = void> = (bytes: Buffer, start: number, end: number, row: number) => Result;
 
-export const wholeText: CellDecoder = (bytes, start, end) => bytes.toString("utf8", start, end);
+export const wholeText = (bytes: Buffer, start: number, end: number) => bytes.toString("utf8", start, end);
 
 /**
- * Returns the strings of a chunk. Long strings are mostly contiguous in DuckDB's memory and are copied
+ * Visits the cells of a chunk in order. Long strings are mostly contiguous in DuckDB's memory and are fetched
  * together, which is several times cheaper than one buffer each.
  * @param vector a VARCHAR vector without NULLs, valid as long as its chunk
  */
-export function textsOf(vector: Vector, rows: number, decode = wholeText): string[] {
-	const bytes = bindings.vector_get_data(vector, rows * CELL_BYTES);
-	const cells = Buffer.from(bytes.buffer, bytes.byteOffset, rows * CELL_BYTES);
-	const words = new Uint32Array(bytes.buffer, bytes.byteOffset, rows * CELL_WORDS);
-	const lengthOf = (row: number) => words[row * CELL_WORDS] as number;
-	const addressOf = (row: number) =>
-		(words[row * CELL_WORDS + 2] as number) + (words[row * CELL_WORDS + 3] as number) * 2 ** 32;
-	const texts: string[] = [];
-	while (texts.length < rows) {
-		const row = texts.length;
-		const at = row * CELL_BYTES;
-		if (lengthOf(row) <= SHORT_BYTES) {
-			texts.push(decode(cells, at + 4, at + 4 + lengthOf(row)));
+export function visitCells(vector: Vector, rows: number, visit: CellVisitor): void {
+	const { buffer, byteOffset } = bindings.vector_get_data(vector, rows * CELL_BYTES);
+	const cells = Buffer.from(buffer, byteOffset, rows * CELL_BYTES);
+	const words = new Uint32Array(buffer, byteOffset, rows * CELL_WORDS);
+	let together = cells;
+	let first = 0;
+	for (let row = 0; row < rows; row++) {
+		const length = words[row * CELL_WORDS]!;
+		if (length <= SHORT_BYTES) {
+			visit(cells, row * CELL_BYTES + 4, row * CELL_BYTES + 4 + length, row);
 			continue;
 		}
-		const first = addressOf(row);
-		let end = first + lengthOf(row);
-		let next = row + 1;
-		for (; next < rows && lengthOf(next) > SHORT_BYTES; next++) {
-			const address = addressOf(next);
-			if (address < end || address >= end + ALIGNED_BYTES) break;
-			end = address + lengthOf(next);
+		const address = addressOf(words, row);
+		if (together === cells || address < first || address + length > first + together.length) {
+			first = address;
+			const size = endOfRun(words, row) - first;
+			const pointer = byteOffset + row * CELL_BYTES + POINTER_AT;
+			const found = bindings.get_data_from_pointer(buffer as ArrayBuffer, pointer, size);
+			together = Buffer.from(found.buffer, found.byteOffset, size);
 		}
-		const found = bindings.get_data_from_pointer(
-			bytes.buffer as ArrayBuffer,
-			bytes.byteOffset + at + POINTER_AT,
-			end - first,
-		);
-		const together = Buffer.from(found.buffer, found.byteOffset, end - first);
-		for (let one = row; one < next; one++) {
-			const from = addressOf(one) - first;
-			texts.push(decode(together, from, from + lengthOf(one)));
-		}
+		const start = (address - first) | 0;
+		visit(together, start, start + length, row);
 	}
+}
+
+/** Returns the strings of a chunk. See {@link visitCells}. */
+export function textsOf(vector: Vector, rows: number, decode: CellVisitor<string> = wholeText): string[] {
+	const texts: string[] = [];
+	visitCells(vector, rows, (bytes, start, end, row) => void texts.push(decode(bytes, start, end, row)));
 	return texts;
+}
+
+function addressOf(words: Uint32Array, row: number): number {
+	return words[row * CELL_WORDS + 2]! + words[row * CELL_WORDS + 3]! * 2 ** 32;
+}
+
+/** The address at which the long strings from this row on stop being adjacent, or at most a gibibyte later. */
+function endOfRun(words: Uint32Array, row: number): number {
+	const first = addressOf(words, row);
+	let end = first + words[row * CELL_WORDS]!;
+	for (let next = row + 1; next * CELL_WORDS < words.length; next++) {
+		const length = words[next * CELL_WORDS]!;
+		if (length <= SHORT_BYTES) continue;
+		const address = addressOf(words, next);
+		if (address < end || address >= end + ALIGNED_BYTES || address - first > 2 ** 30) break;
+		end = address + length;
+	}
+	return end;
 }

@@ -2,7 +2,7 @@
 import bindings from "@duckdb/node-bindings";
 import type { SourceTexts } from "../../../../src/data/columns.ts";
 import { standInFor } from "../../../../src/data/formats/standIns.ts";
-import { type CellDecoder, textsOf, wholeText } from "./chunkTexts.ts";
+import { textsOf, wholeText } from "./chunkTexts.ts";
 import { engineChunks } from "./engineChunks.ts";
 import { type LockedEngine, sqlName } from "./lockedEngine.ts";
 import type { Table, TableColumn } from "./table.ts";
@@ -23,7 +23,7 @@ export function textSql({
 	return `coalesce(${type === "VARCHAR" ? localSql : `CAST(${localSql} AS VARCHAR)`}, '')`;
 }
 
-const standInOrText: CellDecoder = (bytes, start, end) =>
+const standInOrText: typeof wholeText = (bytes, start, end) =>
 	standInFor(bytes, start, end) ?? wholeText(bytes, start, end);
 
 export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {

@@ -1,0 +1,75 @@
+/**
+ * The raw and canonical codes of identifiers, straight from their bytes. Ids seldom repeat, so no dictionary helps.
+ * The results must equal those of the FROZEN files/legacyRawCode.ts and files/canonicalCell.ts.
+ */
+import { canonicalNumber, MONTHS } from "../../files/canonicalCell.ts";
+import { LONG, LONG_DIGITS } from "../../files/legacyRawCode.ts";
+
+export const RAW = 0;
+export const CANONICAL = 1;
+export type FrozenCode = typeof RAW | typeof CANONICAL;
+
+const [DIGIT, LETTER, JOINER, OTHER] = [1, 2, 4, 8];
+const KINDS = Uint8Array.from({ length: 256 }, (_, byte) => {
+	const kind = [/\d/, /[a-z]/i, /[-_]/].findIndex((letters) => letters.test(String.fromCharCode(byte)));
+	return kind < 0 ? OTHER : 2 ** kind;
+});
+const [MARK, HYPHEN, ZERO, B, E, O, X] = Buffer.from(`${LONG}-0beox`);
+const LOWER_CASE = 0x20;
+const MONTH_WORDS = new Set(MONTHS.map((name) => Buffer.from(name).readUIntBE(0, 3)));
+/** Longer integers are not exact in a double. */
+const MAX_DIGITS = 15;
+
+/**
+ * Reads the cell in [start, end) if it is a whole number, or letters and digits that are surely no word, number or date.
+ * @param codes receives the codes at {@link RAW} and {@link CANONICAL}
+ * @returns false for any other cell
+ */
+export function readId(bytes: Uint8Array, start: number, end: number, codes: Float64Array): boolean {
+	if (start === end) return false;
+	const afterDigits = endOfDigits(bytes, start, end);
+	if (afterDigits === end) return end - start <= MAX_DIGITS && readInteger(bytes, start, end, codes);
+	const isShort = end - start <= 1 + LONG_DIGITS;
+	const isMarked = bytes[start] === MARK;
+	if (afterDigits > start ? mayBeValue(bytes, start, afterDigits, end) : !isShort || bytes[start] === HYPHEN)
+		return false;
+
+	let high = 0x811c9dc5 | 0;
+	let low = 0x9e3779b1 | 0;
+	let kinds = 0;
+	for (let at = start; at < end; at++) {
+		const byte = bytes[at]!;
+		if (at > start || !isMarked) kinds |= KINDS[byte]!;
+		high = Math.imul(high ^ byte, 0x01000193);
+		low = Math.imul((low ^ (low >>> 15)) + byte, 0x85ebca6b);
+	}
+	codes[RAW] = (high ^ (high >>> 24)) & 0xffffff;
+	codes[CANONICAL] = ((high >>> 12) * 2 ** 32 + (low >>> 0) + 1) * 2 ** 512;
+	// No word for a missing value or a truth value has a digit.
+	return (kinds & ~(LETTER | JOINER)) === DIGIT;
+}
+
+function readInteger(bytes: Uint8Array, start: number, end: number, codes: Float64Array): true {
+	let value = 0;
+	for (let at = start; at < end; at++) value = 10 * value + bytes[at]! - ZERO!;
+	codes[RAW] = Math.fround(value);
+	codes[CANONICAL] = canonicalNumber(value);
+	return true;
+}
+
+/** Whether a cell with digits in [start, at) may be a number such as 0x1f or 1e-5, or a date such as 3-4-80 or 3apr80. */
+function mayBeValue(bytes: Uint8Array, start: number, at: number, end: number): boolean {
+	const digits = at - start;
+	if (bytes[at] === HYPHEN) return digits <= 4 && endOfDigits(bytes, at + 1, end) < at + 4;
+	const letter = bytes[at]! | LOWER_CASE;
+	if (letter === E) return endOfDigits(bytes, bytes[at + 1] === HYPHEN ? at + 2 : at + 1, end) >= end;
+	if (digits === 1 && bytes[start] === ZERO && (letter === B || letter === O || letter === X)) return true;
+	if (digits > 2 || at + 3 > end) return false;
+	return MONTH_WORDS.has((letter << 16) | ((bytes[at + 1]! | LOWER_CASE) << 8) | bytes[at + 2]! | LOWER_CASE);
+}
+
+function endOfDigits(bytes: Uint8Array, start: number, end: number): number {
+	let at = start;
+	while (at < end && KINDS[bytes[at]!] === DIGIT) at++;
+	return at;
+}

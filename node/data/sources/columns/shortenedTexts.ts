@@ -1,0 +1,39 @@
+/**
+ * Lets the engine hash the long texts of a column outside the schema, which is cheaper than fetching them.
+ *
+ * FROZEN, as files/legacyRawCode.ts is: stored codes depend on which texts the engine shortens, and how.
+ */
+import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
+import { BLANKS, LONG, LONG_DIGITS } from "../../files/legacyRawCode.ts";
+import { sqlText } from "../engine/lockedEngine.ts";
+import { type FrozenCode, RAW } from "./idCodes.ts";
+
+/** Letters of Latin, Cyrillic, Chinese, Japanese and Korean that are in Unicode's composed form (NFC) in any sequence. */
+const COMPOSED =
+	"[\\x{1}-\\x{2FF}\\x{400}-\\x{482}\\x{48A}-\\x{52F}\\x{3041}-\\x{3096}\\x{30A1}-\\x{30FA}\\x{4E00}-\\x{9FFF}\\x{AC00}-\\x{D7A3}]*";
+/** Begins a pair. No other result begins with it and is longer than a hash. */
+const PAIR = "~";
+const HASH_LENGTH = LONG.length + LONG_DIGITS;
+
+/**
+ * Returns SQL that replaces a long text by its hash, unless it may be a number or a date. A text that is not in normal
+ * form becomes a pair: the hash of that form for the raw code, and the text itself for the canonical one.
+ */
+export function shortenedSql(text: string): string {
+	const hashOf = (form: string) => `'${LONG}' || left(md5(${form}), ${LONG_DIGITS})`;
+	const isTrimmed = ["left", "right"].map((side) => `NOT contains(${sqlText(BLANKS)}, ${side}(${text}, 1))`);
+	const isComposed = `(strlen(${text}) = length(${text}) OR regexp_full_match(${text}, '${COMPOSED}'))`;
+	const normal = `trim(CASE WHEN ${isComposed} THEN ${text} ELSE nfc_normalize(${text}) END, ${sqlText(BLANKS)})`;
+	return `CASE WHEN strlen(${text}) <= ${HASH_LENGTH} OR ${text} < ';' THEN ${text}
+		WHEN ${[...isTrimmed, isComposed].join(" AND ")} THEN ${hashOf(text)}
+		ELSE '${PAIR}' || ${hashOf(normal)} || ${text} END`;
+}
+
+/** Adapts a frozen code to the results of {@link shortenedSql}. */
+export function ofShortened(code: CellCode, which: FrozenCode): CellCode {
+	const end = PAIR.length + HASH_LENGTH;
+	return (text) => {
+		if (text.length <= end || !text.startsWith(PAIR)) return code(text);
+		return code(which === RAW ? text.slice(PAIR.length, end) : text.slice(end));
+	};
+}

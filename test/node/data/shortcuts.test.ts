@@ -1,0 +1,96 @@
+/** Every shortcut to a cell's codes gives what the general path gives. */
+import { DuckDBInstance } from "@duckdb/node-api";
+import bindings from "@duckdb/node-bindings";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { canonicalText } from "../../../node/data/files/canonicalCell.ts";
+import { BLANKS, legacyRawCodeOf } from "../../../node/data/files/legacyRawCode.ts";
+import { CANONICAL, RAW, readId } from "../../../node/data/sources/columns/idCodes.ts";
+import { ofShortened, shortenedSql } from "../../../node/data/sources/columns/shortenedTexts.ts";
+import { TextColumn } from "../../../node/data/sources/columns/textColumn.ts";
+import { withTimestamps } from "../../../node/data/sources/columns/timestampCodes.ts";
+import { sqlText } from "../../../node/data/sources/engine/lockedEngine.ts";
+
+const rawCode = legacyRawCodeOf({ decimal: "." });
+const rawWithComma = legacyRawCodeOf({ decimal: ",", slashDates: "day-first" });
+
+const joined = (pieces: readonly string[], maxLength: number) =>
+	fc.array(fc.constantFrom(...pieces), { maxLength }).map((parts) => parts.join(""));
+const ID_PIECES = "0 1 7 12 03 000 2020 123456 - - _ e E x b o t T f dec FEB apr na true".split(" ");
+const ODD_PIECES = [
+	..." \t\u00a0\u3000\u2212\u0001\u0002~.,:;/%é１あ😀",
+	"e\u0301",
+	"a longer text",
+	"      ",
+];
+const cells = fc.oneof(joined(ID_PIECES, 6), joined([...ID_PIECES, ...ODD_PIECES], 5), fc.uuid());
+
+it("reads ids from their bytes as from their text", () => {
+	const codes = new Float64Array(2);
+	const wrong: string[] = [];
+	let read = 0;
+	const edges = [
+		"0x1f",
+		"0b1",
+		"0o7",
+		"1e-5",
+		"1E5",
+		"3-4-80",
+		"3apr80",
+		"12-dec-2020t",
+		"9".repeat(15),
+		"9".repeat(17),
+	];
+	for (const cell of [...edges, ...fc.sample(cells, { seed: 51, numRuns: 30_000 })]) {
+		const bytes = Buffer.from(`1${cell}1`);
+		if (!readId(bytes, 1, bytes.length - 1, codes)) continue;
+		read++;
+		const isRaw = codes[RAW] === rawCode(cell) && codes[RAW] === rawWithComma(cell);
+		if (!isRaw || codes[CANONICAL] !== canonicalText(cell)) wrong.push(cell);
+	}
+	expect(wrong).toEqual([]);
+	expect(read).toBeGreaterThan(8000);
+});
+
+it("reads timestamps as the frozen codes do", () => {
+	const timestamps = fc.stringMatching(
+		/^(?:0099|1900|1970|2000|2023|2024)-[01]\d-[0-3][0189][ T][0-2]\d:[0-6]\d(?::\d\d(?:[.,]\d{1,10})?)?(?:Z| PM|[+-]\d\d(?::\d\d)?)?$/,
+	);
+	const texts = fc.sample(timestamps, { seed: 51, numRuns: 4000 });
+	expect(texts.map(withTimestamps(rawCode, RAW))).toEqual(texts.map(rawCode));
+	expect(texts.map(withTimestamps(canonicalText, CANONICAL))).toEqual(texts.map(canonicalText));
+});
+
+/** The expressions with which stored datasets were registered, without their test for composed letters. */
+const STORED_SQL = {
+	raw: `CASE WHEN strlen(t) > 12 AND left(t, 1) > ':' THEN chr(2) || left(md5(trim(nfc_normalize(t), ${sqlText(BLANKS)})), 11) ELSE t END`,
+	canonical: `CASE WHEN strlen(t) > 12 AND left(t, 1) > ':' AND t = trim(t, ${sqlText(BLANKS)}) AND regexp_full_match(t, '[\\x{1}-\\x{2FF}あ]*') THEN chr(2) || left(md5(t), 11) ELSE t END`,
+};
+
+it("decodes a column as stored datasets were, within the schema and outside it", async () => {
+	const texts = fc.sample(cells, { seed: 52, numRuns: 3000 });
+	const listed = [...texts, "x".repeat(5000), "y".repeat(5000), ...texts.slice(0, 1000)].map(sqlText);
+	const connection = await (await DuckDBInstance.create(":memory:")).connect();
+	const result = await connection.stream(
+		`SELECT t, ${shortenedSql("t")}, ${STORED_SQL.raw}, ${STORED_SQL.canonical} FROM unnest([${listed.join()}]) u(t)`,
+	);
+	// So many columns leave each a dictionary that overflows.
+	const within = new TextColumn([rawCode, canonicalText], 10_000);
+	const shortened = [ofShortened(rawCode, RAW), ofShortened(canonicalText, CANONICAL)];
+	const outside = new TextColumn(shortened, 1, [RAW, CANONICAL]);
+
+	let rows = 0;
+	for await (const chunk of result) {
+		const decoded = (column: TextColumn, place: number) => {
+			const into = [new Float64Array(chunk.rowCount), new Float64Array(chunk.rowCount)];
+			column.copy(bindings.data_chunk_get_vector(chunk.chunk, place), chunk.rowCount, into);
+			return into.map((codes) => [...codes]);
+		};
+		const at = (place: number) => chunk.getColumnValues(place) as string[];
+		expect(decoded(within, 0)).toEqual([at(0).map(rawCode), at(0).map(canonicalText)]);
+		expect(decoded(outside, 1)).toEqual([at(2).map(rawCode), at(3).map(canonicalText)]);
+		rows += chunk.rowCount;
+	}
+	expect(rows).toBe(listed.length);
+	connection.closeSync();
+});
