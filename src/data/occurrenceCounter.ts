@@ -1,9 +1,12 @@
 /** Counts how often each 96-bit hash has occurred, in an open-addressing table of 16 bytes per slot. */
+import { randomInt } from "node:crypto";
 
 const SLOT_WORDS = 4;
 const COUNT = 3;
 const INITIAL_SLOTS = 1024;
 const MAX_LOAD = 0.75;
+/** Some hashes have no key. A secret multiplier keeps chosen records from piling up in the same slots. */
+const SPREAD = randomInt(2 ** 32) | 1;
 
 /**
  * The maximum number of distinct hashes in a bounded-memory pass over a source. The table then uses 128 MiB.
@@ -22,6 +25,7 @@ function slotsFor(distinct: number): number {
 export class OccurrenceCounter {
 	#table: Uint32Array;
 	#distinct = 0;
+	#hasSharedFirst = false;
 
 	/** @param capacity the number of distinct hashes that fit before the table grows */
 	constructor(capacity = 0) {
@@ -30,6 +34,23 @@ export class OccurrenceCounter {
 
 	get distinct(): number {
 		return this.#distinct;
+	}
+
+	/** Whether two distinct hashes have the same first half. */
+	get hasSharedFirst(): boolean {
+		return this.#hasSharedFirst;
+	}
+
+	/**
+	 * Reads the slots of the hashes that are added next. The processor then waits for all of them at once, which is
+	 * several times faster in a table that exceeds its caches.
+	 * @returns a number without meaning, so that the compiler keeps the reads
+	 */
+	prefetch(firsts: Float64Array, count: number): number {
+		const table = this.#table;
+		let sum = 0;
+		for (let i = 0; i < count; i++) sum ^= table[firstSlot(table, firsts[i]!) + COUNT]!;
+		return sum;
 	}
 
 	/**
@@ -46,6 +67,7 @@ export class OccurrenceCounter {
 			table[at + 1] = second;
 			table[at + 2] = upper;
 			this.#distinct++;
+			this.#hasSharedFirst ||= wasDiverted;
 		}
 		const before = table[at + COUNT]!;
 		table[at + COUNT] = Math.min(0xffffffff, before + times);
@@ -92,11 +114,27 @@ function upperWord(first: number, second: number): number {
 	return (((first / 2 ** 32) << 16) | (second / 2 ** 32)) >>> 0;
 }
 
-/** Index of the slot that holds a hash, or of the free one where it belongs. */
+function firstSlot(table: Uint32Array, word: number): number {
+	return (Math.imul(word, SPREAD) >>> (Math.clz32(table.length) + 3)) * SLOT_WORDS;
+}
+
+/** Whether the last {@link slotOf} met another hash with the same first half. */
+let wasDiverted = false;
+
+/**
+ * Index of the slot that holds a hash, or of the free one where it belongs. The first half chooses the slot. Further
+ * hashes with that half go where their second half points, so that they form no long run.
+ */
 function slotOf(table: Uint32Array, a: number, b: number, c: number): number {
 	const mask = table.length - 1;
-	let at = ((a ^ b) * SLOT_WORDS) & mask;
-	while (table[at + COUNT] !== 0 && (table[at] !== a || table[at + 1] !== b || table[at + 2] !== c))
-		at = (at + SLOT_WORDS) & mask;
+	let at = firstSlot(table, a);
+	wasDiverted = false;
+	while (table[at + COUNT] !== 0) {
+		if (table[at] === a && table[at + 1] === b && table[at + 2] === c) break;
+		if (!wasDiverted && table[at] === a && table[at + 2]! >>> 16 === c >>> 16) {
+			wasDiverted = true;
+			at = firstSlot(table, a ^ b);
+		} else at = (at + SLOT_WORDS) & mask;
+	}
 	return at;
 }

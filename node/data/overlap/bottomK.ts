@@ -19,7 +19,7 @@ export class BottomK<Item> {
 		if (hash >= this.threshold) return;
 		const known = this.#entries.get(hash);
 		if (known !== undefined) known.count += count;
-		else if (this.#entries.set(hash, { hash, count, item: item() }).size >= 2 * this.#k) this.sample();
+		else if (this.#entries.set(hash, { hash, count, item: item() }).size >= 2 * this.#k) this.#trim();
 	}
 
 	part(): SamplePart<Item> {
@@ -29,20 +29,26 @@ export class BottomK<Item> {
 
 	/** Adds the sample of a later stream, with the same result as adding its items. */
 	merge({ entries, threshold }: SamplePart<Item>): void {
-		if (threshold < this.threshold) {
-			this.threshold = threshold;
-			for (const hash of this.#entries.keys()) if (hash >= threshold) this.#entries.delete(hash);
-		}
+		this.#lower(threshold);
 		for (const { hash, count, item } of entries) this.add(hash, () => item, count);
 	}
 
 	/** The k distinct items with the smallest hashes, in ascending order. Lowers the threshold to fit. */
 	sample(): Entry<Item>[] {
-		const sorted = [...this.#entries.values()].sort((a, b) => a.hash - b.hash);
-		const dropped = sorted.splice(this.#k);
-		for (const { hash } of dropped) this.#entries.delete(hash);
-		this.threshold = dropped[0]?.hash ?? this.threshold;
-		return sorted;
+		return Array.from(this.#trim(), (hash) => this.#entries.get(hash)!);
+	}
+
+	/** Keeps the k smallest hashes, and returns them in ascending order. */
+	#trim(): Float64Array {
+		const hashes = Float64Array.from(this.#entries.keys()).sort();
+		this.#lower(hashes[this.#k] ?? this.threshold);
+		return hashes.subarray(0, this.#k);
+	}
+
+	#lower(threshold: number): void {
+		if (threshold >= this.threshold) return;
+		this.threshold = threshold;
+		for (const hash of this.#entries.keys()) if (hash >= threshold) this.#entries.delete(hash);
 	}
 }
 

@@ -2,8 +2,8 @@
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import { type PersonHash, personHash } from "../../../src/data/persons/personHash.ts";
 import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
+import { SmallestHashes } from "../../../src/data/survey/smallestHashes.ts";
 import { inTurns } from "../../workers/inTurns.ts";
-import { BottomK } from "./bottomK.ts";
 import { MIN_OVERLAP } from "./overlap.ts";
 import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
 
@@ -12,21 +12,20 @@ export const MAX_PERSONS = 32_768;
 
 export class PersonSketchBuilder {
 	readonly #hash: PersonHash;
-	readonly #sample: BottomK<undefined>;
+	readonly #sample: SmallestHashes;
 
 	/** @param key the node's secret 32-byte sketch key */
 	constructor(key: Uint8Array, maxPersons = MAX_PERSONS) {
 		this.#hash = personHash("althing/sketch-persons/1", key);
-		this.#sample = new BottomK(maxPersons, DIGEST_RANGE);
+		this.#sample = new SmallestHashes(maxPersons, DIGEST_RANGE);
 	}
 
 	add(chunk: Pick<ColumnChunk, "rows" | "persons">): void {
-		const nothing = () => undefined;
-		for (let row = 0; row < chunk.rows; row++) this.#sample.add(this.#hash(chunk, row), nothing);
+		for (let row = 0; row < chunk.rows; row++) this.#sample.add(this.#hash(chunk, row));
 	}
 
 	finish(): PersonSketch {
-		const digests = Float64Array.from(this.#sample.sample(), ({ hash }) => hash);
+		const digests = this.#sample.sample();
 		return { threshold: this.#sample.threshold, digests };
 	}
 }

@@ -5,6 +5,7 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
+import { WordsHash } from "../../../src/data/split/wordsHash.ts";
 import { inTurns } from "../../workers/inTurns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { BottomK, type SamplePart } from "./bottomK.ts";
@@ -16,6 +17,7 @@ const MAX_ROWS = 8192;
 const MAX_CELLS = 2 ** 18;
 /** In a wider table, the columns with the smallest keyed name hashes are sketched. */
 const MAX_COLUMNS = 1024;
+const ROW_DOMAIN = "althing/sketch-rows/1";
 export const PROFILE_VALUES = 64;
 /** Small enough for the JavaScript engine to store as integers in a Map. */
 export const PROFILE_RANGE = 2 ** 30;
@@ -68,7 +70,7 @@ export type SourceLayout = Pick<RecordSource, "allColumns" | "allPlaces">;
 
 /** @param key the node's secret 32-byte sketch key */
 export function rowHash(key: Uint8Array): SipHash {
-	return new SipHash(hashFields("althing/sketch-rows/1", key).subarray(0, 16));
+	return new SipHash(hashFields(ROW_DOMAIN, key).subarray(0, 16));
 }
 
 /** Turns rows of raw cells into tokens: equal cells give equal tokens, in any column. */
@@ -136,7 +138,11 @@ function booleanCodes(): { readonly min: number; readonly read: (code: number) =
 	].entries())
 		for (const word of words)
 			for (const spelled of [word, word.toLowerCase(), word.toUpperCase()]) codes.set(code(spelled), value);
-	return { min: Math.min(...codes.keys()), read: (cell) => codes.get(cell) ?? cell };
+	// The low bits spare nearly every cell a lookup.
+	const isLikely = new Uint8Array(1024);
+	for (const code of codes.keys()) isLikely[code & 1023] = 1;
+	const read = (cell: number) => (isLikely[cell & 1023] === 1 ? (codes.get(cell) ?? cell) : cell);
+	return { min: Math.min(...codes.keys()), read };
 }
 
 interface ColumnRange {
@@ -159,7 +165,7 @@ export function maxSampledRows(columns: number): number {
 /** Builds a sketch in one pass. Memory does not grow with the number of rows. */
 export class SketchBuilder {
 	readonly #tokenizer: Tokenizer;
-	readonly #hash: SipHash;
+	readonly #hash: WordsHash;
 	readonly #sample: BottomK<Uint32Array>;
 	readonly #columns: (ColumnRange & { values: BottomK<undefined> })[];
 	#rows = 0;
@@ -167,7 +173,7 @@ export class SketchBuilder {
 	/** @param width number of raw columns, at least 1 */
 	constructor(key: Uint8Array, layout: SourceLayout, width: number) {
 		this.#tokenizer = new Tokenizer(key, layout, width);
-		this.#hash = rowHash(key);
+		this.#hash = new WordsHash(ROW_DOMAIN, key);
 		const { columns } = this.#tokenizer;
 		this.#sample = new BottomK(maxSampledRows(columns.length), DIGEST_RANGE);
 		this.#columns = columns.map(() => ({
@@ -181,18 +187,14 @@ export class SketchBuilder {
 	/** @param raw [columns][at least `rows`], as in a chunk */
 	add(raw: readonly Float32Array[], rows: number): void {
 		const columns = this.#columns;
-		const nothing = () => undefined;
 		const width = columns.length;
 		const all = this.#tokenizer.tokens(raw, rows);
-		// Thresholds only fall, so these spare nearly every cell a call.
-		const thresholds = Int32Array.from(columns, ({ values }) => values.threshold);
-		for (let row = 0; row < rows; row++) {
-			const tokens = all.subarray(row * width, (row + 1) * width);
-			this.#sample.add(this.#hash.uint48(tokens), () => tokens.slice());
-			for (let i = 0; i < width; i++)
-				if (tokens[i]! >>> 2 < thresholds[i]!) columns[i]!.values.add(tokens[i]! >>> 2, nothing);
+		for (let at = 0; at < rows * width; at += width) {
+			const hash = this.#hash.ofWords(all, at, width);
+			if (hash < this.#sample.threshold) this.#addRow(hash, all.subarray(at, at + width));
 		}
 		for (const [i, column] of columns.entries()) {
+			addValues(column.values, all.subarray(i, rows * width), width);
 			const cells = raw[this.#tokenizer.indices[i]!]!;
 			for (let row = 0; row < rows && column.isWhole; row++) {
 				const cell = cells[row]!;
@@ -203,6 +205,10 @@ export class SketchBuilder {
 			}
 		}
 		this.#rows += rows;
+	}
+
+	#addRow(hash: number, tokens: Uint32Array): void {
+		this.#sample.add(hash, () => tokens.slice());
 	}
 
 	part(): SketchPart {
@@ -244,6 +250,32 @@ export class SketchBuilder {
 			counts: Float64Array.from(sample, ({ count }) => count),
 			detail: { tokens, profiles },
 		};
+	}
+}
+
+/** Counts that have not reached a profile yet, by the low bits of their value. */
+const pending = { values: new Int32Array(1024), counts: new Int32Array(1024), slots: [] as number[] };
+
+/** Adds every `stride`-th token to a profile. Categories repeat, so they are counted first. */
+function addValues(profile: BottomK<undefined>, tokens: Uint32Array, stride: number): void {
+	const { values, counts, slots } = pending;
+	const nothing = () => undefined;
+	// A threshold only falls, so this spares most cells of other columns a call.
+	const threshold = profile.threshold | 0;
+	for (let at = 0; at < tokens.length; at += stride) {
+		const value = tokens[at]! >>> 2;
+		if (value >= threshold) continue;
+		const slot = value & (values.length - 1);
+		if (counts[slot] === 0) {
+			values[slot] = value;
+			slots.push(slot);
+		}
+		if (values[slot] === value) counts[slot]!++;
+		else profile.add(value, nothing);
+	}
+	for (const slot of slots.splice(0)) {
+		profile.add(values[slot]!, nothing, counts[slot]);
+		counts[slot] = 0;
 	}
 }
 

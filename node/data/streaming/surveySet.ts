@@ -79,8 +79,7 @@ async function surveyAt(
 	const source = await openLocation(location, description, settings, { raw: true, cells: true, signal });
 	try {
 		const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
-		const personSurvey =
-			kind === "person" ? new PersonSurvey(key, personSplitter(split).isHeldOut) : undefined;
+		const personSurvey = kind === "person" ? new PersonSurvey(personSplitter(split).isHeldOut) : undefined;
 		const personSketch =
 			description.person === undefined ? undefined : sketchKey && new PersonSketchBuilder(sketchKey);
 		const folderRows = location.kind === "folder" ? rowsIn(location.files) : 0;

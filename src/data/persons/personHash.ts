@@ -1,7 +1,6 @@
 /** Secret-keyed hashes of persons, for decisions that must depend on nothing but a person's id. */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { ColumnChunk } from "../columns.ts";
+import { WordsHash } from "../split/wordsHash.ts";
 import { noPerson } from "./drawRows.ts";
 import { PERSON_WORDS } from "./personIds.ts";
 
@@ -28,6 +27,9 @@ export function personKey(person: Uint32Array): string {
 
 /** @param domain separates the uses of one key */
 export function personHash(domain: string, key: Uint8Array): PersonHash {
-	const hash = new SipHash(hashFields(domain, key).subarray(0, 16));
-	return (chunk, row) => hash.uint48(personAt(chunk, row));
+	const hash = new WordsHash(domain, key);
+	return ({ persons }, row) => {
+		if (persons === undefined) throw noPerson();
+		return hash.ofWords(persons, row * PERSON_WORDS, PERSON_WORDS);
+	};
 }

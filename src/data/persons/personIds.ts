@@ -44,14 +44,18 @@ const PROBLEMS = {
  * `17.0` and `1.7E+01` are one person, and so is a UUID in either case.
  */
 function normalId(cell: string, type: IdType): string | { readonly problem: keyof typeof PROBLEMS } {
-	let id = type === "text" ? normalText(cell) : cell.replace(THREE_ZERO_DECIMALS, "");
+	const isPlain = PLAIN.test(cell);
+	let id = cell;
+	if (!isPlain) id = type === "text" ? normalText(cell) : cell.replace(THREE_ZERO_DECIMALS, "");
 	if (type === "float32" && Math.abs(Number(id)) >= FLOAT32_INTEGERS) return { problem: "shortened" };
-	if (!PLAIN.test(id)) {
+	if (!isPlain && !PLAIN.test(id)) {
 		const reading = readField(id, AS_WRITTEN, true);
 		if (typeof reading !== "string") return reading;
 		id = restoredInteger(id) ?? id;
 	}
-	return UUID.test(id) ? id.toLowerCase() : id.replace(PADDED_INTEGER, "");
+	const lower = id.toLowerCase();
+	if (lower !== id && UUID.test(id)) return lower;
+	return id.startsWith("0") ? id.replace(PADDED_INTEGER, "") : id;
 }
 
 /**
@@ -63,15 +67,20 @@ function normalId(cell: string, type: IdType): string | { readonly problem: keyo
 export function personHashes(cells: readonly string[], column: PersonColumn, first: number): Uint32Array {
 	const words = new Uint32Array(cells.length * PERSON_WORDS);
 	let digest = "";
-	for (const [row, cell] of cells.entries()) {
+	for (let row = 0; row < cells.length; row++) {
+		const cell = cells[row]!;
 		// A person's rows are often adjacent.
-		if (cell !== cells[row - 1]) {
+		if (row === 0 || cell !== cells[row - 1]) {
 			const id = normalId(cell, column.type);
 			if (typeof id !== "string") throw missingPerson(column, first + row + 1, PROBLEMS[id.problem]);
 			digest = hash("sha256", `althing/person-id/1\0${id}`, "binary");
 		}
-		for (let byte = 0; byte < 4 * PERSON_WORDS; byte++)
-			words[row * PERSON_WORDS + (byte >> 2)]! |= digest.charCodeAt(byte) << (8 * (byte & 3));
+		for (let at = 0; at < 4 * PERSON_WORDS; at += 4)
+			words[row * PERSON_WORDS + at / 4] =
+				digest.charCodeAt(at) |
+				(digest.charCodeAt(at + 1) << 8) |
+				(digest.charCodeAt(at + 2) << 16) |
+				(digest.charCodeAt(at + 3) << 24);
 	}
 	return words;
 }

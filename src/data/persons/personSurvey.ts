@@ -2,7 +2,8 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnChunk } from "../columns.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
-import { type PersonHash, personHash } from "./personHash.ts";
+import { noPerson } from "./drawRows.ts";
+import { PERSON_WORDS } from "./personIds.ts";
 
 /** The median of rows per person is exact up to this value, and is reported as this value above it. */
 const MAX_MEDIAN_ROWS = 2 ** 16;
@@ -23,8 +24,6 @@ type RowTest = (chunk: ColumnChunk, row: number) => boolean;
 
 export class PersonSurvey {
 	readonly #isHeldOut: RowTest;
-	/** The two halves of the 96-bit hash by which persons are counted. */
-	readonly #halves: readonly [PersonHash, PersonHash];
 	readonly #counter = new OccurrenceCounter();
 	readonly #maxPersons: number;
 	/** Entry k is the number of persons with more than k rows. */
@@ -33,21 +32,24 @@ export class PersonSurvey {
 	#heldOutPersons = 0;
 	#heldOutRows = 0;
 
-	/**
-	 * @param key the dataset's secret split key
-	 * @param maxPersons bounds the memory: 192 MiB at the default
-	 */
-	constructor(key: Uint8Array, isHeldOut: RowTest, maxPersons = MAX_DISTINCT) {
+	/** @param maxPersons bounds the memory: 192 MiB at the default */
+	constructor(isHeldOut: RowTest, maxPersons = MAX_DISTINCT) {
 		this.#isHeldOut = isHeldOut;
-		this.#halves = [personHash("althing/person-count/1", key), personHash("althing/person-count/2", key)];
 		this.#maxPersons = maxPersons;
 	}
 
 	/** @throws AlthingError `data.too_many_persons`, `data.no_person` */
 	add(chunk: ColumnChunk): void {
-		const [first, second] = this.#halves;
-		for (let row = 0; row < chunk.rows; row++) {
-			const earlierRows = this.#counter.add(first(chunk, row), second(chunk, row));
+		const { rows, persons } = chunk;
+		if (persons === undefined) throw noPerson();
+		// Persons are counted by 96 bits of their hash.
+		const half = (at: number) => persons[at]! + (persons[at + 1]! & 0xffff) * 2 ** 32;
+		const firsts = new Float64Array(rows);
+		for (let row = 0; row < rows; row++) firsts[row] = half(row * PERSON_WORDS);
+		this.#counter.prefetch(firsts, rows);
+
+		for (let row = 0; row < rows; row++) {
+			const earlierRows = this.#counter.add(firsts[row]!, half(row * PERSON_WORDS + 2));
 			if (this.#counter.distinct > this.#maxPersons) throw tooManyPersons(this.#maxPersons);
 			if (earlierRows < MAX_MEDIAN_ROWS) this.#withMoreRows[earlierRows]!++;
 			this.#maxRows = Math.max(this.#maxRows, earlierRows + 1);

@@ -2,9 +2,8 @@
  * The keyed hashes that assign a row to the training or test set, and to a round of a participation cycle.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { ColumnChunk } from "../columns.ts";
+import { WordsHash } from "./wordsHash.ts";
 
 /**
  * Content hashes are compared across datasets, so their key is public. Secret values are derived by hashing
@@ -14,16 +13,16 @@ const CONTENT_KEY = new Uint8Array(32);
 
 /** All results are integers in [0, 2^48). */
 export class RowHashes {
-	readonly #content = new NumbersHash("althing/row-content/1", CONTENT_KEY);
-	readonly #reading: NumbersHash;
-	readonly #split: NumbersHash;
-	readonly #lot: NumbersHash;
+	readonly #content = new WordsHash("althing/row-content/1", CONTENT_KEY);
+	readonly #reading: WordsHash;
+	readonly #split: WordsHash;
+	readonly #lot: WordsHash;
 
 	/** @param key the dataset's secret 32-byte split key */
 	constructor(key: Uint8Array) {
-		this.#reading = new NumbersHash("althing/row-reading/1", key);
-		this.#split = new NumbersHash("althing/row-split/1", key);
-		this.#lot = new NumbersHash("althing/row-lot/1", key);
+		this.#reading = new WordsHash("althing/row-reading/1", key);
+		this.#split = new WordsHash("althing/row-split/1", key);
+		this.#lot = new WordsHash("althing/row-lot/1", key);
 	}
 
 	/**
@@ -59,32 +58,4 @@ export class RowHashes {
 
 const NO_COLUMNS: readonly Float64Array[] = [];
 
-/** SipHash over float64 values. */
-class NumbersHash {
-	readonly #hash: SipHash;
-	#values = new Float64Array(0);
-	#words = new Uint32Array(0);
-
-	constructor(domain: string, key: Uint8Array) {
-		this.#hash = new SipHash(hashFields(domain, key).subarray(0, 16));
-	}
-
-	/** Hashes one row of `columns`, followed by two more values. */
-	ofRow(columns: readonly Float64Array[], row: number, first: number, second: number): number {
-		const width = columns.length;
-		if (this.#values.length !== width + 2) {
-			this.#values = new Float64Array(width + 2);
-			this.#words = new Uint32Array(this.#values.buffer);
-		}
-		const values = this.#values;
-		for (let i = 0; i < width; i++) values[i] = onePattern(columns[i]![row]!);
-		values[width] = onePattern(first);
-		values[width + 1] = second;
-		return this.#hash.uint48(this.#words);
-	}
-}
-
-/** Canonicalizes NaN and zero, which each have several bit patterns. */
-export function onePattern(value: number): number {
-	return Number.isNaN(value) ? Number.NEGATIVE_INFINITY : value + 0;
-}
+export { onePattern } from "./wordsHash.ts";

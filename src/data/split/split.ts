@@ -11,14 +11,13 @@
  * If the schema names a person, only the person is hashed, so that all rows of a person are in one part.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
 import { personHash } from "../persons/personHash.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { heldOutTest, heldOutThreshold } from "./partition.ts";
-import { onePattern, RowHashes } from "./rowHashes.ts";
+import { RowHashes } from "./rowHashes.ts";
+import { onePattern, WordsHash } from "./wordsHash.ts";
 
 /**
  * What is hashed:
@@ -149,7 +148,7 @@ function cellSplitter({ kind, key, heldOutFraction }: Split, source: string): Sp
 
 function rawSplitter({ key, heldOutFraction }: Split): Splitter {
 	const threshold = heldOutThreshold(heldOutFraction);
-	const hash = new SipHash(hashFields("althing/raw-split/1", key).subarray(0, 16));
+	const hash = new WordsHash("althing/raw-split/1", key);
 	let cells = new Float32Array(0);
 	let words = new Uint32Array(0);
 	return {
@@ -161,7 +160,7 @@ function rawSplitter({ key, heldOutFraction }: Split): Splitter {
 				words = new Uint32Array(cells.buffer);
 			}
 			for (let i = 0; i < raw.length; i++) cells[i] = onePattern(raw[i]![row]!);
-			return hash.uint48(words) < threshold;
+			return hash.ofWords(words, 0, words.length) < threshold;
 		},
 	};
 }

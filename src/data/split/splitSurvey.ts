@@ -17,6 +17,12 @@ export const MAX_COUNTED_TRAINING_ROWS = 4_000_000;
 /** Digests of records add up modulo this. */
 export const DIGEST_RANGE = 2 ** 52;
 
+/** Adds two digests. The remainder operator is slow for such large numbers. */
+function addDigests(one: number, other: number): number {
+	const sum = one + other;
+	return sum < DIGEST_RANGE ? sum : sum - DIGEST_RANGE;
+}
+
 export interface SurveyedSplit {
 	/** `cells` if occurrences were not requested or the dataset is too large. */
 	readonly kind: "occurrences" | "cells";
@@ -48,6 +54,7 @@ export class SplitSurvey {
 	#counted: CountedRows | undefined;
 	/** A shard lists its rows instead of counting them, because they may recur in other shards. */
 	readonly #listed: number[] | undefined;
+	#contents = new Float64Array(0);
 	#heldOutRows = 0;
 	#fingerprint = 0;
 
@@ -68,14 +75,22 @@ export class SplitSurvey {
 	}
 
 	add(chunk: ColumnChunk): void {
-		for (let row = 0; row < chunk.rows; row++) {
-			const content = this.#hashes.content(chunk, row);
+		const { rows } = chunk;
+		if (this.#contents.length < rows) this.#contents = new Float64Array(rows);
+		const contents = this.#contents;
+		for (let row = 0; row < rows; row++) contents[row] = this.#hashes.content(chunk, row);
+		this.#counted?.counter.prefetch(contents, rows);
+
+		let fingerprint = this.#fingerprint;
+		for (let row = 0; row < rows; row++) {
+			const content = contents[row]!;
 			const hash = this.#hashes.split(content, 0);
-			this.#fingerprint = (this.#fingerprint + content) % DIGEST_RANGE;
+			fingerprint = addDigests(fingerprint, content);
 			if (hash < this.#threshold) this.#heldOutRows++;
 			this.#listed?.push(content, this.#hashes.reading(chunk, row, content));
 			if (this.#counted) this.#count(content, this.#hashes.reading(chunk, row, content), hash);
 		}
+		this.#fingerprint = fingerprint;
 	}
 
 	get fingerprint(): number {
@@ -89,7 +104,7 @@ export class SplitSurvey {
 
 	merge({ heldOutRows, fingerprint, rows }: SplitPart): void {
 		this.#heldOutRows += heldOutRows;
-		this.#fingerprint = (this.#fingerprint + fingerprint) % DIGEST_RANGE;
+		this.#fingerprint = addDigests(this.#fingerprint, fingerprint);
 		for (let at = 0; at < rows.length; at += 2)
 			this.#count(rows[at]!, rows[at + 1]!, this.#hashes.split(rows[at]!, 0));
 	}
@@ -111,8 +126,8 @@ export class SplitSurvey {
 				assignment: `${fingerprint}`,
 			};
 		const { heldOutRows, repeatedRows } = counted;
-		// Which rows share a counter then depends on how the schema reads them.
-		const readings = counted.hasSeveralReadings() ? `/${counted.readings}` : "";
+		// If rows have the same cells and different codes, which of them share a counter depends on the schema.
+		const readings = counted.counter.hasSharedFirst ? `/${counted.readings}` : "";
 		return {
 			kind: "occurrences",
 			heldOutRows,
@@ -132,9 +147,8 @@ class CountedRows {
 	#trainingRows = 0;
 	readonly #hashes: RowHashes;
 	readonly #threshold: number;
-	readonly #counter = new OccurrenceCounter();
-	/** The content hash of each counter. */
-	readonly #contents: number[] = [];
+	/** Counts by content, then reading. */
+	readonly counter = new OccurrenceCounter();
 
 	constructor(hashes: RowHashes, threshold: number) {
 		this.#hashes = hashes;
@@ -143,21 +157,15 @@ class CountedRows {
 
 	/** @param firstHash the split hash of this content's first occurrence */
 	add(content: number, reading: number, firstHash: number): void {
-		const occurrence = this.#counter.add(content, reading);
-		if (occurrence === 0) this.#contents.push(content);
-		else this.repeatedRows++;
+		const occurrence = this.counter.add(content, reading);
+		if (occurrence > 0) this.repeatedRows++;
 		const hash = occurrence === 0 ? firstHash : this.#hashes.split(content, occurrence);
 		if (hash < this.#threshold) this.heldOutRows++;
 		else this.#trainingRows++;
-		this.readings = (this.readings + reading) % DIGEST_RANGE;
+		this.readings = addDigests(this.readings, reading);
 	}
 
 	exceeds(maxTrainingRows: number): boolean {
-		return this.#trainingRows > maxTrainingRows || this.#counter.distinct > MAX_DISTINCT;
-	}
-
-	/** Whether two rows have the same canonical cells and different codes. */
-	hasSeveralReadings(): boolean {
-		return new Float64Array(this.#contents).sort().some((content, i, all) => content === all[i - 1]);
+		return this.#trainingRows > maxTrainingRows || this.counter.distinct > MAX_DISTINCT;
 	}
 }

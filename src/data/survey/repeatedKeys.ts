@@ -1,9 +1,11 @@
 /** Finds keys that occur in several rows. The counts are exact, so they are for the operator only. */
-import { hash } from "node:crypto";
 import { matchesNobody } from "../keys/fields.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
+import { textHashes } from "./textHash.ts";
 
 const HASH_RANGE = 2 ** 48;
+/** Matches most keys, and no placeholder or floating-point number. */
+const PLAIN = /^[A-Za-z_-]*\d[\w-]*$/;
 
 export interface RepeatedKeys {
 	/** Keys that have more than one row. */
@@ -48,21 +50,19 @@ export class KeyTally {
 	}
 
 	add(keys: readonly string[]): void {
-		for (const key of keys) this.#addOne(key);
+		const [firsts, seconds] = textHashes(keys);
+		this.#counter.prefetch(firsts, keys.length);
+		for (let i = 0; i < keys.length; i++) {
+			// A placeholder such as NA does not identify a person.
+			if (firsts[i]! >= this.#threshold || (!PLAIN.test(keys[i]!) && matchesNobody(keys[i]!))) continue;
+			this.#count(firsts[i]!, seconds[i]!, 1);
+		}
 	}
 
 	/** @returns undefined if no tracked key repeats */
 	finish(): RepeatedKeys | undefined {
 		if (this.#repeated === 0) return undefined;
 		return { keys: this.#repeated, maxRows: this.#maxRows, isPartial: this.#isPartial };
-	}
-
-	#addOne(key: string): void {
-		const digest = hash("sha256", key, "hex");
-		const first = Number.parseInt(digest.slice(0, 12), 16);
-		const second = Number.parseInt(digest.slice(12, 24), 16);
-		// A placeholder such as NA does not identify a person.
-		if (first < this.#threshold && !matchesNobody(key)) this.#count(first, second, 1);
 	}
 
 	#count(first: number, second: number, times: number): void {

@@ -140,7 +140,7 @@ describe("drawing rows", () => {
 
 describe("the split by person", () => {
 	async function partsOf(ids: readonly number[]) {
-		const survey = new PersonSurvey(SPLIT.key, personSplitter(SPLIT).isHeldOut);
+		const survey = new PersonSurvey(personSplitter(SPLIT).isHeldOut);
 		survey.add(chunkOf(ids));
 		const { heldOutRows, persons } = survey.finish();
 		const sizes = { trainingRows: ids.length - heldOutRows, heldOutRows };
@@ -168,7 +168,7 @@ describe("the split by person", () => {
 	});
 
 	it("counts persons up to its limit", () => {
-		const survey = new PersonSurvey(SPLIT.key, personSplitter(SPLIT).isHeldOut, 4);
+		const survey = new PersonSurvey(personSplitter(SPLIT).isHeldOut, 4);
 		survey.add(chunkOf([1, 2, 3, 4, 2, 3, 3, 4, 4, 4, 4]));
 		expect(survey.finish().summary).toEqual({ count: 4, medianRows: 2, maxRows: 5 });
 		expect(() => survey.add(chunkOf([5]))).toThrow(/more than 4 persons/);

@@ -1,0 +1,47 @@
+/** A bottom-k sample of hashes, without items or counts. It needs no object for a hash, so k may be large. */
+export class SmallestHashes {
+	/** Every smaller hash that was added is in the sample. */
+	threshold: number;
+	readonly #k: number;
+	readonly #hashes: Float64Array;
+	#size = 0;
+	#hasRepeats = false;
+
+	/** @param range hashes are integers in [0, range) */
+	constructor(k: number, range: number) {
+		this.#k = k;
+		this.#hashes = new Float64Array(3 * k);
+		this.threshold = range;
+	}
+
+	add(hash: number): void {
+		if (hash >= this.threshold) return;
+		this.#hashes[this.#size++] = hash;
+		if (this.#size === this.#hashes.length) this.#trim();
+	}
+
+	/** The k smallest distinct hashes, in ascending order. Lowers the threshold to fit. */
+	sample(): Float64Array {
+		this.#trim();
+		return this.#hashes.slice(0, this.#size);
+	}
+
+	/** Whether a hash was added twice. It is certain to notice those in the sample, and may notice others. */
+	hasRepeats(): boolean {
+		this.#trim();
+		return this.#hasRepeats;
+	}
+
+	#trim(): void {
+		const hashes = this.#hashes.subarray(0, this.#size);
+		// Numbers that are not negative have the order of their bits, and integers sort faster.
+		new BigUint64Array(hashes.buffer, 0, hashes.length).sort();
+		let distinct = 0;
+		for (let at = 0; at < hashes.length; at++) {
+			if (distinct > 0 && hashes[at] === hashes[distinct - 1]) this.#hasRepeats = true;
+			else hashes[distinct++] = hashes[at]!;
+		}
+		if (distinct > this.#k) this.threshold = hashes[this.#k]!;
+		this.#size = Math.min(distinct, this.#k);
+	}
+}
