@@ -130,7 +130,13 @@ export class TextScan {
 		let state = this.#state;
 		this.#bytes += chunk.length;
 		const offset = this.#bytes - bytes.length;
+		const canSkim = !this.#isFilled.includes(0);
 		for (let i = 0; i < bytes.length; i++) {
+			if (canSkim && state === START) {
+				i = this.#skim(bytes, i);
+				if (this.#filled > this.#cell) state = PLAIN;
+				if (i === bytes.length) break;
+			}
 			const kind = kinds[bytes[i]!]!;
 			if (kind === OTHER) {
 				if (state === PLAIN) continue;
@@ -162,6 +168,33 @@ export class TextScan {
 			faults: [...this.#faults].map(([kind, fault]) => ({ kind, ...fault })),
 			spans: this.#spans,
 		};
+	}
+
+	/**
+	 * Passes from the start of a cell to the next quote or line end, and only counts separators on the way. That takes
+	 * no branch for each cell, and suffices once every column is known to have a value.
+	 * @returns the offset of the first byte that is left
+	 */
+	#skim(bytes: Uint8Array, from: number): number {
+		const kinds = this.#kinds;
+		let cell = this.#cell;
+		let end = from;
+		for (; end < bytes.length; end++) {
+			const kind = kinds[bytes[end]!]!;
+			if (kind >= QUOTE) break;
+			// Of the kinds below a quote, only a separator has this bit.
+			cell += kind >> 1;
+		}
+		this.#cell = cell;
+		if (end > from) this.#afterReturn = false;
+
+		let last = end - 1;
+		for (; last >= from && kinds[bytes[last]!] !== OTHER; last--) {
+			if (kinds[bytes[last]!] === SEPARATOR) cell--;
+			else this.#hasBytes = true;
+		}
+		if (last >= from) this.#filled = cell + 1;
+		return end;
 	}
 
 	#special(kind: number, state: number, byte: number): number {
