@@ -7,6 +7,7 @@ import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
 import type { LineFinder } from "./recordTally.ts";
 import { type DatasetSchema, unknownLabel } from "./schema.ts";
+import type { TextHashes } from "./survey/textHash.ts";
 
 export interface ColumnChunk {
 	readonly rows: number;
@@ -30,6 +31,8 @@ export interface ColumnChunk {
 	readonly cells?: readonly Float64Array[];
 	/** One key per record, if the schema has a key. A missing key is empty. */
 	readonly keys?: readonly string[];
+	/** May replace `keys` under {@link PassHints.hashedKeys}. */
+	readonly keyHashes?: TextHashes;
 	/**
 	 * If the schema names a person, a 128-bit hash of each record's person (persons/personIds.ts): rows x 4 words,
 	 * row-major. It is the same in every pass and as sensitive as the id, and needs no {@link decode}.
@@ -82,14 +85,19 @@ export interface SourceTexts {
 	/**
 	 * Reads one pass. Each chunk holds the cells of the requested columns, with an empty string for a missing
 	 * value.
-	 * @param withStandIns indices of the columns whose numbers may be replaced as in formats/standIns.ts
+	 * @param withStandIns indices of the columns whose numbers may be replaced as in formats/standIns.ts. If it is
+	 *   given, a long cell may be a slice that keeps its whole chunk in memory.
 	 */
 	chunks(
 		places: readonly number[],
 		withStandIns?: ReadonlySet<number>,
 	): AsyncIterable<readonly (readonly string[])[]>;
+	/** Counts the distinct cells of some columns, in one pass. Present if that may be much faster than reading them. */
+	readonly groups?: ((places: readonly number[]) => AsyncIterable<readonly CellGroup[]>) | undefined;
 	readonly linesOf?: LineFinder | undefined;
 }
+
+export type CellGroup = readonly [place: number, cell: string, rows: number];
 
 /** Work that a source may save in a pass. */
 export interface PassHints {
@@ -97,6 +105,8 @@ export interface PassHints {
 	readonly lazy?: boolean;
 	/** The indices of the only feature columns that will be read. The others may hold anything. */
 	readonly features?: readonly number[];
+	/** Keys will only be counted, so the source may hash them as survey/repeatedKeys.ts does. */
+	readonly hashedKeys?: boolean;
 }
 
 /** A source of records that is read in sequential passes. */
@@ -111,6 +121,8 @@ export interface RecordSource {
 	readonly cellColumns?: readonly string[];
 	/** Index in the source of each of {@link allColumns}. */
 	readonly allPlaces?: readonly number[];
+	/** The number of records, if it is known before a pass. */
+	readonly records?: number | undefined;
 	/** Undefined for images. */
 	readonly texts?: SourceTexts;
 	/**

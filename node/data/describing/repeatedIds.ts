@@ -3,11 +3,13 @@
  * heuristic, so it only ever causes a warning.
  */
 
-import { hash } from "node:crypto";
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
+import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
+import { textHashes } from "../../../src/data/survey/textHash.ts";
 import { BottomK, type SamplePart } from "../overlap/bottomK.ts";
 import { textsUntil } from "../sources/sourceFormats.ts";
 
@@ -93,38 +95,57 @@ export async function idSamplesIn(
 	for await (const cells of texts.chunks(places)) {
 		candidates ??= [...places.keys()].filter((i) => isCandidate(i, cells[i]!));
 		if (candidates.length === 0) break;
-		for (const i of candidates)
-			for (const text of cells[i]!)
-				samples[i]!.add(Number.parseInt(hash("sha256", text).slice(0, 12), 16), () => text);
+		for (const i of candidates) {
+			const [hashes] = textHashes(cells[i]!);
+			for (const [row, text] of cells[i]!.entries()) samples[i]!.add(hashes[row]!, () => text);
+		}
 	}
 	return samples.map((sample) => sample.part());
 }
 
 /**
- * Finds a source's repeated identifiers in a pass of its own, unless the first rows leave no candidate. A
- * feature is a candidate only by its name, and the label never is.
- * @param excluded columns to leave out
+ * Returns the columns that may hold ids. A feature is a candidate only by its name, and the label and a key of one column
+ * never are.
+ */
+function idColumnsIn(source: RecordSource, description: DatasetSchema) {
+	const { label } = description;
+	const key = keyColumnsOf(description);
+	const others = [...(key.length === 1 ? key : []), ...(label.kind === "none" ? [] : [label.column])];
+	const [skipped, features] = [new Set(others.map(caseless)), new Set(source.columns.map(caseless))];
+	return (source.texts?.columns ?? []).flatMap(({ name, holds, isRowNames }, place) => {
+		const hint = hintOf(name);
+		const mayHaveIds = hint !== undefined || (holds === "texts" && !features.has(caseless(name)));
+		if (!mayHaveIds || hint === "other" || isRowNames || skipped.has(caseless(name))) return [];
+		return [{ name, place, hint }];
+	});
+}
+
+type IdColumn = ReturnType<typeof idColumnsIn>[number];
+
+/** Rules out columns during the registration pass, so that unique ids need no pass of their own. */
+export class IdScreen extends RepeatScreen<IdColumn> {
+	constructor(source: RecordSource, description: DatasetSchema) {
+		super(source, idColumnsIn(source, description));
+	}
+}
+
+/**
+ * Finds repeated identifiers in a pass of its own, unless the first rows leave no candidate.
  * @returns the names of the columns
  * @throws AlthingError `data.*`
  */
 export async function repeatedIdsIn(
 	source: RecordSource,
-	{ label }: DatasetSchema,
-	excluded: readonly string[],
+	suspects: readonly IdColumn[],
 	signal: AbortSignal,
 	sampler?: IdSampler,
 ): Promise<string[]> {
-	if (source.texts === undefined) return [];
+	if (suspects.length === 0) return [];
 	const texts = textsUntil(source, signal);
-	const skipped = new Set([...excluded, ...(label.kind === "none" ? [] : [label.column])].map(caseless));
-	const features = new Set(source.columns.map(caseless));
-	const columns = texts.columns.flatMap(({ name, holds, isRowNames }, place) => {
-		const hint = hintOf(name);
-		const mayHaveIds = hint !== undefined || (holds === "texts" && !features.has(caseless(name)));
-		if (!mayHaveIds || hint === "other" || isRowNames || skipped.has(caseless(name))) return [];
-		return [{ name, place, hint, sample: new BottomK<string>(SAMPLED_VALUES, SAMPLE_RANGE) }];
-	});
-	if (columns.length === 0) return [];
+	const columns = suspects.map((column) => ({
+		...column,
+		sample: new BottomK<string>(SAMPLED_VALUES, SAMPLE_RANGE),
+	}));
 	let candidates = columns;
 	const places = () => candidates.map(({ place }) => place);
 	const isCandidate = (i: number, cells: readonly string[]) =>

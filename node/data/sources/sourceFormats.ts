@@ -79,10 +79,12 @@ export async function withFormats(
 export function textsUntil(source: RecordSource, signal: AbortSignal | undefined): SourceTexts {
 	const { name } = source;
 	const texts = source.texts!;
+	const { groups } = texts;
 	const interrupt = () => source.interrupt();
 	return {
 		...texts,
 		chunks: (...asked) => chunksUntil({ name, interrupt, chunks: () => texts.chunks(...asked) }, signal),
+		groups: groups && ((places) => chunksUntil({ name, interrupt, chunks: () => groups(places) }, signal)),
 	};
 }
 

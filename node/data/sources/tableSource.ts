@@ -3,7 +3,7 @@
  * raw and canonical codes of all columns.
  */
 
-import bindings, { type DataChunk } from "@duckdb/node-bindings";
+import bindings, { type DataChunk, type Vector } from "@duckdb/node-bindings";
 import type {
 	ColumnChunk,
 	PassHints,
@@ -15,12 +15,19 @@ import type { Floats } from "../../../src/data/dataset.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import { type PersonColumn, personHashes } from "../../../src/data/persons/personIds.ts";
+import {
+	hashPlainId,
+	PERSON_WORDS,
+	type PersonColumn,
+	personHashes,
+} from "../../../src/data/persons/personIds.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
+import { noHashes } from "../../../src/data/survey/textHash.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
 import { NumberColumn } from "./columns/numberColumn.ts";
-import { textsOf } from "./engine/chunkTexts.ts";
+import { textsOf, visitCells, wholeText } from "./engine/chunkTexts.ts";
 import { engineChunks } from "./engine/engineChunks.ts";
 import { type LockedEngine, sqlText } from "./engine/lockedEngine.ts";
 import { describedColumns } from "./engine/rowNames.ts";
@@ -46,6 +53,7 @@ export class TableSource implements RecordSource {
 	readonly allColumns: readonly string[];
 	readonly allPlaces: readonly number[];
 	readonly cellColumns: readonly string[];
+	readonly records: number | undefined;
 	readonly texts: SourceTexts;
 	readonly #engine: LockedEngine;
 	readonly #table: Table;
@@ -72,6 +80,7 @@ export class TableSource implements RecordSource {
 		const { features, label } = keysOnly ? { features: [], label: undefined } : described;
 		this.name = table.name;
 		this.columns = features.map(({ name }) => name);
+		this.records = table.records;
 		this.#engine = engine;
 		this.#table = table;
 		this.texts = tableTexts(engine, table);
@@ -130,7 +139,7 @@ export class TableSource implements RecordSource {
 	async *#chunksOf(
 		table: Table,
 		room: readonly Floats[],
-		{ lazy, features }: PassHints,
+		{ lazy, features, hashedKeys }: PassHints,
 		first = 0,
 	): AsyncIterable<ColumnChunk> {
 		const person = this.#person;
@@ -141,24 +150,25 @@ export class TableSource implements RecordSource {
 			reader,
 			codes: into.map((place) => room[place]!),
 		}));
+		let read = first;
 		const chunks = engineChunks(this.#engine, table, wanted, (chunk, rows) => {
 			copyColumns(chunk, rows, columns);
 			const keys = this.#key && bindings.data_chunk_get_vector(chunk, asked.length);
 			return {
 				rows,
-				personIds: person ? textsOf(bindings.data_chunk_get_vector(chunk, wanted.length - 1), rows) : [],
+				...(person && {
+					persons: personsIn(bindings.data_chunk_get_vector(chunk, wanted.length - 1), rows, person, read),
+				}),
 				columns: this.#features.map((place) => room[place] as Float64Array),
 				labels: this.#label === undefined ? new Float64Array(rows) : (room[this.#label] as Float64Array),
 				...(this.#raw.length === 0 ? {} : { raw: this.#raw.map((place) => room[place] as Float32Array) }),
 				...(this.#cells.length === 0
 					? {}
 					: { cells: this.#cells.map((place) => room[place] as Float64Array) }),
-				...(keys ? { keys: textsOf(keys, rows).map(normalText) } : {}),
+				...(keys ? keysIn(keys, rows, hashedKeys) : {}),
 			};
 		});
-		let read = first;
-		for await (const { personIds, ...codes } of chunks) {
-			const chunk = person ? { ...codes, persons: personHashes(personIds, person, read) } : codes;
+		for await (const chunk of chunks) {
 			read += chunk.rows;
 			if (!lazy) decodeNumbers(0, chunk.rows, columns);
 			yield lazy ? { ...chunk, decode: (row) => decodeNumbers(row, row + 1, columns) } : chunk;
@@ -191,6 +201,29 @@ function personColumn(
 	const column = table.columns[place]!;
 	const type = column.type === "FLOAT" ? "float32" : isNumeric(column) ? "number" : "text";
 	return { source: table.name, name: column.name, type, sql: textSql(column) };
+}
+
+/** @param first the index of the chunk's first record in the source */
+function personsIn(vector: Vector, rows: number, person: PersonColumn, first: number): Uint32Array {
+	const words = new Uint32Array(rows * PERSON_WORDS);
+	visitCells(vector, rows, (bytes, start, end, row) => {
+		if (person.type !== "float32" && hashPlainId(bytes, start, end, words, row)) return;
+		words.set(personHashes([wholeText(bytes, start, end)], person, first + row), row * PERSON_WORDS);
+	});
+	return words;
+}
+
+function keysIn(vector: Vector, rows: number, isHashed = false): Pick<ColumnChunk, "keys" | "keyHashes"> {
+	if (!isHashed) return { keys: textsOf(vector, rows, normalKey) };
+	const keyHashes = noHashes(rows);
+	visitCells(vector, rows, (bytes, start, end, row) => hashKeyBytes(bytes, start, end, keyHashes, row));
+	return { keyHashes };
+}
+
+function normalKey(bytes: Buffer, start: number, end: number): string {
+	const text = wholeText(bytes, start, end);
+	// With one byte for each character, it is ASCII and so in composed form.
+	return text.length === end - start ? text.trim() : normalText(text);
 }
 
 type Copied = Pick<Asked, "reader"> & { readonly codes: readonly Floats[] };

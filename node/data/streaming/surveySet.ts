@@ -18,7 +18,12 @@ import { type DataSummary, withWarnings } from "../../../src/data/survey/recordS
 import type { RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
 import { unusable } from "../../../src/data/survey/unusableRecords.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import { type IdSampler, repeatedIdsIn, repeatedIdWarning } from "../describing/repeatedIds.ts";
+import {
+	type IdSampler,
+	type IdScreen,
+	repeatedIdsIn,
+	repeatedIdWarning,
+} from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { PersonSketchBuilder } from "../overlap/personSketch.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
@@ -27,7 +32,7 @@ import { examined, openLocation } from "../sources/openLocation.ts";
 import { hasIds, repeatedFileWarnings, repeatedKeyWarning } from "../splitWarnings.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
-import { checksRepeats, SurveyTotals } from "./registration/surveyTotals.ts";
+import { SurveyTotals } from "./registration/surveyTotals.ts";
 import { rowsIn } from "./shards.ts";
 import type { Mapper } from "./slots.ts";
 import type { Surveyed, SurveyedSet } from "./streamTasks.ts";
@@ -124,8 +129,8 @@ async function surveyAt(
 		};
 		const counted = await countSplit();
 		const sampler = mapper && idSampler(set, mapper);
-		const warnings = checksRepeats(set)
-			? await repetitionWarnings(source, local, keys.finish(), signal, sampler)
+		const warnings = totals.ids
+			? await repetitionWarnings(source, local, keys.finish(), totals.ids, signal, sampler)
 			: [];
 		const files =
 			location.kind === "folder" && location.files.map((file, i) => ({ ...file, ...totals.files[i] }));
@@ -158,11 +163,12 @@ async function repetitionWarnings(
 	source: RecordSource,
 	description: DatasetSchema,
 	repeatedKeys: RepeatedKeys | undefined,
+	screen: IdScreen,
 	signal: AbortSignal,
 	sampler: IdSampler | undefined,
 ): Promise<string[]> {
 	const key = keyColumnsOf(description);
-	const ids = await repeatedIdsIn(source, description, key.length === 1 ? key : [], signal, sampler);
+	const ids = await repeatedIdsIn(source, screen.suspects(), signal, sampler);
 	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ids.map(repeatedIdWarning)];
 }
 

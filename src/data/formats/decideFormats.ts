@@ -1,15 +1,17 @@
 /** Decides the decimal mark or date format of each column that is read, from all its cells. */
 
+import { AlthingError } from "../../../crypto/error.ts";
 import type { SourceTexts } from "../columns.ts";
 import type { ColumnFormat, DecidedFormats, StatedFormats } from "../features/columnFormat.ts";
 import { DATE_ORDERS } from "../features/dateTexts.ts";
 import { isLenient } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark } from "../features/numberTexts.ts";
 import { caseless } from "../features/text.ts";
+import { personKey } from "../persons/personHash.ts";
 import { personHashes } from "../persons/personIds.ts";
 import { answerer, type Question } from "./formatAnswers.ts";
 import type { Convention } from "./formatChoice.ts";
-import { DateEvidence, type EvidencePart, NumberEvidence } from "./formatEvidence.ts";
+import { DateEvidence, type EvidencePart, NumberEvidence, type Totals } from "./formatEvidence.ts";
 import { type FormatFinding, reportFindings } from "./formatFindings.ts";
 import { type FormatColumn, formatsByColumn, mayHold } from "./statedFormats.ts";
 
@@ -120,6 +122,13 @@ function listed(formats: ReadonlyMap<FormatColumn, ColumnFormat>): DecidedFormat
 	);
 }
 
+/** The distinct cells and ids that a pass remembers, at about 70 bytes each. */
+const MAX_REMEMBERED = 2 ** 18;
+const MAX_REMEMBERED_IDS = 2 ** 15;
+const MAX_GROUPED_COLUMNS = 16;
+/** The longest cells of a column that is grouped. */
+const GROUPED_LENGTHS = { decimal: 6, dateFormat: 11 };
+
 /** The open questions about a source's columns, and the pass that gathers their evidence. */
 class Inquiry {
 	readonly questions: readonly Question[];
@@ -128,6 +137,8 @@ class Inquiry {
 	/** The person cells of the current chunk. */
 	#ids: readonly string[] = [];
 	#before = 0;
+	/** The persons of ids that were seen. */
+	readonly #persons = new Map<string, string>();
 
 	constructor(texts: SourceTexts, request: EvidenceRequest) {
 		this.#texts = texts;
@@ -163,9 +174,15 @@ class Inquiry {
 	/** `17` and `017` are one person. */
 	#personOf(record: number): string {
 		const { source, person } = this.#request;
-		const type = this.#texts.columns[person!.place]!.holds === "numbers" ? "number" : "text";
 		const id = this.#ids[record - this.#before - 1]!;
-		return personHashes([id], { source, name: person!.name, type }, record - 1).join();
+		const known = this.#persons.get(id);
+		if (known !== undefined) return known;
+
+		const type = this.#texts.columns[person!.place]!.holds === "numbers" ? "number" : "text";
+		const found = personKey(personHashes([id], { source, name: person!.name, type }, record - 1));
+		// The copy does not keep the chunk alive.
+		if (this.#persons.size < MAX_REMEMBERED_IDS) this.#persons.set(Buffer.from(id).toString(), found);
+		return found;
 	}
 
 	/** @returns the number of records read */
@@ -177,8 +194,11 @@ class Inquiry {
 
 		const indexOf = new Map(asked.map((place, index) => [place, index]));
 		const withStandIns = new Set(asked);
-		for (const { column, evidence } of questions)
+		for (const { column, evidence } of questions) {
+			evidence.maxRemembered = MAX_REMEMBERED / questions.length;
 			if (!evidence.takesStandIns) withStandIns.delete(column.place);
+		}
+		const grouped = await this.#grouped(asked);
 		for await (const chunk of this.#texts.chunks(person ? [...asked, person.place] : asked, withStandIns)) {
 			this.#ids = chunk.at(-1)!;
 			for (const { column, evidence } of questions) {
@@ -186,7 +206,43 @@ class Inquiry {
 				for (let row = 0; row < cells.length; row++) evidence.add(cells[row]!, this.#before + row + 1);
 			}
 			this.#before += this.#ids.length;
+			if (!grouped || !questions.every(({ evidence }, i) => evidence.needsOnlyCounts(grouped.totals[i]!)))
+				continue;
+			for (const [i, { evidence }] of questions.entries()) evidence.takeCounts(grouped.totals[i]!);
+			return grouped.rows;
 		}
 		return this.#before;
+	}
+
+	/**
+	 * Lets the source count the distinct cells, if the first ones are so short that there can be only few. The pass over
+	 * the records then ends as soon as it has the places and persons that the evidence keeps.
+	 */
+	async #grouped(places: readonly number[]): Promise<{ totals: Totals[]; rows: number } | undefined> {
+		const { questions } = this;
+		const { groups } = this.#texts;
+		if (groups === undefined || places.length > MAX_GROUPED_COLUMNS) return undefined;
+		for await (const chunk of this.#texts.chunks(places)) {
+			const isShort = ({ column, key }: Question) =>
+				chunk[places.indexOf(column.place)]!.every(({ length }) => length <= GROUPED_LENGTHS[key]);
+			if (!questions.every(isShort)) return undefined;
+			break;
+		}
+
+		const totals = questions.map((): Totals => new Map());
+		let rows = 0;
+		try {
+			for await (const chunk of groups(places))
+				for (const [place, cell, count] of chunk) {
+					if (place === places[0]) rows += count;
+					for (const [i, { column, evidence }] of questions.entries())
+						if (column.place === place) evidence.addGroup(totals[i]!, cell, count);
+				}
+		} catch (error) {
+			if (!(error instanceof AlthingError) || error.code === "data.pass_ended") throw error;
+			// Too many groups exhaust the engine's memory. The full pass needs none, and meets any other fault again.
+			return undefined;
+		}
+		return { totals, rows };
 	}
 }

@@ -10,7 +10,7 @@ import type { ColumnFormat } from "../features/columnFormat.ts";
 import { DATE_ORDERS, type DateParts, dateParts, dayWithin } from "../features/dateTexts.ts";
 import { dayBounds, type FeatureColumn } from "../features/featureColumns.ts";
 import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
-import { normalText } from "../features/text.ts";
+import { halfWidth, normalText } from "../features/text.ts";
 import { RecordTally, type Tallied } from "../recordTally.ts";
 import { ANY_FRACTION, ANY_WHOLE } from "./standIns.ts";
 
@@ -44,8 +44,11 @@ export class Testimony extends RecordTally {
 
 	override add(record: number): void {
 		super.add(record);
-		if (this.#personOf !== undefined && this.persons.size < MAX_PERSONS)
-			this.persons.add(this.#personOf(record));
+		if (this.lacksPersons) this.persons.add(this.#personOf!(record));
+	}
+
+	get lacksPersons(): boolean {
+		return this.#personOf !== undefined && this.persons.size < MAX_PERSONS;
 	}
 
 	override merge(part: EvidencePart["tallies"][number], before: number): void {
@@ -53,6 +56,15 @@ export class Testimony extends RecordTally {
 		for (const person of part.persons ?? []) if (this.persons.size < MAX_PERSONS) this.persons.add(person);
 	}
 }
+
+/** What a cell counts as, in bits: one for each of its evidence's tallies, and the following. */
+type Finding = number;
+const [VALUE, NEEDS_NO_FORMAT, TEXT] = [2 ** 20, 2 ** 21, 2 ** 22];
+/** The number of all records with each bit of a finding. */
+export type Totals = Map<Finding, number>;
+const PLAIN_VALUE = VALUE | NEEDS_NO_FORMAT;
+/** Longer cells seldom repeat, and may be slices that keep a whole chunk alive. */
+const MAX_REMEMBERED_LENGTH = 12;
 
 /** Each format is an index into {@link DECIMAL_MARKS} or {@link DATE_ORDERS}. The first is the conventional one. */
 export abstract class FormatEvidence {
@@ -75,6 +87,10 @@ export abstract class FormatEvidence {
 	texts = 0;
 	/** Whether the stand-ins of standIns.ts provide as much evidence as the cells that they replace. */
 	takesStandIns = false;
+	/** The number of distinct cells whose finding is kept, so that they are parsed once. */
+	maxRemembered = 0;
+	readonly #remembered = new Map<string, Finding>();
+	#tallies: readonly RecordTally[] | undefined;
 	/** For each format, a bit for each format that reads some record differently. */
 	readonly #differences: number[];
 
@@ -91,7 +107,36 @@ export abstract class FormatEvidence {
 	}
 
 	/** @param record from 1 */
-	abstract add(cell: string, record: number): void;
+	add(cell: string, record: number): void {
+		const finding = this.findingOf(cell);
+		if (finding & VALUE) this.values++;
+		if (finding & NEEDS_NO_FORMAT) this.valuesWithoutFormat++;
+		if (finding & TEXT) this.texts++;
+		for (let bits = finding & (VALUE - 1); bits !== 0; bits &= bits - 1)
+			this.#tallies![31 - Math.clz32(bits & -bits)]!.add(record);
+	}
+
+	/** Counts `rows` records with this cell in `totals`, apart from the evidence. */
+	addGroup(totals: Totals, cell: string, rows: number): void {
+		const finding = this.judge(cell);
+		for (let bit = 0; finding >> bit !== 0; bit++)
+			if ((finding >> bit) & 1) totals.set(1 << bit, (totals.get(1 << bit) ?? 0) + rows);
+	}
+
+	/** Whether further records can only raise counts: every tally has its first records and its persons. */
+	needsOnlyCounts(totals: Totals): boolean {
+		return this.tallies().every((tally, i) => {
+			const lacksPersons = tally instanceof Testimony && tally.lacksPersons;
+			return tally.count === (totals.get(1 << i) ?? 0) || (tally.count > tally.first.length && !lacksPersons);
+		});
+	}
+
+	takeCounts(totals: Totals): void {
+		for (const [i, tally] of this.tallies().entries()) tally.count = totals.get(1 << i) ?? 0;
+		this.values = totals.get(VALUE) ?? 0;
+		this.valuesWithoutFormat = totals.get(NEEDS_NO_FORMAT) ?? 0;
+		this.texts = totals.get(TEXT) ?? 0;
+	}
 
 	/** Whether two formats read some record as different values. */
 	differ(one: number, other: number): boolean {
@@ -116,37 +161,37 @@ export abstract class FormatEvidence {
 		return [...this.against, ...this.changedBy, this.ambiguous, this.open];
 	}
 
-	/** Counts a value that needs no format. */
-	protected countValue(): void {
-		this.values++;
-		this.valuesWithoutFormat++;
+	/** A repeated cell may only have the same effects again. */
+	protected abstract judge(cell: string): Finding;
+
+	protected findingOf(cell: string): Finding {
+		if (cell.length > MAX_REMEMBERED_LENGTH) return this.judge(cell);
+		const known = this.#remembered.get(cell);
+		if (known !== undefined) return known;
+		const finding = this.judge(cell);
+		if (this.#remembered.size < this.maxRemembered) this.#remembered.set(cell, finding);
+		return finding;
+	}
+
+	protected bitOf(tally: RecordTally): Finding {
+		this.#tallies ??= this.tallies();
+		return 1 << this.#tallies.indexOf(tally);
 	}
 
 	/** @param values the value of one non-missing cell under each format */
-	protected count(
-		values: readonly (number | undefined)[],
-		withoutFormat: number | undefined,
-		record: number,
-	): void {
-		if (values.every((value) => value === undefined)) {
-			this.texts++;
-			return;
-		}
-		if (withoutFormat === undefined) this.values++;
-		else this.countValue();
-		let isAmbiguous = false;
+	protected compare(values: readonly (number | undefined)[], withoutFormat: number | undefined): Finding {
+		if (values.every((value) => value === undefined)) return TEXT;
+		let finding = withoutFormat === undefined ? VALUE : PLAIN_VALUE;
 		for (const [format, value] of values.entries()) {
-			if (value === undefined) this.against[format]!.add(record);
-			if (value !== withoutFormat) this.changedBy[format]!.add(record);
+			if (value === undefined) finding |= this.bitOf(this.against[format]!);
+			if (value !== withoutFormat) finding |= this.bitOf(this.changedBy[format]!);
 			for (const [other, otherValue] of values.entries()) {
 				if (value === undefined || otherValue === undefined || value === otherValue) continue;
 				this.#differences[format]! |= 1 << other;
-				isAmbiguous = true;
+				finding |= this.bitOf(this.ambiguous) | (withoutFormat === undefined ? this.bitOf(this.open) : 0);
 			}
 		}
-		if (!isAmbiguous) return;
-		this.ambiguous.add(record);
-		if (withoutFormat === undefined) this.open.add(record);
+		return finding;
 	}
 }
 
@@ -164,6 +209,7 @@ export class NumberEvidence extends FormatEvidence {
 	 * that mark.
 	 */
 	readonly isPlain = { point: true, comma: true };
+	#ofFraction: Finding | undefined;
 	readonly #isCode: ReturnType<typeof missingCodeTest> | undefined;
 
 	constructor(column: FeatureColumn = ANY_NUMBER, format: ColumnFormat = {}, personOf?: PersonFinder) {
@@ -172,14 +218,21 @@ export class NumberEvidence extends FormatEvidence {
 		else this.takesStandIns = true;
 	}
 
-	add(cell: string, record: number): void {
-		if (cell === "") return;
-		if (cell === ANY_WHOLE || (cell !== ANY_FRACTION && WHOLE.test(cell))) this.countValue();
-		else if (this.takesStandIns && (cell === ANY_FRACTION || POINT_FRACTION.test(cell))) {
-			this.countValue();
-			this.isPlain.comma = false;
-			this.against[1]!.add(record);
-		} else this.#addOther(cell, record);
+	protected override findingOf(cell: string): Finding {
+		if (cell === ANY_WHOLE) return PLAIN_VALUE;
+		if (cell !== ANY_FRACTION) return super.findingOf(cell);
+		this.#ofFraction ??= this.judge(cell);
+		return this.#ofFraction;
+	}
+
+	protected judge(cell: string): Finding {
+		if (cell === "") return 0;
+		const text = halfWidth(cell);
+		if (text !== cell) Object.assign(this.isPlain, { point: false, comma: false });
+		if (WHOLE.test(text)) return PLAIN_VALUE;
+		if (!this.takesStandIns || !POINT_FRACTION.test(text)) return this.#judgeOther(cell);
+		this.isPlain.comma = false;
+		return PLAIN_VALUE | this.bitOf(this.against[1]!);
 	}
 
 	override part(): EvidencePart {
@@ -191,24 +244,26 @@ export class NumberEvidence extends FormatEvidence {
 		for (const mark of DECIMAL_MARKS) this.isPlain[mark] &&= part.isPlain![mark];
 	}
 
-	#addOther(cell: string, record: number): void {
+	#judgeOther(cell: string): Finding {
 		this.isPlain.point &&= PLAIN.point.test(cell);
 		this.isPlain.comma &&= PLAIN.comma.test(cell);
 		const text = normalText(cell);
-		if (isMissingWord(text)) return;
+		if (isMissingWord(text)) return 0;
 		const values = DECIMAL_MARKS.map((mark) => numberIn(text, mark));
 		const [withPoint, withComma] = values;
-		const hasComma = text.includes(",");
-		if (this.#isCode?.(text, withPoint) && this.#isCode(text, withComma)) {
-			// A code that is listed with a comma matches by its text, which a parsed number has lost.
-			this.isPlain.comma &&= !hasComma;
-		} else this.count(values, hasComma ? undefined : withPoint, record);
+		const hasComma = halfWidth(text).includes(",");
+		if (!this.#isCode?.(text, withPoint) || !this.#isCode(text, withComma))
+			return this.compare(values, hasComma ? undefined : withPoint);
+		// A code that is listed with a comma matches by its text, which a parsed number has lost.
+		this.isPlain.comma &&= !hasComma;
+		return 0;
 	}
 }
 
 const ISO_DATE = /^\d{4}-/;
 /** A date that needs an order and no bounds. */
 const WITH_SEPARATORS = /^\d\d?[./-]\d\d?[./-]\d{4}/;
+const BEFORE_TIME = /^\d\d?[./-]\d\d?[./-]\d{2,4}(?= )/;
 /** The minimum length of a date that includes its century. */
 const SHORTEST_DATE = 8;
 
@@ -234,26 +289,31 @@ export class DateEvidence extends FormatEvidence {
 		this.#isCode = missingCodeTest(column ?? ANY_DATE, format);
 	}
 
-	add(cell: string, record: number): void {
-		const text = cell.trim();
-		if (isMissingWord(text) || this.#isCode(text, undefined)) return;
-		if (ISO_DATE.test(text)) this.countValue();
-		else if (this.#bounds !== undefined || WITH_SEPARATORS.test(text)) this.#addOrdered(text, record);
-		else if (text.length >= SHORTEST_DATE && dateParts(text)?.hasCentury) this.countValue();
-		else this.texts++;
+	protected judge(cell: string): Finding {
+		const written = cell.trim();
+		if (isMissingWord(written) || this.#isCode(written, undefined)) return 0;
+		const text = halfWidth(written);
+		if (ISO_DATE.test(text)) return PLAIN_VALUE;
+		if (this.#bounds !== undefined || WITH_SEPARATORS.test(text)) return this.#judgeOrdered(text);
+		return text.length >= SHORTEST_DATE && dateParts(text)?.hasCentury ? PLAIN_VALUE : TEXT;
 	}
 
 	protected override tallies(): RecordTally[] {
 		return [...super.tallies(), ...this.withoutCentury];
 	}
 
-	#addOrdered(text: string, record: number): void {
+	#judgeOrdered(text: string): Finding {
+		// A time says nothing about the order, and without it the cell repeats.
+		const date = BEFORE_TIME.exec(text)?.[0];
+		if (date !== undefined && !this.#isCode(date, undefined)) return this.findingOf(date);
+
+		let finding = 0;
 		const bounds = this.#bounds;
 		const readings = DATE_ORDERS.map((order) => dateParts(text, order));
 		for (const [order, parts] of readings.entries())
 			if (bounds !== undefined && parts?.hasCentury === false && dayWithin(parts, bounds) === undefined)
-				this.withoutCentury[order]!.add(record);
-		this.count(readings.map(digitsOf), digitsOf(dateParts(text)), record);
+				finding |= this.bitOf(this.withoutCentury[order]!);
+		return finding | this.compare(readings.map(digitsOf), digitsOf(dateParts(text)));
 	}
 }
 

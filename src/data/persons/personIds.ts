@@ -6,6 +6,7 @@
  */
 import { hash } from "node:crypto";
 import { AlthingError } from "../../../crypto/error.ts";
+import { DIGIT, isPlainId, kindsIn, PLAIN_ID, UPPER } from "../features/idBytes.ts";
 import { normalText } from "../features/text.ts";
 import { AS_WRITTEN, readField } from "../keys/fields.ts";
 import { restoredInteger } from "../keys/numbers.ts";
@@ -23,8 +24,9 @@ export interface PersonColumn {
 	readonly type: IdType;
 }
 
-/** Matches most ids, and no placeholder or floating-point number. */
-const PLAIN = /^[A-Za-z_-]*\d[\w-]*$/;
+const PREFIX = "althing/person-id/1\0";
+const ZERO = 0x30;
+const UUID_LENGTH = 36;
 const PADDED_INTEGER = /^0+(?=\d+$)/;
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 /** In text, this may mean thousands. A typed column has no thousands separator. */
@@ -44,11 +46,9 @@ const PROBLEMS = {
  * `17.0` and `1.7E+01` are one person, and so is a UUID in either case.
  */
 function normalId(cell: string, type: IdType): string | { readonly problem: keyof typeof PROBLEMS } {
-	const isPlain = PLAIN.test(cell);
-	let id = cell;
-	if (!isPlain) id = type === "text" ? normalText(cell) : cell.replace(THREE_ZERO_DECIMALS, "");
+	let id = type === "text" ? normalText(cell) : cell.replace(THREE_ZERO_DECIMALS, "");
 	if (type === "float32" && Math.abs(Number(id)) >= FLOAT32_INTEGERS) return { problem: "shortened" };
-	if (!isPlain && !PLAIN.test(id)) {
+	if (!PLAIN_ID.test(id)) {
 		const reading = readField(id, AS_WRITTEN, true);
 		if (typeof reading !== "string") return reading;
 		id = restoredInteger(id) ?? id;
@@ -66,23 +66,64 @@ function normalId(cell: string, type: IdType): string | { readonly problem: keyo
  */
 export function personHashes(cells: readonly string[], column: PersonColumn, first: number): Uint32Array {
 	const words = new Uint32Array(cells.length * PERSON_WORDS);
-	let digest = "";
 	for (let row = 0; row < cells.length; row++) {
-		const cell = cells[row]!;
+		const at = row * PERSON_WORDS;
 		// A person's rows are often adjacent.
-		if (row === 0 || cell !== cells[row - 1]) {
-			const id = normalId(cell, column.type);
-			if (typeof id !== "string") throw missingPerson(column, first + row + 1, PROBLEMS[id.problem]);
-			digest = hash("sha256", `althing/person-id/1\0${id}`, "binary");
-		}
-		for (let at = 0; at < 4 * PERSON_WORDS; at += 4)
-			words[row * PERSON_WORDS + at / 4] =
-				digest.charCodeAt(at) |
-				(digest.charCodeAt(at + 1) << 8) |
-				(digest.charCodeAt(at + 2) << 16) |
-				(digest.charCodeAt(at + 3) << 24);
+		if (row > 0 && cells[row] === cells[row - 1]) words.copyWithin(at, at - PERSON_WORDS, at);
+		else
+			writeDigest(hash("sha256", PREFIX + requireId(cells[row]!, column, first + row), "binary"), words, at);
 	}
 	return words;
+}
+
+/** The prefix, followed by room for an id. A view of each length spares an allocation for each id. */
+const input = Buffer.from(PREFIX.padEnd(PREFIX.length + 64));
+const inputs = Array.from({ length: 65 }, (_, length) => input.subarray(0, PREFIX.length + length));
+/** The id in {@link input}, which the next row often has too. */
+const last = { length: 0, digest: "" };
+
+/**
+ * Hashes the id in the UTF-8 bytes [start, end) as {@link personHashes} does, if its normal form is plain to see.
+ * @param words receives the hash of row `row`
+ * @returns false for any other id
+ */
+export function hashPlainId(
+	bytes: Uint8Array,
+	start: number,
+	end: number,
+	words: Uint32Array,
+	row: number,
+): boolean {
+	const kinds = kindsIn(bytes, start, end);
+	let from = start;
+	while (kinds === DIGIT && from < end - 1 && bytes[from] === ZERO) from++;
+	const length = end - from;
+	if (length >= inputs.length || !isPlainId(kinds) || (kinds & UPPER && length === UUID_LENGTH)) return false;
+
+	let changes = length ^ last.length;
+	for (let at = 0; at < length; at++) {
+		changes |= input[PREFIX.length + at]! ^ bytes[from + at]!;
+		input[PREFIX.length + at] = bytes[from + at]!;
+	}
+	if (changes !== 0) last.digest = hash("sha256", inputs[length]!, "binary");
+	last.length = length;
+	writeDigest(last.digest, words, row * PERSON_WORDS);
+	return true;
+}
+
+function requireId(cell: string, column: PersonColumn, index: number): string {
+	const id = normalId(cell, column.type);
+	if (typeof id !== "string") throw missingPerson(column, index + 1, PROBLEMS[id.problem]);
+	return id;
+}
+
+function writeDigest(digest: string, words: Uint32Array, from: number): void {
+	for (let at = 0; at < 4 * PERSON_WORDS; at += 4)
+		words[from + (at >> 2)] =
+			digest.charCodeAt(at) |
+			(digest.charCodeAt(at + 1) << 8) |
+			(digest.charCodeAt(at + 2) << 16) |
+			(digest.charCodeAt(at + 3) << 24);
 }
 
 function missingPerson({ source, name }: PersonColumn, record: number, problem: string): AlthingError {

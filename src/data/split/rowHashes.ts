@@ -47,6 +47,21 @@ export class RowHashes {
 		return this.#split.ofRow(NO_COLUMNS, 0, content, occurrence);
 	}
 
+	/** Writes {@link content} for the first rows. A loop for each hash is faster than one loop for all. */
+	contents(chunk: ColumnChunk, into: Float64Array): void {
+		for (let row = 0; row < into.length; row++) into[row] = this.content(chunk, row);
+	}
+
+	/** Writes {@link reading} for the first rows. */
+	readings(chunk: ColumnChunk, contents: Float64Array, into: Float64Array): void {
+		for (let row = 0; row < into.length; row++) into[row] = this.reading(chunk, row, contents[row]!);
+	}
+
+	/** Writes {@link split} for the first occurrence of each content. */
+	firstSplits(contents: Float64Array, into: Float64Array): void {
+		for (let row = 0; row < into.length; row++) into[row] = this.split(contents[row]!, 0);
+	}
+
 	/**
 	 * Returns the hash that assigns the row to a round of a participation cycle, independently of the
 	 * train/test split.

@@ -47,6 +47,9 @@ export interface SplitPart {
 	readonly rows: Float64Array;
 }
 
+/** The content, split and reading hashes of a chunk. */
+type Room = [Float64Array, Float64Array, Float64Array];
+
 export class SplitSurvey {
 	readonly #hashes: RowHashes;
 	readonly #threshold: number;
@@ -54,16 +57,22 @@ export class SplitSurvey {
 	#counted: CountedRows | undefined;
 	/** A shard lists its rows instead of counting them, because they may recur in other shards. */
 	readonly #listed: number[] | undefined;
-	#contents = new Float64Array(0);
+	#room = new Float64Array(0);
 	#heldOutRows = 0;
 	#fingerprint = 0;
 
 	/**
 	 * @param split occurrences are counted only if its kind is `occurrences`; the fingerprint is always
-	 *   computed
+	 *   computed. `rows` is the expected number, for which room is made at once.
 	 */
 	constructor(
-		{ kind, key, heldOutFraction, isShard }: Split & { readonly isShard?: boolean },
+		{
+			kind,
+			key,
+			heldOutFraction,
+			isShard,
+			rows = 0,
+		}: Split & { readonly isShard?: boolean; readonly rows?: number },
 		maxTrainingRows = MAX_COUNTED_TRAINING_ROWS,
 	) {
 		this.#hashes = new RowHashes(key);
@@ -71,26 +80,36 @@ export class SplitSurvey {
 		this.#maxTrainingRows = maxTrainingRows;
 		if (kind !== "occurrences") return;
 		if (isShard) this.#listed = [];
-		else this.#counted = new CountedRows(this.#hashes, this.#threshold);
+		else this.#counted = new CountedRows(this.#hashes, this.#threshold, rows);
 	}
 
 	add(chunk: ColumnChunk): void {
 		const { rows } = chunk;
-		if (this.#contents.length < rows) this.#contents = new Float64Array(rows);
-		const contents = this.#contents;
-		for (let row = 0; row < rows; row++) contents[row] = this.#hashes.content(chunk, row);
-		this.#counted?.counter.prefetch(contents, rows);
+		if (this.#room.length < 3 * rows) this.#room = new Float64Array(3 * rows);
+		const [contents, hashes, readings] = [0, 1, 2].map((i) =>
+			this.#room.subarray(i * rows, (i + 1) * rows),
+		) as Room;
+		this.#hashes.contents(chunk, contents);
+		this.#hashes.firstSplits(contents, hashes);
+		this.#tally(contents, hashes);
+		if (this.#listed === undefined && this.#counted === undefined) return;
 
+		this.#hashes.readings(chunk, contents, readings);
+		this.#counted?.counter.prefetch(contents, rows);
+		this.#counted?.addAll(contents, readings, hashes);
+		if (this.#counted?.exceeds(this.#maxTrainingRows)) this.#counted = undefined;
+		if (this.#listed) for (let row = 0; row < rows; row++) this.#listed.push(contents[row]!, readings[row]!);
+	}
+
+	#tally(contents: Float64Array, hashes: Float64Array): void {
 		let fingerprint = this.#fingerprint;
-		for (let row = 0; row < rows; row++) {
-			const content = contents[row]!;
-			const hash = this.#hashes.split(content, 0);
-			fingerprint = addDigests(fingerprint, content);
-			if (hash < this.#threshold) this.#heldOutRows++;
-			this.#listed?.push(content, this.#hashes.reading(chunk, row, content));
-			if (this.#counted) this.#count(content, this.#hashes.reading(chunk, row, content), hash);
+		let heldOutRows = 0;
+		for (let row = 0; row < contents.length; row++) {
+			fingerprint = addDigests(fingerprint, contents[row]!);
+			heldOutRows += Number(hashes[row]! < this.#threshold);
 		}
 		this.#fingerprint = fingerprint;
+		this.#heldOutRows += heldOutRows;
 	}
 
 	get fingerprint(): number {
@@ -144,15 +163,21 @@ class CountedRows {
 	repeatedRows = 0;
 	/** The sum of the hashes of each row as jobs read it. */
 	readings = 0;
-	#trainingRows = 0;
+	#rows = 0;
 	readonly #hashes: RowHashes;
 	readonly #threshold: number;
 	/** Counts by content, then reading. */
-	readonly counter = new OccurrenceCounter();
+	readonly counter: OccurrenceCounter;
 
-	constructor(hashes: RowHashes, threshold: number) {
+	constructor(hashes: RowHashes, threshold: number, rows: number) {
+		this.counter = new OccurrenceCounter(rows);
 		this.#hashes = hashes;
 		this.#threshold = threshold;
+	}
+
+	addAll(contents: Float64Array, readings: Float64Array, firstHashes: Float64Array): void {
+		for (let row = 0; row < contents.length; row++)
+			this.add(contents[row]!, readings[row]!, firstHashes[row]!);
 	}
 
 	/** @param firstHash the split hash of this content's first occurrence */
@@ -160,12 +185,12 @@ class CountedRows {
 		const occurrence = this.counter.add(content, reading);
 		if (occurrence > 0) this.repeatedRows++;
 		const hash = occurrence === 0 ? firstHash : this.#hashes.split(content, occurrence);
-		if (hash < this.#threshold) this.heldOutRows++;
-		else this.#trainingRows++;
+		this.heldOutRows += Number(hash < this.#threshold);
+		this.#rows++;
 		this.readings = addDigests(this.readings, reading);
 	}
 
 	exceeds(maxTrainingRows: number): boolean {
-		return this.#trainingRows > maxTrainingRows || this.counter.distinct > MAX_DISTINCT;
+		return this.#rows - this.heldOutRows > maxTrainingRows || this.counter.distinct > MAX_DISTINCT;
 	}
 }

@@ -1,11 +1,31 @@
 /** Finds keys that occur in several rows. The counts are exact, so they are for the operator only. */
+import { isPlainId, kindsIn, PLAIN_ID } from "../features/idBytes.ts";
+import { normalText } from "../features/text.ts";
 import { matchesNobody } from "../keys/fields.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
-import { textHashes } from "./textHash.ts";
+import { hashBytes, hashText, noHashes, type TextHashes } from "./textHash.ts";
 
 const HASH_RANGE = 2 ** 48;
-/** Matches most keys, and no placeholder or floating-point number. */
-const PLAIN = /^[A-Za-z_-]*\d[\w-]*$/;
+/** The first half of the hash of a placeholder such as NA, which does not identify a person. It is never tracked. */
+const NOBODY = HASH_RANGE;
+
+/** Hashes keys in their normal form for {@link KeyTally.add}. */
+export function hashesOfKeys(keys: readonly string[]): TextHashes {
+	const hashes = noHashes(keys.length);
+	for (const [row, key] of keys.entries()) hashKey(key, hashes, row);
+	return hashes;
+}
+
+function hashKey(key: string, into: TextHashes, row: number): void {
+	hashText(key, into, row);
+	if (!PLAIN_ID.test(key) && matchesNobody(key)) into[0][row] = NOBODY;
+}
+
+/** As {@link hashesOfKeys}, for the cell in the UTF-8 bytes [start, end). */
+export function hashKeyBytes(bytes: Buffer, start: number, end: number, into: TextHashes, row: number): void {
+	if (isPlainId(kindsIn(bytes, start, end))) hashBytes(bytes, start, end, into, row);
+	else hashKey(normalText(bytes.toString("utf8", start, end)), into, row);
+}
 
 export interface RepeatedKeys {
 	/** Keys that have more than one row. */
@@ -17,7 +37,7 @@ export interface RepeatedKeys {
 }
 
 export class KeyTally {
-	readonly #counter = new OccurrenceCounter();
+	#counter = new OccurrenceCounter();
 	readonly #maxKeys: number;
 	/** Only keys with a smaller hash are tracked. */
 	#threshold = HASH_RANGE;
@@ -41,6 +61,11 @@ export class KeyTally {
 		return tally;
 	}
 
+	/** Makes room before the first key is added. A table that grows needs half as much again. */
+	expect(keys: number): void {
+		this.#counter = new OccurrenceCounter(Math.min(keys, this.#maxKeys));
+	}
+
 	part(): Float64Array {
 		return this.#counter.entries();
 	}
@@ -49,14 +74,10 @@ export class KeyTally {
 		for (let at = 0; at < part.length; at += 3) this.#count(part[at]!, part[at + 1]!, part[at + 2]!);
 	}
 
-	add(keys: readonly string[]): void {
-		const [firsts, seconds] = textHashes(keys);
-		this.#counter.prefetch(firsts, keys.length);
-		for (let i = 0; i < keys.length; i++) {
-			// A placeholder such as NA does not identify a person.
-			if (firsts[i]! >= this.#threshold || (!PLAIN.test(keys[i]!) && matchesNobody(keys[i]!))) continue;
-			this.#count(firsts[i]!, seconds[i]!, 1);
-		}
+	add([firsts, seconds]: TextHashes): void {
+		this.#counter.prefetch(firsts, firsts.length);
+		for (let i = 0; i < firsts.length; i++)
+			if (firsts[i]! < this.#threshold) this.#count(firsts[i]!, seconds[i]!, 1);
 	}
 
 	/** @returns undefined if no tracked key repeats */

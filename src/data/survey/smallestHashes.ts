@@ -2,10 +2,11 @@
 export class SmallestHashes {
 	/** Every smaller hash that was added is in the sample. */
 	threshold: number;
+	/** Whether a hash was seen twice. After {@link sample}, this covers at least the sampled ones. */
+	hasRepeats = false;
 	readonly #k: number;
 	readonly #hashes: Float64Array;
 	#size = 0;
-	#hasRepeats = false;
 
 	/** @param range hashes are integers in [0, range) */
 	constructor(k: number, range: number) {
@@ -26,19 +27,13 @@ export class SmallestHashes {
 		return this.#hashes.slice(0, this.#size);
 	}
 
-	/** Whether a hash was added twice. It is certain to notice those in the sample, and may notice others. */
-	hasRepeats(): boolean {
-		this.#trim();
-		return this.#hasRepeats;
-	}
-
 	#trim(): void {
 		const hashes = this.#hashes.subarray(0, this.#size);
 		// Numbers that are not negative have the order of their bits, and integers sort faster.
 		new BigUint64Array(hashes.buffer, 0, hashes.length).sort();
 		let distinct = 0;
 		for (let at = 0; at < hashes.length; at++) {
-			if (distinct > 0 && hashes[at] === hashes[distinct - 1]) this.#hasRepeats = true;
+			if (distinct > 0 && hashes[at] === hashes[distinct - 1]) this.hasRepeats = true;
 			else hashes[distinct++] = hashes[at]!;
 		}
 		if (distinct > this.#k) this.threshold = hashes[this.#k]!;

@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { canonicalText } from "../../../node/data/files/canonicalCell.ts";
 import { BLANKS, legacyRawCodeOf } from "../../../node/data/files/legacyRawCode.ts";
+import { TextScan } from "../../../node/data/files/textScan.ts";
 import { CANONICAL, RAW, readId } from "../../../node/data/sources/columns/idCodes.ts";
 import { ofShortened, shortenedSql } from "../../../node/data/sources/columns/shortenedTexts.ts";
 import { TextColumn } from "../../../node/data/sources/columns/textColumn.ts";
@@ -59,6 +60,23 @@ it("reads timestamps as the frozen codes do", () => {
 	const texts = fc.sample(timestamps, { seed: 51, numRuns: 4000 });
 	expect(texts.map(withTimestamps(rawCode, RAW))).toEqual(texts.map(rawCode));
 	expect(texts.map(withTimestamps(canonicalText, CANONICAL))).toEqual(texts.map(canonicalText));
+});
+
+it("scans a text alike whether or not it skims", () => {
+	const lines = joined([",", ",", "a", "bc", " ", '"', "\n", "\n", "\r", "\r\n"], 30);
+	fc.assert(
+		fc.property(fc.array(lines, { size: "max", maxLength: 4 }), (rest) => {
+			const scanned = (chunks: readonly string[]) => {
+				const scan = new TextScan({ separator: ",", headerRow: 0, cells: 2 });
+				for (const chunk of chunks) scan.add(Buffer.from(chunk));
+				return scan.end();
+			};
+			// Only a chunk that begins after a full record is skimmed.
+			const chunks = ["x,y\n1,2\n", ...rest];
+			expect(scanned(chunks)).toEqual(scanned([chunks.join("")]));
+		}),
+		{ seed: 51, numRuns: 1500 },
+	);
 });
 
 /** The expressions with which stored datasets were registered, without their test for composed letters. */

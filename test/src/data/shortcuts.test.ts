@@ -1,14 +1,20 @@
 /** The fast structures of a pass, each against a plain one. */
 import fc from "fast-check";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { CellDictionary } from "../../../src/data/features/cellDictionary.ts";
 import { dateParts, dayWithin } from "../../../src/data/features/dateTexts.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import { DateEvidence, NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
+import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import { OccurrenceCounter } from "../../../src/data/occurrenceCounter.ts";
+import { hashPlainId, personHashes } from "../../../src/data/persons/personIds.ts";
 import { WordsHash } from "../../../src/data/split/wordsHash.ts";
+import { hashesOfKeys, hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
+import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
 import { SmallestHashes } from "../../../src/data/survey/smallestHashes.ts";
-import { textHashes } from "../../../src/data/survey/textHash.ts";
+import { noHashes, textHashes } from "../../../src/data/survey/textHash.ts";
 
 it("hashes words as SipHash does", () => {
 	const keys = fc.uint8Array({ minLength: 32, maxLength: 32 });
@@ -74,8 +80,8 @@ it("keeps the smallest distinct hashes", () => {
 			const sorted = [...new Set(hashes)].sort((a, b) => a - b);
 			expect([[...sample.sample()], sample.threshold]).toEqual([sorted.slice(0, 4), sorted[4] ?? 100]);
 			const repeats = (hash: number) => hashes.indexOf(hash) < hashes.lastIndexOf(hash);
-			if (sorted.slice(0, 4).some(repeats)) expect(sample.hasRepeats()).toBe(true);
-			if (!sorted.some(repeats)) expect(sample.hasRepeats()).toBe(false);
+			if (sorted.slice(0, 4).some(repeats)) expect(sample.hasRepeats).toBe(true);
+			if (!sorted.some(repeats)) expect(sample.hasRepeats).toBe(false);
 		}),
 		{ seed: 51 },
 	);
@@ -86,6 +92,92 @@ it("spreads serial ids evenly, without a collision in either half", () => {
 		expect(new Set(half).size).toBe(100_000);
 		expect(half.filter((hash) => hash < 2 ** 44).length / 100_000).toBeCloseTo(1 / 16, 2);
 	}
+});
+
+const pieces = fc.constantFrom(..."0 00 1 17 - _ e E P na NA inf .0 e\u0301".split(" "), " ");
+const ids = fc.sample(
+	fc.oneof(
+		fc.array(pieces, { maxLength: 4 }).map((parts) => parts.join("")),
+		fc.uuid().chain((id) => fc.constantFrom(id, id.toUpperCase())),
+	),
+	{ seed: 51, numRuns: 3000, examples: ["17", "17", "017", "1", "1".repeat(64), "1".repeat(65)] },
+);
+
+it("hashes a person from bytes as from text", () => {
+	const words = new Uint32Array(4);
+	const plain = ids.filter((id) => {
+		if (!hashPlainId(Buffer.from(`0${id}0`), 1, 1 + Buffer.byteLength(id), words, 0)) return false;
+		for (const type of ["text", "number"] as const)
+			expect(words.join()).toBe(personHashes([id], { source: "", name: "", type }, 0).join());
+		return true;
+	});
+	expect(plain.length).toBeGreaterThan(1000);
+});
+
+it("hashes a key from bytes as from text, and leaves out only placeholders", () => {
+	const hashes = noHashes(ids.length);
+	for (const [row, id] of ids.entries())
+		hashKeyBytes(Buffer.from(`0${id}0`), 1, 1 + Buffer.byteLength(id), hashes, row);
+	expect(hashes).toEqual(hashesOfKeys(ids.map(normalText)));
+	expect(Array.from(hashes[0], (hash) => hash === 2 ** 48)).toEqual(ids.map(matchesNobody));
+});
+
+it("finds a repeated id within a shard or across two, and none among missing values", () => {
+	const suspectsIn = (...shards: number[][]) => {
+		const open = () => new RepeatScreen({ allPlaces: [0] }, [{ place: 0 }]);
+		const merged = open();
+		for (const codes of shards) {
+			const [shard, cells] = [open(), Float64Array.from(codes)];
+			shard.add({
+				rows: codes.length,
+				columns: [],
+				labels: cells,
+				cells: [cells],
+				raw: [Float32Array.from(codes)],
+			});
+			merged.merge(shard.part());
+		}
+		return merged.suspects().length;
+	};
+	const serial = Array.from({ length: 32_768 }, (_, i) => i);
+	expect(suspectsIn(serial, [Number.NaN, Number.NaN])).toBe(0);
+	expect([suspectsIn([...serial, 7]), suspectsIn(serial, [7])]).toEqual([1, 1]);
+});
+
+describe("format evidence", () => {
+	const date = { kind: "date", name: "", bounds: ["1900-01-01", "2030-01-01"] as [string, string] } as const;
+	const evidenceOf = (cells: readonly string[], maxRemembered = 0) =>
+		[new NumberEvidence(), new DateEvidence(date, {})].map((evidence) => {
+			evidence.maxRemembered = maxRemembered;
+			for (const [row, cell] of cells.entries()) evidence.add(cell, row + 1);
+			return JSON.stringify(evidence.part());
+		});
+	const dates = fc.sample(fc.stringMatching(/^[013]?[13][./][01]?[23][./](?:19)?[28]0$/), {
+		seed: 51,
+		numRuns: 400,
+	});
+	const cells = [
+		...dates,
+		...fc.sample(fc.stringMatching(/^-?[01]{1,2}[.,]?5{0,3}$/), { seed: 51, numRuns: 400 }),
+	];
+
+	it("is the same with remembered cells", () => expect(evidenceOf(cells, 100)).toEqual(evidenceOf(cells)));
+
+	it("is the same with a time after each date", () =>
+		expect(evidenceOf(dates.map((text) => `${text} 10:30`))[1]).toBe(
+			evidenceOf(dates.map((text) => `${text}T10:30`))[1],
+		));
+
+	it("is the same in full-width digits", () => {
+		const wide = (text: string) =>
+			text.replace(/./g, (one) => String.fromCharCode(one.charCodeAt(0) + 0xfee0));
+		const [number, dated] = evidenceOf([...cells, "2020-01-02"]);
+		const notPlain = number!.replace(/"isPlain".*/, "");
+		expect(evidenceOf([...cells, "2020-01-02"].map(wide))).toEqual([
+			expect.stringContaining(notPlain),
+			dated,
+		]);
+	});
 });
 
 it("counts days as Date does", () => {

@@ -2,6 +2,7 @@
  * The raw and canonical codes of identifiers, straight from their bytes. Ids seldom repeat, so no dictionary helps.
  * The results must equal those of the FROZEN files/legacyRawCode.ts and files/canonicalCell.ts.
  */
+import { DIGIT, isPlainId, KINDS } from "../../../../src/data/features/idBytes.ts";
 import { canonicalNumber, MONTHS } from "../../files/canonicalCell.ts";
 import { LONG, LONG_DIGITS } from "../../files/legacyRawCode.ts";
 
@@ -9,11 +10,6 @@ export const RAW = 0;
 export const CANONICAL = 1;
 export type FrozenCode = typeof RAW | typeof CANONICAL;
 
-const [DIGIT, LETTER, JOINER, OTHER] = [1, 2, 4, 8];
-const KINDS = Uint8Array.from({ length: 256 }, (_, byte) => {
-	const kind = [/\d/, /[a-z]/i, /[-_]/].findIndex((letters) => letters.test(String.fromCharCode(byte)));
-	return kind < 0 ? OTHER : 2 ** kind;
-});
 const [MARK, HYPHEN, ZERO, B, E, O, X] = Buffer.from(`${LONG}-0beox`);
 const LOWER_CASE = 0x20;
 const MONTH_WORDS = new Set(MONTHS.map((name) => Buffer.from(name).readUIntBE(0, 3)));
@@ -46,7 +42,7 @@ export function readId(bytes: Uint8Array, start: number, end: number, codes: Flo
 	codes[RAW] = (high ^ (high >>> 24)) & 0xffffff;
 	codes[CANONICAL] = ((high >>> 12) * 2 ** 32 + (low >>> 0) + 1) * 2 ** 512;
 	// No word for a missing value or a truth value has a digit.
-	return (kinds & ~(LETTER | JOINER)) === DIGIT;
+	return isPlainId(kinds);
 }
 
 function readInteger(bytes: Uint8Array, start: number, end: number, codes: Float64Array): true {

@@ -1,4 +1,5 @@
 /** Reads a chunk of a DuckDB text column, as bytes or as JavaScript strings. */
+import { isAscii } from "node:buffer";
 import type { Vector } from "@duckdb/node-bindings";
 import bindings from "@duckdb/node-bindings";
 
@@ -7,12 +8,12 @@ const CELL_BYTES = 16;
 const CELL_WORDS = CELL_BYTES / 4;
 const POINTER_AT = 8;
 /** The length of the longest inlined string. */
-const SHORT_BYTES = 12;
+export const SHORT_BYTES = 12;
 /** The alignment of strings in DuckDB's memory. */
 const ALIGNED_BYTES = 8;
 
 /** Receives a cell's UTF-8 bytes in [start, end), which are valid during the call. */
-export type CellVisitor<Result = void> = (bytes: Buffer, start: number, end: number, row: number) => Result;
+type CellVisitor = (bytes: Buffer, start: number, end: number, row: number) => void;
 
 export const wholeText = (bytes: Buffer, start: number, end: number) => bytes.toString("utf8", start, end);
 
@@ -47,10 +48,24 @@ export function visitCells(vector: Vector, rows: number, visit: CellVisitor): vo
 }
 
 /** Returns the strings of a chunk. See {@link visitCells}. */
-export function textsOf(vector: Vector, rows: number, decode: CellVisitor<string> = wholeText): string[] {
-	const texts: string[] = [];
-	visitCells(vector, rows, (bytes, start, end, row) => void texts.push(decode(bytes, start, end, row)));
+export function textsOf(vector: Vector, rows: number, decode = wholeText): string[] {
+	const texts = new Array<string>(rows);
+	visitCells(vector, rows, (bytes, start, end, row) => {
+		texts[row] = decode(bytes, start, end);
+	});
 	return texts;
+}
+
+/** Returns a decoder that slices long ASCII cells from one string. It is faster, but a kept slice keeps them all. */
+export function slicingDecoder(): typeof wholeText {
+	let run: Buffer | undefined;
+	let text: string | undefined;
+	return (bytes, start, end) => {
+		if (end - start <= SHORT_BYTES) return wholeText(bytes, start, end);
+		if (bytes !== run) text = bytes.length < 2 ** 20 && isAscii(bytes) ? bytes.toString("latin1") : undefined;
+		run = bytes;
+		return text?.slice(start, end) ?? wholeText(bytes, start, end);
+	};
 }
 
 function addressOf(words: Uint32Array, row: number): number {

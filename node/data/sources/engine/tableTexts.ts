@@ -1,12 +1,15 @@
 /** Reads a table's cells as text, for detecting number and date formats. */
 import bindings from "@duckdb/node-bindings";
-import type { SourceTexts } from "../../../../src/data/columns.ts";
+import type { CellGroup, SourceTexts } from "../../../../src/data/columns.ts";
+import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
 import { standInFor } from "../../../../src/data/formats/standIns.ts";
-import { textsOf, wholeText } from "./chunkTexts.ts";
+import { SHORT_BYTES, slicingDecoder, textsOf, wholeText } from "./chunkTexts.ts";
 import { engineChunks } from "./engineChunks.ts";
 import { type LockedEngine, sqlName } from "./lockedEngine.ts";
 import type { Table, TableColumn } from "./table.ts";
 
+/** In a smaller table, the further queries cost more than they save. */
+const MIN_GROUPED_RECORDS = 200_000;
 const NUMERIC = /^(?:U?(?:TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)|FLOAT|DOUBLE|BOOLEAN|DECIMAL\(\d+,\d+\))$/;
 
 /** Whether the engine has a column's cells as numbers. */
@@ -23,8 +26,33 @@ export function textSql({
 	return `coalesce(${type === "VARCHAR" ? localSql : `CAST(${localSql} AS VARCHAR)`}, '')`;
 }
 
-const standInOrText: typeof wholeText = (bytes, start, end) =>
-	standInFor(bytes, start, end) ?? wholeText(bytes, start, end);
+/** Returns a decoder that makes few strings: a short cell gets the one that it had before. */
+function sparingDecoder(columns: number, hasStandIns: boolean): typeof wholeText {
+	const dictionary = new CellDictionary(columns);
+	const known: string[] = [];
+	const sliced = slicingDecoder();
+	return (bytes, start, end) => {
+		const standIn = hasStandIns ? standInFor(bytes, start, end) : undefined;
+		if (standIn !== undefined || end - start > SHORT_BYTES) return standIn ?? sliced(bytes, start, end);
+		const number = dictionary.numberOf(bytes, start, end);
+		if (dictionary.isNew) known[number] = wholeText(bytes, start, end);
+		return known[number]!;
+	};
+}
+
+function groupsIn(engine: LockedEngine, table: Table, places: readonly number[]): AsyncIterable<CellGroup[]> {
+	const names = places.map((place) => `t${place}`);
+	const texts = places.map((place) => `${textSql(table.columns[place]!)} AS t${place}`);
+	const from = `(SELECT ${texts.join()} FROM ${table.from}) GROUP BY GROUPING SETS (${names.join()})`;
+	const place = `CASE ${places.map((place) => `WHEN t${place} IS NOT NULL THEN '${place}'`).join(" ")} END`;
+	const select = [place, `coalesce(${names.join()})`, "CAST(count(*) AS VARCHAR)"];
+	return engineChunks(engine, { ...table, from, records: undefined }, select, (chunk, rows) => {
+		const [indices, cells, counts] = select.map((_, i) =>
+			textsOf(bindings.data_chunk_get_vector(chunk, i), rows),
+		);
+		return cells!.map((cell, row) => [Number(indices![row]), cell, Number(counts![row])] as const);
+	});
+}
 
 export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {
 	return {
@@ -40,16 +68,15 @@ export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {
 		warnings: table.warnings,
 		linesOf: table.linesOf,
 		hasTypedFractions: table.hasTypedFractions,
+		groups:
+			(table.records ?? 0) < MIN_GROUPED_RECORDS ? undefined : (places) => groupsIn(engine, table, places),
 		chunks(places, withStandIns) {
 			const selected = places.map((place) => textSql(table.columns[place]!));
+			const decoders = places.map((place) =>
+				withStandIns ? sparingDecoder(places.length, withStandIns.has(place)) : wholeText,
+			);
 			return engineChunks(engine, table, selected, (chunk, rows) =>
-				places.map((place, i) =>
-					textsOf(
-						bindings.data_chunk_get_vector(chunk, i),
-						rows,
-						withStandIns?.has(place) ? standInOrText : wholeText,
-					),
-				),
+				decoders.map((decode, i) => textsOf(bindings.data_chunk_get_vector(chunk, i), rows, decode)),
 			);
 		},
 	};

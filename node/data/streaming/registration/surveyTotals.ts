@@ -2,21 +2,27 @@
 
 import { chunksUntil } from "../../../../src/data/cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
+import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
 import { MAX_DISTINCT } from "../../../../src/data/occurrenceCounter.ts";
 import { type Splitter, splitterOf } from "../../../../src/data/split/split.ts";
 import { DIGEST_RANGE, SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
-import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
+import { hashesOfKeys, KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
 import { FileSamples } from "../../../../src/data/survey/repeatedRecords.ts";
 import { HELD_OUT_FRACTION } from "../../../../src/techniques/training/local/localData.ts";
+import { IdScreen } from "../../describing/repeatedIds.ts";
 import { SketchBuilder } from "../../overlap/sketch.ts";
 import type { FolderFile } from "../../sources/location.ts";
 import type { FileDigests, SurveyedSet, SurveyPart } from "../streamTasks.ts";
+
+type IdsPart = { readonly ids?: ReturnType<IdScreen["part"]> | undefined };
 
 export class SurveyTotals {
 	readonly records: RecordSurvey;
 	readonly split: SplitSurvey;
 	readonly keys: KeyTally;
+	/** Undefined unless {@link checksRepeats}. */
+	readonly ids: IdScreen | undefined;
 	/** One entry for each file of a folder. */
 	readonly files: FileDigests[] = [];
 	/** Undefined unless the source is a folder. */
@@ -33,15 +39,20 @@ export class SurveyTotals {
 	 * @param folderRows the rows of the whole folder, or 0 for any other source
 	 */
 	constructor(set: SurveyedSet, source: RecordSource, folderRows: number) {
-		// Of so many rows, far more are for training than are ever counted, so shards need not list theirs.
-		const kind = set.split === "occurrences" && folderRows > MAX_DISTINCT ? "cells" : set.split;
+		const rows = folderRows || (source.records ?? 0);
+		// Of so many rows, far more are for training than are ever counted, so none needs to be counted or listed.
+		const kind = set.split === "occurrences" && rows > MAX_DISTINCT ? "cells" : set.split;
 		const split = { kind, key: set.splitKey, heldOutFraction: HELD_OUT_FRACTION };
 		this.#set = set;
 		this.#source = source;
 		this.#rawSplitter = kind === "raw" ? splitterOf(split, source, set.description) : undefined;
 		this.records = new RecordSurvey(set.description);
-		this.split = new SplitSurvey({ ...split, isShard: set.shardRows !== undefined });
+		this.split = new SplitSurvey({ ...split, rows, isShard: set.shardRows !== undefined });
 		this.keys = KeyTally.forRows(folderRows);
+		if (checksRepeats(set)) {
+			if (set.description.key !== undefined) this.keys.expect(source.records ?? 0);
+			this.ids = new IdScreen(source, fileSchema(set.description, set.location.mapping));
+		}
 		this.samples = folderRows > 0 && set.known === undefined ? new FileSamples(folderRows) : undefined;
 	}
 
@@ -55,7 +66,12 @@ export class SurveyTotals {
 		const files: readonly FolderFile[] = location.kind === "folder" ? location.files : [];
 		let before = { content: 0, fingerprint: 0 };
 		let fileRows = 0;
-		for await (const chunk of chunksUntil(this.#source, signal)) {
+		const source = this.#source;
+		const chunks = () => source.chunks(undefined, { hashedKeys: true });
+		for await (const chunk of chunksUntil(
+			{ name: source.name, interrupt: () => source.interrupt(), chunks },
+			signal,
+		)) {
 			this.#add(chunk);
 			visit?.(chunk);
 			fileRows += chunk.rows;
@@ -67,12 +83,13 @@ export class SurveyTotals {
 		}
 	}
 
-	part(): SurveyPart {
+	part(): SurveyPart & IdsPart {
 		const { records, split, keys, sketch, rawHeldOutRows, files } = this;
 		return {
 			records: records.part(),
 			split: split.part(),
 			keys: keys.part(),
+			ids: this.ids?.part(),
 			sketch: sketch?.part(),
 			rawHeldOutRows,
 			files,
@@ -81,10 +98,11 @@ export class SurveyTotals {
 	}
 
 	/** Adds the next shard, with the same result as reading its records. */
-	merge(part: SurveyPart): void {
+	merge(part: SurveyPart & IdsPart): void {
 		this.records.merge(part.records);
 		this.split.merge(part.split);
 		this.keys.merge(part.keys);
+		this.ids?.merge(part.ids!);
 		this.#sketchOf(this.#source.allColumns!.length)?.merge(part.sketch!);
 		this.rawHeldOutRows += part.rawHeldOutRows;
 		this.files.push(...part.files);
@@ -92,12 +110,13 @@ export class SurveyTotals {
 	}
 
 	#add(chunk: ColumnChunk): void {
-		const { raw = [], keys = [], rows } = chunk;
+		const { raw = [], keys = [], keyHashes, rows } = chunk;
 		this.records.add(chunk);
 		this.#sketchOf(raw.length)?.add(raw, rows);
 		this.split.add(chunk);
 		this.samples?.add(chunk);
-		if (checksRepeats(this.#set)) this.keys.add(keys);
+		this.ids?.add(chunk);
+		if (checksRepeats(this.#set)) this.keys.add(keyHashes ?? hashesOfKeys(keys));
 		for (let row = 0; row < rows; row++) if (this.#rawSplitter?.isHeldOut(chunk, row)) this.rawHeldOutRows++;
 	}
 

@@ -18,7 +18,7 @@ import { surveySet } from "../../../../node/data/streaming/surveySet.ts";
 import { MAX_BODY_BYTES } from "../../../../node/store/journalFormat.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../../../../src/data/occurrenceCounter.ts";
 import { doubtful } from "../../../../src/data/survey/recordSurvey.ts";
-import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
+import { hashesOfKeys, KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
 import { SETTINGS } from "../reading.ts";
 import { lines, signal, tableWriter, unruly } from "./executors.ts";
 
@@ -143,7 +143,8 @@ it("measures the overlap of files by the smaller table's records", () => {
 });
 
 it("counts occurrences only in a folder of up to 6 million rows", () => {
-	const kindAt = (rows: number) => new SurveyTotals(common as never, {} as never, rows).split.finish().kind;
+	const kindAt = (rows: number) =>
+		new SurveyTotals({ ...common, known: {} } as never, {} as never, rows).split.finish().kind;
 	expect([MAX_DISTINCT, MAX_DISTINCT + 1].map(kindAt)).toEqual(["occurrences", "cells"]);
 });
 
@@ -169,7 +170,7 @@ it("merges bottom-k samples into the sample of all items", () => {
 it("samples the keys of a large folder alike in every shard", () => {
 	const repeats = (maxKeys: number) => {
 		const [merged, shard] = [KeyTally.forRows(2000, maxKeys), KeyTally.forRows(2000, maxKeys)];
-		shard.add(lines(1000, (i) => `k${i}`));
+		shard.add(hashesOfKeys(lines(1000, (i) => `k${i}`)));
 		for (const part of [shard.part(), shard.part()]) merged.merge(part);
 		return merged.finish();
 	};

@@ -9,7 +9,7 @@ import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { participationSlots } from "../../../../src/data/split/participation.ts";
 import { type Split, splitterOf } from "../../../../src/data/split/split.ts";
 import { SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
-import { KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
+import { hashesOfKeys, KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
 import { sampleSize } from "../../../sampleSize.ts";
 
 /** `01` and `1` have one canonical cell, and two codes if the schema lists both. */
@@ -169,7 +169,7 @@ it("the occurrence counter agrees with a Map while it grows", () => {
 it("repeated keys are counted, as lower bounds beyond the keys that are tracked", () => {
 	const tally = (keys: string, maxKeys?: number) => {
 		const tallying = new KeyTally(maxKeys);
-		tallying.add(keys.split(","));
+		tallying.add(hashesOfKeys(keys.split(",")));
 		return tallying.finish();
 	};
 	expect(tally("a,b,A,,,NA,NA")).toBeUndefined();

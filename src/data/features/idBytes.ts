@@ -1,0 +1,26 @@
+/** Recognizes ordinary identifiers, which need no normalization and are never a placeholder. */
+
+/** Matches most ids, and no placeholder or floating-point number. */
+export const PLAIN_ID = /^[A-Za-z_-]*\d[\w-]*$/;
+
+export const DIGIT = 1;
+export const UPPER = 2;
+const OTHER = 8;
+
+/** The kind of each byte, as one bit. */
+export const KINDS = Uint8Array.from({ length: 256 }, (_, byte) => {
+	const kind = [/\d/, /[A-Z]/, /[a-z_-]/].findIndex((letters) => letters.test(String.fromCharCode(byte)));
+	return kind < 0 ? OTHER : 2 ** kind;
+});
+
+/** Returns the union of the kinds of the bytes in [start, end). */
+export function kindsIn(bytes: Uint8Array, start: number, end: number): number {
+	let kinds = 0;
+	for (let at = start; at < end; at++) kinds |= KINDS[bytes[at]!]!;
+	return kinds;
+}
+
+/** Whether bytes of these kinds match {@link PLAIN_ID}. */
+export function isPlainId(kinds: number): boolean {
+	return (kinds & (DIGIT | OTHER)) === DIGIT;
+}
