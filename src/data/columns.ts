@@ -5,9 +5,9 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
+import type { TextHashes } from "./hashing/textHash.ts";
 import type { LineFinder } from "./recordTally.ts";
 import { type DatasetSchema, unknownLabel } from "./schema.ts";
-import type { TextHashes } from "./survey/textHash.ts";
 
 export interface ColumnChunk {
 	readonly rows: number;

@@ -6,10 +6,10 @@
 import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
+import { textHashes } from "../../../src/data/hashing/textHash.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
-import { textHashes } from "../../../src/data/survey/textHash.ts";
 import { BottomK, type SamplePart } from "../overlap/bottomK.ts";
 import { textsUntil } from "../sources/sourceFormats.ts";
 

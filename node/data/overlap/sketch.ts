@@ -5,7 +5,7 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import { WordsHash } from "../../../src/data/split/wordsHash.ts";
+import { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { inTurns } from "../../workers/inTurns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { BottomK, type SamplePart } from "./bottomK.ts";

@@ -15,6 +15,7 @@ import type { Floats } from "../../../src/data/dataset.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import { noHashes } from "../../../src/data/hashing/textHash.ts";
 import {
 	hashPlainId,
 	PERSON_WORDS,
@@ -23,7 +24,6 @@ import {
 } from "../../../src/data/persons/personIds.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
-import { noHashes } from "../../../src/data/survey/textHash.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
 import { NumberColumn } from "./columns/numberColumn.ts";

@@ -1,6 +1,6 @@
 /** Secret-keyed hashes of persons, for decisions that must depend on nothing but a person's id. */
 import type { ColumnChunk } from "../columns.ts";
-import { WordsHash } from "../split/wordsHash.ts";
+import { WordsHash } from "../hashing/wordsHash.ts";
 import { noPerson } from "./drawRows.ts";
 import { PERSON_WORDS } from "./personIds.ts";
 

@@ -3,7 +3,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnChunk } from "../columns.ts";
-import { WordsHash } from "./wordsHash.ts";
+import { WordsHash } from "../hashing/wordsHash.ts";
 
 /**
  * Content hashes are compared across datasets, so their key is public. Secret values are derived by hashing
@@ -73,4 +73,4 @@ export class RowHashes {
 
 const NO_COLUMNS: readonly Float64Array[] = [];
 
-export { onePattern } from "./wordsHash.ts";
+export { onePattern } from "../hashing/wordsHash.ts";

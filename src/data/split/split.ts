@@ -12,12 +12,12 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
+import { onePattern, WordsHash } from "../hashing/wordsHash.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
 import { personHash } from "../persons/personHash.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { heldOutTest, heldOutThreshold } from "./partition.ts";
 import { RowHashes } from "./rowHashes.ts";
-import { onePattern, WordsHash } from "./wordsHash.ts";
 
 /**
  * What is hashed:

@@ -1,7 +1,7 @@
 /** Tells which of some columns have a value in several rows, from a sample of the codes that a pass has anyway. */
 import type { ColumnChunk, RecordSource } from "../columns.ts";
-import { SmallestHashes } from "./smallestHashes.ts";
-import { mixed } from "./textHash.ts";
+import { SmallestHashes } from "../hashing/smallestHashes.ts";
+import { mixed } from "../hashing/textHash.ts";
 
 const SAMPLED_VALUES = 2 ** 15;
 /** Each takes 768 KiB. Further columns are taken to repeat. */

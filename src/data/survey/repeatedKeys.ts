@@ -1,9 +1,9 @@
 /** Finds keys that occur in several rows. The counts are exact, so they are for the operator only. */
 import { isPlainId, kindsIn, PLAIN_ID } from "../features/idBytes.ts";
 import { normalText } from "../features/text.ts";
+import { hashBytes, hashText, noHashes, type TextHashes } from "../hashing/textHash.ts";
 import { matchesNobody } from "../keys/fields.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
-import { hashBytes, hashText, noHashes, type TextHashes } from "./textHash.ts";
 
 const HASH_RANGE = 2 ** 48;
 /** The first half of the hash of a placeholder such as NA, which does not identify a person. It is never tracked. */

@@ -7,14 +7,14 @@ import { CellDictionary } from "../../../src/data/features/cellDictionary.ts";
 import { dateParts, dayWithin } from "../../../src/data/features/dateTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { DateEvidence, NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
+import { SmallestHashes } from "../../../src/data/hashing/smallestHashes.ts";
+import { noHashes, textHashes } from "../../../src/data/hashing/textHash.ts";
+import { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import { OccurrenceCounter } from "../../../src/data/occurrenceCounter.ts";
 import { hashPlainId, personHashes } from "../../../src/data/persons/personIds.ts";
-import { WordsHash } from "../../../src/data/split/wordsHash.ts";
 import { hashesOfKeys, hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
 import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
-import { SmallestHashes } from "../../../src/data/survey/smallestHashes.ts";
-import { noHashes, textHashes } from "../../../src/data/survey/textHash.ts";
 
 it("hashes words as SipHash does", () => {
 	const keys = fc.uint8Array({ minLength: 32, maxLength: 32 });
