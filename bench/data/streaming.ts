@@ -53,7 +53,7 @@ export const streaming: Bench<Options> = {
 		"A Poisson pass reads every record, draws the batches of `rounds a pass` rounds exactly and keeps them in memory; a survey, at registration, looks at every cell and hashes every record; an epoch trains a softmax regression on every record, shuffled in a window of three quarters of the memory, in steps of the batch.",
 		"MB are 10^6 bytes of the file; random float32 features, which Parquet cannot compress.",
 		"Memory is the resident set of a process that does one pass and nothing else, sampled every quarter of a second: before the pass, its median over each quarter of it, and its peak.",
-		"A terabyte is worked out from the same pass: 10^12 bytes over the bytes a second.",
+		"A terabyte is worked out from the same pass: 10^12 bytes over the bytes a second. Ids and dates cost more: see the benchmark `registration`.",
 	],
 	async run(options) {
 		const { formats, folder } = options;

@@ -112,6 +112,13 @@ describe("a benchmark", { tags: "slow" }, () => {
 		expect(tables[3].rows).toMatchObject([{ parties: 5, rounds: expect.any(Number) }]);
 	});
 
+	test("registration measures a table beside DuckDB", { tags: "slow" }, async () => {
+		const { tables } = await report("registration", "--rows", "1000", "--file", "dmy", "--id", "person");
+		expect(tables[0].rows).toMatchObject([
+			{ Rows: "1,000", Id: "person", Ratio: expect.stringMatching(/^\d/) },
+		]);
+	});
+
 	test("streaming measures passes over files it writes", { tags: "slow" }, async () => {
 		const { tables } = await report(
 			"streaming",
