@@ -43,10 +43,8 @@ export const registration: Bench<Options> = {
 		try {
 			for (const [i, count] of options.rows.entries())
 				for (const file of FILES.filter((one) => [one, "all"].includes(options.file)))
-					for (const role of ID_ROLES.filter((one) => [one, "all"].includes(options.id))) {
+					for (const role of ID_ROLES.filter((one) => [one, "all"].includes(options.id)))
 						rows.push(await measure(directory, file, role, count, options.runs[i] ?? 1));
-						console.error(JSON.stringify(rows.at(-1)));
-					}
 		} finally {
 			await rm(directory, { recursive: true });
 		}
