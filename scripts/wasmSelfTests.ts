@@ -159,6 +159,7 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		"subsets 2",
 		"signs 4",
 	),
+	"src/data/hashing/wordsHash": selfTest([], fill(0, 64), "hash 1 -2 3 -4 16", "hash 1 -2 3 -4 5"),
 	"src/learning/vectors/passes": selfTest(
 		[
 			[0, 128],
