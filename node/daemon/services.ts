@@ -64,7 +64,7 @@ export function servicesOf(
 				setTimeout(() => node.stop(`requested with token ${caller.tokenName}`), 50);
 				return { drainSeconds: config.jobs.drainSeconds };
 			},
-			doctor: () => examined(node, parts, schedules),
+			doctor: ({ caller }) => examined(node, parts, schedules, caller.role === "admin"),
 			resources: () => resources.read(),
 		},
 		federation,
@@ -117,6 +117,7 @@ async function examined(
 	{ directory, config, connector, certificate }: NodeContext,
 	parts: RunningParts,
 	schedules: Services["schedules"],
+	isForOperator: boolean,
 ) {
 	const { store, auditProofs } = parts;
 	const { budgets, datasets, cluster } = parts.data;
@@ -140,6 +141,7 @@ async function examined(
 			epsilonLeft: ledger.remaining(id, newestDelivery({ deliveries })).epsilon,
 		})),
 		datasets,
+		isForOperator,
 		witnessing: await auditProofs.doctorChecks(),
 		cluster: cluster && (await clusterChecks(cluster, folders)),
 		key: keys.status,

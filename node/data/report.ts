@@ -14,7 +14,7 @@ export function requireLikely(description: DatasetSchema, summary: DataSummary):
 	if (doubts.length === 0) return;
 	throw new AlthingError(
 		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check their units and the schema. To register the dataset anyway, pass --accept.`,
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the dataset anyway, pass --accept.`,
 		{ doubts },
 	);
 }

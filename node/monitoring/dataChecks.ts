@@ -17,10 +17,15 @@ export type CheckedDatasets = Pick<Datasets, "list" | "require" | "requireUnchan
 
 /** With the cluster's checks, within the time limit of `node.doctor`. */
 const TIMEOUT_MS = 12_000;
+const WITHHELD = { detail: "jobs cannot read it", remedy: "an administrator's `althing doctor` says why" };
 
-/** Returns one check for each dataset that jobs cannot use, or else one for all. */
+/**
+ * Returns one check for each dataset that jobs cannot use, or else one for all.
+ * @param isForOperator whether to name files, whose names may come from records
+ */
 export async function dataChecks(
 	datasets: CheckedDatasets,
+	isForOperator: boolean,
 	late = AbortSignal.timeout(TIMEOUT_MS),
 ): Promise<Check[]> {
 	const all = (await datasets.list()).map(({ name }) => datasets.require(name));
@@ -35,7 +40,7 @@ export async function dataChecks(
 				"check its mount or server. If its files were copied or touched, they are being compared: try again later",
 		};
 		const checked = problemOf(datasets, dataset, AbortSignal.any([late])).then((problem): Check[] =>
-			problem === undefined ? [] : [{ name, state: "failed", ...problem }],
+			problem === undefined ? [] : [{ name, state: "failed", ...(isForOperator ? problem : WITHHELD) }],
 		);
 		return Promise.race([timedOut.then(() => [unfinished]), checked]);
 	});

@@ -48,6 +48,8 @@ export async function examineNode(node: {
 	readonly budgetTime: BudgetTime;
 	readonly journalRecords: number;
 	readonly datasets?: CheckedDatasets | undefined;
+	/** Whether the report may name the files of datasets. */
+	readonly isForOperator?: boolean;
 	readonly schedules?: readonly ScheduleView[];
 	readonly accounts?: readonly AccountStanding[];
 	/** The status of the federation's key, if this node is a member. */
@@ -68,7 +70,7 @@ export async function examineNode(node: {
 			detail: `${node.journalRecords} journal records, every checksum verified at start`,
 		} as Check,
 		...(await backends(node.config)),
-		...(node.datasets === undefined ? [] : await dataChecks(node.datasets)),
+		...(node.datasets === undefined ? [] : await dataChecks(node.datasets, node.isForOperator === true)),
 		...(node.cluster ?? []),
 		...budgets(node.accounts ?? []),
 		...scheduleChecks(node.schedules ?? []),

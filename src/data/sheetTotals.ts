@@ -32,6 +32,8 @@ interface Aggregate {
 	readonly tables: readonly string[];
 	/** Whether it may read a condition from its own row, as SUMIF does. */
 	readonly hasCondition: boolean;
+	/** Whether it only counts cells, which a footer does in any column. */
+	readonly isCount: boolean;
 }
 
 /** Excel's own limit. */
@@ -98,7 +100,7 @@ export class SheetTotals {
 		if (!aggregate.hasCondition && areas.some(hasRow)) return false;
 
 		const tables = this.#tables.filter(({ name }) => aggregate.tables.includes(name));
-		return [...areas, ...tables].some((area) => hasColumn(area) && !hasRow(area));
+		return [...areas, ...tables].some((area) => (aggregate.isCount || hasColumn(area)) && !hasRow(area));
 	}
 }
 
@@ -124,6 +126,7 @@ function aggregateIn(text: string, row: number, column: number): Aggregate | und
 		references: formula.match(REFERENCE) ?? [],
 		tables: formula.match(/(?<=^|[(,*])[^(),*[]+(?=\[)/g) ?? [],
 		hasCondition: /IFS?\(/.test(formula),
+		isCount: /^COUNTA?\([^()]*\)$/.test(formula),
 	};
 }
 

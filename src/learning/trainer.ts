@@ -21,7 +21,7 @@ export interface TrainerOptions {
 	readonly model: Model;
 	/** Default `onnx`. */
 	readonly backend?: BackendName;
-	/** CPU threads per graph in the onnx backend. Embedding gradients always use one. Default 1. */
+	/** CPU threads per graph in the onnx backend. Clipped and embedding gradients always use one. Default 1. */
 	readonly threads?: number;
 }
 

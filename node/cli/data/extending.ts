@@ -61,7 +61,7 @@ export function registerExtending(data: Command, bind: Bind): void {
 			const call = node.call("data.extend", params, { timeoutMs: LONGEST_PASS_MS });
 			const extended = await withPassProgress(node, out, {}, call);
 			for (const warning of extended.warnings) out.note(`warning: ${warning}`);
-			out.result(extended, () => extendedText(name, extended));
+			out.result(extended, () => extendedText(name, extended, options.mapping !== undefined));
 		},
 	);
 }
@@ -88,11 +88,12 @@ const VERBS = { added: "Added", compacted: "Compacted", corrected: "Corrected" }
 function extendedText(
 	name: string,
 	{ change, delivery, newAccount, files, rows, summary }: Extended,
+	isRemapped: boolean,
 ): string {
 	const left = `epsilon ${figure(delivery.epsilonRemaining)} at delta ${delivery.delta}`;
 	const kept = change === "added" ? "shares the budget of earlier records or persons" : "keeps its budget";
 	return [
-		`${VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
+		`${isRemapped && change === "compacted" ? "Reread" : VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
 		newAccount ? `It has a new privacy budget of ${left}.` : `It ${kept}, with ${left} left.`,
 		`\n${summaryText(summary)}`,
 	].join("\n");

@@ -37,10 +37,17 @@ export async function planned({ options, out }: Run, name: string, file: Undescr
 	const { person, output } = options;
 	const label = fileLabel(options);
 	if (label !== undefined && !header.includes(label)) throw noColumn(label, header);
-	const lacked = file.partial
-		.filter((name) => name !== label)
-		.map((name) => [name, { kind: "ignored" }] as const);
-	const declared = new Map([...lacked, ...declarationsOf(options, header)]);
+	const declared = declarationsOf(options, header);
+	// Ignoring it unasked would let one record, in a file of its own, decide which columns the model has.
+	const lacked = file.partial.find(
+		(name) => declared.get(name)?.kind !== "ignored" && !isIdentifierName(name),
+	);
+	if (lacked !== undefined)
+		throw new AlthingError(
+			"train.no_column",
+			`Some files of the folder lack the column "${lacked}". Add it to them, or leave it out with --ignore.`,
+			{ column: lacked },
+		);
 	const named = namedColumns(header, options);
 	requireFeatures(
 		header.filter((column) => column !== person),

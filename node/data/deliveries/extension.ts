@@ -21,7 +21,7 @@ import type { DataStreams } from "../streaming/streams.ts";
 import { type ReadDelivery, readDelivery } from "./deliveryReading.ts";
 import { withDelivery } from "./deliveryStore.ts";
 import { deliveriesIn, digestsOf, filesOf, joined, joinedLocation, latestOf } from "./joined.ts";
-import { knownRecords, notDisjoint, sharedByHand } from "./knownRecords.ts";
+import { correctionWarnings, knownRecords, notDisjoint, sharedByHand, withoutIds } from "./knownRecords.ts";
 import { changedDeliveries, newFiles, nothingNew } from "./newFiles.ts";
 
 export interface ExtensionContext {
@@ -153,7 +153,9 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 	// Whether anyone has in fact returned must not decide the accounts, because other members can see their balance.
 	const mayReturn = change === "added" && read.persons !== undefined && !read.isDisjoint;
 	const isUnvouched = change === "added" && !mayReturn && reason === undefined;
-	const shared = isUnvouched ? sharedByHand(dataset, context.registered()) : [];
+	const shared = isUnvouched
+		? [...sharedByHand(dataset, context.registered()), ...withoutIds(dataset, read)]
+		: [];
 	const declared =
 		mayReturn || shared.length > 0
 			? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) }
@@ -185,7 +187,12 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 		files: filesOf(delivery).length,
 		rows: summary.rows,
 		summary: report.summary,
-		warnings: [...report.warnings, ...shared, ...(known?.warnings ?? [])],
+		warnings: [
+			...report.warnings,
+			...shared,
+			...(known?.warnings ?? []),
+			...(change === "corrected" ? correctionWarnings(draft.replaced, related) : []),
+		],
 	};
 }
 

@@ -9,6 +9,7 @@ import { accountsOfAll, type Delivery } from "../delivery.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 import { shortList } from "../report.ts";
 import { hasSameRecords } from "../splitChoice.ts";
+import { hasIds } from "../splitWarnings.ts";
 import { digestsOf, filesOf } from "./joined.ts";
 
 export interface KnownRecords {
@@ -64,13 +65,31 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	};
 }
 
+function equalRowsOf(delivery: Delivery, related: readonly Related[]): number {
+	return (
+		related.find(({ content, equalRows }) => content === delivery.content && equalRows > 0)?.equalRows ?? 0
+	);
+}
+
+/** Says how many records a correction has taken out of the dataset. */
+export function correctionWarnings(replaced: readonly Delivery[], related: readonly Related[]): string[] {
+	const rows = replaced.reduce((sum, one) => sum + one.trainingRows + one.heldOutRows, 0);
+	const kept = replaced.reduce((sum, one) => sum + equalRowsOf(one, related), 0);
+	if (kept >= rows) return [];
+	const found =
+		kept === 0
+			? "The node cannot find them in the new files"
+			: `About ${kept} of them are in the new files unchanged`;
+	return [
+		`The replaced files had ${rows} records. ${found}. If the new files lack any by mistake, replace them again.`,
+	];
+}
+
 /** An overlap that is too small to be refused still doubles the sensitivity of its records. */
 function repetitionWarning({ kept, related }: Compared): string[] {
 	const repeated = kept.flatMap((one) => {
-		const rows = related.find(
-			({ content, equalRows }) => content === one.content && equalRows > 0,
-		)?.equalRows;
-		return rows === undefined ? [] : `about ${rows} of ${deliveriesText(one)}`;
+		const rows = equalRowsOf(one, related);
+		return rows === 0 ? [] : `about ${rows} of ${deliveriesText(one)}`;
 	});
 	if (repeated.length === 0) return [];
 	return [
@@ -96,6 +115,23 @@ export function sharedByHand(dataset: RegisteredDataset, registered: readonly Re
 	];
 }
 
+/**
+ * Returns a warning if the delivery lacks a column that may be all that tells its records from earlier ones. Only the
+ * header decides, because other members can see which accounts pay.
+ */
+export function withoutIds(
+	{ description }: RegisteredDataset,
+	{ location: { columns = [] } }: Delivery,
+): string[] {
+	const known = columns.filter(({ hashedAs, isRowNames }) => hashedAs !== null && !isRowNames);
+	const lacked = known.filter(({ isPartial }) => isPartial).map(({ name }) => `"${name}"`);
+	const others = known.filter(({ isPartial }) => !isPartial).map(({ name, hashedAs }) => hashedAs ?? name);
+	if (lacked.length === 0 || description.person !== undefined || hasIds(description, others)) return [];
+	return [
+		`The delivery has no budget of its own: without ${shortList(lacked)}, the node may not recognize earlier records in it. For records that are all new, pass --reason TEXT.`,
+	];
+}
+
 export function notDisjoint({ name }: RegisteredDataset): AlthingError {
 	return new AlthingError(
 		"data.not_disjoint",
@@ -106,10 +142,10 @@ export function notDisjoint({ name }: RegisteredDataset): AlthingError {
 
 /** A record that is in a dataset twice has twice the sensitivity that the noise is calibrated to. */
 function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouched }: Compared): void {
-	const refusal = (range: Parameters<typeof deliveriesText>[0], advice = "") =>
+	const refusal = (range: Parameters<typeof deliveriesText>[0], advice = "", rows = 0) =>
 		new AlthingError(
 			"data.known_records",
-			`The new files have records of ${deliveriesText(range)} of dataset ${dataset.name}. Nothing was added. Deliver only new records, or use --replace for compacted or corrected files. ${advice}`.trim(),
+			`The new files have ${rows > 0 ? `about ${rows} ` : ""}records of ${deliveriesText(range)} of dataset ${dataset.name}. Nothing was added. Deliver only new records. Use --replace only if the new files hold all records of what they replace. ${advice}`.trim(),
 			{ first: range.first, last: range.last },
 		);
 	const copied = kept.find((one) => hasSameRecords(one, added));
@@ -123,7 +159,7 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 	const repeated = kept.find(
 		(one) => overlapped.has(one.content) || fileDigestsOf(one).some((file) => files.has(file)),
 	);
-	if (repeated !== undefined) throw refusal(repeated, VOUCH);
+	if (repeated !== undefined) throw refusal(repeated, VOUCH, equalRowsOf(repeated, related));
 	if (overlapped.has(all.content)) throw refusal(all, VOUCH);
 }
 

@@ -86,8 +86,9 @@ export async function lookInto(
 	const ofColumns = columns.flatMap(({ name, isRowNames, warning }) =>
 		isRowNames ? rowNamesWarning(name) : (warning ?? []),
 	);
+	const lacked = partial.map((name) => `Column "${name}" is ignored, because some files lack it.`);
 	const hasHeader = textFormatsOf(location)[0]?.header !== "none";
-	return { columns: looks, hasHeader, warnings: [...found.warnings, ...ofColumns] };
+	return { columns: looks, hasHeader, warnings: [...found.warnings, ...lacked, ...ofColumns] };
 }
 
 /** Takes files with records from all over the folder, because partitions differ and persons recur across them. */
@@ -146,7 +147,9 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 		records >= FEWEST_NAMED &&
 		(isIdentifierName(name) || /(?:^|[^a-z])(?:id|key|nr|no|number)$/i.test(name));
 	if (isKey) return { ...look, kind: "names" };
-	if (texts.length <= 2 && readsAll(answer)) return { ...look, kind: "yes-no" };
+	// Files may spell the answers differently, whereas more than two single letters are codes.
+	const mayBeAnswers = texts.length <= 2 || texts.some((text) => /\w{2}/.test(text));
+	if (mayBeAnswers && readsAll(answer)) return { ...look, kind: "yes-no" };
 	const words = wordsIn(texts);
 	if (words !== undefined) return { ...look, kind: "yes-no", words };
 	const marks = decimal === undefined ? DECIMAL_MARKS : [decimal];

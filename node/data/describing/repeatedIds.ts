@@ -19,7 +19,7 @@ const PERSON_WORD =
 const PERSON_NAME = new RegExp(
 	`(?:^| )(?:${PERSON_WORD} ?(?:${ID_WORD}|name|code)|id ${PERSON_WORD}|u?subjid|pid|mrn|ssn|nhs ?${ID_WORD}|e ?mail(?: address)?|pseudonym)$|^${PERSON_WORD}$`,
 );
-const ID_NAME = /(?:^| )(?:id|identifier|uuid|guid)$/;
+const ID_NAME = /(?:^| )(?:id|id ?(?:code|no|nr|num|number)|identifier|uuid|guid)$/;
 /** Things that have ids and many rows, but whose privacy is not at stake. */
 const OTHER_NAME =
 	/(?:^| )(?:ward|hospital|clinic|site|center|centre|facility|department|dept|unit|branch|store|shop|merchant|product|item|sku|category|type|class|source|region|district|county|city|country|zip|postal|postcode|provider|doctor|physician|drug|diagnosis|diag|icd\d*|code|concept|batch|lot|study|trial|school)(?: |$)/;

@@ -55,12 +55,12 @@ export async function undescribed(
 	return { ...(await inspected(location, options)), location, partial: [] };
 }
 
-function ofFolder({ location, columns: { all: columns, partial }, warnings }: Manifest): Undescribed {
-	const lacked = columns
-		.filter(({ name, isRowNames }) => partial.includes(name) && !isRowNames)
-		.map(({ name }) => `Column "${name}" is ignored, because some files lack it.`);
+function ofFolder({ location, columns, warnings }: Manifest): Undescribed {
+	const partial = columns.flatMap(({ name, isPartial, isRowNames }) =>
+		isPartial && !isRowNames ? name : [],
+	);
 	const records = location.files.reduce((sum, file) => sum + file.records, 0);
-	return { location, columns, partial, records, warnings: [...warnings, ...lacked] };
+	return { location, columns, partial, records, warnings };
 }
 
 /** Opens all cells as text for the duration of `use`. @throws AlthingError `data.*` */

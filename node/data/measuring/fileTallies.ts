@@ -113,7 +113,8 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 			);
 		const { formats, toRestate, warnings } = await decideFormats({
 			source,
-			texts: drawn === undefined ? texts : withDrawnRows(texts, drawn),
+			texts,
+			...(drawn && { person: drawn.column, oneRowEach: withDrawnRows(texts, drawn) }),
 			columns: texts.columns.flatMap(({ name }, place) => formatColumn(plan, name, place) ?? []),
 			stated,
 			pointConvention: pointConventionOf(location),
@@ -149,7 +150,15 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 				});
 			}
 		}
+		const spellings = new Set<string>();
+		const readLabel = readers.get(plan.label ?? "");
+		if (readLabel !== undefined && everyLabel !== undefined)
+			readers.set(plan.label!, (cell, isDrawn) => {
+				if (spellings.size <= MAX_SPELLINGS) spellings.add(cell);
+				readLabel(cell, isDrawn);
+			});
 		await pass(readers, drawn?.isDrawn);
+		requireOneSpelling(source, plan.label, spellings);
 		const again = plan.columns.flatMap(({ name }): [string, CellReader][] => {
 			const read = columns.get(name)!.secondPass();
 			return read === undefined ? [] : [[name, (cell, isDrawn) => isDrawn && read(cell)]];
@@ -168,6 +177,22 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		};
 	};
 	return { header, partial, publicRows, tally };
+}
+
+/** A label with more distinct cells is no yes-no column. */
+const MAX_SPELLINGS = 16;
+
+/** `0` and `false` would be two classes, as when pandas has given one month's file another type. */
+function requireOneSpelling(source: string, label: string | undefined, cells: ReadonlySet<string>): void {
+	const answerOf = codeOf({ name: "", kind: "yes-no" });
+	const answers = [...cells].filter((cell) => !Number.isNaN(answerOf(cell)));
+	const hasDigits = answers.map((cell) => /\d/.test(cell));
+	if (!answers.every((cell) => Number.isFinite(answerOf(cell))) || new Set(hasDigits).size < 2) return;
+	throw new AlthingError(
+		"data.unknown_label",
+		`${source}: label "${label}" is written both as 0 or 1 and in words, such as true or false. Write it in one way, or pass a --schema, and a --mapping for the other spelling.`,
+		{ source },
+	);
 }
 
 /** Returns undefined for an omitted column. Only public inputs determine which columns are omitted. */

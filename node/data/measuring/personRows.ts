@@ -9,6 +9,7 @@ import { PERSON_WORDS, personHashes } from "../../../src/data/persons/personIds.
 import { personOrder } from "../../../src/data/persons/personOrder.ts";
 
 export interface DrawnRows {
+	readonly column: { readonly place: number; readonly name: string };
 	readonly persons: number;
 	/** For each row in the order of the file, 1 if it was drawn. */
 	readonly isDrawn: Uint8Array;
@@ -46,13 +47,13 @@ export async function oneRowOfEach(
 	const persons = personStarts.length - 1;
 	const isDrawn = new Uint8Array(rows);
 	for (let one = 0; one < persons; one++) isDrawn[order[drawRows(personStarts, one, 1)[0]!]!] = 1;
-	return { persons, isDrawn };
+	return { column: { place, name: person }, persons, isDrawn };
 }
 
 /** Returns the texts with every row empty that was not drawn, so that no person weighs more than another. */
 export function withDrawnRows(texts: SourceTexts, { isDrawn }: DrawnRows): SourceTexts {
 	return {
-		...texts,
+		columns: texts.columns,
 		async *chunks(...asked) {
 			let first = 0;
 			for await (const chunk of texts.chunks(...asked)) {

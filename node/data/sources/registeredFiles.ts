@@ -109,7 +109,7 @@ export class RegisteredFiles {
 		throw new LostFiles(
 			name,
 			lost,
-			`register their successors with \`althing data extend ${name} --replace\``,
+			`register their successors with \`althing data extend ${name} --replace NUMBER\``,
 		);
 	}
 

@@ -14,6 +14,7 @@ import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed, isLegacySplit, personSplitter } from "../../../src/data/split/split.ts";
+import { asRefusal } from "../../../src/data/survey/nonRecords.ts";
 import { type DataSummary, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
 import { unusable } from "../../../src/data/survey/unusableRecords.ts";
@@ -196,7 +197,13 @@ function requireRecords(
 	// In that case, the columns are probably in a different order.
 	const order =
 		location.kind === "csv" && location.format?.header === "none" && headerlessWarning(location.format);
-	throw order ? new AlthingError(problem.code, `${problem.message} ${order}`, problem.facts) : problem;
+	// Filling in their cells would turn them into records.
+	const others = (summary.warnings ?? []).map(asRefusal);
+	throw new AlthingError(
+		problem.code,
+		[problem.message, order || [], others].flat().join(" "),
+		problem.facts,
+	);
 }
 
 /** Counts the test set of a dataset that keeps its split from release 0.1. */

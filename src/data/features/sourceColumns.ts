@@ -196,7 +196,7 @@ function wrongColumns(
 	];
 	return new AlthingError(
 		"data.wrong_columns",
-		`${source} does not match schema "${description}": ${problems.join("; ")}. Rename the columns to match the schema, and list unused columns under \`ignore\`.`,
+		`${source} does not match schema "${description}": ${problems.join("; ")}. Rename the columns or map them with --mapping, and list unused columns under \`ignore\`.`,
 		{ missing, extra },
 	);
 }

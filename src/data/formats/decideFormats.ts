@@ -24,6 +24,8 @@ export interface FormatRequest {
 	readonly stated: StatedFormats;
 	/** The person column, if the evidence is to be counted in persons. */
 	readonly person?: { readonly place: number; readonly name: string } | undefined;
+	/** Without a schema: one row of each person, which shows whether a column has more values or more texts. */
+	readonly oneRowEach?: SourceTexts | undefined;
 	/** The formats of the dataset's earlier deliveries. */
 	readonly earlier?: DecidedFormats | undefined;
 	/** How strongly the file type implies that the point in 1.234 is a decimal mark. */
@@ -65,13 +67,17 @@ const FORMATS: Readonly<Record<Question["key"], readonly string[]>> = {
  * @throws AlthingError as {@link reportFindings} and {@link formatsByColumn}, and any read error
  */
 export async function decideFormats(request: FormatRequest): Promise<FormatDecision> {
-	const { texts, gather, pointConvention, ...asked } = request;
+	const { texts, gather, pointConvention, oneRowEach, ...asked } = request;
 	const { source, columns } = asked;
 	const stated = formatsByColumn(request.stated, columns);
 	const inquiry = new Inquiry(texts, asked);
 	const { questions } = inquiry;
 	if (gather === undefined) await inquiry.read();
 	else if (questions.length > 0) await gather(asked, merging(questions));
+
+	const sampled = oneRowEach && (await evidenceIn(oneRowEach, { ...asked, person: undefined }));
+	for (const [i, { values, valuesWithoutFormat, texts: others }] of sampled?.parts.entries() ?? [])
+		Object.assign(questions[i]!.evidence, { values, valuesWithoutFormat, texts: others });
 
 	const formats = new Map(columns.map((column, i) => [column, stated[i]!]));
 	const toRestate = new Map(formats);

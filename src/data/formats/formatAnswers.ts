@@ -40,7 +40,7 @@ export function answerer(
 		const answer = inferred(question, pooled, pooledByValues, convention);
 		return question.column.as === undefined
 			? withoutSchema(question, answer, pooled)
-			: withCentury(question, besideEarlier(question, answer, convention));
+			: withCentury(question, besideEarlier(question, answer));
 	};
 }
 
@@ -72,10 +72,9 @@ function inferred(
  * Refuses to read a delivery otherwise than earlier ones, unless its own cells prove the change. Their format is not simply
  * adopted, because one of their records may have decided it.
  */
-function besideEarlier({ key, evidence, earlier }: Question, answer: Answer, convention: Convention): Answer {
+function besideEarlier({ evidence, earlier }: Question, answer: Answer): Answer {
 	const { format = earlier, findings } = answer;
-	const isTyped = key === "decimal" && convention === "firm" && format === 0;
-	if (earlier < 0 || format === earlier || isTyped || findings.some(isRefusal)) return answer;
+	if (earlier < 0 || format === earlier || findings.some(isRefusal)) return answer;
 
 	const proofs = evidence.against[earlier]!;
 	if (evidence.differ(format, earlier) && proofs.weight < FIRM_PROOF)
@@ -104,7 +103,7 @@ function withoutSchema(question: Question, answer: Answer, pooled: readonly numb
 	const [againstDayFirst = 0, againstMonthFirst = 0] = pooled;
 	const proofs = Math.max(againstDayFirst, againstMonthFirst);
 	if (proofs === 1) return { findings: [{ kind: "unproven", records: open }] };
-	const staysText = proofs === 0 && open.count > 1 && evidence.valuesWithoutFormat === 0;
+	const staysText = proofs === 0 && open.weight > 1 && evidence.valuesWithoutFormat === 0;
 	return staysText ? { findings: [{ kind: "read as text", records: open }] } : answer;
 }
 

@@ -91,6 +91,11 @@ export function nonRecordWarnings(
 	].filter((warning) => typeof warning === "string");
 }
 
+/** Restates one of {@link nonRecordWarnings} for a source that is refused. */
+export function asRefusal(warning: string): string {
+	return warning.replace(/\. They are read as records\..*/, ": remove those first, and do not fill them in.");
+}
+
 export function isNonRecordWarning(warning: string): boolean {
 	return warning.startsWith(TOTALS) || warning.startsWith(NOTES);
 }

@@ -36,10 +36,16 @@ export function repetitionsAmong(parts: readonly RowCounts[], rate: number, hasI
 	const isCertain = hasIds && total(pairsWithin) === 0;
 	const seen = new Map<number, { count: number; readonly part: number }>();
 	let pairsBefore = 0;
+	let multiplesBefore = 0;
 
 	return parts.flatMap((counts, part) => {
 		let pairsAcross = 0;
 		const byPart = new Map<number, number>();
+		const shared = { rows: 0, unequal: 0 };
+		const multipleShare = Math.min(
+			multiplesBefore / Math.max(1, seen.size),
+			multiplesIn(counts) / Math.max(1, counts.size),
+		);
 		for (const [hash, count] of counts) {
 			const known = seen.get(hash);
 			if (known === undefined) {
@@ -48,15 +54,35 @@ export function repetitionsAmong(parts: readonly RowCounts[], rate: number, hasI
 			}
 			pairsAcross += count * known.count;
 			byPart.set(known.part, (byPart.get(known.part) ?? 0) + Math.min(count, known.count));
+			shared.rows++;
+			if (count !== known.count) shared.unequal++;
 			known.count += count;
 		}
 
 		const byChance = isCertain ? 0 : maxPairsByChance(pairsWithin[part]!, pairsBefore);
 		pairsBefore += pairsAcross + pairsWithin[part]!;
-		if (pairsAcross <= byChance) return [];
+		multiplesBefore += multiplesIn(counts);
+		if (pairsAcross <= byChance && !areCopied(shared, multipleShare)) return [];
 		const [earlier] = [...byPart].reduce((most, one) => (one[1] > most[1] ? one : most));
 		return { part, earlier, rows: Math.round(total(byPart.values()) / rate) };
 	});
+}
+
+function multiplesIn(counts: RowCounts): number {
+	return total([...counts.values()].map((count) => Number(count > 1)));
+}
+
+/**
+ * For tables that repeat rows themselves, such as group bookings: whether the distinct rows that two of them share are as
+ * frequent in both too often for chance. Independent counts differ at least when one is 1 and the other is not.
+ * @param multipleShare the fraction of a table's distinct rows that occur several times
+ */
+function areCopied(
+	{ rows, unequal }: { readonly rows: number; readonly unequal: number },
+	multipleShare: number,
+): boolean {
+	const chance = 2 * multipleShare * (1 - multipleShare);
+	return unequal < Math.min(rows * chance - 3 * Math.sqrt(rows * chance * (1 - chance)), (rows * chance) / 4);
 }
 
 /**

@@ -89,7 +89,9 @@ export function createOnnxBackend(model: Model, threads = 1): Backend {
 		const file = compileProgram(ops, model, kind, size, rowsPerExample);
 		// Threads that scatter to the same row race and lose terms, which would break the clipping bound.
 		const scatters = ops.nodes.some(({ opType }) => opType === "ScatterND");
-		return await createSession(file, scatters ? 1 : threads);
+		// So would an example's result that depends on its chunk's size, as it does with several threads.
+		const isClipped = kind !== "logits" && kind !== "gradient";
+		return await createSession(file, scatters || isClipped ? 1 : threads);
 	};
 
 	return {

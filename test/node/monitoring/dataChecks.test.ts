@@ -13,7 +13,7 @@ afterAll(() => site.end());
 
 const slow = { tags: ["slow"], timeout: 300_000 };
 const problemOf = async (name: string, late = new AbortController().signal) =>
-	(await dataChecks(site.datasets, late)).find((check) => check.name === `data set ${name}`);
+	(await dataChecks(site.datasets, true, late)).find((check) => check.name === `data set ${name}`);
 
 it("names each lost file of each delivery, but not in the error of a job", slow, async () => {
 	const first = await site.write("grown/site=SECRET/1.csv", visits(numbers(0)));
@@ -21,7 +21,7 @@ it("names each lost file of each delivery, but not in the error of a job", slow,
 	const second = await site.write("grown/site=SECRET/2.csv", visits(numbers(100)));
 	await site.extend("grown");
 	await writeFile(first, visits(numbers(0)));
-	expect(await dataChecks(site.datasets)).toMatchObject([{ name: "data sets", state: "ok" }]);
+	expect(await dataChecks(site.datasets, true)).toMatchObject([{ name: "data sets", state: "ok" }]);
 
 	await rm(first);
 	await writeFile(second, visits(numbers(100)).replace("\n", " "));
@@ -84,4 +84,13 @@ it("warns of a check that does not finish", slow, async () => {
 	const hanging = vi.spyOn(site.datasets, "requireUnchanged").mockReturnValue(new Promise(() => {}));
 	expect(await problemOf("slow", AbortSignal.abort())).toMatchObject({ state: "warning" });
 	hanging.mockRestore();
+});
+
+it("names no file to other roles", async () => {
+	await site.write("named/mrn-4711.csv", visits(numbers(90_000)));
+	await site.add("named");
+	await rm(site.path("named/mrn-4711.csv"));
+	const checks = await dataChecks(site.datasets, false);
+	expect(checks).toContainEqual(expect.objectContaining({ name: "data set named", state: "failed" }));
+	expect(JSON.stringify(checks)).not.toContain("mrn-4711");
 });

@@ -35,13 +35,16 @@ const textsOf = (rows: readonly Row[]) => ({
 async function read(
 	rows: readonly Row[],
 	others: readonly Row[],
-	as: object,
+	as: object | undefined,
 	more: Partial<FormatRequest> = {},
 ) {
 	const columns = ["a", "b"].map((name, i) => ({ place: i + 1, name, as: as as never }));
 	const decided = await decideFormats({
 		...{ source: "table", texts: textsOf(rows), columns, stated: {}, pointConvention: "weak", ...more },
 		person: { place: 0, name: "id" },
+		oneRowEach: as
+			? undefined
+			: textsOf(rows.filter(([id], i) => rows.findIndex((row) => row[0] === id) === i)),
 		async gather(request, take) {
 			for (const shard of [rows.slice(0, -1), rows.slice(-1)])
 				take(structuredClone(await evidenceIn(textsOf(shard), request)));
@@ -50,7 +53,9 @@ async function read(
 	if (decided === undefined) return undefined;
 	const formatOf = (name: string) => decided.formats.find(({ column }) => column === name);
 	return columns.map(({ place, name }) =>
-		others.map((row) => codeOf(as as never, formatOf(name))(row[place]!)),
+		others.flatMap((row) =>
+			(as ? [as] : [NUMBER, DATE]).map((kind) => codeOf(kind as never, formatOf(name))(row[place]!)),
+		),
 	);
 }
 
@@ -76,10 +81,11 @@ it.each([NUMBER, DATE])("holds for any columns of the kind $kind", async (column
 	const property = fc.asyncProperty(
 		rowsOf(fc.constantFrom("1", "2", "3"), 3),
 		rowsOf(fc.constant("9"), 2),
-		fc.boolean(),
+		fc.constantFrom(column, { ...column, unreadable: "missing" }, undefined),
 		settings,
-		async (others, own, isLenient, more) => {
-			const as = { ...column, ...(isLenient && { unreadable: "missing" }) };
+		async (others, own, as, more) => {
+			// Without bounds, a two-digit year is never read as a date.
+			fc.pre(as !== undefined || !/\/\d\d(?:,|$)/.test([...others, ...own].join()));
 			const [before, after] = [
 				await read(others, others, as, more),
 				await read([...others, ...own], others, as, more),

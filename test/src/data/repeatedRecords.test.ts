@@ -27,6 +27,18 @@ it.each([1000, 1e9])("finds a repeated export of %i possible rows", (values) => 
 	]);
 });
 
+it("finds a small overlap of files that repeat rows themselves", () => {
+	const month = () =>
+		Float64Array.from(
+			[...drawn(900, 1e12)].flatMap((row, i) => Array(i % 8 === 0 ? 2 + (i % 5) : 1).fill(row)),
+		);
+	const [june, july] = [month(), month()];
+	expect(repetitionsIn(june, july)).toEqual([]);
+	expect(repetitionsIn(june, Float64Array.of(...june.slice(0, 70), ...july))).toEqual([
+		{ part: 1, earlier: 0, rows: 70 },
+	]);
+});
+
 it("estimates the repeated rows of a large folder from a sample", () => {
 	const rows = drawn(500_000, 1e15);
 	const [found] = repetitionsIn(rows.slice(0, 300_000), rows.slice(295_000));

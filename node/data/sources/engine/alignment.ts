@@ -13,6 +13,8 @@ export const commonColumnSchema = z.strictObject({
 	holds: z.enum(["texts", "numbers", "dates"]),
 	isRowNames: z.boolean().optional(),
 	warning: z.string().optional(),
+	/** Set if some file lacks it. */
+	isPartial: z.boolean().optional(),
 	/**
 	 * In a delivery: the name under which the dataset's split and sketches know the column, if a mapping has renamed it.
 	 * Null for a column that earlier deliveries do not have, which is left out of both.
@@ -82,12 +84,11 @@ export class CommonColumns {
 	}
 
 	get all(): CommonColumn[] {
-		return this.#columns.map((column) => ({ holds: "texts", ...column }));
-	}
-
-	/** The names of the columns that some file lacks. */
-	get partial(): string[] {
-		return this.#columns.flatMap(({ name }, i) => (this.#counts[i] === this.#files ? [] : name));
+		return this.#columns.map((column, i) => ({
+			holds: "texts",
+			...column,
+			...(this.#counts[i] !== this.#files && { isPartial: true }),
+		}));
 	}
 
 	/** The field `columns` of a location, which files that agree do not need. */

@@ -56,7 +56,7 @@ interface Choice {
 
 export interface Manifest {
 	readonly location: FolderLocation;
-	readonly columns: CommonColumns;
+	readonly columns: readonly CommonColumn[];
 	readonly warnings: readonly string[];
 }
 
@@ -140,7 +140,7 @@ export async function manifestOf(
 	] as const;
 	return {
 		location: { ...location, ...(mapping && { mapping }) },
-		columns,
+		columns: columns.all,
 		warnings: [
 			...doubts.slice(0, MAX_FILE_WARNINGS),
 			...counted.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}.`),

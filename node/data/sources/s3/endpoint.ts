@@ -5,8 +5,9 @@ import { badCredentials } from "../credentials.ts";
 
 export const DEFAULT_REGION = "us-east-1";
 const SCHEME = "s3://";
-/** Link-local addresses, and the IPv6 range of EC2's and EKS's metadata services, as a URL normalizes them. */
-const METADATA_HOST = /^(?:169\.254\.\d+\.\d+$|\[(?:::ffff:a9fe|fd00:ec2|fe80):)/;
+/** Link-local addresses, and the other addresses of the clouds' metadata services, as a URL normalizes them. */
+const METADATA_HOST =
+	/^(?:(?:169\.254\.\d+\.\d+|100\.100\.100\.200|metadata\.google\.internal\.?)$|\[(?:::ffff:a9fe|fd00:ec2|fe80):)/;
 
 interface Place {
 	readonly region?: string | undefined;

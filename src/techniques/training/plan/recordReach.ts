@@ -30,7 +30,8 @@ export function summationFor(expectedBatch: number, canShuffle: boolean): Summat
 
 /**
  * Returns an L2 bound on one record's effect on a sum of float32 gradients clipped to `norm`. It includes the
- * record's effect on the rounding of all others in the batch.
+ * record's effect on the rounding of all others in the batch. Their own gradients must not depend on their chunk
+ * (docs/decisions/010).
  *
  * A record shifts all later ones into other chunks, unless the batch is shuffled. A uniform order with the record is one
  * without it, in which the record takes a uniform place and the displaced one goes last (Fisher-Yates). Under this

@@ -229,7 +229,7 @@ describe("a delivery", () => {
 		const { name } = await add(await file(visits(numbers(30_000), personOf)), { ...PLAIN, person: "id" });
 		const before = site.datasets.require(name);
 		const later = visits(numbers(30_100), personOf).replace("id", "mrn");
-		await extend(name, later, { mapping: { id: "mrn" } });
+		await extend(name, later, { mapping: { id: "mrn" }, reason: "their labels stay the same" });
 		expect(site.datasets.require(name)).toMatchObject({
 			persons: before.persons,
 			heldOutRows: 2 * before.heldOutRows,
@@ -243,6 +243,38 @@ describe("a delivery", () => {
 		expect((await extend(name, visits(numbers(20_480, 500)))).warnings.join()).toContain(
 			"about 20 of delivery 1",
 		);
+	});
+
+	it("gets no new budget without the ids that would show known records", async () => {
+		const common = (first: number) =>
+			lines("id,age,crp,ward", 300, (i) => `k${first + i},${(first + i) % 7},1,icu`);
+		const { name } = await add(await file(common(0)), STAYS);
+		const bare = (first: number) => common(first).replace(/^\w+,/gm, "");
+		expect(await extend(name, bare(150))).toMatchObject({
+			newAccount: false,
+			warnings: [expect.stringContaining('without "id"')],
+		});
+		expect(await extend(name, bare(1001).replaceAll("icu", "surgery"), { reason: "new ward" })).toMatchObject(
+			{ newAccount: true },
+		);
+	});
+
+	it("says how many records a correction drops, and a refusal names a total", async () => {
+		const { name } = await add(await file(visits(numbers(40_000))), VISITS);
+		const { warnings } = await extend(name, visits(numbers(40_060)), { replace: { first: 1, last: 1 } });
+		expect(warnings.join()).toContain("had 100 records. About 40 of them");
+
+		const costs = `${lines("id,age,crp", 30, (i) => `t${i},${i},${i * i}.5`)}Total,,${8555 + 15}\n`;
+		await expect(add(await file(costs), schema({ age: number(110), crp: number(1e5) }))).rejects.toThrow(
+			/look like totals.*line 32.*do not fill/,
+		);
+	});
+
+	it("changes no decimal mark in the texts of a JSON file", async () => {
+		const json = (...cells: string[]) =>
+			cells.map((cost) => `${JSON.stringify({ id: `j${count++}`, cost })}\n`).join("");
+		const { name } = await add(await file(json("1.107,5", "2,5")), schema({ cost: number(10_000) }));
+		await expect(extend(name, json("2.117", "3.250"))).rejects.toThrow("unlike in earlier deliveries");
 	});
 
 	it.each([
