@@ -157,7 +157,7 @@ export async function compareTables(
 	const [relation] = await overlapping(key, sketchOf(key, added), [sketch], (lookups) => {
 		const { layout, raw } = asSource(added);
 		rereads++;
-		return lookUp(key, lookups, layout, [{ rows: rowsOf(added), raw }]);
+		return lookUp(key, lookups, layout, () => [{ rows: rowsOf(added), raw }]);
 	});
 	return { overlaps: relation === "overlaps", rereads };
 }

@@ -105,6 +105,8 @@ export interface PassHints {
 	readonly lazy?: boolean;
 	/** The indices of the only feature columns that will be read. The others may hold anything. */
 	readonly features?: readonly number[];
+	/** Likewise for a chunk's `raw`, if `features` is given. */
+	readonly raw?: readonly number[] | undefined;
 	/** Keys will only be counted, so the source may hash them as survey/repeatedKeys.ts does. */
 	readonly hashedKeys?: boolean;
 }

@@ -18,6 +18,7 @@ export const MIN_OVERLAP = 0.2;
 const MIN_EXPECTED_MATCHES = 100;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
+const SIEVED_COLUMNS = 3;
 
 /** `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance. */
 export type Relation = "overlaps" | "contains" | "distinct";
@@ -124,11 +125,23 @@ class Comparison {
 		const probe = this.#projected(this.#earlier, 0, () => true).probe(this.#lacking === 0);
 		const matches = new Map([...probe.keys, ...probe.decoys].map((key) => [key, 0]));
 		return {
-			lookup: { columns: this.#columns(1), digests: [...matches.keys()] },
+			lookup: { columns: this.#columns(1), digests: [...matches.keys()], sieves: this.#sieves() },
 			add: (digest, rows) => matches.set(digest, rows),
 			overlap: () =>
 				this.#canProbeEarlier ? this.#ofSmaller(this.#earlier, containment(probe, matches, 1)) : 0,
 		};
+	}
+
+	/** Keys and decoys consist of the earlier sample's tokens, and its most varied columns rule out the most rows. */
+	#sieves(): Lookup["sieves"] {
+		const { detail, digests, columns } = this.#earlier;
+		if (detail === undefined) return undefined;
+		const tokensIn = (column: number) =>
+			new Set(Array.from(digests, (_, row) => detail.tokens[row * columns.length + column]!));
+		return this.#pairs
+			.map(([earlier, column]) => ({ column, tokens: tokensIn(earlier) }))
+			.sort((a, b) => b.tokens.size - a.tokens.size)
+			.slice(0, SIEVED_COLUMNS);
 	}
 
 	/** Selects the sampled rows for which the assumed sampling rates hold. */

@@ -139,12 +139,12 @@ export class TableSource implements RecordSource {
 	async *#chunksOf(
 		table: Table,
 		room: readonly Floats[],
-		{ lazy, features, hashedKeys }: PassHints,
+		{ lazy, features, raw, hashedKeys }: PassHints,
 		first = 0,
 	): AsyncIterable<ColumnChunk> {
 		const person = this.#person;
 		const ids = [this.#key, person?.sql].filter((sql) => sql !== undefined);
-		const asked = features === undefined ? this.#asked : this.#askedFor(features);
+		const asked = features === undefined ? this.#asked : this.#askedFor(features, raw);
 		const wanted = [...asked.map(({ sql }) => sql), ...ids];
 		const columns = asked.map(({ reader, into }) => ({
 			reader,
@@ -176,8 +176,11 @@ export class TableSource implements RecordSource {
 	}
 
 	/** Leaves out the expressions that only serve other features. One always remains, to count the rows. */
-	#askedFor(features: readonly number[]): readonly Asked[] {
-		const unread = new Set(this.#features.filter((_, i) => !features.includes(i)));
+	#askedFor(features: readonly number[], raw: readonly number[] | undefined): readonly Asked[] {
+		const unread = new Set([
+			...this.#features.filter((_, i) => !features.includes(i)),
+			...this.#raw.filter((_, i) => raw?.includes(i) === false),
+		]);
 		const asked = this.#asked.filter(({ into }) => into.some((room) => !unread.has(room)));
 		return asked.length > 0 ? asked : this.#asked.slice(0, 1);
 	}
