@@ -78,7 +78,11 @@ async function failure(
 	const { state, singleOrganization } = status;
 	const { rows } = await client.call("budget.report", { job });
 	if (rows.length === 0) spent.training = 0;
-	const summary = summaryOf(status);
+	const ways =
+		state === "waiting"
+			? ` It keeps its share of the budget until you run \`althing job resume\` or \`althing job abort ${job}\`.`
+			: "";
+	const summary = summaryOf(status) + ways;
 	// A waiting job may still be charged for its other rounds.
 	const isSettled = rows.length > 0 && state !== "waiting";
 	const ledgerRise = isSettled ? (await balanceOf(client, before.dataset)).epsilon - before.epsilon : 0;
