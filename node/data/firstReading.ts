@@ -44,7 +44,7 @@ export interface ReadDataset {
 	readonly twin: RegisteredDataset | undefined;
 }
 
-export interface ReadingContext {
+interface ReadingContext {
 	/** The latest registration under each name, removed or not, the newest first. */
 	readonly registered: () => readonly RegisteredDataset[];
 	/** The node's secret 32-byte key for sketches. */

@@ -1,16 +1,19 @@
 /** Ends a pass over a record source when a signal aborts. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { RecordSource } from "./columns.ts";
+import type { PassHints, RecordSource } from "./columns.ts";
 
 /** Yields a source's chunks, and interrupts the source when the signal aborts. */
 export async function* chunksUntil<Chunk>(
-	source: Pick<RecordSource, "name" | "interrupt"> & { chunks(): AsyncIterable<Chunk> },
+	source: Pick<RecordSource, "name" | "interrupt"> & {
+		chunks(parts?: undefined, hints?: PassHints): AsyncIterable<Chunk>;
+	},
 	signal: AbortSignal | undefined,
+	hints?: PassHints,
 ): AsyncIterable<Chunk> {
 	const interrupt = () => source.interrupt();
 	signal?.addEventListener("abort", interrupt);
 	try {
-		for await (const chunk of source.chunks()) {
+		for await (const chunk of source.chunks(undefined, hints)) {
 			if (signal?.aborted) break;
 			yield chunk;
 		}

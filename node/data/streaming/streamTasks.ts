@@ -22,6 +22,7 @@ import type { StudyProgress, StudyQuestion, Tallies } from "../../../src/techniq
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
+import type { IdScreen } from "../describing/repeatedIds.ts";
 import type { SamplePart } from "../overlap/bottomK.ts";
 import type { Lookup } from "../overlap/lookup.ts";
 import type { Relation } from "../overlap/overlap.ts";
@@ -107,6 +108,7 @@ export interface SurveyPart {
 	readonly records: RecordsPart;
 	readonly split: SplitPart;
 	readonly keys: Float64Array;
+	readonly ids: ReturnType<IdScreen["part"]> | undefined;
 	readonly sketch: SketchPart | undefined;
 	readonly rawHeldOutRows: number;
 	readonly files: readonly FileDigests[];

@@ -15,8 +15,6 @@ import { SketchBuilder } from "../../overlap/sketch.ts";
 import type { FolderFile } from "../../sources/location.ts";
 import type { FileDigests, SurveyedSet, SurveyPart } from "../streamTasks.ts";
 
-type IdsPart = { readonly ids?: ReturnType<IdScreen["part"]> | undefined };
-
 export class SurveyTotals {
 	readonly records: RecordSurvey;
 	readonly split: SplitSurvey;
@@ -66,12 +64,7 @@ export class SurveyTotals {
 		const files: readonly FolderFile[] = location.kind === "folder" ? location.files : [];
 		let before = { content: 0, fingerprint: 0 };
 		let fileRows = 0;
-		const source = this.#source;
-		const chunks = () => source.chunks(undefined, { hashedKeys: true });
-		for await (const chunk of chunksUntil(
-			{ name: source.name, interrupt: () => source.interrupt(), chunks },
-			signal,
-		)) {
+		for await (const chunk of chunksUntil(this.#source, signal, { hashedKeys: true })) {
 			this.#add(chunk);
 			visit?.(chunk);
 			fileRows += chunk.rows;
@@ -83,7 +76,7 @@ export class SurveyTotals {
 		}
 	}
 
-	part(): SurveyPart & IdsPart {
+	part(): SurveyPart {
 		const { records, split, keys, sketch, rawHeldOutRows, files } = this;
 		return {
 			records: records.part(),
@@ -98,7 +91,7 @@ export class SurveyTotals {
 	}
 
 	/** Adds the next shard, with the same result as reading its records. */
-	merge(part: SurveyPart & IdsPart): void {
+	merge(part: SurveyPart): void {
 		this.records.merge(part.records);
 		this.split.merge(part.split);
 		this.keys.merge(part.keys);

@@ -45,10 +45,7 @@ export async function runRegistrationTask(
 		}
 		case "lookUp": {
 			const count = (source: RecordSource) =>
-				lookUp(task.key, task.lookups, source, (raw) => {
-					const chunks = () => source.chunks(undefined, { features: [], raw });
-					return chunksUntil({ name: source.name, interrupt: () => source.interrupt(), chunks }, signal);
-				});
+				lookUp(task.key, task.lookups, source, (raw) => chunksUntil(source, signal, { features: [], raw }));
 			return { kind: "sums", sums: await reading(task.set, count, { raw: true, signal }) };
 		}
 	}
