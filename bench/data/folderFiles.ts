@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
-import { sqlText } from "../../node/data/sources/engine/lockedEngine.ts";
+import { sqlText } from "../../node/data/sources/engine/sql.ts";
 
 const FEATURES = Array.from({ length: 64 }, (_, i) => `x${i}`);
 /** Each file shifts these columns against the others by one more row, so that no row occurs twice. */

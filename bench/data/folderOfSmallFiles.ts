@@ -4,7 +4,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
 import { tableFromArrays, tableToIPC, timestamp } from "@uwdata/flechette";
-import { sqlText } from "../../node/data/sources/engine/lockedEngine.ts";
+import { sqlText } from "../../node/data/sources/engine/sql.ts";
 import type { Bench } from "../bench.ts";
 import { amount } from "../results/results.ts";
 import { measured } from "./folderMeter.ts";

@@ -264,7 +264,7 @@ describe("a budget", () => {
 });
 
 describe("a data file", () => {
-	it("that is gone when a job starts withdraws the organization, naming it", {
+	it("that is gone when a job starts withdraws the organization", {
 		timeout: TEST_MS,
 	}, async () => {
 		const node = fleet.node(1);
@@ -272,7 +272,9 @@ describe("a data file", () => {
 		await rename(path, `${path}.away`);
 		const job = await approved(await submit({ epsilon: 2, rounds: 3 }));
 		const withdrawn = await node.untilEvent("job.withdrawn", (event) => event.job === job);
-		expect(withdrawn.data.reason).toContain(path);
+		expect(withdrawn.data.reason).toContain("A file of dataset digits-8x8 is gone");
+		// Every role reads events, and only an admin may learn a path.
+		expect(withdrawn.data.reason).not.toContain(node.directory);
 		await fleet.node(0).untilCompleted(job);
 		await rename(`${path}.away`, path);
 		await everywhere(job, "completed");

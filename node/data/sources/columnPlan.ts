@@ -12,7 +12,7 @@ import { canonicalFloat32, legacyRawNumber, type NumberCode, NumberColumn } from
 import { ofShortened, shortenedSql } from "./columns/shortenedTexts.ts";
 import { TextColumn } from "./columns/textColumn.ts";
 import { withTimestamps } from "./columns/timestampCodes.ts";
-import { sqlName } from "./engine/lockedEngine.ts";
+import { sqlName } from "./engine/sql.ts";
 import type { Table } from "./engine/table.ts";
 import { isNumeric, textSql } from "./engine/tableTexts.ts";
 

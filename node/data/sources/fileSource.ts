@@ -12,9 +12,8 @@ import {
 	type LockedEngine,
 	openLockedEngine,
 	type SharedEngine,
-	sqlList,
-	sqlText,
 } from "./engine/lockedEngine.ts";
+import { sqlList, sqlText } from "./engine/sql.ts";
 import { plainIndexes, type Table } from "./engine/table.ts";
 import { tableTexts } from "./engine/tableTexts.ts";
 import { openIdx } from "./idxSource.ts";

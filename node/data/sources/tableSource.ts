@@ -29,8 +29,9 @@ import { columnCodes } from "./columns/columnCodes.ts";
 import { NumberColumn } from "./columns/numberColumn.ts";
 import { textsOf, visitCells, wholeText } from "./engine/chunkTexts.ts";
 import { engineChunks } from "./engine/engineChunks.ts";
-import { type LockedEngine, sqlText } from "./engine/lockedEngine.ts";
+import type { LockedEngine } from "./engine/lockedEngine.ts";
 import { describedColumns } from "./engine/rowNames.ts";
+import { sqlText } from "./engine/sql.ts";
 import { inOrderOfNames, labelColumn, type Table } from "./engine/table.ts";
 import { isNumeric, tableTexts, textSql } from "./engine/tableTexts.ts";
 

@@ -10,7 +10,7 @@ import { CANONICAL, RAW, readId } from "../../../node/data/sources/columns/idCod
 import { ofShortened, shortenedSql } from "../../../node/data/sources/columns/shortenedTexts.ts";
 import { TextColumn } from "../../../node/data/sources/columns/textColumn.ts";
 import { withTimestamps } from "../../../node/data/sources/columns/timestampCodes.ts";
-import { sqlText } from "../../../node/data/sources/engine/lockedEngine.ts";
+import { sqlText } from "../../../node/data/sources/engine/sql.ts";
 
 const rawCode = legacyRawCodeOf({ decimal: "." });
 const rawWithComma = legacyRawCodeOf({ decimal: ",", slashDates: "day-first" });

@@ -5,7 +5,7 @@
  */
 import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
 import { BLANKS, LONG, LONG_DIGITS } from "../../files/legacyRawCode.ts";
-import { sqlText } from "../engine/lockedEngine.ts";
+import { sqlText } from "../engine/sql.ts";
 import { type FrozenCode, RAW } from "./idCodes.ts";
 
 /** Letters of Latin, Cyrillic, Chinese, Japanese and Korean that are in Unicode's composed form (NFC) in any sequence. */

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
-import { sqlName } from "./lockedEngine.ts";
+import { sqlName } from "./sql.ts";
 import type { Table } from "./table.ts";
 
 export const commonColumnSchema = z.strictObject({

@@ -5,6 +5,7 @@
  */
 import { isAbsolute } from "node:path";
 import { type DuckDBConnection, DuckDBInstance } from "@duckdb/node-api";
+import { sqlList } from "./sql.ts";
 
 export interface EngineLimits {
 	readonly threads: number;
@@ -94,18 +95,4 @@ export class SharedEngine {
 		this.#engine = undefined;
 		(await engine?.catch(() => undefined))?.close();
 	}
-}
-
-/** Quotes an SQL string literal. */
-export function sqlText(text: string): string {
-	return `'${text.replaceAll("'", "''")}'`;
-}
-
-export function sqlList(texts: readonly string[]): string {
-	return `[${texts.map(sqlText).join(", ")}]`;
-}
-
-/** Quotes an SQL identifier. */
-export function sqlName(name: string): string {
-	return `"${name.replaceAll('"', '""')}"`;
 }

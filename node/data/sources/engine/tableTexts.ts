@@ -5,7 +5,8 @@ import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts"
 import { standInFor } from "../../../../src/data/formats/standIns.ts";
 import { SHORT_BYTES, slicingDecoder, textsOf, wholeText } from "./chunkTexts.ts";
 import { engineChunks } from "./engineChunks.ts";
-import { type LockedEngine, sqlName } from "./lockedEngine.ts";
+import type { LockedEngine } from "./lockedEngine.ts";
+import { sqlName } from "./sql.ts";
 import type { Table, TableColumn } from "./table.ts";
 
 /** In a smaller table, the further queries cost more than they save. */

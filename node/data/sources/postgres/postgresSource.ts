@@ -12,8 +12,8 @@ import { personHashes } from "../../../../src/data/persons/personIds.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { canonicalText } from "../../files/canonicalCell.ts";
 import { columnCodes } from "../columns/columnCodes.ts";
-import { sqlName } from "../engine/lockedEngine.ts";
 import { describedColumns, markingRowNames } from "../engine/rowNames.ts";
+import { sqlName } from "../engine/sql.ts";
 import { inOrderOfNames, labelColumn } from "../engine/table.ts";
 import {
 	type Cell,

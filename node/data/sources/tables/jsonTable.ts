@@ -4,8 +4,9 @@
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { MAX_JSON_RECORD_BYTES } from "../../files/limits.ts";
-import { type LockedEngine, sqlText } from "../engine/lockedEngine.ts";
+import type { LockedEngine } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
+import { sqlText } from "../engine/sql.ts";
 import type { Table } from "../engine/table.ts";
 import { columnsOf, NO_PATH_COLUMNS } from "./parquetTable.ts";
 

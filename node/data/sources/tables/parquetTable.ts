@@ -1,7 +1,8 @@
 /** Opens a local or remote Parquet file as a DuckDB table. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { type LockedEngine, sqlList, sqlText } from "../engine/lockedEngine.ts";
+import type { LockedEngine } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
+import { sqlList, sqlText } from "../engine/sql.ts";
 import type { Table, TableColumn } from "../engine/table.ts";
 import { withLocalTimes, zonesIn } from "./parquetZones.ts";
 

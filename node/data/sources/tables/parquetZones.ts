@@ -1,6 +1,7 @@
 /** Parquet stores a zoned timestamp in UTC. Its zone is in the metadata that Arrow or pandas adds. */
 import { z } from "zod";
-import { type LockedEngine, sqlName, sqlText } from "../engine/lockedEngine.ts";
+import type { LockedEngine } from "../engine/lockedEngine.ts";
+import { sqlName, sqlText } from "../engine/sql.ts";
 import type { TableColumn } from "../engine/table.ts";
 
 const ZONED = "TIMESTAMP WITH TIME ZONE";

@@ -4,7 +4,7 @@ import { dirname, relative, sep } from "node:path";
 import { unescape as percentDecoded } from "node:querystring";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import { widened } from "../engine/alignment.ts";
-import { sqlList, sqlName, sqlText } from "../engine/lockedEngine.ts";
+import { sqlList, sqlName, sqlText } from "../engine/sql.ts";
 import type { Table } from "../engine/table.ts";
 
 /** The cells that a file's path gives to all its records. */

@@ -5,8 +5,8 @@ import { lineTooLong, MAX_LINE_BYTES } from "../../files/limits.ts";
 import type { TextFormat } from "../../files/textFormat.ts";
 import { linesOfRecords } from "../../files/textStructure.ts";
 import { textWarnings } from "../../files/textWarnings.ts";
-import { sqlName, sqlText } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
+import { sqlName, sqlText } from "../engine/sql.ts";
 import type { Table, TableColumn } from "../engine/table.ts";
 import { NO_PATH_COLUMNS } from "./parquetTable.ts";
 

@@ -3,7 +3,8 @@ import { appendFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from "
 import { dirname, join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { expect, it } from "vitest";
-import { SharedEngine, sqlText } from "../../../../node/data/sources/engine/lockedEngine.ts";
+import { SharedEngine } from "../../../../node/data/sources/engine/lockedEngine.ts";
+import { sqlText } from "../../../../node/data/sources/engine/sql.ts";
 import { alikeBatches, batchesOf, runsOf } from "../../../../node/data/sources/folders/runs.ts";
 import type { FolderLocation } from "../../../../node/data/sources/location.ts";
 import { openLocation } from "../../../../node/data/sources/openLocation.ts";
