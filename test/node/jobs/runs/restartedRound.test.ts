@@ -1,93 +1,16 @@
 /** Peers can have a round start twice. With correlated noise, that must not begin a new history. */
 import { expect, test } from "vitest";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
-import { withSumProtection } from "../../../../node/jobs/admission/sumProtection.ts";
-import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { seal } from "../../../../src/privacy/kernel/sealing.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
-import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
 import { charter, keys } from "../judging.ts";
+import { correlatedSite, ROUNDS } from "./correlatedSite.ts";
 
 async function spentBy(rules: object, computedTwice: boolean, sendsFirst: boolean) {
-	const own = charter(rules, keys.slice(0, 3));
-	const privacy = {
-		mechanism: "distributed_gaussian",
-		epsilon: 4,
-		delta: 1e-6,
-		correlation: "banded",
-		minimumSeparation: 8,
-	};
-	const spec = withSumProtection(
-		digitsJob({ privacy, training: { rounds: 16, expectedBatch: 180 } }),
-		own,
-	) as never as ReturnType<typeof digitsJob>;
-	const participation = requireCharter(spec, own);
-	const plan = planTraining(spec, participation);
-	const budgets = new Budgets({
-		journal: { append: async () => 0 },
-		records: [],
-		defaults: { epsilon: 100, delta: 1e-5 },
-	});
-	await budgets.openAccount(spec.data.set);
-	const charges = new RoundCharges({
-		self: { peer: "us" },
-		budgets,
-		siteStates: { settle: async () => {} } as never,
-	});
-	const trainer = await createTrainer({ model: plan.model });
-	const local = new LocalTrainer({
-		spec,
-		plan,
-		data: digitsSites(5)[0]!,
-		trainer,
-		participationKey: new Uint8Array(32),
-	});
-	const state = initialState(spec, plan, "job", new Uint8Array(32));
-	const atSite = async (
-		_job: unknown,
-		_name: string,
-		{ round, history }: { round: number; history: never },
-	) => {
-		const { vector, draws, own: _, ...rest } = await local.contribute(round, state, { history });
-		return { ...rest, output: seal({ vector }, draws) };
-	};
-	const work = new TrainingWork({
-		charges,
-		self: "us",
-		tasks: () => atSite,
-		streamed: async () => {},
-	} as never);
-	const job = {
-		jobId: "job",
-		spec,
-		submitter: "us",
-		participation,
-		plan: planJob(spec, participation),
-	} as never;
-	const compute = async (round: number) =>
-		(
-			(await work.execute(
-				job,
-				{} as never,
-				{ kind: "contribute", round, state: new Uint8Array() } as never,
-			)) as unknown as { output: never }
-		).output;
-
-	const send = (round: number, output: never) => charges.release(job, round, 0, output);
-	for (let round = 0; round < 16; round++) {
+	const { compute, send, finish } = await correlatedSite(charter(rules, keys.slice(0, 3)));
+	for (let round = 0; round < ROUNDS; round++) {
 		const first = await compute(round);
 		if (!computedTwice || sendsFirst) await send(round, first);
 		if (computedTwice) await send(round, await compute(round));
 	}
-	await trainer.dispose();
-	return await budgets.spentBy(spec.data.set, "job", traitsOf(spec).promise!);
+	return await finish();
 }
 
 test.each([
