@@ -2,7 +2,6 @@
  * What the jobs that this node has accepted will cost. Admission counts it, because two jobs that each fit a budget can
  * spend it together before either has a result. Only the ledger enforces limits, so nothing here is stored.
  */
-
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { BudgetLedger, PlannedJob } from "../../src/privacy/budget/ledger.ts";
 import { accountsAbove } from "./accountPath.ts";

@@ -1,7 +1,6 @@
 /**
  * Chooses among the protocols that can run a job: it estimates the time of each one and picks the fastest.
  */
-
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { withMiddles } from "../data/features/middles.ts";

@@ -2,7 +2,6 @@
  * Parses and resolves jobs of any technique. The technique determines the keys of a job file, and every
  * organization signs the resolved specification.
  */
-
 import { z } from "zod";
 import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";

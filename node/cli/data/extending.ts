@@ -1,5 +1,4 @@
 /** `althing data extend`, and the table of a dataset's deliveries. */
-
 import { resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { DeliveryView, Extended, Extension } from "../../api/data/deliveries.ts";

@@ -1,5 +1,4 @@
 /** Reads and checks a dataset's schema before it is sent, so that errors name line and column. */
-
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { withMiddles } from "../../../src/data/features/middles.ts";

@@ -1,5 +1,4 @@
 /** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
-
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";

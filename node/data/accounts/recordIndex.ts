@@ -1,5 +1,4 @@
 /** Finds the datasets, current or removed, whose records or persons a new one overlaps. */
-
 import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
 import type { Relation } from "../overlap/overlap.ts";

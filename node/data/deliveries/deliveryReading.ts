@@ -1,5 +1,4 @@
 /** The first pass over a delivery. */
-
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";

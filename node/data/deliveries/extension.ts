@@ -1,5 +1,4 @@
 /** Adds a delivery to a dataset, or replaces deliveries by their compacted or corrected files. */
-
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";

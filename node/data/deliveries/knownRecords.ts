@@ -1,5 +1,4 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
-
 import { AlthingError } from "../../../crypto/error.ts";
 import { COUNTED_TWICE } from "../../../src/data/survey/repeatedRecords.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";

@@ -2,7 +2,6 @@
  * Infers the kind of each column of a file, for `althing data describe`. It never infers bounds or
  * categories: a schema is public, so those must come from public knowledge and not from the records.
  */
-
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
 import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";

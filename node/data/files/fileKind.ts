@@ -1,5 +1,4 @@
 /** Detects the format of a data file from its first bytes. The file name is ignored. */
-
 import { open } from "node:fs/promises";
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";

@@ -2,7 +2,6 @@
  * Reads a file that has no schema, for its header, size and exact histograms. The results are for the
  * operator only.
  */
-
 import { AlthingError } from "../../../crypto/error.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";

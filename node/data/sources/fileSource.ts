@@ -1,5 +1,4 @@
 /** Opens a local file as a record source. */
-
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";

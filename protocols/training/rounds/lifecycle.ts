@@ -2,7 +2,6 @@
  * The round lifecycle: start the round after the head, drive its sum, record the result as the new head, and certify
  * that result when the next round's decision names it.
  */
-
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";

@@ -1,5 +1,4 @@
 /** A table that the locked engine reads, and the rules for its columns that all readers share. */
-
 import type { AlthingError } from "../../../../crypto/error.ts";
 import type { SourceTexts } from "../../../../src/data/columns.ts";
 import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellCodes.ts";

@@ -1,5 +1,4 @@
 /** Lists the data files of a folder. Only registration does this: passes read the manifest. */
-
 import { readdir, realpath } from "node:fs/promises";
 import { dirname, join, sep } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";

@@ -1,5 +1,4 @@
 /** Partition columns: subfolders named `key=value`, as Hive, Spark, Arrow and DuckDB write them. */
-
 import { dirname, relative, sep } from "node:path";
 import { unescape as percentDecoded } from "node:querystring";
 import { caseless, normalText } from "../../../../src/data/features/text.ts";

@@ -1,5 +1,4 @@
 /** Everything that registration counts, in a form that merges over consecutive shards. */
-
 import { chunksUntil } from "../../../../src/data/cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
 import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";

@@ -1,5 +1,4 @@
 /** A round of the automatic optimizer: a participant's sum, and the public step from the total to the next state. */
-
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Batch } from "../../../learning/batch.ts";
 import type { Summation } from "../../../learning/clipping.ts";

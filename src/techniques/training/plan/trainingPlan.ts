@@ -1,5 +1,4 @@
 /** The structure of a training plan: the model, the layout and encoding of the aggregated vector, and the noise. */
-
 import type { Participation } from "../../../jobs/participation.ts";
 import type { Summation } from "../../../learning/clipping.ts";
 import type { Model } from "../../../learning/model.ts";

@@ -1,5 +1,4 @@
 /** A node pays for every vector that leaves it, whatever the protocol has been made to believe. */
-
 import { describe, expect, test } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
