@@ -17,7 +17,7 @@ export function summaryText({ rows, columns, persons, unseenClasses }: Summary):
 	const unseen = unseenClasses.length === 0 ? "" : `\n\nNo record has the class ${unseenClasses.join(", ")}.`;
 	const places = columns.flatMap(({ name, where = {} }) =>
 		FINDINGS.flatMap(([key, finding]) =>
-			where[key] === undefined ? [] : [`\n${printable(name)}: ${finding} in ${where[key]}`],
+			where[key] === undefined ? [] : [`\n${printable(name)}: ${finding} in ${printable(where[key])}`],
 		),
 	);
 	const lines = places.length === 0 ? "" : `\n${places.join("")}`;

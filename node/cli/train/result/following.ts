@@ -80,7 +80,7 @@ async function failure(
 	if (rows.length === 0) spent.training = 0;
 	const ways =
 		state === "waiting"
-			? ` It keeps its share of the budget until you run \`althing job resume\` or \`althing job abort ${job}\`.`
+			? ` Run \`althing job resume ${job}\`, or \`althing job abort ${job}\` to free its share of the budget.`
 			: "";
 	const summary = summaryOf(status) + ways;
 	// A waiting job may still be charged for its other rounds.

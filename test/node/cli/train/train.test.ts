@@ -98,10 +98,15 @@ it.each([
 		state === "waiting"
 			? "This run spent epsilon 2 at most: 0.1 on counting records, 1.9 on training."
 			: "The dataset's ledger rose by epsilon 0.03 during the training. Before it, this run spent epsilon 0.1 at most: 0.1 on counting records.";
-	await expect(trainWith(answers, join(folder, "schema.json"))).rejects.toMatchObject({
-		message: `The training ${summary}\n${cost}`,
-		facts: { epsilonSpent: 2 },
-	});
+	const { message, facts } = await trainWith(answers, join(folder, "schema.json")).catch((error) => error);
+	const ways =
+		state === "waiting"
+			? " Run `althing job resume JOB`, or `althing job abort JOB` to free its share of the budget."
+			: "";
+	expect(message.replace(/(?<=job (?:resume|abort) )[^`]+/g, "JOB")).toBe(
+		`The training ${summary}${ways}\n${cost}`,
+	);
+	expect(facts).toMatchObject({ epsilonSpent: 2 });
 });
 
 it.each<[string, string, Partial<TrainOptions>]>([
