@@ -18,8 +18,8 @@ for name, code in [("lzo", 3), ("hadoop", 5)]:
     Path(f"{name}.parquet").write_bytes(snappy.replace(entry + b"\x02", entry + bytes([2 * code])))
 
 
-class PlainKeys(pe.KmsClient):
-    def wrap_key(self, key, _master):
+class PlainKeys(pe.KmsClient):  # type: ignore[misc]
+    def wrap_key(self, key: bytes, _master: str) -> bytes:
         return base64.b64encode(key)
 
 
