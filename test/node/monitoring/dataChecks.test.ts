@@ -1,4 +1,4 @@
-import { chmod, rm, writeFile } from "node:fs/promises";
+import { chmod, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { lostFilesOf } from "../../../node/jobs/status/lostFiles.ts";
 import { dataChecks } from "../../../node/monitoring/dataChecks.ts";
@@ -37,12 +37,14 @@ it("names each lost file of each delivery, but not in the error of a job", slow,
 	expect(message).toMatch(/^A file of dataset grown is gone[^/]*$/);
 });
 
-it.skipIf(process.getuid?.() === 0)("tells an unreadable file from a changed one", slow, async () => {
+it("tells an unreadable file from a changed one", slow, async () => {
 	const path = await site.write("locked", visits(numbers(200)));
 	await site.add("locked");
-	await chmod(path, 0);
+	// Root ignores permissions, but nobody can open a link to itself.
+	await rename(path, `${path}.aside`);
+	await symlink(path, path);
 	expect((await problemOf("locked"))?.detail).toBe(`${path} cannot be read`);
-	await chmod(path, 0o600);
+	await rename(`${path}.aside`, path);
 	expect(await problemOf("locked")).toBeUndefined();
 });
 
