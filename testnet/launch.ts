@@ -90,7 +90,9 @@ function poisonedSlices(slices: DataSlices, { attack, attackers }: TestnetOption
 	const poison = attack === undefined ? undefined : attackOf(attack).records;
 	if (poison === undefined) return slices;
 	const { layout } = new FeatureEncoder(slices.description.features);
-	const largest = layout.map((part) => (part.kind === "scaled" ? part.bounds[1] : part.values));
+	const largest = layout.map((part) =>
+		part.kind === "scaled" ? part.bounds[1] : part.kind === "oneHot" ? part.values : 0,
+	);
 	const sites = slices.sites.map((site, index) =>
 		index < slices.sites.length - attackers ? site : poison(site, (feature) => largest[feature]!),
 	);

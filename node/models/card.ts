@@ -3,6 +3,7 @@
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
+import { embeddingText, isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
@@ -151,6 +152,7 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 		return [`${features.count} numbers, each ${clamped(least, largest)}`];
 	}
 	return columnsOf(features).map((column) => {
+		if (isEmbedded(column)) return `${column.name}: ${embeddingText(column)}`;
 		const inputs =
 			column.kind === "category"
 				? `one of ${column.values.join(", ")}, or another value`

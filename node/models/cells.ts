@@ -33,6 +33,8 @@ export function cellOf(column: FeatureColumn, code: number, unlisted: Cell = nul
 			return column.values[code] ?? unlisted;
 		case "date":
 			return new Date(code * 86_400_000).toISOString().slice(0, 10);
+		default:
+			return null;
 	}
 }
 

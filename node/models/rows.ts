@@ -155,6 +155,8 @@ const WANTED = {
 	date: "a date such as 1980-12-31",
 	"yes-no": "yes or no",
 	category: "a text",
+	text: "a text",
+	image: "an image",
 } as const;
 
 function badCell(

@@ -2,6 +2,8 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
+import { registeredSchemaOf } from "../data/derivation/effectiveSchema.ts";
+import { embeddedColumnsOf } from "../data/features/featureColumns.ts";
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../jobs/disclosure.ts";
@@ -53,7 +55,11 @@ export function traitsOf(spec: Specification): JobTraits {
 
 /** The capabilities that a member needs to read and run a resolved job. */
 export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
-	const common = capabilitiesWhere({ "small-federations": spec.aggregation.assumedCorrupt !== undefined });
+	const schema = spec.data.description;
+	const common = capabilitiesWhere({
+		"small-federations": spec.aggregation.assumedCorrupt !== undefined,
+		embeddings: schema !== undefined && embeddedColumnsOf(registeredSchemaOf(schema).features).length > 0,
+	});
 	return [...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common];
 }
 

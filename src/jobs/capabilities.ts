@@ -23,6 +23,7 @@ export const JOB_CAPABILITIES = {
 	"large-test-sets": { what: "training.testRecordsPerSite", avoid: "leave out that key" },
 	"wide-sums": { what: "64-bit sums" },
 	"small-federations": { what: "sums that withstand one cheater in a small federation" },
+	embeddings: { what: "a schema with text or image columns" },
 	"tight-noise": { what: "privacy.tightNoise", avoid: "set privacy.tightNoise to false" },
 } as const satisfies Record<string, JobFeature>;
 

@@ -86,5 +86,7 @@ function randomCell(column: FeatureColumn): string | number {
 			return pick(column.values);
 		case "yes-no":
 			return pick([wordsOf(column).yes[0]!, wordsOf(column).no[0]!]);
+		default:
+			return "";
 	}
 }

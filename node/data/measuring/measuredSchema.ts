@@ -3,6 +3,7 @@
  * record.
  */
 
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
 import { middleOf } from "../../../src/data/features/middles.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -80,8 +81,9 @@ export function looksMeasured({ key, label, features }: DatasetSchema): boolean 
 	const hasForm = (column: FeatureColumn, place: number) =>
 		column.kind === "category"
 			? column.values.every((value, i) => i === 0 || column.values[i - 1]! <= value)
-			: (isLenient(column) || mayBeLabel(column, place)) &&
-				column.missing === (column.kind === "yes-no" ? "no" : middleOf(column.bounds));
+			: isEmbedded(column) ||
+				((isLenient(column) || mayBeLabel(column, place)) &&
+					column.missing === (column.kind === "yes-no" ? "no" : middleOf(column.bounds)));
 	return (
 		key === undefined &&
 		features.scale === "symmetric" &&

@@ -129,7 +129,7 @@ async function isProvisional(
 	if (byBounds !== undefined) return byBounds;
 	const categories = categoriesOf(description);
 	const answersHaveGaps = columnsOf(description.features).every(
-		(column) => column.kind === "category" || column.missing === "no",
+		(column) => column.kind === "category" || ("missing" in column && column.missing === "no"),
 	);
 	if (categories.length === 0 || !answersHaveGaps) return false;
 	const addedMs = Date.parse(addedAt);
@@ -205,7 +205,7 @@ function isMeasuredFrom(
 	return columnsOf(dataset.description.features).every((column) => {
 		if (column.kind === "number") return column.bounds.every((bound) => NUMBER_EDGES.includes(bound));
 		if (column.kind === "date") return column.bounds.every((bound) => bound.endsWith("-01-01"));
-		if (column.kind === "yes-no") return true;
+		if (column.kind !== "category") return true;
 		return isSame(
 			column.values,
 			listed.get(column.name)?.filter((value) => column.values.includes(value)) ?? [],

@@ -77,6 +77,7 @@ function drawColumns(
 		for (const [column, inputs] of layout.entries()) {
 			let deviate = Math.sqrt(1 - COMMON_VARIANCE) * normal(random);
 			for (let k = 0; k < causes; k++) deviate += loadings[column]![k]! * hidden[k]!;
+			if (inputs.kind === "vector") throw refusal("text and images cannot be simulated");
 			if (inputs.kind === "oneHot") codes[at++] = Math.floor(inputs.values / (1 + Math.exp(-deviate)));
 			else if (inputs.fill !== undefined && random() < MISSING_RATE) codes[at++] = Number.NaN;
 			else {
@@ -100,7 +101,7 @@ function drawScores(
 		for (let row = 0; row < scores.length; row++) {
 			const code = codes[row * layout.length + column]!;
 			if (inputs.kind === "oneHot") scores[row]! += weights[inputs.first + code]! / DEVIATIONS;
-			else if (!Number.isNaN(code)) {
+			else if (inputs.kind === "scaled" && !Number.isNaN(code)) {
 				const [least, largest] = inputs.bounds;
 				scores[row]! += weights[inputs.first]! * ((2 * (code - least)) / (largest - least) - 1);
 			}

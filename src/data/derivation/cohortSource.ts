@@ -8,6 +8,7 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import { chunksUntil } from "../cancellation.ts";
 import type { ColumnChunk, RecordSource, RowSides } from "../columns.ts";
+import { mayBeMissing } from "../features/featureColumns.ts";
 import { personAt, personKey } from "../persons/personHash.ts";
 import type { EffectiveSchema, RegisteredSchema } from "../schema.ts";
 import { onePattern } from "../split/rowHashes.ts";
@@ -128,7 +129,7 @@ function requireUsable(chunk: ColumnChunk, source: RecordSource, schema: Registe
 		if (column.kind === "category") continue;
 		const codes = chunk.columns[at] ?? chunk.labels;
 		for (let row = 0; row < chunk.rows; row++) {
-			const isFilled = Number.isNaN(codes[row]) && column.missing !== undefined;
+			const isFilled = Number.isNaN(codes[row]) && mayBeMissing(column);
 			if (!isFilled && !Number.isFinite(codes[row])) throw changed(source.name);
 		}
 	}

@@ -5,6 +5,7 @@ import { checkExpression } from "../expressions/check.ts";
 import type { Expression, ValueType } from "../expressions/expression.ts";
 import { ListedValues } from "../expressions/limits.ts";
 import { MAX_DERIVATION_LENGTH } from "../features/derivationKeys.ts";
+import { isEmbedded } from "../features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
 import { idColumnsOf } from "../features/keyColumns.ts";
 import { caseless, normalText } from "../features/text.ts";
@@ -50,7 +51,10 @@ export function compileDerivation({ from, where, columns }: Derivation): Compile
 			`all expressions together have ${length} characters, and the limit is ${MAX_DERIVATION_LENGTH}. Use fewer or shorter ones.`,
 		);
 	const types = registeredTypes(from);
-	const hidden = [...idColumnsOf(from), ...(from.ignore ?? [])];
+	const embedded = columnsOf(from.features)
+		.filter(isEmbedded)
+		.map(({ name }) => name);
+	const hidden = [...idColumnsOf(from), ...(from.ignore ?? []), ...embedded];
 	const taken = new Set([...types.keys(), ...hidden].map(caseless));
 	const derived = new Map<string, Expression>();
 	const listed = new ListedValues();
@@ -69,7 +73,8 @@ export function compileDerivation({ from, where, columns }: Derivation): Compile
 }
 
 function registeredTypes(schema: RegisteredSchema): Map<string, ValueType> {
-	const types = new Map<string, ValueType>(readableColumns(schema).map((column) => [column.name, column]));
+	const types = new Map<string, ValueType>();
+	for (const column of readableColumns(schema)) if (!isEmbedded(column)) types.set(column.name, column);
 	const { label } = schema;
 	// Registration refuses unlisted classes.
 	if (label.kind === "class")

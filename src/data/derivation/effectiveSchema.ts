@@ -144,6 +144,8 @@ function labelOf(from: RegisteredSchema, column: FeatureColumn): DatasetSchema["
 				"label",
 				`${name} is a date. Derive a number from it, such as a count of days.`,
 			);
+		default:
+			throw invalidDerivation("label", `${name} holds text or images. Choose another column.`);
 	}
 }
 

@@ -7,6 +7,7 @@
  */
 import { z } from "zod";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "./columnFormat.ts";
+import { type EmbeddedColumn, imageColumn, isEmbedded, textColumn } from "./embeddedColumns.ts";
 import { normalizedText } from "./text.ts";
 
 /** In JSON, lower bound first. */
@@ -101,9 +102,13 @@ const namedColumn = z.discriminatedUnion("kind", [
 	categoryColumn.extend(named),
 	yesNoColumn.extend(named),
 	dateColumn.extend(named),
+	textColumn.extend(named),
+	imageColumn.extend(named),
 ]);
 /** A column that a model learns from. */
 export type FeatureColumn = z.infer<typeof namedColumn>;
+/** A column whose code is its value, unlike that of a text or an image. */
+export type PlainColumn = Exclude<FeatureColumn, { kind: "text" | "image" }>;
 export type YesNoColumn = Extract<FeatureColumn, { kind: "yes-no" }>;
 
 const scale = z
@@ -118,7 +123,14 @@ const namedFeatures = z.strictObject({
 		.union([
 			z.record(
 				z.string(),
-				z.discriminatedUnion("kind", [numberColumn, categoryColumn, yesNoColumn, dateColumn]),
+				z.discriminatedUnion("kind", [
+					numberColumn,
+					categoryColumn,
+					yesNoColumn,
+					dateColumn,
+					textColumn,
+					imageColumn,
+				]),
 			),
 			z.array(namedColumn),
 		])
@@ -156,12 +168,19 @@ function contradictionIn(column: FeatureColumn): string | undefined {
 			const meansNo = new Set(no);
 			return yes.some((text) => meansNo.has(text)) ? "a word is listed under both yes and no" : undefined;
 		}
+		default:
+			return undefined;
 	}
+}
+
+/** Whether a record may lack a value in this column. */
+export function mayBeMissing(column: FeatureColumn): boolean {
+	return column.kind === "category" || isEmbedded(column) || column.missing !== undefined;
 }
 
 /** Whether cells that do not match the column's kind count as missing. */
 export function isLenient(column: FeatureColumn): boolean {
-	return column.kind !== "category" && column.unreadable === "missing";
+	return "unreadable" in column && column.unreadable === "missing";
 }
 
 /** Returns the words that mean yes and no. Cells match them as they match categories. */
@@ -215,6 +234,11 @@ export function columnsOf(features: Features): readonly FeatureColumn[] {
 		name: `column ${place + 1}`,
 		bounds: isPair(bounds) ? bounds : bounds[place]!,
 	}));
+}
+
+/** Returns the text and image columns. */
+export function embeddedColumnsOf(features: Features): EmbeddedColumn[] {
+	return "columns" in features ? features.columns.filter(isEmbedded) : [];
 }
 
 /**

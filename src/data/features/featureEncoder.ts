@@ -3,15 +3,27 @@
  * computation.
  * A source yields one float64 code per column: the value in the file's unit for a number, days since
  * 1970-01-01 for a date, 0 or 1 for no or yes, and the index in the public list for a category (-1 if
- * unlisted). NaN denotes a missing value.
+ * unlisted). The code of a text or an image only identifies its embedding. NaN denotes a missing value.
  */
 import type { Floats } from "../dataset.ts";
-import { type Bounds, columnsOf, dayOf, type FeatureColumn, type Features } from "./featureColumns.ts";
+import { type Embeddings, isEmbedded } from "./embeddedColumns.ts";
+import {
+	type Bounds,
+	columnsOf,
+	dayOf,
+	type FeatureColumn,
+	type Features,
+	type PlainColumn,
+} from "./featureColumns.ts";
 
-/** The inputs of one column: a scaled value with an optional missing indicator, or a one-hot encoding. */
+/**
+ * The inputs of one column: a scaled value with an optional missing indicator, a one-hot encoding, or an embedding.
+ * An embedding has an L2 norm of 1 whatever the scale, and is all zeros for a missing cell.
+ */
 export type ColumnInputs =
 	| { readonly kind: "scaled"; readonly first: number; readonly bounds: Bounds; readonly fill?: number }
-	| { readonly kind: "oneHot"; readonly first: number; readonly values: number };
+	| { readonly kind: "oneHot"; readonly first: number; readonly values: number }
+	| { readonly kind: "vector"; readonly first: number; readonly width: number };
 
 export class FeatureEncoder {
 	/** The columns in schema order. */
@@ -23,8 +35,11 @@ export class FeatureEncoder {
 	/** The number of model inputs. */
 	readonly width: number;
 	readonly scale: Features["scale"];
+	readonly #embeddings: Embeddings | undefined;
 
-	constructor(features: Features) {
+	/** @param embeddings needed to write texts and images */
+	constructor(features: Features, embeddings?: Embeddings) {
+		this.#embeddings = embeddings;
 		this.columns = columnsOf(features);
 		this.scale = features.scale;
 		const inputs: string[] = [];
@@ -32,6 +47,7 @@ export class FeatureEncoder {
 			const first = inputs.length;
 			inputs.push(...inputNames(column));
 			if (column.kind === "category") return { kind: "oneHot", first, values: column.values.length };
+			if (isEmbedded(column)) return { kind: "vector", first, width: column.width };
 			const fill = fillOf(column);
 			return {
 				kind: "scaled",
@@ -58,6 +74,11 @@ export class FeatureEncoder {
 			into[code >= 0 && code < part.values ? at + code : at + part.values] = 1;
 			return true;
 		}
+		if (part.kind === "vector") {
+			if (Number.isNaN(code)) into.fill(0, at, at + part.width);
+			else into.set(this.#embeddingOf(this.columns[column]!.name, code), at);
+			return true;
+		}
 		const { bounds, fill } = part;
 		if (Number.isFinite(code)) {
 			into[at] = scaled(code, bounds, this.scale);
@@ -68,6 +89,11 @@ export class FeatureEncoder {
 		into[at] = scaled(fill, bounds, this.scale);
 		into[at + 1] = 1;
 		return true;
+	}
+
+	#embeddingOf(column: string, code: number): Float32Array {
+		if (this.#embeddings === undefined) throw new RangeError(`Column "${column}" has no embeddings.`);
+		return this.#embeddings(column, code);
 	}
 }
 
@@ -80,6 +106,7 @@ function inputNames(column: FeatureColumn): string[] {
 	const { name } = column;
 	if (column.kind === "category")
 		return [...column.values.map((value) => `${name} = ${value}`), `${name}: other`];
+	if (isEmbedded(column)) return Array.from({ length: column.width }, (_, place) => `${name}[${place}]`);
 	return column.missing === undefined ? [name] : [name, missingIndicator(name)];
 }
 
@@ -88,7 +115,7 @@ export function missingIndicator(column: string): string {
 	return `${column}: missing`;
 }
 
-function numericBounds(column: Exclude<FeatureColumn, { kind: "category" }>): Bounds {
+function numericBounds(column: Exclude<PlainColumn, { kind: "category" }>): Bounds {
 	switch (column.kind) {
 		case "number":
 			return column.bounds;
@@ -99,7 +126,7 @@ function numericBounds(column: Exclude<FeatureColumn, { kind: "category" }>): Bo
 	}
 }
 
-function fillOf(column: Exclude<FeatureColumn, { kind: "category" }>): number | undefined {
+function fillOf(column: Exclude<PlainColumn, { kind: "category" }>): number | undefined {
 	const { missing } = column;
 	if (typeof missing !== "string") return missing;
 	return column.kind === "date" ? dayOf(missing) : missing === "yes" ? 1 : 0;

@@ -17,6 +17,8 @@ interface Problem {
 
 /** The keys that apply to each kind of column, besides `column`. Ids and ignored columns can only be renamed. */
 const KEYS = {
+	text: ["missingValues"],
+	image: ["missingValues"],
 	number: ["factor", "offset", "missingValues", "decimal"],
 	date: ["missingValues", "dateFormat"],
 	category: ["values", "missingValues"],

@@ -2,8 +2,10 @@
  * Restates a shared schema in the terms of one mapped file. Readers open the file with that schema, so none of them
  * knows about mappings, and mappedSource.ts converts the codes that they yield.
  */
+
 import { columnsNamed, isPositionalName, statesOrder } from "../columnOrder.ts";
 import { missingCodeValues, type ReadColumn } from "../features/cellCodes.ts";
+import { isEmbedded } from "../features/embeddedColumns.ts";
 import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
 import { keyColumnsOf } from "../features/keyColumns.ts";
 import { numberIn } from "../features/numberTexts.ts";
@@ -101,7 +103,7 @@ function restatedColumn(column: ReadColumn, entry: ColumnMapping): Restated<Read
 	const missingValues = [...unclaimed(column.missingValues ?? [], entry), ...(entry.missingValues ?? [])];
 	if (column.kind === "date")
 		return { local: { ...column, missingValues, dateFormat: entry.dateFormat ?? column.dateFormat } };
-	if (entry.values === undefined) return { local: { ...column, missingValues } };
+	if (isEmbedded(column) || entry.values === undefined) return { local: { ...column, missingValues } };
 	if (column.kind === "yes-no") return { local: { ...column, missingValues, ...localWords(column, entry) } };
 	const codes = listCodes(column.values, entry);
 	// A class label with `otherwise` is read like this when a model takes it as an input.

@@ -2,8 +2,9 @@
  * Builds the error for records that do not fit their schema. It is for the local operator, and cites counts
  * and line numbers but never a cell.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
-import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, mayBeMissing } from "../features/featureColumns.ts";
 import type { DatasetSchema } from "../schema.ts";
 import type { ColumnSummary, DataSummary } from "./recordSurvey.ts";
 
@@ -57,8 +58,8 @@ function problemOf(
 ): Problem | undefined {
 	const { name, kind, missing, unreadable, where = {} } = column;
 	if (kind === "label") return labelProblemOf(column, rows, label);
-	if (kind === "category") return undefined;
-	const isUnfilled = missing > 0 && (described?.kind === "category" || described?.missing === undefined);
+	if (kind === "category" || kind === "text" || kind === "image") return undefined;
+	const isUnfilled = missing > 0 && (described === undefined || !mayBeMissing(described));
 	if (unreadable === 0 && !isUnfilled) return undefined;
 	const isText = unreadable > 0 && unreadable + missing === rows;
 	const others = isText

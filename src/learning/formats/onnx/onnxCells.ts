@@ -1,4 +1,5 @@
 /** ONNX nodes that convert a column's input to codes, following the rules of data/features/cellCodes.ts. */
+
 import {
 	codeOf,
 	MISSING_WORDS,
@@ -6,6 +7,7 @@ import {
 	missingCodeValues,
 	type ReadColumn,
 } from "../../../data/features/cellCodes.ts";
+import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
 import { type FeatureColumn, isLenient, wordsOf } from "../../../data/features/featureColumns.ts";
 import { DOUBLE, FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import { BLANKS, type CellRule, cellRules } from "../cellPatterns.ts";
@@ -42,6 +44,8 @@ export function writeCells(writer: OnnxWriter, column: FeatureColumn, input: str
 			const other = column.values.length;
 			return matched(writer, column, input, column.values, other, (code) => (code >= 0 ? code : other));
 		}
+		default:
+			throw cannotEmbed("An ONNX file", column);
 	}
 }
 

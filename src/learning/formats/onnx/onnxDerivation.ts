@@ -4,6 +4,7 @@ import type { Computation } from "../../../data/derivation/modelInputs.ts";
 import type { ReadColumn } from "../../../data/features/cellCodes.ts";
 import { MAX_DERIVED_MAGNITUDE } from "../../../data/features/derivationKeys.ts";
 import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
+import { mayBeMissing } from "../../../data/features/featureColumns.ts";
 import { FLOAT } from "../../engine/onnxProtobuf.ts";
 import { writeExactCells } from "./onnxCells.ts";
 import { ExpressionWriter } from "./onnxExpressions.ts";
@@ -45,8 +46,7 @@ function saturated(writer: OnnxWriter, code: string): string {
 }
 
 function zeroIfFit(writer: OnnxWriter, column: ReadColumn, code: string): string {
-	const mayBeMissing = column.kind === "category" || column.missing !== undefined;
-	const filled = mayBeMissing
+	const filled = mayBeMissing(column)
 		? writer.emit("Where", [writer.emit("IsNaN", [code]), writer.floats([0]), code])
 		: code;
 	return writer.emit("Sub", [filled, filled]);

@@ -1,6 +1,8 @@
 /** Checks a study's analyses against its schema, and builds them. Nothing here reads a record. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { readableColumns } from "../../../data/derivation/compile.ts";
+import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
 import { dayBounds, type FeatureColumn } from "../../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
@@ -136,5 +138,7 @@ function studyColumn(column: FeatureColumn): StudyColumn {
 			return { name, kind: "yes-no" };
 		case "category":
 			return { name, kind: "category", levels: column.values };
+		default:
+			throw cannotEmbed("A study", column);
 	}
 }

@@ -52,7 +52,7 @@ export function columnsOfSchema({ features, label }: DatasetSchema): Columns {
 				label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)),
 			),
 		);
-	const indicators = layout.filter((part) => part.kind === "oneHot" || part.fill !== undefined).length;
+	const indicators = layout.filter((part) => part.kind !== "scaled" || part.fill !== undefined).length;
 	return { inputs: width, numeric, indicators, ...blocksOf(width) };
 }
 

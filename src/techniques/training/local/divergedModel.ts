@@ -41,6 +41,7 @@ function publicRecords(features: Features): Float32Array {
 	const records = new Float32Array((2 + SPREAD) * width);
 	for (let record = 0; record < 2 + SPREAD; record++)
 		for (const [column, part] of layout.entries()) {
+			if (part.kind === "vector") continue;
 			const share = record < 2 ? record : (GOLDEN * (record * layout.length + column)) % 1;
 			const [least, largest] = part.kind === "scaled" ? part.bounds : [0, part.values];
 			const value = least + share * (largest - least);

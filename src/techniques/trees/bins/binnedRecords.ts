@@ -26,6 +26,7 @@ export function binned(
 			}
 			continue;
 		}
+		if (inputs.kind === "vector") throw new RangeError("An embedding has no bins.");
 		// Scale and round the edges like the records, so that a value on an edge stays on it.
 		const scaledEdges = Float32Array.from(edges[column]!, (edge) => scaled(edge, inputs.bounds, scale));
 		const mayBeMissing = inputs.fill !== undefined;

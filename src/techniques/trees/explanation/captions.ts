@@ -1,6 +1,7 @@
 /** Labels for columns, cells and scores, in the names and units of the schema. */
+
 import { dateText, type Interval, numberText } from "../../../charts/scales.ts";
-import { columnsOf, dayOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
+import { columnsOf, dayOf, type FeatureColumn, mayBeMissing } from "../../../data/features/featureColumns.ts";
 import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";
 import type { TreeModel } from "../model/treeModel.ts";
 import type { Cell, Effect } from "./effects.ts";
@@ -62,7 +63,7 @@ export class Captions {
 	 */
 	isPossible(place: number, cell: Cell): boolean {
 		const column = this.columns[place]!;
-		return column.kind === "category" || column.missing !== undefined || !this.isMissing(place, cell);
+		return mayBeMissing(column) || !this.isMissing(place, cell);
 	}
 
 	/** Returns the bounds of a number or date column as codes, or undefined for other columns. */

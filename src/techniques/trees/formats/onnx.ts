@@ -2,7 +2,7 @@
  * Exports a tree model as an ONNX tree ensemble (ai.onnx.ml.TreeEnsembleRegressor), with the same inputs and
  * output as every exported model (learning/formats/onnxRecords.ts).
  */
-import { columnsOf } from "../../../data/features/featureColumns.ts";
+import { columnsOf, mayBeMissing } from "../../../data/features/featureColumns.ts";
 import {
 	CLASSIC_DOMAIN,
 	encodeOnnxModel,
@@ -136,7 +136,7 @@ function leafAttributes(ensemble: readonly ListedNode[][]): OnnxAttributes {
 /** Returns a [batch, 1] tensor that is NaN for a record that training would reject, and zero otherwise. */
 function writeUnfit(writer: OnnxWriter, codes: string, { features }: DescribedRecords): string {
 	const ifMissing = Float32Array.from(columnsOf(features), (column) =>
-		column.kind === "category" || column.missing !== undefined ? 0 : Number.NaN,
+		mayBeMissing(column) ? 0 : Number.NaN,
 	);
 	const filled = writer.emit("Where", [
 		writer.emit("IsNaN", [codes]),

@@ -1,5 +1,7 @@
 /** The table that a job and its schema define: the columns, their public bin edges and the task. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
+import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
 import { type Bounds, dayOf } from "../../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import { normalText } from "../../../data/features/text.ts";
@@ -84,6 +86,7 @@ function columnAt(
 ): Column {
 	const inputs = encoder.layout[place]!;
 	const { name, kind } = encoder.columns[place]!;
+	if (inputs.kind === "vector") throw cannotEmbed("Trees", { name });
 	if (given?.some((edge) => kind !== (typeof edge === "string" ? "date" : "number")))
 		throw mismatch(
 			`bins.edges must be numbers for a numeric column and dates for a date column; column "${name}" is a ${kind}`,

@@ -3,12 +3,14 @@
  * exponential mechanism's error grows with the logarithm of their number, so a fine grid is cheaper than
  * private quantiles.
  */
+import { cannotEmbed, isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import {
 	type Bounds,
 	columnsOf,
 	dayOf,
 	type FeatureColumn,
 	type Features,
+	type PlainColumn,
 } from "../../../data/features/featureColumns.ts";
 import { edgesUpTo } from "../../trees/model/treeModel.ts";
 import { sumsPerLeaf } from "./gradients.ts";
@@ -45,7 +47,7 @@ function gridWithin([least, largest]: Bounds): number[] {
 		.sort((a, b) => a - b);
 }
 
-function edgesOf(column: Exclude<FeatureColumn, { kind: "category" }>): number[] {
+function edgesOf(column: Exclude<PlainColumn, { kind: "category" }>): number[] {
 	if (column.kind === "yes-no") return [0.5];
 	return gridWithin(
 		column.kind === "number" ? column.bounds : [dayOf(column.bounds[0]), dayOf(column.bounds[1])],
@@ -54,6 +56,7 @@ function edgesOf(column: Exclude<FeatureColumn, { kind: "category" }>): number[]
 
 /** @param codes the column's code for each record */
 function binned(described: FeatureColumn, column: number, codes: Float32Array): BinnedColumn {
+	if (isEmbedded(described)) throw cannotEmbed("Trees", described);
 	const mayBeMissing = described.kind === "category" || described.missing !== undefined;
 	const sides: Condition["missing"][] = mayBeMissing ? ["left", "right"] : ["right"];
 	const candidates: Candidate[] = [{ condition: { column, missing: "left" }, from: 0, to: 0 }];

@@ -53,6 +53,7 @@ function networkFor(schema: DatasetSchema) {
 function treesFor(schema: DatasetSchema) {
 	const bins = new FeatureEncoder(schema.features).layout.map((part) => {
 		if (part.kind === "oneHot") return { kind: "category", edges: [], count: part.values + 1 } as const;
+		if (part.kind === "vector") throw new Error("Trees take no embeddings.");
 		const [least, largest] = part.bounds;
 		const edges = [0.25, 0.5, 0.75].map((share) => Math.fround(least + share * (largest - least)));
 		const distinct = [...new Set(edges)];

@@ -105,9 +105,7 @@ export function awkwardRows(description: DatasetSchema, count: number): string[]
 				"",
 			];
 		const near = EDGES[i]!.flatMap((edge) => [edge, Math.fround(edge) * (1 - 2 ** -24)]);
-		return [...near, 0, -3.4028234e38, 3.4028234e38, ...(column.missing === undefined ? [] : [""])].map(
-			String,
-		);
+		return [...near, 0, -3.4028234e38, 3.4028234e38, ...("missing" in column ? [""] : [])].map(String);
 	});
 	return Array.from({ length: count }, () =>
 		choices.map((cells) => cells[Math.floor(random() * cells.length)]!),

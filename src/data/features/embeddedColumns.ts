@@ -1,0 +1,71 @@
+/** Text and image columns. A frozen public encoder turns each cell into a vector of length 1, its embedding. */
+import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
+import { missingValuesSchema } from "./columnFormat.ts";
+
+export const MAX_EMBEDDING_WIDTH = 4096;
+
+/** The width of a text column that does not state one. */
+export const HASHED_WORDS_WIDTH = 512;
+
+/** A repository on Hugging Face, such as Xenova/all-MiniLM-L6-v2, or a name that an operator chose. */
+export const encoderNameSchema = z
+	.string()
+	.max(128)
+	.regex(/^\w[\w.-]*(?:\/\w[\w.-]*)?$/, "must be a name such as Xenova/all-MiniLM-L6-v2");
+
+const pinnedEncoder = z.strictObject({
+	name: encoderNameSchema.describe("Name of the encoder, such as Xenova/all-MiniLM-L6-v2."),
+	sha256: z
+		.string()
+		.regex(/^[0-9a-f]{64}$/, "must be 64 hexadecimal digits")
+		.describe("Hash of the encoder's weights, tokenizer and preprocessing. `althing encoder ls` shows it."),
+});
+export type PinnedEncoder = z.infer<typeof pinnedEncoder>;
+
+const width = z.int().gte(2).lte(MAX_EMBEDDING_WIDTH);
+
+export const textColumn = z.strictObject({
+	kind: z.literal("text").describe("Free text, such as a note."),
+	encoder: pinnedEncoder
+		.optional()
+		.describe("The pretrained encoder. Without this key, the words of a text are hashed."),
+	width: width.default(HASHED_WORDS_WIDTH).describe("Number of model inputs that a text becomes."),
+	missingValues: missingValuesSchema.optional(),
+});
+
+export const imageColumn = z.strictObject({
+	kind: z.literal("image").describe("Names of image files, relative to the dataset's folder."),
+	encoder: pinnedEncoder.describe("The pretrained encoder."),
+	width: width.describe("Number of model inputs that an image becomes."),
+	missingValues: missingValuesSchema.optional(),
+});
+
+export type EmbeddedColumn = z.infer<typeof textColumn | typeof imageColumn> & { readonly name: string };
+
+export function isEmbedded<Column extends { readonly kind: string }>(
+	column: Column,
+): column is Extract<Column, { readonly kind: EmbeddedColumn["kind"] }> {
+	return column.kind === "text" || column.kind === "image";
+}
+
+/** Describes a column for people, such as `text, as 384 numbers from Xenova/all-MiniLM-L6-v2`. */
+export function embeddingText({ kind, width, encoder }: EmbeddedColumn): string {
+	return `${kind}, as ${width} numbers from ${encoder?.name ?? "hashed words"}`;
+}
+
+/** @param user what cannot use the column, such as `A study` */
+export function cannotEmbed(user: string, { name }: { readonly name: string }): AlthingError {
+	return new AlthingError(
+		"job.model_mismatch",
+		`${user} cannot use column "${name}", which holds text or images. Choose other columns with data.features, or train a model with \`althing train\`.`,
+		{ column: name },
+	);
+}
+
+/**
+ * Returns the embedding that the code of a text or image cell stands for. It is valid until the next call.
+ * @param column the column's name in the schema
+ * @throws AlthingError `data.changed` if the cell was not there at registration
+ */
+export type Embeddings = (column: string, code: number) => Float32Array;
