@@ -159,7 +159,13 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		"subsets 2",
 		"signs 4",
 	),
-	"src/data/hashing/wordsHash": selfTest([], fill(0, 64), "hash 1 -2 3 -4 16", "hash 1 -2 3 -4 5"),
+	"src/data/hashing/wordsHash": selfTest(
+		[[80, 16]],
+		fill(0, 96),
+		"hash 1 -2 3 -4 16",
+		"hash 1 -2 3 -4 5",
+		"hashColumns 1 -2 3 -4 32 3 2",
+	),
 	"src/learning/vectors/passes": selfTest(
 		[
 			[0, 128],

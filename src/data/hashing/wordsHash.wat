@@ -4,11 +4,12 @@
 ;;
 ;; Memory, in bytes:
 ;;            0  the words, up to a mebibyte, and room for one more
+;;         then  for `hashColumns`: the columns, and the hash of each row
 (module
-  (memory (export "memory") 17 17)
+  (memory (export "memory") 33 33)
 
   ;; The key is four words, the lowest first. Returns the lower 48 bits of the hash.
-  (func (export "hash") (param $k0 i32) (param $k1 i32) (param $k2 i32) (param $k3 i32) (param $words i32) (result f64)
+  (func $hash (export "hash") (param $k0 i32) (param $k1 i32) (param $k2 i32) (param $k3 i32) (param $words i32) (result f64)
     (local $v0 i64) (local $v1 i64) (local $v2 i64) (local $v3 i64) (local $block i64)
     (local $at i32) (local $last i32) (local $rounds i32)
     (local.set $v0 (i64.or (i64.extend_i32_u (local.get $k0)) (i64.shl (i64.extend_i32_u (local.get $k1)) (i64.const 32))))
@@ -52,4 +53,26 @@
     (f64.convert_i64_s
       (i64.and
         (i64.xor (i64.xor (local.get $v0) (local.get $v1)) (i64.xor (local.get $v2) (local.get $v3)))
-        (i64.const 0xffffffffffff)))))
+        (i64.const 0xffffffffffff))))
+
+  ;; Hashes each row of `width` columns of float64, which follow one another from `columns` on. The hashes follow them.
+  (func (export "hashColumns") (param $k0 i32) (param $k1 i32) (param $k2 i32) (param $k3 i32)
+    (param $columns i32) (param $width i32) (param $rows i32)
+    (local $stride i32) (local $end i32) (local $from i32) (local $to i32) (local $cell f64)
+    (local.set $stride (i32.shl (local.get $rows) (i32.const 3)))
+    (local.set $end (i32.add (local.get $columns) (local.get $stride)))
+    (loop $row
+      (local.set $from (local.get $columns))
+      (local.set $to (i32.const 0))
+      (loop $column
+        (local.set $cell (f64.load (local.get $from)))
+        ;; As `onePattern`.
+        (f64.store (local.get $to)
+          (select (f64.add (local.get $cell) (f64.const 0)) (f64.const -inf) (f64.eq (local.get $cell) (local.get $cell))))
+        (local.set $from (i32.add (local.get $from) (local.get $stride)))
+        (local.set $to (i32.add (local.get $to) (i32.const 8)))
+        (br_if $column (i32.lt_u (local.get $to) (i32.shl (local.get $width) (i32.const 3)))))
+      (f64.store (local.get $from)
+        (call $hash (local.get $k0) (local.get $k1) (local.get $k2) (local.get $k3) (i32.shl (local.get $width) (i32.const 1))))
+      (local.set $columns (i32.add (local.get $columns) (i32.const 8)))
+      (br_if $row (i32.lt_u (local.get $columns) (local.get $end))))))

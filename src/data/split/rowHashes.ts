@@ -29,9 +29,8 @@ export class RowHashes {
 	 * Hashes a row's canonical cells: the same in every file format and under every schema.
 	 * @throws AlthingError `data.bad_split`
 	 */
-	content({ cells }: ColumnChunk, row: number): number {
-		if (cells === undefined) throw new AlthingError("data.bad_split", "The source has no canonical cells.");
-		return this.#content.ofRow(cells, row, 0, 0);
+	content(chunk: ColumnChunk, row: number): number {
+		return this.#content.ofRow(cellsOf(chunk), row, 0, 0);
 	}
 
 	/** Hashes everything that a job reads of a row, together with its content hash. */
@@ -47,19 +46,19 @@ export class RowHashes {
 		return this.#split.ofRow(NO_COLUMNS, 0, content, occurrence);
 	}
 
-	/** Writes {@link content} for the first rows. A loop for each hash is faster than one loop for all. */
+	/** Writes {@link content} for the first rows. */
 	contents(chunk: ColumnChunk, into: Float64Array): void {
-		for (let row = 0; row < into.length; row++) into[row] = this.content(chunk, row);
+		this.#content.ofColumns([...cellsOf(chunk), 0, 0], into);
 	}
 
 	/** Writes {@link reading} for the first rows. */
-	readings(chunk: ColumnChunk, contents: Float64Array, into: Float64Array): void {
-		for (let row = 0; row < into.length; row++) into[row] = this.reading(chunk, row, contents[row]!);
+	readings({ columns, labels }: ColumnChunk, contents: Float64Array, into: Float64Array): void {
+		this.#reading.ofColumns([...columns, labels, contents], into);
 	}
 
 	/** Writes {@link split} for the first occurrence of each content. */
 	firstSplits(contents: Float64Array, into: Float64Array): void {
-		for (let row = 0; row < into.length; row++) into[row] = this.split(contents[row]!, 0);
+		this.#split.ofColumns([contents, 0], into);
 	}
 
 	/**
@@ -73,4 +72,7 @@ export class RowHashes {
 
 const NO_COLUMNS: readonly Float64Array[] = [];
 
-export { onePattern } from "../hashing/wordsHash.ts";
+function cellsOf({ cells }: ColumnChunk): readonly Float64Array[] {
+	if (cells === undefined) throw new AlthingError("data.bad_split", "The source has no canonical cells.");
+	return cells;
+}

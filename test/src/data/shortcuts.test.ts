@@ -35,6 +35,23 @@ it("hashes the longest row, and refuses a longer one", () => {
 	const hash = new WordsHash("test", key);
 	expect(hash.ofWords(words, 1, 2 ** 18)).toBe(reference.uint48(words.subarray(1)));
 	expect(() => hash.ofWords(words, 0, words.length)).toThrow("Cannot hash");
+	expect(() => hash.ofColumns(new Array(2 ** 17 + 1).fill(0), new Float64Array(1))).toThrow("Cannot hash");
+});
+
+it.each([
+	[1, 50],
+	[700, 1000],
+	[2 ** 17 - 2, 3],
+])("hashes %i columns of %i rows at once as it does row by row", (width, rows) => {
+	const cells = [Number.NaN, -Number.NaN, -0, 0, 1.5, Number.NEGATIVE_INFINITY, 2 ** 600];
+	const column = (place: number) =>
+		new Float64Array(rows + 1).map((_, row) => cells[(row + place) % 9] ?? row);
+	const columns = Array.from({ length: width }, (_, place) => column(place));
+	const [hash, first] = [new WordsHash("test", new Uint8Array(32).fill(5)), column(2)];
+
+	const hashes = new Float64Array(rows);
+	hash.ofColumns([...columns, first, 7], hashes);
+	expect(hashes).toEqual(hashes.map((_, row) => hash.ofRow(columns, row, first[row]!, 7)));
 });
 
 it("gives a known number only to the same cell", () => {
