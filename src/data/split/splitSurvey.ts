@@ -18,7 +18,7 @@ export const MAX_COUNTED_TRAINING_ROWS = 4_000_000;
 export const DIGEST_RANGE = 2 ** 52;
 
 /** Adds two digests. The remainder operator is slow for such large numbers. */
-function addDigests(one: number, other: number): number {
+export function addDigests(one: number, other: number): number {
 	const sum = one + other;
 	return sum < DIGEST_RANGE ? sum : sum - DIGEST_RANGE;
 }

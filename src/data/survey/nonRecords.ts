@@ -137,8 +137,8 @@ class FileRows {
 		let sampledTo = 0;
 		const sampleUntil = (end: number) => {
 			for (; sampledTo < Math.min(end, SAMPLED_ROWS - before); sampledTo++)
-				for (const [place, code] of codesOf(sampledTo).entries())
-					if (this.#isValue(code, place)) this.#sampled[place]!++;
+				for (let place = 0; place < columns.length; place++)
+					if (this.#isValue(columns[place]![sampledTo]!, place)) this.#sampled[place]!++;
 		};
 		this.#subtotals.add(numbers, rows, before, (row) => {
 			sampleUntil(row);

@@ -3,6 +3,7 @@ import { columnsOf, dayBounds, type FeatureColumn } from "../features/featureCol
 import type { PersonSummary } from "../persons/personSurvey.ts";
 import { type LineFinder, placeNamer, RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
+import { addDigests } from "../split/splitSurvey.ts";
 import { NonRecords, type NonRecordsPart, nonRecordWarnings } from "./nonRecords.ts";
 
 const FINDINGS = ["missing", "unreadable", "outside"] as const;
@@ -102,21 +103,25 @@ class Tally {
 	}
 }
 
-const CONTENTS = 2 ** 52;
-
 /** Returns an order-independent digest: the sum of a hash of each record's cells. */
 function contentOf(raw: readonly Float32Array[], rows: number): number {
-	const columns = raw.map((column) => new Uint32Array(column.buffer, column.byteOffset, rows));
-	let sum = 0;
-	for (let row = 0; row < rows; row++) {
-		let high = 0x811c9dc5;
-		let low = 0x9e3779b1;
-		for (const column of columns) {
-			high = Math.imul(high ^ column[row]!, 0x01000193);
-			low = Math.imul(low ^ (column[row]! + (high >>> 15)), 0x85ebca6b);
-		}
-		sum = (sum + (high >>> 12) * 2 ** 32 + (low >>> 0)) % CONTENTS;
+	const high = new Int32Array(rows).fill(0x811c9dc5);
+	const low = new Int32Array(rows).fill(0x9e3779b1);
+	for (const column of raw) mixCells(new Int32Array(column.buffer, column.byteOffset, rows), high, low);
+	return sumOfHashes(high, low);
+}
+
+function mixCells(cells: Int32Array, high: Int32Array, low: Int32Array): void {
+	for (let row = 0; row < cells.length; row++) {
+		high[row] = Math.imul(high[row]! ^ cells[row]!, 0x01000193);
+		low[row] = Math.imul(low[row]! ^ (cells[row]! + (high[row]! >>> 15)), 0x85ebca6b);
 	}
+}
+
+function sumOfHashes(high: Int32Array, low: Int32Array): number {
+	let sum = 0;
+	for (let row = 0; row < high.length; row++)
+		sum = addDigests(sum, (high[row]! >>> 12) * 2 ** 32 + (low[row]! >>> 0));
 	return sum;
 }
 
@@ -149,7 +154,7 @@ export class RecordSurvey {
 				if (seen !== undefined) seen.count++;
 			}
 		this.#rows += rows;
-		if (raw !== undefined) this.#content = (this.#content + contentOf(raw, rows)) % CONTENTS;
+		if (raw !== undefined) this.#content = addDigests(this.#content, contentOf(raw, rows));
 	}
 
 	part(): RecordsPart {
@@ -164,7 +169,7 @@ export class RecordSurvey {
 		for (const [i, tally] of this.#tallies.entries()) tally.merge(tallies[i]!, this.#rows);
 		for (const [i, own] of this.#seen.entries()) own.count += seen[i]!;
 		this.#rows += rows;
-		this.#content = (this.#content + content) % CONTENTS;
+		this.#content = addDigests(this.#content, content);
 	}
 
 	get #tallies(): Tally[] {

@@ -87,7 +87,13 @@ const STORED_SQL = {
 
 it("decodes a column as stored datasets were, within the schema and outside it", async () => {
 	const texts = fc.sample(cells, { seed: 52, numRuns: 3000 });
-	const listed = [...texts, "x".repeat(5000), "y".repeat(5000), ...texts.slice(0, 1000)].map(sqlText);
+	const padded = [...BLANKS, "\x1f"].flatMap((blank) => [
+		`a long plain text${blank}`,
+		`${blank}a long plain text`,
+	]);
+	const listed = [...texts, ...padded, "x".repeat(5000), "y".repeat(5000), ...texts.slice(0, 1000)].map(
+		sqlText,
+	);
 	const connection = await (await DuckDBInstance.create(":memory:")).connect();
 	const result = await connection.stream(
 		`SELECT t, ${shortenedSql("t")}, ${STORED_SQL.raw}, ${STORED_SQL.canonical} FROM unnest([${listed.join()}]) u(t)`,

@@ -13,6 +13,7 @@ const COMPOSED =
 	"[\\x{1}-\\x{2FF}\\x{400}-\\x{482}\\x{48A}-\\x{52F}\\x{3041}-\\x{3096}\\x{30A1}-\\x{30FA}\\x{4E00}-\\x{9FFF}\\x{AC00}-\\x{D7A3}]*";
 /** Begins a pair. No other result begins with it and is longer than a hash. */
 const PAIR = "~";
+const ASCII_BLANKS = [...BLANKS].filter((blank) => blank <= " ");
 const HASH_LENGTH = LONG.length + LONG_DIGITS;
 
 /**
@@ -22,9 +23,13 @@ const HASH_LENGTH = LONG.length + LONG_DIGITS;
 export function shortenedSql(text: string): string {
 	const hashOf = (form: string) => `'${LONG}' || left(md5(${form}), ${LONG_DIGITS})`;
 	const isTrimmed = ["left", "right"].map((side) => `NOT contains(${sqlText(BLANKS)}, ${side}(${text}, 1))`);
-	const isComposed = `(strlen(${text}) = length(${text}) OR regexp_full_match(${text}, '${COMPOSED}'))`;
+	const isAscii = `strlen(${text}) = length(${text})`;
+	const endsBlank = ASCII_BLANKS.map((blank) => `suffix(${text}, ${sqlText(blank)})`).join(" OR ");
+	const isComposed = `(${isAscii} OR regexp_full_match(${text}, '${COMPOSED}'))`;
 	const normal = `trim(CASE WHEN ${isComposed} THEN ${text} ELSE nfc_normalize(${text}) END, ${sqlText(BLANKS)})`;
+	// The second case is a cheap shortcut to the third: an ASCII text from `;` on begins with no blank.
 	return `CASE WHEN strlen(${text}) <= ${HASH_LENGTH} OR ${text} < ';' THEN ${text}
+		WHEN ${isAscii} AND NOT (${endsBlank}) THEN ${hashOf(text)}
 		WHEN ${[...isTrimmed, isComposed].join(" AND ")} THEN ${hashOf(text)}
 		ELSE '${PAIR}' || ${hashOf(normal)} || ${text} END`;
 }
