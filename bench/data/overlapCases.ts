@@ -135,9 +135,10 @@ function asSource(table: Table) {
 	return { layout, raw: byName.map(({ place }) => table[place]!.cells) };
 }
 
-export function sketchOf(key: Uint8Array, table: Table): Sketch {
+/** @param keepsTokens as the registration of a small file does */
+export function sketchOf(key: Uint8Array, table: Table, keepsTokens = false): Sketch {
 	const { layout, raw } = asSource(table);
-	const builder = new SketchBuilder(key, layout, raw.length);
+	const builder = new SketchBuilder(key, layout, raw.length, keepsTokens ? rowsOf(table) : undefined);
 	builder.add(raw, rowsOf(table));
 	return builder.finish();
 }

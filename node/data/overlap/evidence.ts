@@ -18,7 +18,8 @@ export interface Probe {
 	readonly entropyBits: number;
 }
 
-const MIN_MATCHES = 8;
+/** With fewer matching rows, {@link containment} is 0. */
+export const MIN_MATCHES = 8;
 /** With this much entropy, even a few matches among non-repeating rows are not coincidental. */
 const DISTINCTIVE_BITS = 32;
 /** Margins are set on square roots of counts, whose standard deviation is 1/2. */

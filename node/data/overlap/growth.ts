@@ -3,14 +3,14 @@
  * often. Unlike the tests in evidence.ts it misses no such table, but an unrelated one passes too if its rows are common.
  */
 
-import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { type Pair, pairedBy } from "./columnPairs.ts";
-import type { Lookup } from "./lookup.ts";
+import { type Lookup, sievesFor } from "./lookup.ts";
 import { Projection } from "./projection.ts";
 import { DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
 /** Returns undefined if the added table lacks a column of the earlier one. */
-export function growthTest(hash: SipHash, earlier: Sketch, added: Sketch): GrowthTest | undefined {
+export function growthTest(hash: WordsHash, earlier: Sketch, added: Sketch): GrowthTest | undefined {
 	const { length } = earlier.columns;
 	const byName = pairedBy(earlier, added, "name");
 	const isRenamed = byName.length < length && added.columns.length === length;
@@ -25,12 +25,12 @@ export class GrowthTest {
 	readonly #missing = new Map<number, number>();
 	readonly lookup: Lookup;
 
-	constructor(hash: SipHash, earlier: Sketch, added: Sketch, pairs: readonly Pair[]) {
+	constructor(hash: WordsHash, earlier: Sketch, added: Sketch, pairs: readonly Pair[]) {
 		const columns = pairs.map(([, b]) => b);
 		const { tally } = new Projection(added, hash, columns, () => true);
 		for (const [row, digest] of earlier.digests.entries())
 			if ((tally.get(digest) ?? 0) < earlier.counts[row]!) this.#missing.set(digest, earlier.counts[row]!);
-		this.lookup = { columns, digests: [...this.#missing.keys()] };
+		this.lookup = { columns, digests: [...this.#missing.keys()], sieves: sievesFor(earlier, pairs) };
 		const hasSameDigests = columns.length === added.columns.length && pairs.every(([a, b]) => a === b);
 		const completeBelow = hasSameDigests || added.threshold === DIGEST_RANGE ? added.threshold : 0;
 		this.needsPass = !this.passes && [...this.#missing.keys()].every((digest) => digest >= completeBelow);

@@ -3,11 +3,11 @@
  * (Broder, "On the resemblance and containment of documents", 1997).
  */
 
-import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
-import { containment, countsAgree } from "./evidence.ts";
+import { containment, countsAgree, MIN_MATCHES } from "./evidence.ts";
 import { growthTest } from "./growth.ts";
-import type { Lookup } from "./lookup.ts";
+import { countMatches, type Lookup, sievesFor } from "./lookup.ts";
 import { Projection } from "./projection.ts";
 import { overlapByFiles } from "./sharedFiles.ts";
 import { DIGEST_RANGE, rowHash, type Sketch } from "./sketch.ts";
@@ -18,7 +18,6 @@ export const MIN_OVERLAP = 0.2;
 const MIN_EXPECTED_MATCHES = 100;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
-const SIEVED_COLUMNS = 3;
 
 /** `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance. */
 export type Relation = "overlaps" | "contains" | "distinct";
@@ -29,7 +28,8 @@ export type Reread = (lookups: readonly Lookup[]) => Promise<Float64Array>;
 /**
  * @param key the node's secret 32-byte key, with which all sketches were made
  * @param reread called at most once: if large tables differ in their columns or much in size, their samples are
- *   too small to meet, so the added table's rows are looked up in the earlier samples
+ *   too small to meet, so the added table's rows are looked up in the earlier samples. Not called if the added
+ *   sketch has the tokens of all rows
  * @returns the added table's relation to each earlier one
  */
 export async function overlapping(
@@ -57,8 +57,12 @@ export async function overlapping(
 		...screens.map(({ screen }) => screen),
 		...growth.flatMap((test) => (test?.needsPass ? [test] : [])),
 	];
-	if (readers.length === 0 || reread === undefined) return relations();
-	const counts = await reread(readers.map(({ lookup }) => lookup));
+	if (readers.length === 0) return relations();
+
+	const lookups = readers.map(({ lookup }) => lookup);
+	const { allTokens, columns } = added;
+	const counts = allTokens ? countMatches(key, lookups, allTokens, columns.length) : await reread?.(lookups);
+	if (counts === undefined) return relations();
 	let at = 0;
 	for (const reader of readers) for (const digest of reader.lookup.digests) reader.add(digest, counts[at++]!);
 	for (const { index, screen } of screens) found[index] ||= screen.overlap() >= MIN_OVERLAP;
@@ -74,14 +78,14 @@ interface Screen {
 
 /** Two tables under one pairing of their columns. */
 class Comparison {
-	readonly #hash: SipHash;
+	readonly #hash: WordsHash;
 	readonly #earlier: Sketch;
 	readonly #added: Sketch;
 	readonly #pairs: readonly Pair[];
 	/** Whether a shared record below the lower threshold is in either both samples or neither. */
 	readonly #isCoordinated: boolean;
 
-	constructor(hash: SipHash, earlier: Sketch, added: Sketch, pairs: readonly Pair[]) {
+	constructor(hash: WordsHash, earlier: Sketch, added: Sketch, pairs: readonly Pair[]) {
 		this.#hash = hash;
 		this.#earlier = earlier;
 		this.#added = added;
@@ -109,9 +113,12 @@ class Comparison {
 		const includes = this.#comparable();
 		const first = this.#projected(earlier, 0, includes);
 		const second = this.#projected(added, 1, includes);
-		if (![...first.tally.keys()].some((key) => second.tally.has(key))) return 0;
+		const shared = first.sharedKeys(second);
+		if (shared === 0) return 0;
 		const isCounted = this.#isCoordinated || (rateOf(earlier) === 1 && rateOf(added) === 1);
 		if (isCounted && this.#lacking === 0 && countsAgree(first.tally, second.tally, this.#renamed)) return 1;
+		if (shared < MIN_MATCHES) return 0;
+
 		const within = (sketch: Sketch, rows: Projection, other: Sketch, among: Projection) =>
 			this.#ofSmaller(
 				sketch,
@@ -125,23 +132,15 @@ class Comparison {
 		const probe = this.#projected(this.#earlier, 0, () => true).probe(this.#lacking === 0);
 		const matches = new Map([...probe.keys, ...probe.decoys].map((key) => [key, 0]));
 		return {
-			lookup: { columns: this.#columns(1), digests: [...matches.keys()], sieves: this.#sieves() },
+			lookup: {
+				columns: this.#columns(1),
+				digests: [...matches.keys()],
+				sieves: sievesFor(this.#earlier, this.#pairs),
+			},
 			add: (digest, rows) => matches.set(digest, rows),
 			overlap: () =>
 				this.#canProbeEarlier ? this.#ofSmaller(this.#earlier, containment(probe, matches, 1)) : 0,
 		};
-	}
-
-	/** Keys and decoys consist of the earlier sample's tokens, and its most varied columns rule out the most rows. */
-	#sieves(): Lookup["sieves"] {
-		const { detail, digests, columns } = this.#earlier;
-		if (detail === undefined) return undefined;
-		const tokensIn = (column: number) =>
-			new Set(Array.from(digests, (_, row) => detail.tokens[row * columns.length + column]!));
-		return this.#pairs
-			.map(([earlier, column]) => ({ column, tokens: tokensIn(earlier) }))
-			.sort((a, b) => b.tokens.size - a.tokens.size)
-			.slice(0, SIEVED_COLUMNS);
 	}
 
 	/** Selects the sampled rows for which the assumed sampling rates hold. */

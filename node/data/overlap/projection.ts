@@ -1,30 +1,18 @@
 /** The sampled rows of a sketch, reduced to some of their columns. */
-import type { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import type { Probe, Tally } from "./evidence.ts";
 import type { Sketch } from "./sketch.ts";
 
 /** The number of rows searched for a different value of a decoy's column. */
 const DONOR_ROWS = 64;
 
-/** @returns the digest of some columns of the row at an offset */
-export function keyReader(
-	hash: SipHash,
-	columns: readonly number[],
-): (tokens: Uint32Array, offset: number) => number {
-	const words = new Uint32Array(columns.length);
-	return (tokens, offset) => {
-		for (let i = 0; i < words.length; i++) words[i] = tokens[offset + columns[i]!]!;
-		return hash.uint48(words);
-	};
-}
-
 export class Projection {
-	readonly tally: Tally;
 	readonly #sketch: Sketch;
-	readonly #hash: SipHash;
+	readonly #hash: WordsHash;
 	readonly #columns: readonly number[];
-	/** One sampled row for each key. */
-	readonly #rows = new Map<number, number>();
+	/** The key of each sampled row, or NaN if it is left out. */
+	readonly #keys: Float64Array;
+	#tally: Tally | undefined;
 
 	/**
 	 * @param columns all of them, in order, for a sketch without detail
@@ -32,23 +20,36 @@ export class Projection {
 	 */
 	constructor(
 		sketch: Sketch,
-		hash: SipHash,
+		hash: WordsHash,
 		columns: readonly number[],
 		includes: (digest: number) => boolean,
 	) {
-		const { digests, counts, detail } = sketch;
-		const keyAt = keyReader(hash, columns);
-		const tally = new Map<number, number>();
-		for (const [row, digest] of digests.entries()) {
-			if (!includes(digest)) continue;
-			const key = detail === undefined ? digest : keyAt(detail.tokens, row * sketch.columns.length);
-			tally.set(key, (tally.get(key) ?? 0) + counts[row]!);
-			this.#rows.set(key, row);
-		}
-		this.tally = tally;
+		const { digests, detail } = sketch;
+		const width = sketch.columns.length;
 		this.#sketch = sketch;
 		this.#hash = hash;
 		this.#columns = columns;
+		this.#keys = digests.map((digest, row) => {
+			if (!includes(digest)) return Number.NaN;
+			return detail === undefined ? digest : hash.ofWordsAt(detail.tokens, row * width, columns);
+		});
+	}
+
+	get tally(): Tally {
+		if (this.#tally !== undefined) return this.#tally;
+		const tally = new Map<number, number>();
+		this.#keys.forEach((key, row) => {
+			if (!Number.isNaN(key)) tally.set(key, (tally.get(key) ?? 0) + this.#sketch.counts[row]!);
+		});
+		this.#tally = tally;
+		return tally;
+	}
+
+	/** Counts the keys that both have. Most pairs have few, so only the smaller one is tallied. */
+	sharedKeys(other: Projection): number {
+		if (other.#keys.length < this.#keys.length) return other.sharedKeys(this);
+		const { tally } = this;
+		return new Set(other.#keys.filter((key) => tally.has(key))).size;
 	}
 
 	/** @param isAlone whether one of the tables has only these columns, such as a list of identifiers */
@@ -67,9 +68,9 @@ export class Projection {
 		const isList = isAlone && bits.filter((entropy) => entropy > 0).length === 1;
 		const mostVaried = isList ? [] : [this.#columns[bits.indexOf(Math.max(...bits))]!];
 		const ids = counters.length > 0 ? counters : mostVaried;
-		const keyAt = keyReader(this.#hash, this.#columns);
+		const rows = new Map(Array.from(this.#keys, (key, row) => [key, row]));
 		const decoyOf = (key: number) => {
-			const row = this.#rows.get(key)!;
+			const row = rows.get(key)!;
 			const tokens = detail.tokens.slice(row * width, (row + 1) * width);
 			// Rows are ordered by digest, so the following rows are effectively random.
 			const donated = (step: number, column: number) =>
@@ -77,7 +78,7 @@ export class Projection {
 			let step = 1;
 			while (step < DONOR_ROWS && donated(step, ids[0]!) === tokens[ids[0]!]) step++;
 			for (const column of ids) tokens[column] = donated(step, column);
-			return keyAt(tokens, 0);
+			return this.#hash.ofWordsAt(tokens, 0, this.#columns);
 		};
 		return {
 			keys,

@@ -3,7 +3,6 @@
  * computed from the source's raw cells, so it does not depend on the schema, file format or row order.
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { inTurns } from "../../workers/inTurns.ts";
@@ -17,7 +16,8 @@ const MAX_ROWS = 8192;
 const MAX_CELLS = 2 ** 18;
 /** In a wider table, the columns with the smallest keyed name hashes are sketched. */
 const MAX_COLUMNS = 1024;
-const ROW_DOMAIN = "althing/sketch-rows/1";
+/** 32 MiB of tokens: see {@link Sketch.allTokens}. */
+const MAX_KEPT_CELLS = 2 ** 23;
 export const PROFILE_VALUES = 64;
 /** Small enough for the JavaScript engine to store as integers in a Map. */
 export const PROFILE_RANGE = 2 ** 30;
@@ -33,6 +33,11 @@ export interface Sketch {
 	readonly counts: Float64Array;
 	/** Absent after an erasure or a restore: only whole rows can be compared then. */
 	readonly detail?: SketchDetail | undefined;
+	/**
+	 * [all rows x columns] of a table that has just been read, in shared memory, unless it is large. They spare the
+	 * overlap test a second reading, and are never stored.
+	 */
+	readonly allTokens?: Uint32Array | undefined;
 	/** Present if the schema names a person. */
 	readonly persons?: PersonSketch | undefined;
 	/** Absent if an earlier release made the sketch. */
@@ -48,7 +53,7 @@ export type PersonSketch = Pick<Sketch, "threshold" | "digests">;
 /**
  * Anyone with the key can invert a token, so this part of a sketch is as sensitive as the sampled records.
  */
-export interface SketchDetail {
+interface SketchDetail {
 	/** [sampled rows x columns], row by row. */
 	readonly tokens: Uint32Array;
 	readonly profiles: readonly ColumnProfile[];
@@ -69,8 +74,8 @@ export interface ColumnProfile {
 export type SourceLayout = Pick<RecordSource, "allColumns" | "allPlaces">;
 
 /** @param key the node's secret 32-byte sketch key */
-export function rowHash(key: Uint8Array): SipHash {
-	return new SipHash(hashFields(ROW_DOMAIN, key).subarray(0, 16));
+export function rowHash(key: Uint8Array): WordsHash {
+	return new WordsHash("althing/sketch-rows/1", key);
 }
 
 /** Turns rows of raw cells into tokens: equal cells give equal tokens, in any column. */
@@ -103,7 +108,7 @@ export class Tokenizer {
 		const width = this.indices.length;
 		if (this.#tokens.length < rows * width) this.#tokens = new Uint32Array(rows * width);
 		for (const [column, index] of this.indices.entries()) this.#writeColumn(raw[index]!, rows, column, width);
-		return this.#tokens;
+		return this.#tokens.subarray(0, rows * width);
 	}
 
 	#writeColumn(values: Float32Array, rows: number, column: number, width: number): void {
@@ -151,10 +156,12 @@ interface ColumnRange {
 	isWhole: boolean;
 }
 
+type SampledRows = Pick<Sketch, "threshold" | "digests" | "counts"> & Pick<SketchDetail, "tokens">;
+
 /** An unfinished sketch of some of a table's rows, as plain data. */
 export interface SketchPart {
 	readonly rows: number;
-	readonly sample: SamplePart<Uint32Array>;
+	readonly sample: SampledRows;
 	readonly columns: readonly (ColumnRange & { values: SamplePart<undefined> })[];
 }
 
@@ -162,26 +169,36 @@ export function maxSampledRows(columns: number): number {
 	return Math.min(MAX_ROWS, Math.floor(MAX_CELLS / columns));
 }
 
-/** Builds a sketch in one pass. Memory does not grow with the number of rows. */
+/** Builds a sketch in one pass. Its memory is bounded. */
 export class SketchBuilder {
 	readonly #tokenizer: Tokenizer;
 	readonly #hash: WordsHash;
-	readonly #sample: BottomK<Uint32Array>;
+	/** An item is an offset into the sampled tokens. An array for each row would burden the garbage collector. */
+	readonly #sample: BottomK<number>;
+	readonly #sampledTokens: Uint32Array;
 	readonly #columns: (ColumnRange & { values: BottomK<undefined> })[];
+	#allTokens: Uint32Array | undefined;
 	#rows = 0;
 
-	/** @param width number of raw columns, at least 1 */
-	constructor(key: Uint8Array, layout: SourceLayout, width: number) {
+	/**
+	 * @param width number of raw columns, at least 1
+	 * @param rows of the whole table, if they are known and {@link Sketch.allTokens} is wanted
+	 */
+	constructor(key: Uint8Array, layout: SourceLayout, width: number, rows = Number.POSITIVE_INFINITY) {
 		this.#tokenizer = new Tokenizer(key, layout, width);
-		this.#hash = new WordsHash(ROW_DOMAIN, key);
+		this.#hash = rowHash(key);
 		const { columns } = this.#tokenizer;
 		this.#sample = new BottomK(maxSampledRows(columns.length), DIGEST_RANGE);
+		this.#sampledTokens = new Uint32Array(2 * maxSampledRows(columns.length) * columns.length);
 		this.#columns = columns.map(() => ({
 			values: new BottomK(PROFILE_VALUES, PROFILE_RANGE),
 			min: Number.POSITIVE_INFINITY,
 			max: Number.NEGATIVE_INFINITY,
 			isWhole: true,
 		}));
+		const cells = rows * columns.length;
+		if (cells <= MAX_KEPT_CELLS)
+			this.#allTokens = new Uint32Array(new SharedArrayBuffer(cells * Uint32Array.BYTES_PER_ELEMENT));
 	}
 
 	/** @param raw [columns][at least `rows`], as in a chunk */
@@ -189,36 +206,58 @@ export class SketchBuilder {
 		const columns = this.#columns;
 		const width = columns.length;
 		const all = this.#tokenizer.tokens(raw, rows);
-		for (let at = 0; at < rows * width; at += width) {
-			const hash = this.#hash.ofWords(all, at, width);
-			if (hash < this.#sample.threshold) this.#addRow(hash, all.subarray(at, at + width));
-		}
-		for (const [i, column] of columns.entries()) {
-			addValues(column.values, all.subarray(i, rows * width), width);
-			const cells = raw[this.#tokenizer.indices[i]!]!;
-			for (let row = 0; row < rows && column.isWhole; row++) {
-				const cell = cells[row]!;
-				if (Number.isNaN(cell)) continue;
-				column.isWhole = Number.isInteger(cell);
-				if (cell < column.min) column.min = cell;
-				if (cell > column.max) column.max = cell;
-			}
-		}
+		const before = this.#rows * width;
+		if (before + all.length <= (this.#allTokens?.length ?? -1)) this.#allTokens!.set(all, before);
 		this.#rows += rows;
+
+		this.#sampleRows(all, width);
+		for (const [i, column] of columns.entries()) {
+			addValues(column.values, all.subarray(i), width);
+			widen(column, raw[this.#tokenizer.indices[i]!]!, rows);
+		}
 	}
 
-	#addRow(hash: number, tokens: Uint32Array): void {
-		this.#sample.add(hash, () => tokens.slice());
+	#sampleRows(tokens: Uint32Array, width: number): void {
+		for (let at = 0; at < tokens.length; at += width) {
+			const hash = this.#hash.ofWords(tokens, at, width);
+			if (hash < this.#sample.threshold) this.#addRow(hash, tokens, at, 1);
+		}
+	}
+
+	#addRow(hash: number, tokens: Uint32Array, at: number, count: number): void {
+		const width = this.#columns.length;
+		const keep = (slot: number) => {
+			for (let i = 0; i < width; i++) this.#sampledTokens[slot * width + i] = tokens[at + i]!;
+			return slot * width;
+		};
+		this.#sample.add(hash, keep, count);
+	}
+
+	#sampledRows(): SampledRows {
+		const sample = this.#sample.sample();
+		const width = this.#columns.length;
+		const digests = new Float64Array(sample.length);
+		const counts = new Float64Array(sample.length);
+		const tokens = new Uint32Array(sample.length * width);
+		sample.forEach(({ hash, count, item }, row) => {
+			digests[row] = hash;
+			counts[row] = count;
+			tokens.set(this.#sampledTokens.subarray(item, item + width), row * width);
+		});
+		return { threshold: this.#sample.threshold, digests, counts, tokens };
 	}
 
 	part(): SketchPart {
 		const columns = this.#columns.map((column) => ({ ...column, values: column.values.part() }));
-		return { rows: this.#rows, sample: this.#sample.part(), columns };
+		return { rows: this.#rows, sample: this.#sampledRows(), columns };
 	}
 
 	/** Adds later rows of the same table. */
 	merge({ rows, sample, columns }: SketchPart): void {
-		this.#sample.merge(sample);
+		this.#allTokens = undefined;
+		this.#sample.lower(sample.threshold);
+		for (const [row, digest] of sample.digests.entries())
+			this.#addRow(digest, sample.tokens, row * columns.length, sample.counts[row]!);
 		for (const [i, own] of this.#columns.entries()) {
 			const { values, min, max, isWhole } = columns[i]!;
 			own.values.merge(values);
@@ -230,39 +269,62 @@ export class SketchBuilder {
 	}
 
 	finish(): Sketch {
-		const sample = this.#sample.sample();
+		const { tokens, ...sample } = this.#sampledRows();
+		const { length } = sample.digests;
 		const { columns } = this.#tokenizer;
-		const tokens = new Uint32Array(sample.length * columns.length);
-		for (const [row, { item }] of sample.entries()) tokens.set(item, row * columns.length);
 		const profiles = this.#columns.map(({ values, min, max, isWhole }, column): ColumnProfile => {
 			const shares = values.sample().map(({ hash, count }) => [hash, count / this.#rows] as const);
 			const isDense = isWhole && max - min < 4 * this.#rows;
 			const isCounter =
 				isDense &&
-				sample.length >= 0.9 * (this.#sample.threshold / DIGEST_RANGE) * this.#rows &&
-				new Set(sample.map(({ item }) => item[column])).size >= 0.9 * sample.length;
+				length >= 0.9 * (sample.threshold / DIGEST_RANGE) * this.#rows &&
+				new Set(new Int32Array(length).map((_, row) => tokens[row * columns.length + column]!)).size >=
+					0.9 * length;
 			return { threshold: values.threshold, shares, isCounter };
 		});
 		return {
 			columns,
-			threshold: this.#sample.threshold,
-			digests: Float64Array.from(sample, ({ hash }) => hash),
-			counts: Float64Array.from(sample, ({ count }) => count),
+			...sample,
 			detail: { tokens, profiles },
+			...(this.#allTokens?.length === this.#rows * columns.length && { allTokens: this.#allTokens }),
 		};
+	}
+}
+
+/** Extends a range by some cells, until one is not whole. */
+function widen(range: ColumnRange, cells: Float32Array, rows: number): void {
+	for (let row = 0; row < rows && range.isWhole; row++) {
+		const cell = cells[row]!;
+		if (Number.isNaN(cell)) continue;
+		range.isWhole = Number.isInteger(cell);
+		range.min = Math.min(range.min, cell);
+		range.max = Math.max(range.max, cell);
 	}
 }
 
 /** Counts that have not reached a profile yet, by the low bits of their value. */
 const pending = { values: new Int32Array(1024), counts: new Int32Array(1024), slots: [] as number[] };
+const nothing = () => undefined;
 
 /** Adds every `stride`-th token to a profile. Categories repeat, so they are counted first. */
 function addValues(profile: BottomK<undefined>, tokens: Uint32Array, stride: number): void {
 	const { values, counts, slots } = pending;
-	const nothing = () => undefined;
-	// A threshold only falls, so this spares most cells of other columns a call.
-	const threshold = profile.threshold | 0;
 	for (let at = 0; at < tokens.length; at += stride) {
+		at = countPending(tokens, at, stride, profile.threshold);
+		if (at < tokens.length) profile.add(tokens[at]! >>> 2, nothing);
+	}
+
+	for (const slot of slots.splice(0)) {
+		profile.add(values[slot]!, nothing, counts[slot]);
+		counts[slot] = 0;
+	}
+}
+
+/** Counts the values below a threshold. @returns the offset of the first whose slot is taken, or one past the end */
+function countPending(tokens: Uint32Array, from: number, stride: number, threshold: number): number {
+	const { values, counts, slots } = pending;
+	let at = from;
+	for (; at < tokens.length; at += stride) {
 		const value = tokens[at]! >>> 2;
 		if (value >= threshold) continue;
 		const slot = value & (values.length - 1);
@@ -270,13 +332,10 @@ function addValues(profile: BottomK<undefined>, tokens: Uint32Array, stride: num
 			values[slot] = value;
 			slots.push(slot);
 		}
-		if (values[slot] === value) counts[slot]!++;
-		else profile.add(value, nothing);
+		if (values[slot] !== value) break;
+		counts[slot]!++;
 	}
-	for (const slot of slots.splice(0)) {
-		profile.add(values[slot]!, nothing, counts[slot]);
-		counts[slot] = 0;
-	}
+	return at;
 }
 
 export const DIGEST_WORDS = 8;

@@ -28,9 +28,7 @@ export class SmallestHashes {
 	}
 
 	#trim(): void {
-		const hashes = this.#hashes.subarray(0, this.#size);
-		// Numbers that are not negative have the order of their bits, and integers sort faster.
-		new BigUint64Array(hashes.buffer, 0, hashes.length).sort();
+		const hashes = sortHashes(this.#hashes.subarray(0, this.#size));
 		let distinct = 0;
 		for (let at = 0; at < hashes.length; at++) {
 			if (distinct > 0 && hashes[at] === hashes[distinct - 1]) this.hasRepeats = true;
@@ -39,4 +37,10 @@ export class SmallestHashes {
 		if (distinct > this.#k) this.threshold = hashes[this.#k]!;
 		this.#size = Math.min(distinct, this.#k);
 	}
+}
+
+/** Sorts in place. Numbers that are not negative have the order of their bits, and integers sort faster. */
+export function sortHashes(hashes: Float64Array): Float64Array {
+	new BigUint64Array(hashes.buffer, hashes.byteOffset, hashes.length).sort();
+	return hashes;
 }

@@ -113,8 +113,10 @@ export class SurveyTotals {
 	}
 
 	#sketchOf(width: number): SketchBuilder | undefined {
-		const { sketchKey } = this.#set;
-		this.sketch ??= sketchKey && new SketchBuilder(sketchKey, this.#source, width);
+		const { sketchKey, location, known } = this.#set;
+		// A folder is read again in shards, and a known dataset is not compared with others.
+		const rows = location.kind === "folder" || known !== undefined ? undefined : this.#source.records;
+		this.sketch ??= sketchKey && new SketchBuilder(sketchKey, this.#source, width, rows);
 		return this.sketch;
 	}
 }

@@ -10,7 +10,8 @@ import {
 	slice,
 } from "../../../../bench/data/overlapCases.ts";
 import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
-import type { Sketch } from "../../../../node/data/overlap/sketch.ts";
+import { overlapping } from "../../../../node/data/overlap/overlap.ts";
+import { type Sketch, SketchBuilder } from "../../../../node/data/overlap/sketch.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 
 it("keeps the k smallest hashes with their exact counts", () => {
@@ -47,6 +48,29 @@ it.each<[string, Recoding, number]>([
 	const table = POPULATIONS.clinical(1000, random);
 	const edited = table.map(({ name, cells }, i) => ({ name, cells: cells.map(recoding[i] ?? ((x) => x)) }));
 	expect((await compareTables([table, slice(edited, from)], random)).overlaps).toBe(true);
+});
+
+it("finds a few earlier rows in a large table without reading it again", async () => {
+	const key = new Uint8Array(32).fill(3);
+	const table = POPULATIONS.clinical(40_100, seededRandomForTests(12));
+	const earlier = [slice(table, 39_980, 40_000), slice(table, 40_000)].map((few) => sketchOf(key, few));
+	const added = sketchOf(key, slice(table, 0, 40_000), true);
+	const reread = () => Promise.reject(new Error("read again"));
+
+	expect(await overlapping(key, added, earlier, reread)).toEqual(["overlaps", "distinct"]);
+	await expect(overlapping(key, { ...added, allTokens: undefined }, earlier, reread)).rejects.toThrow(
+		"again",
+	);
+});
+
+it("keeps the tokens of all rows up to 32 MiB, and only if the rows are those announced", () => {
+	const kept = (announced: number, rows: number) => {
+		const builder = new SketchBuilder(new Uint8Array(32), {}, 1024, announced);
+		builder.add(new Array(1024).fill(new Float32Array(rows)), rows);
+		return builder.finish().allTokens?.byteLength;
+	};
+	expect(kept(8192, 8192)).toBe(32 * 2 ** 20);
+	expect([kept(8193, 8193), kept(3, 2), kept(2, 3)]).toEqual([undefined, undefined, undefined]);
 });
 
 it("recognizes a table of few distinct rows by their counts", async () => {

@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { schemaFrom } from "../../../../node/data/declarations.ts";
 import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
+import { countMatches } from "../../../../node/data/overlap/lookup.ts";
 import { overlapByFiles } from "../../../../node/data/overlap/sharedFiles.ts";
 import { SharedEngine } from "../../../../node/data/sources/engine/lockedEngine.ts";
 import { listFolder } from "../../../../node/data/sources/folders/listing.ts";
@@ -74,7 +75,8 @@ describe("registering a folder in shards", { tags: "slow" }, () => {
 			]);
 		}
 		const { location, summary: _, ...whole } = await survey(file);
-		expect(alone).toMatchObject({ ...whole, location: { formats: location.formats } });
+		const { allTokens, ...sketch } = whole.sketch!;
+		expect(alone).toMatchObject({ ...whole, sketch, location: { formats: location.formats } });
 		expect(alone.occurrences?.repeatedRows).toBe(30);
 		expect(alone.summary.unseenClasses).toEqual(["maybe"]);
 		expect(alone.summary.columns[0]!.where).toEqual({ outside: "line 2 of 2.csv" });
@@ -87,9 +89,11 @@ describe("registering a folder in shards", { tags: "slow" }, () => {
 			expect(whole[digest].split("/")[2]).toBe(String(sum));
 		}
 		const reread = rereading({ ...common, location: alone.location }, key, { executor: unruly(99), signal });
-		expect(await reread([{ columns: [0, 1, 2, 3, 4], digests: [...whole.sketch!.digests] }])).toEqual(
-			whole.sketch!.counts,
-		);
+		const lookups = [{ columns: [0, 1, 2, 3, 4], digests: [...sketch.digests], sieves: [] }];
+		const rereadFile = rereading({ ...common, location }, key, { executor: unruly(99), signal });
+		expect(await reread(lookups)).toEqual(sketch.counts);
+		expect(await rereadFile(lookups)).toEqual(sketch.counts);
+		expect(countMatches(key, lookups, allTokens!, 5)).toEqual(sketch.counts);
 	});
 
 	it("judges bounds and notation on the total", async () => {
