@@ -3,6 +3,7 @@
 import { type Interval, roundedInterval } from "../../src/jobs/results/digits.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import { lacksInterval, roundedEstimate } from "../../src/techniques/training/evaluation/metricText.ts";
+import { intervalNote } from "../../src/techniques/training/evaluation/qualityText.ts";
 import { keepsOwnLayers } from "../../src/techniques/training/job/personalizationChoice.ts";
 import { usesAllRecords } from "../../src/techniques/training/job/statisticsChoice.ts";
 import type { ModelSpec } from "./jobModel.ts";
@@ -54,12 +55,14 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 			"The model was evaluated, but its metrics are mostly noise and are left out. A larger test set or a larger epsilon would help.",
 		];
 	const measured = `The metrics were measured on ${whoseRecords(spec)}, and belong to ${whoseMetrics(spec, evaluatedRounds, rounds)}.`;
-	if (privacy.mechanism === "none") return [measured];
+	const hasNoise = privacy.mechanism !== "none";
+	const covered = intervalNote(shown, { hasNoise, unit: "unit" in privacy ? privacy.unit : undefined });
+	if (!hasNoise) return covered === "" ? [measured] : [measured, covered];
 	return [
 		measured,
 		lacksInterval(shown)
 			? "The metrics contain noise, and the version that trained this model recorded no interval: they may be far off. `althing model evaluate` measures the model again."
-			: "The intervals cover the noise in the metrics. The sampling error of the test set is not included.",
+			: covered,
 	];
 }
 

@@ -1,10 +1,11 @@
 /** Converts a round's metrics to their RPC field names. */
-import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
+import { MAX_CALIBRATION_POINTS, ROC_RATES } from "../../src/learning/measures/quality/scoreCurves.ts";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 
-export function evaluationView(
-	metrics: { readonly [Name in keyof RoundMetrics]?: number | undefined },
-): HeldOutMetrics {
+/** `RoundMetrics`, as they are certified and stored. */
+type Metrics = Readonly<Record<string, number | undefined>>;
+
+export function evaluationView(metrics: Metrics): HeldOutMetrics {
 	const view: HeldOutMetrics = {
 		evaluationLoss: metrics.loss,
 		evaluationLossInterval: intervalOf(metrics.lossLow, metrics.lossHigh),
@@ -15,8 +16,37 @@ export function evaluationView(
 		meanErrorMargin: metrics.errorMargin,
 		tooNoisy: metrics.tooNoisy === undefined ? undefined : true,
 		lossTooNoisy: metrics.lossTooNoisy === undefined ? undefined : true,
+		testRecords: metrics.records,
+		auc: metrics.auc,
+		aucInterval: intervalOf(metrics.aucLow, metrics.aucHigh),
+		majorityAccuracy: metrics.baselineAccuracy,
+		baselineLoss: metrics.baselineLoss,
+		meanPredicted: metrics.predicted,
+		meanPredictedInterval: intervalOf(metrics.predictedLow, metrics.predictedHigh),
+		observedRate: metrics.rate,
+		observedRateInterval: intervalOf(metrics.rateLow, metrics.rateHigh),
+		roc: rocOf(metrics),
+		calibration: calibrationOf(metrics),
+		r2: metrics.r2,
+		r2Interval: intervalOf(metrics.r2Low, metrics.r2High),
+		baselineError: metrics.baselineError,
 	};
 	return Object.fromEntries(Object.entries(view).filter(([, value]) => value !== undefined));
+}
+
+function rocOf(metrics: Metrics): HeldOutMetrics["roc"] {
+	if (metrics.roc0 === undefined) return undefined;
+	return [[0, 0], ...ROC_RATES.map((rate, i): [number, number] => [rate, metrics[`roc${i}`]!]), [1, 1]];
+}
+
+function calibrationOf(metrics: Metrics): HeldOutMetrics["calibration"] {
+	const points = Array.from({ length: MAX_CALIBRATION_POINTS }).flatMap((_, i) => {
+		const [predicted, observed] = [metrics[`bin${i}Predicted`], metrics[`bin${i}Rate`]];
+		const interval = intervalOf(metrics[`bin${i}RateLow`], metrics[`bin${i}RateHigh`]);
+		if (predicted === undefined || observed === undefined || interval === undefined) return [];
+		return [{ predicted, observed, interval }];
+	});
+	return points.length === 0 ? undefined : points;
 }
 
 function intervalOf(low: number | undefined, high: number | undefined): [number, number] | undefined {

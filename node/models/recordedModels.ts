@@ -232,7 +232,10 @@ function evaluationAfter({ spec, round, metrics }: FinishedRound, known: ModelFa
 	const { training } = spec;
 	const counts = training.finalEvaluationShare === undefined || isFinalEvaluation(training, round);
 	const isEvaluated = counts && Object.keys(metrics).length > 0;
-	return evaluationFactsSchema.parse(isEvaluated ? { ...metrics, evaluatedRounds: round } : (known ?? {}));
+	const full = metrics.records !== undefined && { full: metrics };
+	return evaluationFactsSchema.parse(
+		isEvaluated ? { ...metrics, ...full, evaluatedRounds: round } : (known ?? {}),
+	);
 }
 
 function holderOf(jobId: string): string {

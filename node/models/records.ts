@@ -26,6 +26,8 @@ export const evaluationFactsSchema = z.object({
 	tooNoisy: metric,
 	lossTooNoisy: metric,
 	evaluatedRounds: count.optional(),
+	/** All metrics of a final evaluation with `training.finalMetrics: full`. */
+	full: z.record(z.string(), z.number()).optional(),
 });
 
 /** The contents of a model record's `metrics`: everything that changes between rounds. */
@@ -69,10 +71,11 @@ export type ModelMetrics = HeldOutMetrics & { readonly evaluatedRounds?: number 
  * Returns the metrics that the RPC shows for a model. Older versions also stored the untrained model's
  * metrics, which are omitted, and clamped a noisy negative loss to 0, which is flagged.
  */
-export function shownMetrics({ evaluatedRounds, ...facts }: ModelFacts): ModelMetrics {
+export function shownMetrics(facts: ModelFacts): ModelMetrics {
+	const { evaluatedRounds, full, ...basic } = evaluationFactsSchema.parse(facts);
 	if (evaluatedRounds === undefined || evaluatedRounds === 0) return {};
 	const isClamped = facts.loss === 0 && facts.epsilonSpent !== undefined;
-	return { ...evaluationView(facts), ...(isClamped && { lossTooNoisy: true }), evaluatedRounds };
+	return { ...evaluationView(full ?? basic), ...(isClamped && { lossTooNoisy: true }), evaluatedRounds };
 }
 
 /** Prepares facts for the store by dropping undefined values. */

@@ -61,6 +61,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/jobs/results/digits.ts",
 	"src/privacy/budget/unitText.ts",
 	"src/techniques/training/evaluation/metricText.ts",
+	"src/techniques/training/evaluation/qualityText.ts",
 ];
 export const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
 

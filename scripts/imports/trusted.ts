@@ -73,7 +73,10 @@ const TRUSTED: readonly TrustedPart[] = [
 		name: "Plug-in: training",
 		duty: "States the sensitivity of updates and metrics, with correlated noise too.",
 		paths: [
-			...under("src/techniques/training/", "workerTasks evaluation/finalEvaluation automatic/automaticRound"),
+			...under(
+				"src/techniques/training/",
+				"workerTasks evaluation/finalEvaluation quality/networkTally automatic/automaticRound",
+			),
 			...under("src/techniques/training/local/", "contribution updates rehearsal"),
 			...under("src/techniques/training/plan/", "lossReports noise/localNoisePlan noise/sharedNoiseBound"),
 			...under("src/techniques/training/release/", "bufferedRounds metricPacking"),
@@ -91,7 +94,10 @@ const TRUSTED: readonly TrustedPart[] = [
 		paths: [
 			...under("src/techniques/queries/", "local localVector plan queryRound workerTasks"),
 			...under("src/techniques/evaluation/", "evaluationRound"),
-			"src/learning/measures/tally.ts",
+			...under(
+				"src/learning/measures/",
+				"recordSums tally quality/qualityTally quality/knots quality/scoreHistogram",
+			),
 			...under(
 				"src/techniques/trees/",
 				"workerTasks rounds/partPlan rounds/roundSums rounds/treeRound rounds/units",

@@ -24,6 +24,7 @@ export const JOB_CAPABILITIES = {
 	"wide-sums": { what: "64-bit sums" },
 	"small-federations": { what: "sums that withstand one cheater in a small federation" },
 	embeddings: { what: "a schema with text or image columns" },
+	"full-metrics": { what: "AUC and R² in the final evaluation", avoid: "set training.finalMetrics to basic" },
 	"tight-noise": { what: "privacy.tightNoise", avoid: "set privacy.tightNoise to false" },
 } as const satisfies Record<string, JobFeature>;
 

@@ -50,7 +50,7 @@ it("queries, trees and evaluations take 64 bits without being told to", { timeou
 
 	const network = await train(large, {
 		model: { kind: "softmax_regression" },
-		training: { rounds: 1, expectedBatch: 200_000, optimizer: "sgd" },
+		training: { rounds: 1, expectedBatch: 200_000, optimizer: "sgd", finalMetrics: "basic" },
 		privacy: { mechanism: "distributed_gaussian", epsilon: 0.3, delta: 1e-10, samplingRate: 2e-5 },
 	});
 	expect(network.spec).toMatchObject({ training: { testRecordsPerSite: "maximum" } });

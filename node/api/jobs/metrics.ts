@@ -1,8 +1,13 @@
 /** Test set metrics of a round or a model. */
 import { z } from "zod";
 
-/** A 95% interval for the exact value on the test set. It covers the noise, and is absent without noise. */
-const interval = z.tuple([z.number(), z.number()]).optional();
+/**
+ * A 95% interval. With `testRecords`, it is for the population that the records come from, and covers noise and sampling
+ * error. Otherwise it is for the exact value on the test set, covers only the noise, and is absent without noise.
+ */
+const bounds = z.tuple([z.number(), z.number()]);
+const interval = bounds.optional();
+const share = z.number().min(0).max(1);
 
 export const heldOutMetrics = z.object({
 	evaluationLoss: z.number().optional(),
@@ -18,6 +23,29 @@ export const heldOutMetrics = z.object({
 	tooNoisy: z.boolean().optional(),
 	/** The loss is mostly noise and should not be shown. */
 	lossTooNoisy: z.boolean().optional(),
+	/** The number of test records or persons, with noise. It and all below come from `training.finalMetrics: full`. */
+	testRecords: z.number().optional(),
+	/** With more than two classes, the mean one-vs-rest area. */
+	auc: share.optional(),
+	aucInterval: interval,
+	/** The accuracy of predicting the majority class. */
+	majorityAccuracy: share.optional(),
+	/** The log loss of predicting each class's share. */
+	baselineLoss: z.number().nonnegative().optional(),
+	/** The mean probability of the second class or, with more than two, of the predicted class. */
+	meanPredicted: share.optional(),
+	meanPredictedInterval: interval,
+	/** The share of the records that are of that class. */
+	observedRate: share.optional(),
+	observedRateInterval: interval,
+	/** The ROC curve, as false-positive and true-positive rates. */
+	roc: z.array(bounds).optional(),
+	/** `meanPredicted` and `observedRate` in groups of records with similar predictions. */
+	calibration: z.array(z.object({ predicted: share, observed: share, interval: bounds })).optional(),
+	r2: z.number().max(1).optional(),
+	r2Interval: interval,
+	/** The mean error of predicting a typical label for every record. */
+	baselineError: z.number().nonnegative().optional(),
 });
 
 export type HeldOutMetrics = z.infer<typeof heldOutMetrics>;

@@ -8,9 +8,10 @@ import {
 	lossText,
 	metricsText,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
+import type { QualityRow } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
-import { bytesText, figure, peoplesRound, shortPeer, table } from "../common/text.ts";
+import { bytesText, figure, peoplesRound, printable, shortPeer, table } from "../common/text.ts";
 import { revealsExactly } from "./disclosureText.ts";
 
 /**
@@ -62,6 +63,11 @@ function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
 			"In parentheses: 95 % intervals for the noise.",
 		leftOut > 0 && `The metrics of ${leftOut} of ${history.length} rounds are mostly noise and are left out.`,
 	].filter((note) => note !== false);
+}
+
+export function qualityTable(rows: readonly QualityRow[]): string {
+	const cells = rows.map(({ measure, model, baseline }) => [printable(measure), model, baseline]);
+	return table(["ON THE TEST SET", "MODEL", "BASELINE"], cells, "");
 }
 
 export function finalEvaluationText(evaluation: RoundView): string {

@@ -1,16 +1,11 @@
-/**
- * Compares a classifier with the majority-class baseline, using only already charged noisy metrics and the
- * model itself.
- */
+/** Judges a trained model against its baseline, using only already charged noisy metrics and the model itself. */
 import { randomInt } from "node:crypto";
 import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
 import { type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { Interval } from "../../../src/jobs/results/digits.ts";
-import { Z_95 } from "../../../src/learning/measures/shares.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { verdictsOn } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import type { Shares } from "./trainingJob.ts";
 
 const MAX_PROBES = 500;
 /** Keeps the request below its size limit. */
@@ -18,38 +13,18 @@ const MAX_PROBE_CELLS = 4000;
 const MIN_PROBES = 100;
 
 /**
- * Compares a model's noisy accuracy and its 95% interval with the majority-class baseline.
- * @param counts the noisy count of each class
- * @returns the majority class's share, two standard errors of the difference, and a warning unless the model
- *   leads by that margin
+ * Returns the warnings about a model's quality.
+ * @param metrics of the final evaluation, which is the only evidence unless its metrics are basic or too noisy
  */
-export function againstMajority(
-	accuracy: number,
-	[low, high]: Interval,
-	counts: readonly number[],
-	{ sizeEpsilon }: Shares,
-): { readonly majorityAccuracy: number; readonly margin: number; readonly warning?: string } {
-	const rows = Math.max(
-		1,
-		counts.reduce((sum, count) => sum + count, 0),
-	);
-	const majorityAccuracy = Math.min(
-		1,
-		Math.max(1 / counts.length, counts.reduce((a, b) => Math.max(a, b)) / rows),
-	);
-	const heldOutRows = HELD_OUT_FRACTION * rows;
-	const noise = Math.max(accuracy - low, high - accuracy) / Z_95;
-	const variance =
-		noise ** 2 + (majorityAccuracy * (1 - majorityAccuracy)) / heldOutRows + 2 / (sizeEpsilon * rows) ** 2;
-	const margin = Math.min(1, 2 * Math.sqrt(variance));
-	if (accuracy > majorityAccuracy + margin) return { majorityAccuracy, margin };
-	const percent = (share: number): number => Math.round(100 * share);
-	const verdict = accuracy <= majorityAccuracy ? "The model is" : "Within the noise, the model is";
-	return {
-		majorityAccuracy,
-		margin,
-		warning: `${verdict} no better than predicting the majority class: ${percent(accuracy)} % against ${percent(majorityAccuracy)} %. More records, fewer columns, tighter bounds or a larger epsilon may help.`,
-	};
+export async function qualityWarnings(
+	client: RpcClient,
+	metrics: ShownMetrics & { readonly job: string },
+	schema: DatasetSchema,
+): Promise<string[]> {
+	const isJudged = metrics.testRecords !== undefined && !metrics.tooNoisy;
+	if (isJudged || schema.label.kind !== "class") return verdictsOn(metrics, schema.label);
+	const constant = await constantWarning(client, metrics.job, schema);
+	return constant === undefined ? [] : [constant];
 }
 
 /**

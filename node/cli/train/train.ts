@@ -10,7 +10,7 @@ import { privacyUnitOf } from "../../../src/data/schema.ts";
 import { isAddress } from "../../data/sources/address.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Session } from "../common/session.ts";
-import { againstMajority, constantWarning } from "./baseline.ts";
+import { qualityWarnings } from "./baseline.ts";
 import { medianRows, noisyCounts } from "./countQuery.ts";
 import type { TrainOptions } from "./options.ts";
 import { prepare } from "./registration.ts";
@@ -55,14 +55,6 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	);
 	await completed(run, job, before);
 	const model = await exported(client, { job, dataset }, options);
-	const { accuracy, accuracyInterval, tooNoisy } = model;
-	const compared =
-		accuracy === undefined || tooNoisy
-			? undefined
-			: againstMajority(accuracy, accuracyInterval!, counts, shares);
-	const isClassifier = schema.label.kind === "class";
-	const useless =
-		compared?.warning ?? (isClassifier ? await constantWarning(client, job, schema) : undefined);
 	return {
 		...model,
 		unit: privacyUnitOf(schema),
@@ -70,9 +62,7 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 		cohort: schema.derivation && { size: Math.round(size.rows), facts: derivationFacts(schema) },
 		epsilon: spent,
 		delta: options.delta,
-		majorityAccuracy: compared?.majorityAccuracy,
-		accuracyMargin: compared?.margin,
-		warnings: [...new Set(warnings), ...(useless === undefined ? [] : [useless])],
+		warnings: [...new Set(warnings), ...(await qualityWarnings(client, model, schema))],
 	};
 }
 

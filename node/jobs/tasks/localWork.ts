@@ -25,6 +25,7 @@ import { type KeyedRecords, keyedRecords } from "../../../src/techniques/psi/key
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
 import { isStudyPasses } from "../../../src/techniques/study/passes/question.ts";
+import { isTallyRound } from "../../../src/techniques/training/evaluation/finalEvaluation.ts";
 import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
@@ -316,6 +317,12 @@ export class LocalWork {
 				sums: await streams.histograms(jobId, { set, spec: passes.spec, round, state }),
 			};
 		if (!isRoundPasses(passes)) return undefined;
+		if (isTallyRound(passes, round)) {
+			const { qualityQuery } = await import("../../../src/techniques/evaluation/qualityQuery.ts");
+			const paddedRows = this.#siteJob(job).paddedTo?.heldOut.rows;
+			const question = qualityQuery(passes, state, { backend, paddedRows });
+			return { kind: "sums", sums: await streams.tally(set, question, jobId) };
+		}
 		const task = { set, spec: passes.spec, plan: passes.plan, backend, round, state, own };
 		return { kind: "round", round: await streams.round(jobId, task) };
 	}

@@ -46,7 +46,9 @@ const FORECAST =
 	"measure value band basis restsOn trials participants trainingRecords simulatedRecords madeAt";
 /** The statement's `held_out_metrics`. localMetrics.ts has already removed those of this organization alone. */
 const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval meanError meanErrorInterval
-	meanErrorMargin tooNoisy lossTooNoisy`;
+	meanErrorMargin tooNoisy lossTooNoisy testRecords auc aucInterval majorityAccuracy baselineLoss meanPredicted
+	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
+	baselineError`;
 const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;

@@ -3,6 +3,7 @@
  * noise.
  */
 import { normalQuantile } from "../../statistics/normal.ts";
+import { inQuadrature } from "./arithmetic.ts";
 
 /** An estimate with a 95% interval for the population that the records were drawn from. */
 export interface Estimated {
@@ -134,7 +135,7 @@ export function meanOverClasses(
 	if (known.length <= unknown) return undefined;
 	if (all.length === 1) return known[0];
 	const sum = known.reduce((total, { value }) => total + value, 0);
-	const reach = (side: typeof reachBelow) => Math.SQRT2 * Math.hypot(...known.map(side));
+	const reach = (side: typeof reachBelow) => Math.SQRT2 * inQuadrature(...known.map(side));
 	const classes = known.length + unknown;
 	return withinUnit(
 		sum / known.length,

@@ -14,6 +14,7 @@
 import { distanceAt } from "./distance.ts";
 import { type Predictions, predictedClass, probabilityOf } from "./predictions.ts";
 import { rankedClasses, type ScoreHistogram, scoreBin } from "./ranking.ts";
+import { type PredictedRecords, RecordSums } from "./recordSums.ts";
 import type { Share } from "./shares.ts";
 
 /** The public parameters of a tally. */
@@ -29,15 +30,12 @@ export interface TallyShape {
 	readonly hasReference: boolean;
 }
 
-export interface TalliedRecords {
-	readonly predictions: Predictions;
+export interface TalliedRecords extends PredictedRecords {
 	readonly reference?: Predictions | undefined;
 	/** Each row's group, or -1 for none. */
 	readonly groups?: ArrayLike<number> | undefined;
 	/** The index of the participant that holds the records, or -1 for none. */
 	readonly site?: number | undefined;
-	/** If present, each person counts once, with the mean of their rows. See `Dataset.personStarts`. */
-	readonly personStarts?: Uint32Array | undefined;
 }
 
 const CALIBRATION_BINS = 10;
@@ -69,9 +67,8 @@ function sectionsOf({ classes, groups, sites, hasReference }: TallyShape) {
 
 type Section = keyof ReturnType<typeof sectionsOf>;
 
-export class Tally {
+export class Tally extends RecordSums<TalliedRecords> {
 	readonly shape: TallyShape;
-	/** In records, or in persons. */
 	readonly sums: Float64Array;
 	/** Bound on the squared L2 norm of what one record or person adds. */
 	readonly squaredSensitivity: number;
@@ -81,17 +78,11 @@ export class Tally {
 	readonly #firstScore: number;
 	readonly #ranked: readonly number[];
 	readonly #negativeWeight: number;
-	readonly #steps: number | undefined;
-	/** The sums of the person whose rows are being added, by index. */
-	#ofPerson: Map<number, number> | undefined;
 
-	/**
-	 * @param steps a power of two; terms are rounded down to multiples of 1 / steps, so sums are exact in any
-	 *   order
-	 */
+	/** @param steps as for {@link RecordSums} */
 	constructor(shape: TallyShape, steps?: number) {
+		super(steps);
 		this.shape = shape;
-		this.#steps = steps;
 		let [first, sharesTouched] = [0, 0];
 		for (const [name, { shares, touched }] of Object.entries(sectionsOf(shape))) {
 			this.#sections[name as Section] = { first, shares };
@@ -106,25 +97,11 @@ export class Tally {
 		this.sumsTouched = SUMS_A_SHARE * sharesTouched + this.#ranked.length;
 	}
 
-	/** Never throws because of a prediction, since an error would leak information about a record. */
-	add(records: TalliedRecords): void {
-		const { personStarts, predictions } = records;
-		if (personStarts === undefined) this.#addRows(records, 0, predictions.labels.length);
-		else
-			for (let person = 1; person < personStarts.length; person++)
-				this.#addPerson(records, personStarts[person - 1]!, personStarts[person]!);
-	}
-
-	/** The mean is rounded once. Rounding each row's part of it would erase a person with many rows. */
-	#addPerson(records: TalliedRecords, start: number, end: number): void {
-		const own = new Map<number, number>();
-		this.#ofPerson = own;
-		this.#addRows(records, start, end);
-		this.#ofPerson = undefined;
-		for (const [at, sum] of own) this.#addTerm(at, this.#onGrid(sum / (end - start)));
-	}
-
-	#addRows({ predictions, reference, groups, site = -1 }: TalliedRecords, start: number, end: number): void {
+	protected addRows(
+		{ predictions, reference, groups, site = -1 }: TalliedRecords,
+		start: number,
+		end: number,
+	): void {
 		const { classes, labels } = predictions;
 		for (let row = start; row < end; row++) {
 			const outcome = classes === 0 ? this.#addValue(predictions, row) : this.#addClass(predictions, row);
@@ -149,7 +126,7 @@ export class Tally {
 	shares(section: Section, noiseVariance: number): Share[] {
 		const { first, shares } = this.#sections[section];
 		// A person's errors are rounded twice: for each row, and as a mean.
-		const grid = this.shape.classes === 0 && this.#steps !== undefined && { rounding: 2 / this.#steps };
+		const grid = this.shape.classes === 0 && this.steps !== undefined && { rounding: 2 / this.steps };
 		return Array.from({ length: shares }, (_, place) => {
 			const at = first + SUMS_A_SHARE * place;
 			return {
@@ -195,7 +172,7 @@ export class Tally {
 		for (const [i, ranked] of this.#ranked.entries()) {
 			const first = this.#firstScore + (2 * i + Number(ranked !== label)) * scoreBins;
 			const at = first + scoreBin(probabilityOf(predictions, row, ranked), classes, scoreBins);
-			this.#addTerm(at, ranked === label ? 1 : this.#onGrid(this.#negativeWeight));
+			this.addTerm(at, ranked === label ? 1 : this.onGrid(this.#negativeWeight));
 		}
 		return Number(answer === label);
 	}
@@ -207,19 +184,7 @@ export class Tally {
 	#addShare(section: Section, place: number, value: number): void {
 		const { first, shares } = this.#sections[section];
 		if (!(place >= 0 && place < shares)) return;
-		const v = value < 1 ? this.#onGrid(Math.max(0, value)) : 1;
 		const at = first + SUMS_A_SHARE * place;
-		this.#addTerm(at, v);
-		this.#addTerm(at + 1, 1 - v);
-		this.#addTerm(at + 2, this.#onGrid(v * (1 - v)));
-	}
-
-	#addTerm(at: number, term: number): void {
-		if (this.#ofPerson === undefined) this.sums[at]! += term;
-		else this.#ofPerson.set(at, (this.#ofPerson.get(at) ?? 0) + term);
-	}
-
-	#onGrid(term: number): number {
-		return this.#steps === undefined ? term : Math.floor(term * this.#steps) / this.#steps;
+		this.addSplit(value, at, at + 1, at + 2);
 	}
 }

@@ -2,10 +2,12 @@
 
 import { chunksUntil } from "../../data/cancellation.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../../data/columns.ts";
+import { inputCount } from "../../data/features/featureEncoder.ts";
 import { boundedBlocks } from "../../data/persons/boundedRows.ts";
 import { type GroupingOptions, type PersonBlock, personGroups } from "../../data/persons/personGroups.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { changed, type Split, splitterOf } from "../../data/split/split.ts";
+import { PREDICTED_ROWS } from "../training/quality/networkOutputs.ts";
 
 export interface HeldOutRecords {
 	readonly source: RecordSource;
@@ -30,8 +32,6 @@ export interface HeldOutBlock {
 	readonly personStarts?: Uint32Array;
 }
 
-/** The number of rows that a model predicts at once. */
-export const PREDICTED_ROWS = 256;
 /** A block of persons ends with the person who reaches this many rows, which keeps the padding small. */
 const PERSON_BLOCK_ROWS = 16 * PREDICTED_ROWS;
 
@@ -88,6 +88,11 @@ function shaped(block: PersonBlock, shaper: RecordShaper): HeldOutBlock {
 	const chunk = { rows, columns, labels };
 	for (let row = 0; row < rows; row++) shaper.shape(chunk, row, row, features.subarray(row * shaper.width));
 	return { codes, features, labels, rows, personStarts };
+}
+
+/** Returns a full block of zeros, on which a model can be timed without reading a record. */
+export function blankBlock({ source, description }: HeldOutRecords): HeldOutBlock {
+	return { ...roomFor(PREDICTED_ROWS, source.columns.length, inputCount(description)), rows: PREDICTED_ROWS };
 }
 
 function roomFor(rows: number, columns: number, inputs: number) {

@@ -1,15 +1,20 @@
 /** Streams a participant's test set through a model in blocks. If the schema names a person, each person counts once. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
+import { type QualityShape, QualityTally } from "../../learning/measures/quality/qualityTally.ts";
 import { exactAuc } from "../../learning/measures/ranking.ts";
 import { type TalliedRecords, Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
+import { Padding, padded } from "../../privacy/kernel/padding.ts";
 import { clamp, VALUE_STEPS } from "../queries/localVector.ts";
+import { STEPS } from "../training/evaluation/exactEvaluation.ts";
+import { PREDICTED_ROWS } from "../training/quality/networkOutputs.ts";
+import { type Centre, centreOf } from "../training/quality/networkTally.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import {
+	blankBlock,
 	type HeldOutBlock,
 	type HeldOutRecords,
-	PREDICTED_ROWS,
 	personBlocks,
 	rowBlocks,
 } from "./heldOutBlocks.ts";
@@ -110,8 +115,21 @@ function fineTally({ description, heldOutRows }: TestSet, { by, models }: Evalua
 	return { shape, tally, isSorted };
 }
 
+/** What a pass over a participant's test set is asked to tally. */
+export type ParticipantQuery = TallyQuery | QualityQuery;
+
+/** A participant's part in the final evaluation of a network. */
+export interface QualityQuery extends EvaluationRequest {
+	readonly quality: QualityShape;
+	readonly centre: Centre;
+	/** Whether each person counts once, whatever the schema says. */
+	readonly isByPerson: boolean;
+	/** If present, the model takes as long as for this many rows (privacy/kernel/padding.ts). */
+	readonly paddedRows?: number | undefined;
+}
+
 /** A participant's part in a federated evaluation. */
-export interface ParticipantQuery extends EvaluationRequest {
+export interface TallyQuery extends EvaluationRequest {
 	readonly shape: TallyShape;
 	/** The participant's index among those reported individually, or -1. */
 	readonly site: number;
@@ -122,31 +140,71 @@ export interface ParticipantQuery extends EvaluationRequest {
 }
 
 /**
- * Returns the tally before noise, in the integer units of a query's sums.
+ * Returns the tally before noise: in the integer units of a query's sums or, for a quality tally, in records.
  * @throws AlthingError `data.*`, `learning.*`; never because of a prediction
  */
 export async function exactTally(records: HeldOutRecords, question: ParticipantQuery): Promise<Float64Array> {
+	if ("quality" in question) return await qualitySums(records, question);
 	const tally = new Tally(question.shape, VALUE_STEPS / (question.grain ?? 1));
 	for await (const block of predicted(records, question)) tally.add({ ...block, site: question.site });
 	return tally.sums.map((sum) => sum * VALUE_STEPS);
 }
 
+async function qualitySums(records: HeldOutRecords, question: QualityQuery): Promise<Float64Array> {
+	const { models, quality, isByPerson, paddedRows } = question;
+	const tally = new QualityTally(quality, STEPS);
+	const predictor = await predictorOf(models[0]!);
+	let spentMs = 0;
+	try {
+		const centre = await centreOf(question.centre, (features) =>
+			predictor.outputs({ codes: new Float64Array(), features }),
+		);
+		const add = async (to: QualityTally, block: HeldOutBlock) => {
+			const predictions = await predictionsOf(predictor, block, records.description);
+			to.add({ predictions, personStarts: block.personStarts, centre });
+		};
+		const read = async () => {
+			for await (const block of isByPerson ? personBlocks(records) : rowBlocks(records)) {
+				const startedMs = performance.now();
+				await add(tally, block);
+				spentMs += performance.now() - startedMs;
+			}
+		};
+		if (paddedRows === undefined) await read();
+		else {
+			const rehearse = () => add(new QualityTally(quality, STEPS), blankBlock(records));
+			const blockMs = await new Padding().rehearsedMs("block", rehearse);
+			await padded(blockMs * (Math.ceil(paddedRows / PREDICTED_ROWS) + 1), read, () => spentMs);
+		}
+		return tally.sums;
+	} finally {
+		await predictor.dispose();
+	}
+}
+
+async function predictionsOf(
+	predictor: Predictor,
+	block: HeldOutBlock,
+	description: HeldOutRecords["description"],
+): Promise<Predictions> {
+	const { classes, bounds } = shapeOf(description, undefined);
+	const given = block.labels.subarray(0, block.rows);
+	const labels = classes === 0 ? given.map((label) => clamp(label, bounds)) : given;
+	return { classes, labels, outputs: await outputsOf(predictor, block, widthOf({ classes })) };
+}
+
 async function* predicted(
 	records: HeldOutRecords,
-	{ models, by, rowsPerPerson }: EvaluationRequest & Pick<ParticipantQuery, "rowsPerPerson">,
+	{ models, by, rowsPerPerson }: EvaluationRequest & Pick<TallyQuery, "rowsPerPerson">,
 ): AsyncIterable<TalliedRecords> {
 	const { description, source } = records;
-	const { classes, bounds } = shapeOf(description, by);
 	const isByPerson = (description.person ?? rowsPerPerson) !== undefined;
 	const predictors: Predictor[] = [];
 	try {
 		for (const model of models) predictors.push(await predictorOf(model));
 		for await (const block of isByPerson ? personBlocks(records, rowsPerPerson) : rowBlocks(records)) {
-			const given = block.labels.subarray(0, block.rows);
-			const labels = classes === 0 ? given.map((label) => clamp(label, bounds)) : given;
 			const said: Predictions[] = [];
-			for (const predictor of predictors)
-				said.push({ classes, labels, outputs: await outputsOf(predictor, block, widthOf({ classes })) });
+			for (const predictor of predictors) said.push(await predictionsOf(predictor, block, description));
 			const groups =
 				by && groupsOf(by, { description, columns: source.columns }, { ...block, features: block.codes });
 			yield { predictions: said[0]!, reference: said[1], groups, personStarts: block.personStarts };
@@ -156,10 +214,7 @@ async function* predicted(
 	}
 }
 
-/**
- * Returns `width` outputs for each row. It always predicts the same number of rows at once, because a graph for fewer
- * rows may round differently, so that one record could affect the others.
- */
+/** Returns `width` outputs for each row. */
 async function outputsOf(predictor: Predictor, block: HeldOutBlock, width: number): Promise<Float64Array> {
 	const room = block.labels.length;
 	const outputs = new Float64Array(room * width);

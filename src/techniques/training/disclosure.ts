@@ -17,7 +17,7 @@ import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.
 import { ASSUMPTIONS } from "../../jobs/disclosure.ts";
 import type { Feature } from "../../jobs/featureStatus.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
-import type { EvaluationKeys } from "./evaluation/evaluationBudget.ts";
+import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
@@ -98,16 +98,21 @@ export function lossReports(privacy: StatedPrivacy, selection: SelectionChoice |
 }
 
 /**
- * Names the coarse totals of an exact final evaluation (evaluation/finalEvaluation.ts). With noise, epsilon covers them.
+ * Names what a final evaluation reveals beyond loss and accuracy (evaluation/finalEvaluation.ts): its quality tally or,
+ * without noise, its coarse totals.
  */
-export function finalTotals({
-	privacy,
-	training,
-}: {
-	readonly privacy: StatedPrivacy;
-	readonly training: EvaluationKeys;
-}): string {
-	if (privacy.mechanism !== "none" || training.finalEvaluationShare === undefined) return "";
+export function finalTotals(spec: Parameters<typeof qualityShapeOf>[0]): string {
+	const isExact = spec.privacy.mechanism === "none";
+	const quality = qualityShapeOf(spec);
+	if (quality !== undefined) {
+		const tally =
+			quality.classes === 0
+				? "histograms of the errors, of the labels and of the model's gain over a constant"
+				: "the count of each class, and histograms of the predicted probabilities by true class";
+		const singles = isExact ? ", in which a bin with one record reveals its label and prediction" : "";
+		return `; for the final model, also ${tally}${singles}`;
+	}
+	if (!isExact || spec.training.finalEvaluationShare === undefined) return "";
 	return "; for the final model, also the totals of each participant's coarsely rounded sums, which depend on how the sums are split among the participants";
 }
 

@@ -23,7 +23,7 @@ import {
 	protocolRounds,
 	withFinalEvaluation,
 } from "./evaluation/evaluationBudget.ts";
-import { finalMechanism, finalRing, testRecordRoom } from "./evaluation/finalEvaluation.ts";
+import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
@@ -62,7 +62,10 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	validated,
 	replaced: withoutRetiredOptions,
 	proposed: (spec, allSupport) =>
-		withTightNoise(withSingleMomentum(withFinalEvaluation(spec)), allSupport("tight-noise")),
+		withTightNoise(
+			withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics"))),
+			allSupport("tight-noise"),
+		),
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
 	traits,
@@ -70,6 +73,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 		capabilitiesWhere({
 			"automatic-optimizer": isAutomatic(spec),
 			"declared-batch": followsDeclaredSizes(spec),
+			"full-metrics": spec.training.finalMetrics !== undefined,
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
 			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
@@ -185,7 +189,8 @@ function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPla
 		rounds: protocolRounds(spec.training),
 		hash: planHash(jobSpecHash(spec), plan, who),
 		planned: plan,
-		testRecordRoom: plan.final && testRecordRoom(spec.privacy, who, spec.training.testRecordsPerSite),
+		testRecordRoom:
+			plan.final && testRecordRoom(spec.privacy, who, spec.training.testRecordsPerSite, plan.final.quality),
 		initialState: (jobId: string, seed: Uint8Array, start?: Float32Array) =>
 			encodeGlobalState(initialState(spec, plan, jobId, seed, start)),
 		charges: (facts) => trainingCharges(spec, plan, who, facts),
@@ -194,6 +199,7 @@ function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPla
 		messageBytes: Math.max(
 			packedSize(plan.length, plan.encoding.modulusBits),
 			Float32Array.BYTES_PER_ELEMENT * globalParameterCount(plan),
+			tallyBytes(plan.final),
 		),
 		passes: roundPasses(spec, plan),
 		mechanism: (round, charges) => mechanismOf(spec, plan, round, charges),

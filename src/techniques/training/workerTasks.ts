@@ -27,7 +27,12 @@ import type { Noised } from "../../privacy/kernel/opaque.ts";
 import { seal, unseal } from "../../privacy/kernel/sealing.ts";
 import { readResult } from "../mpc/result.ts";
 import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
-import { finalContribution, finalMetrics } from "./evaluation/finalEvaluation.ts";
+import {
+	finalContribution,
+	isTallyRound,
+	releasedMetrics,
+	tallyContribution,
+} from "./evaluation/finalEvaluation.ts";
 import { type Exchange, type Exchanged, exchange } from "./gossip/exchange.ts";
 import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
@@ -47,10 +52,10 @@ import { noisedReport } from "./plan/lossReports.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
 import { type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
+import { networkTally } from "./quality/networkTally.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
-import { maxErrorOf } from "./release/labelUnit.ts";
 import { applyRelease } from "./release/release.ts";
 import { siteNormBound } from "./release/robustUpdate.ts";
 import { sharedInputs, sharedResult } from "./release/sharedUpdate.ts";
@@ -85,6 +90,8 @@ export function trainingWorkerTasks(
 		contribute: (job: Job, task: ContributeTask) =>
 			sites.use(job, open(job), async (site) => {
 				const { round, state } = task;
+				if (isTallyRound(job, round)) return await contributeTally(site, job, task);
+
 				// One rehearsal times full and fast rounds, so it draws the most noise.
 				const rehearsed = { round, state, fastSet: widestFastSet(job.plan) };
 				const streamed = passedFor(job, task.streamed, "round")?.round;
@@ -292,14 +299,33 @@ async function contribute(
 	};
 }
 
+/** Contributes the final model's quality tally. A streamed dataset has been tallied by its pass. */
+async function contributeTally(
+	site: OpenSite,
+	job: Job,
+	task: ContributeTask,
+): Promise<LocalOutcome<LocalContribution>> {
+	const { spec, plan } = job;
+	const state = decodeGlobalState(task.state, globalParameterCount(plan));
+	await requireAnswers(site.trainer, state.parameters, spec);
+
+	const tally = ({ data, trainer }: LocalSite) =>
+		networkTally({ spec, plan, data, trainer }, state, ownState(plan, task.own));
+	const sums =
+		passedFor(job, task.streamed, "sums")?.sums ?? (await onSite(site, task.round, undefined, tally));
+
+	const noise = new Noise();
+	const vector = tallyContribution(spec.privacy, plan.final!, sums, noise);
+	return { result: { output: seal({ vector }, noise.draws) } };
+}
+
 /** Returns the outcome of the final evaluation, which leaves the state unchanged. */
 function evaluated(
 	{ spec, plan }: Job,
 	state: Uint8Array,
 	opened: Pick<OpenedSum, "sum" | "survivors">,
 ): LocalOutcome<AppliedSum> {
-	const largestError = maxErrorOf(plan.model.task, spec.data.description);
-	return { result: { state, metrics: finalMetrics(plan.final!, opened, largestError) } };
+	return { result: { state, metrics: releasedMetrics(plan.final!, opened, spec.data.description) } };
 }
 
 function ownState({ parameterCount, shared }: TrainingPlan, own: Uint8Array | undefined): LocalState {

@@ -11,13 +11,8 @@ import type { Disclosure } from "../../jobs/disclosure.ts";
 import { finalTotals, lossReports } from "../training/disclosure.ts";
 import { DECLARED_CAP, type ResolvedTreeJob } from "./job/treeJob.ts";
 
-export function treesDisclosure({
-	data,
-	privacy,
-	aggregation,
-	selection,
-	training,
-}: ResolvedTreeJob): Disclosure {
+export function treesDisclosure(spec: ResolvedTreeJob): Disclosure {
+	const { data, privacy, aggregation, selection } = spec;
 	const summed = summedOver(aggregation);
 	const isExact = privacy.mechanism === "none";
 	const onePerson =
@@ -30,7 +25,7 @@ export function treesDisclosure({
 			aggregated("aggregate", `the global model and each round's histograms, ${summed}${singles}`, privacy),
 			aggregated(
 				"held_out_metrics",
-				`the loss, accuracy and number of held-out ${heldOut}, ${summed}${isExact ? OWN_COUNT : ""}${finalTotals({ privacy, training })}`,
+				`the loss, accuracy and number of held-out ${heldOut}, ${summed}${isExact ? OWN_COUNT : ""}${finalTotals(spec)}`,
 				privacy,
 			),
 			...lossReports(privacy, selection),

@@ -25,7 +25,12 @@ import {
 	protocolRounds,
 	withFinalEvaluation,
 } from "../training/evaluation/evaluationBudget.ts";
-import { finalMechanism, finalRing, testRecordRoom } from "../training/evaluation/finalEvaluation.ts";
+import {
+	finalMechanism,
+	finalRing,
+	tallyBytes,
+	testRecordRoom,
+} from "../training/evaluation/finalEvaluation.ts";
 import { contributorsOf } from "../training/selection/cohort.ts";
 import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
@@ -65,10 +70,11 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	tracked: true,
 	schema: withUntunedTrees(treeJobSchema),
 	validated: validatedTreeJob,
-	proposed: withFinalEvaluation,
+	proposed: (spec, allSupport) => withFinalEvaluation(spec, allSupport("full-metrics")),
 	capabilities: ({ model, data, training, aggregation }) =>
 		capabilitiesWhere({
 			"untuned-trees": "growth" in model || data.maximumRecordsPerSite === DECLARED_CAP,
+			"full-metrics": training.finalMetrics !== undefined,
 			"large-test-sets": training.testRecordsPerSite !== undefined,
 			"wide-sums":
 				needsWideSums(aggregation, data.maximumRecordsPerSite) ||
@@ -148,7 +154,8 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 			encodeCanonical({ ...hashedParticipation(who), ...plan } as never),
 		),
 		planned: plan,
-		testRecordRoom: plan.final && testRecordRoom(spec.privacy, who, testRecordsOf(spec, plan.isWide)),
+		testRecordRoom:
+			plan.final && testRecordRoom(spec.privacy, who, testRecordsOf(spec, plan.isWide), plan.final.quality),
 		initialState: (_, beacon) => encodeTreeState(initialTreeState(table, beacon)),
 		charges: (facts) => roundCharges(spec, plan, who, facts),
 		total: totalCharges(spec, plan),
@@ -157,7 +164,7 @@ function jobPlan(spec: ResolvedTreeJob, who: Participation, plan: TreePlan): Sum
 			Examples.bytesFor(table, rows) +
 			workBytes +
 			sumBytes(ring, participants),
-		messageBytes: Math.max(packedSize(ring.length, ring.modulusBits), stateBytes),
+		messageBytes: Math.max(packedSize(ring.length, ring.modulusBits), stateBytes, tallyBytes(plan.final)),
 		passes: histogramPasses(spec),
 		mechanism: (round) => {
 			if (privacy.mechanism === "none") return {};

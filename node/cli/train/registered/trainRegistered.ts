@@ -7,7 +7,7 @@ import { type DatasetSchema, datasetSchemaShape, privacyUnitOf } from "../../../
 import type { RpcClient } from "../../../rpc/client.ts";
 import type { Session } from "../../common/session.ts";
 import { printable, quoted, shortId } from "../../common/text.ts";
-import { constantWarning } from "../baseline.ts";
+import { qualityWarnings } from "../baseline.ts";
 import { omittedLabelWarnings, trainedSchema } from "../cohort.ts";
 import { linearModel, statedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
@@ -153,7 +153,6 @@ async function resultOf(
 	const model = await exported(client, { job, dataset }, options);
 	const detail = await client.call("job.show", { job });
 	const accepted = detail.participants.filter(({ decision }) => decision === "accepted");
-	const useless = schema.label.kind === "class" ? await constantWarning(client, job, schema) : undefined;
 	const unsigned =
 		"The federation has not signed the model. A later `althing model export` may include its signature.";
 	return {
@@ -170,7 +169,7 @@ async function resultOf(
 			...omittedLabelWarnings(schema, options),
 			...refusalsIn(detail),
 			...(detail.notices ?? []),
-			...(useless === undefined ? [] : [useless]),
+			...(await qualityWarnings(client, model, schema)),
 			...(isUnsigned ? [unsigned] : []),
 		],
 	};

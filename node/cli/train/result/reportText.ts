@@ -1,10 +1,8 @@
 /** Formats the result of `althing train` for a terminal. */
-import {
-	accuracyText,
-	errorText,
-	TOO_NOISY,
-} from "../../../../src/techniques/training/evaluation/metricText.ts";
+import { TOO_NOISY } from "../../../../src/techniques/training/evaluation/metricText.ts";
+import { intervalNote, qualityRows } from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { bytesText, figure, printable, shortId, table } from "../../common/text.ts";
+import { qualityTable } from "../../jobs/roundsText.ts";
 import type { Trained } from "./trainedModel.ts";
 
 /** @param notProtected the facts that were released without noise */
@@ -21,7 +19,7 @@ export function reportText(trained: Trained, notProtected: string): string {
 		`${files.map((file) => `${file.path}  ${bytesText(file.sizeBytes)}`).join("\n")}`,
 		"",
 		...settingsLines(trained),
-		`On the test set, with noise (95 % interval): ${qualityText(trained)}.`,
+		...qualityLines(trained),
 		...warnings.map((warning) => `warning: ${printable(warning)}`),
 		"",
 		table(["PRIVACY COST", "EPSILON"], costs, ""),
@@ -50,12 +48,11 @@ function settingsLines(trained: Trained): string[] {
 	return lines.length === 0 ? [] : [...lines, ""];
 }
 
-function qualityText(trained: Trained): string {
-	const { accuracy, majorityAccuracy, meanError, tooNoisy, unit } = trained;
-	if (tooNoisy) return `${TOO_NOISY}; more ${unit}s or a larger epsilon would help`;
-	if (meanError !== undefined) return `mean error ${errorText(trained)}`;
-	if (accuracy === undefined) return "not evaluated";
-	const majority =
-		majorityAccuracy === undefined ? "" : `; majority class: ${Math.round(100 * majorityAccuracy)} %`;
-	return `accuracy ${accuracyText(trained)}${majority}`;
+function qualityLines(trained: Trained): string[] {
+	const { tooNoisy, unit, label } = trained;
+	if (tooNoisy)
+		return [`On the test set, with noise: ${TOO_NOISY}; more ${unit}s or a larger epsilon would help.`];
+	const rows = qualityRows(trained, label);
+	if (rows.length === 0) return ["The model was not evaluated."];
+	return [qualityTable(rows), "", intervalNote(trained, { hasNoise: true, unit })];
 }

@@ -4,6 +4,8 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { DerivationFact } from "../../../../src/data/derivation/derivationText.ts";
 import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
+import { labelIn, type ShownLabel } from "../../../../src/techniques/training/evaluation/qualityText.ts";
+import { heldOutMetrics } from "../../../api/jobs/metrics.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { shortId } from "../../common/text.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
@@ -15,6 +17,10 @@ interface ExportedModel extends ShownMetrics {
 	readonly job: string;
 	readonly dataset: string;
 	readonly files: readonly WrittenFile[];
+	/** The label, which names the class whose probability is calibrated. */
+	readonly label?: ShownLabel | undefined;
+	/** The half width of the accuracy's interval, which is about two standard errors. */
+	readonly accuracyMargin?: number | undefined;
 	/** The ledger's total epsilon for these records, and its limit. */
 	readonly budget: {
 		readonly spent: number;
@@ -41,10 +47,6 @@ export interface Trained extends ExportedModel {
 	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
 	readonly epsilon: Readonly<Run["spent"]>;
 	readonly delta: number;
-	/** The noisy fraction of records in the most frequent class. */
-	readonly majorityAccuracy?: number | undefined;
-	/** About two standard errors of the difference between the two accuracies. */
-	readonly accuracyMargin?: number | undefined;
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: readonly string[];
 }
@@ -69,7 +71,8 @@ export async function exported(
 		);
 	});
 	const shown = await client.call("model.show", { job });
-	const { accuracy, accuracyInterval, meanError, meanErrorInterval, tooNoisy } = shown;
+	const metrics = heldOutMetrics.parse(shown);
+	const { accuracyInterval: interval } = metrics;
 	const [account] = (await client.call("budget.show", { dataset })).budgets;
 	const budget = {
 		spent: account?.epsilonSpent ?? 0,
@@ -77,5 +80,13 @@ export async function exported(
 		delta: account?.delta ?? 0,
 		unit: account?.unit,
 	};
-	return { job, dataset, files, budget, accuracy, accuracyInterval, meanError, meanErrorInterval, tooNoisy };
+	return {
+		job,
+		dataset,
+		files,
+		budget,
+		...metrics,
+		accuracyMargin: interval && (interval[1] - interval[0]) / 2,
+		label: labelIn(shown),
+	};
 }

@@ -771,6 +771,12 @@ class JobDetailHere(TypedDict):
     budget: NotRequired[JobCheckResultCostBudget]
 
 
+class RoundViewCalibration(TypedDict):
+    predicted: float
+    observed: float
+    interval: List[float]
+
+
 class RoundView(TypedDict):
     round: int
     attempt: int
@@ -791,6 +797,20 @@ class RoundView(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    testRecords: NotRequired[float]
+    auc: NotRequired[float]
+    aucInterval: NotRequired[List[float]]
+    majorityAccuracy: NotRequired[float]
+    baselineLoss: NotRequired[float]
+    meanPredicted: NotRequired[float]
+    meanPredictedInterval: NotRequired[List[float]]
+    observedRate: NotRequired[float]
+    observedRateInterval: NotRequired[List[float]]
+    roc: NotRequired[List[List[float]]]
+    calibration: NotRequired[List[RoundViewCalibration]]
+    r2: NotRequired[float]
+    r2Interval: NotRequired[List[float]]
+    baselineError: NotRequired[float]
     epsilonSpent: float
     bytesSent: int
     bytesReceived: int
@@ -1050,6 +1070,20 @@ class ModelSummary(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    testRecords: NotRequired[float]
+    auc: NotRequired[float]
+    aucInterval: NotRequired[List[float]]
+    majorityAccuracy: NotRequired[float]
+    baselineLoss: NotRequired[float]
+    meanPredicted: NotRequired[float]
+    meanPredictedInterval: NotRequired[List[float]]
+    observedRate: NotRequired[float]
+    observedRateInterval: NotRequired[List[float]]
+    roc: NotRequired[List[List[float]]]
+    calibration: NotRequired[List[RoundViewCalibration]]
+    r2: NotRequired[float]
+    r2Interval: NotRequired[List[float]]
+    baselineError: NotRequired[float]
     evaluatedRounds: NotRequired[int]
     epsilon: NotRequired[float]
     delta: NotRequired[float]
@@ -1092,6 +1126,20 @@ class ModelDetail(TypedDict):
     meanErrorMargin: NotRequired[float]
     tooNoisy: NotRequired[bool]
     lossTooNoisy: NotRequired[bool]
+    testRecords: NotRequired[float]
+    auc: NotRequired[float]
+    aucInterval: NotRequired[List[float]]
+    majorityAccuracy: NotRequired[float]
+    baselineLoss: NotRequired[float]
+    meanPredicted: NotRequired[float]
+    meanPredictedInterval: NotRequired[List[float]]
+    observedRate: NotRequired[float]
+    observedRateInterval: NotRequired[List[float]]
+    roc: NotRequired[List[List[float]]]
+    calibration: NotRequired[List[RoundViewCalibration]]
+    r2: NotRequired[float]
+    r2Interval: NotRequired[List[float]]
+    baselineError: NotRequired[float]
     evaluatedRounds: NotRequired[int]
     epsilon: NotRequired[float]
     delta: NotRequired[float]

@@ -6,6 +6,7 @@
  * leaves epsilon unchanged.
  */
 import { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
 
 const DEFAULT_SHARE = 0.8;
 
@@ -22,6 +23,14 @@ export const finalEvaluationShare = z
 		`The share of the test set's privacy budget that evaluates the final model; ${DEFAULT_SHARE} by default. The rest pays for the learning curve, so 1 means no curve.`,
 	);
 
+/** Like {@link finalEvaluationShare}, it has no default in the schema. Only `full` is signed. */
+export const finalMetrics = z
+	.enum(["full", "basic"])
+	.optional()
+	.describe(
+		"`full` measures the final model's AUC, log loss and calibration, or its R², with intervals that include sampling error. `basic` measures only loss and accuracy, or mean error. The default is `full`, except with a trainer, `privacy.unit: client`, `robustness.mode: secret_sharing`, or a member whose version lacks it.",
+	);
+
 /** The value of `training.testRecordsPerSite` that gives the final evaluation 64-bit sums. */
 export const MAXIMUM_ROOM = "maximum";
 
@@ -29,7 +38,7 @@ export const testRecordsPerSite = z
 	.union([z.int().min(1).max(1e11), z.literal(MAXIMUM_ROOM)])
 	.optional()
 	.describe(
-		"Makes room in the final evaluation for this many test records at each participant, by rounding its sums more coarsely. `maximum` uses 64-bit sums, which hold 34 billion each at full precision. By default, the participants share room for 532 million equally, or get `maximum` if the submitter's test set needs more.",
+		"Makes room in the final evaluation for this many test records at each participant, by rounding its sums more coarsely. `maximum` uses 64-bit sums, which hold 34 billion each at full precision. `finalMetrics: full` always has that room. Otherwise, by default, the participants share room for 532 million equally, or get `maximum` if the submitter's test set needs more.",
 	);
 
 /** The keys of `training` that decide when a job evaluates. */
@@ -37,12 +46,16 @@ export interface EvaluationKeys {
 	readonly rounds: number;
 	readonly evaluateEveryRounds: number;
 	readonly finalEvaluationShare?: number | undefined;
+	readonly finalMetrics?: z.infer<typeof finalMetrics>;
 	readonly schedule?: string;
 	readonly records?: string | undefined;
 }
 
 interface EvaluatedJob {
 	readonly training: EvaluationKeys;
+	readonly model: { readonly kind: string };
+	readonly privacy: { readonly mechanism: string; readonly unit?: string };
+	readonly robustness?: { readonly mode: string } | undefined;
 }
 
 /** Whether a job releases evaluations. Gossip has no global model to evaluate, and a job on all records has no test set. */
@@ -50,12 +63,43 @@ export function releasesEvaluations({ schedule, records }: EvaluationKeys): bool
 	return schedule !== "gossip" && records !== "all";
 }
 
-/** A new job with its share filled in. */
-export function withFinalEvaluation<Spec extends EvaluatedJob>(spec: Spec): Spec {
-	const { training } = spec;
-	if (!releasesEvaluations(training)) return spec;
+/**
+ * A new job with its share and its final metrics filled in.
+ * @param allSupportFull whether every member can measure the full metrics
+ * @throws AlthingError `job.invalid` if the job asks for full metrics and cannot have them
+ */
+export function withFinalEvaluation<Spec extends EvaluatedJob>(spec: Spec, allSupportFull = true): Spec {
+	const { finalMetrics: asked, ...training } = spec.training;
+	const obstacle = obstacleToFullMetrics(spec);
+	if (asked === "full" && obstacle !== undefined)
+		throw new AlthingError(
+			"job.invalid",
+			`training.finalMetrics cannot be full, because ${obstacle}. Remove it.`,
+		);
+	if (!releasesEvaluations(training)) return { ...spec, training };
+
 	const { finalEvaluationShare = DEFAULT_SHARE } = training;
-	return { ...spec, training: { ...training, finalEvaluationShare } };
+	const isFull = asked === undefined ? allSupportFull && obstacle === undefined : asked === "full";
+	return {
+		...spec,
+		training: { ...training, finalEvaluationShare, ...(isFull && { finalMetrics: "full" }) },
+	};
+}
+
+/** Whether a job's final evaluation sums a quality tally. */
+export function hasFullMetrics(spec: EvaluatedJob): boolean {
+	const { finalMetrics, finalEvaluationShare } = spec.training;
+	return (
+		finalMetrics === "full" && finalEvaluationShare !== undefined && obstacleToFullMetrics(spec) === undefined
+	);
+}
+
+function obstacleToFullMetrics({ training, model, privacy, robustness }: EvaluatedJob): string | undefined {
+	if (!releasesEvaluations(training)) return "this job evaluates no final model";
+	if (model.kind === "trainer") return "a trainer reports only its loss and accuracy";
+	if (privacy.unit === "client") return "privacy.unit client counts organizations, not records";
+	if (robustness?.mode === "secret_sharing") return "robustness.mode secret_sharing has no 64-bit sums";
+	return undefined;
 }
 
 /** Whether a round is the one after the training rounds, which only evaluates the final model. Rounds count from 0. */

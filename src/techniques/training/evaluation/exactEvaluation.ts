@@ -6,7 +6,7 @@ import type { Evaluation } from "../../../learning/trainer.ts";
 import { LOSS_BOUND } from "./metrics.ts";
 
 /** The steps from 0 to the largest loss or score. */
-const STEPS = 2 ** 18;
+export const STEPS = 2 ** 18;
 /** The most records or persons whose sums are exact in doubles. */
 export const MAX_TEST_RECORDS = 2 ** 53 / STEPS;
 /** Widens the intervals from 64-bit sums. It covers a mean's rounding to the grid, and their own floating-point error. */

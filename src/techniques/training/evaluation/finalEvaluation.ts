@@ -11,21 +11,27 @@
  * public size exceeds {@link testRecordRoom} refuses the job.
  *
  * With {@link MAXIMUM_ROOM}, only the three fine sums are sent, modulo 2^64, where they cannot wrap.
+ *
+ * With `training.finalMetrics: full`, a quality tally takes the place of the three sums, also modulo 2^64.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
 import type { RoundCharge } from "../../../jobs/charges.ts";
 import { knownShares, type Participation } from "../../../jobs/participation.ts";
+import { unitOf } from "../../../learning/formats/describedRecords.ts";
+import { type QualityShape, QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import { organizationCosts } from "../../../privacy/budget/units.ts";
 import type { Noise } from "../../../privacy/kernel/noise.ts";
 import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
 import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../privacy/planning/severalSites.ts";
 import { slackEpsilon } from "../../../privacy/slack.ts";
-import { MAXIMUM_ROOM } from "./evaluationBudget.ts";
-import { MAX_TEST_RECORDS, WIDE_MARGIN } from "./exactEvaluation.ts";
+import { type EvaluationKeys, hasFullMetrics, isFinalEvaluation, MAXIMUM_ROOM } from "./evaluationBudget.ts";
+import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";
 import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
+import { qualityMetrics } from "./qualityMetrics.ts";
 
 const SUMS = 3;
 /** The vector is [ three fine sums | the same three on the coarse grid ]. */
@@ -33,6 +39,8 @@ export const FINAL_RING = { length: 2 * SUMS, modulusBits: 32 } as const;
 const MODULUS = 2 ** FINAL_RING.modulusBits;
 /** Integer units per record. */
 const FINEST_SCALE = 2 ** 10;
+/** The same for a quality tally without noise. */
+const EXACT_SCALE = STEPS;
 /** Fine units per coarse unit. */
 const COARSE_STEP = 2 ** 8;
 /**
@@ -61,14 +69,49 @@ export interface FinalEvaluationPlan {
 	readonly sigmaLocal: number;
 	/** Present if the sums have 64 bits. */
 	readonly isWide?: true;
+	/** Present if the sums are a quality tally. */
+	readonly quality?: QualityShape;
 }
 
 /** The value of `training.testRecordsPerSite`. */
 type Room = number | typeof MAXIMUM_ROOM;
 
-/** Returns the ring of a plan's sum. Both kinds take the same number of bytes. */
-export function finalRing({ isWide }: FinalEvaluationPlan): { length: number; modulusBits: number } {
+type Described = { readonly data: { readonly description: DatasetSchema } };
+
+/** Returns the shape of a job's quality tally, or undefined if its final metrics are basic. */
+export function qualityShapeOf(
+	spec: Parameters<typeof hasFullMetrics>[0] & Described,
+): QualityShape | undefined {
+	const { label } = spec.data.description;
+	if (!hasFullMetrics(spec) || label.kind === "none") return undefined;
+	return label.kind === "class"
+		? { classes: label.classes.length, width: 1 }
+		: { classes: 0, width: label.bounds[1] - label.bounds[0] };
+}
+
+/** Whether a round sums a quality tally. */
+export function isTallyRound(
+	{
+		spec,
+		plan,
+	}: {
+		readonly spec: { readonly training: EvaluationKeys };
+		readonly plan: { readonly final?: FinalEvaluationPlan };
+	},
+	round: number,
+): boolean {
+	return isFinalEvaluation(spec.training, round) && plan.final?.quality !== undefined;
+}
+
+/** Returns the ring of a plan's sum. */
+export function finalRing({ isWide, quality }: FinalEvaluationPlan): { length: number; modulusBits: number } {
+	if (quality) return { length: new QualityTally(quality).sums.length, modulusBits: WIDE_BITS };
 	return isWide ? { length: SUMS, modulusBits: WIDE_BITS } : FINAL_RING;
+}
+
+/** Returns the size of a participant's quality tally on the wire, or 0 if there is none. */
+export function tallyBytes(plan: FinalEvaluationPlan | undefined): number {
+	return plan?.quality ? (finalRing(plan).length * WIDE_BITS) / 8 : 0;
 }
 
 /** The keys of a job's `privacy` that the final evaluation depends on. */
@@ -84,9 +127,14 @@ function protectsOrganizations(privacy: Privacy): boolean {
  * Returns the most test records, or persons where those are protected, that each participant may add to the sums. It
  * ignores a plan's spare room, so it never shrinks if a job starts with fewer participants than it was accepted for.
  */
-export function testRecordRoom(privacy: Privacy, who: Participation, testRecordsPerSite?: Room): number {
+export function testRecordRoom(
+	privacy: Privacy,
+	who: Participation,
+	testRecordsPerSite?: Room,
+	quality?: QualityShape,
+): number {
 	if (protectsOrganizations(privacy)) return Number.POSITIVE_INFINITY;
-	if (testRecordsPerSite === MAXIMUM_ROOM) return MAX_TEST_RECORDS;
+	if (quality || testRecordsPerSite === MAXIMUM_ROOM) return MAX_TEST_RECORDS;
 	return testRecordsPerSite ?? roomAt(FINEST_SCALE, who);
 }
 
@@ -104,11 +152,21 @@ export function planFinalEvaluation(
 	who: Participation,
 	noiseMultiplier: number,
 	testRecordsPerSite: Room = 0,
+	quality?: QualityShape,
 ): FinalEvaluationPlan {
+	if (quality && noiseMultiplier === 0)
+		return {
+			scale: EXACT_SCALE,
+			sensitivity: tallyReachAt(quality, EXACT_SCALE),
+			noiseMultiplier,
+			sigmaLocal: 0,
+			isWide: true,
+			quality,
+		};
 	const largest = roomAt(1, who);
-	const isWide = testRecordsPerSite === MAXIMUM_ROOM;
-	const width = isWide && { isWide };
-	const units = isWide || protectsOrganizations(privacy) ? 1 : testRecordsPerSite;
+	const isWide = quality !== undefined || testRecordsPerSite === MAXIMUM_ROOM;
+	const width = isWide && { isWide, ...(quality && { quality }) };
+	const units = isWide || protectsOrganizations(privacy) ? 1 : (testRecordsPerSite as number);
 	if (units > largest)
 		throw new AlthingError(
 			"privacy.no_headroom",
@@ -121,7 +179,10 @@ export function planFinalEvaluation(
 			: { minimumSurvivors, knownShares: knownShares(who), maximumContributors: participants };
 	for (let scale = FINEST_SCALE; scale >= 1; scale /= 2) {
 		if (units > roomAt(scale, who)) continue;
-		const [fine, coarse] = [reachAt(scale), reachAt(scale / COARSE_STEP)];
+		const [fine, coarse] = [
+			quality ? tallyReachAt(quality, scale) : reachAt(scale),
+			reachAt(scale / COARSE_STEP),
+		];
 		const reach = isWide ? fine : Math.sqrt(fine * fine + coarse * coarse);
 		if (noiseMultiplier === 0) return { scale, sensitivity: reach, noiseMultiplier, sigmaLocal: 0, ...width };
 		const sensitivity = Math.max(reach, (MIN_SIGMA * Math.sqrt(counts.minimumSurvivors)) / noiseMultiplier);
@@ -141,20 +202,50 @@ function reachAt(scale: number): number {
 	return Math.SQRT2 * scale + Math.sqrt(SUMS) * ROUNDING;
 }
 
+function tallyReachAt(quality: QualityShape, scale: number): number {
+	const { squaredSensitivity, sums } = new QualityTally(quality);
+	return Math.sqrt(squaredSensitivity) * scale + Math.sqrt(sums.length) * ROUNDING;
+}
+
+/**
+ * One participant's vector for a plan with a quality tally, with its noise.
+ * @param sums the tally of the final model on its held-out records, on the grid of {@link STEPS}
+ */
+export function tallyContribution(
+	privacy: Privacy,
+	plan: FinalEvaluationPlan,
+	sums: Float64Array,
+	noise: Noise,
+): Uint32Array {
+	const tally = new QualityTally(plan.quality!);
+	tally.sums.set(sums);
+	const integers = (plan.sigmaLocal > 0 ? tally.forNoise() : sums).map((sum) => Math.round(sum * plan.scale));
+	return noised(privacy, plan, integers, noise);
+}
+
 /**
  * One participant's vector, with its noise. Where organizations are protected, each sends its means.
  * @param evaluation of the final model on its held-out records, with losses bounded by {@link LOSS_BOUND}
  */
 export function finalContribution(
 	privacy: Privacy,
-	{ scale, sensitivity, sigmaLocal, isWide }: FinalEvaluationPlan,
+	plan: FinalEvaluationPlan,
 	{ lossSum, correct, examples }: Evaluation,
 	noise: Noise,
 ): Uint32Array {
+	const { scale, isWide } = plan;
 	const unit = protectsOrganizations(privacy) ? scale / Math.max(1, examples) : scale;
 	const sums = [lossSum / LOSS_BOUND, correct, examples - correct].map((sum) => sum * unit);
 	const coarse = isWide ? [] : sums.map((sum) => sum / COARSE_STEP);
-	const integers = Float64Array.from([...sums, ...coarse], Math.round);
+	return noised(privacy, plan, Float64Array.from([...sums, ...coarse], Math.round), noise);
+}
+
+function noised(
+	privacy: Privacy,
+	{ sensitivity, sigmaLocal, isWide }: FinalEvaluationPlan,
+	integers: Float64Array,
+	noise: Noise,
+): Uint32Array {
 	const isShare = privacy.mechanism === "distributed_gaussian";
 	if (sigmaLocal > 0)
 		noise.add(integers, {
@@ -167,13 +258,32 @@ export function finalContribution(
 	return isWide ? toWide(integers) : Uint32Array.from(integers);
 }
 
+type Opened = { readonly sum: Uint32Array; readonly survivors: number };
+
+/** The final model's metrics, from the sum of all survivors' vectors. Each survivor added one share of the noise. */
+export function releasedMetrics(
+	plan: FinalEvaluationPlan,
+	opened: Opened,
+	description: DatasetSchema,
+): RoundMetrics {
+	const { quality, scale, sigmaLocal } = plan;
+	const unit = unitOf(description);
+	// A record scores 0 at a distance of 2 between scaled labels.
+	if (quality === undefined) return finalMetrics(plan, opened, unit && 2 * unit.factor);
+
+	const tally = new QualityTally(quality);
+	tally.sums.set(fromWide(opened.sum).map((sum) => sum / scale));
+	const noiseVariance = (opened.survivors * sigmaLocal * sigmaLocal) / (scale * scale);
+	return qualityMetrics(tally, noiseVariance, unit?.factor ?? 1);
+}
+
 /**
- * The final model's metrics, from the sum of all survivors' vectors. Each survivor added one share of the noise.
+ * {@link releasedMetrics} for a plan with three sums.
  * @param largestError as for {@link metricsOf}
  */
 export function finalMetrics(
 	{ sigmaLocal, isWide }: FinalEvaluationPlan,
-	{ sum, survivors }: { readonly sum: Uint32Array; readonly survivors: number },
+	{ sum, survivors }: Opened,
 	largestError: number | undefined,
 ): RoundMetrics {
 	const signed = Int32Array.from(sum);
@@ -196,14 +306,15 @@ export function finalMetrics(
  */
 export function finalCharges(
 	privacy: Privacy,
-	{ noiseMultiplier, sigmaLocal }: FinalEvaluationPlan,
+	plan: FinalEvaluationPlan,
 	{ participants }: Participation,
 	samplerDistance: number,
 ): RoundCharge[] {
 	if (!("epsilon" in privacy)) return [];
+	const { noiseMultiplier, sigmaLocal } = plan;
 	const extraDelta = slackDelta({
 		sigmaLocal,
-		length: FINAL_RING.length * releasesPerPerson(privacy),
+		length: Math.max(FINAL_RING.length, finalRing(plan).length) * releasesPerPerson(privacy),
 		maximumContributors: participants,
 		samplerDistance,
 		epsilon: slackEpsilon(privacy.epsilon),
@@ -214,6 +325,11 @@ export function finalCharges(
 }
 
 /** The mechanism's parameters, for the records that an auditor reads. */
-export function finalMechanism({ scale: _, isWide: _isWide, ...mechanism }: FinalEvaluationPlan): object {
+export function finalMechanism({
+	scale: _,
+	isWide: _isWide,
+	quality: _quality,
+	...mechanism
+}: FinalEvaluationPlan): object {
 	return { ...mechanism, finalEvaluation: true };
 }

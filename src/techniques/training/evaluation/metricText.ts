@@ -11,17 +11,35 @@ export interface ShownMetrics {
 	readonly evaluationLossInterval?: Interval | undefined;
 	readonly tooNoisy?: boolean | undefined;
 	readonly lossTooNoisy?: boolean | undefined;
+	/** Present if the metrics are full, and their intervals include sampling error. */
+	readonly testRecords?: number | undefined;
+	readonly auc?: number | undefined;
+	readonly aucInterval?: Interval | undefined;
+	readonly majorityAccuracy?: number | undefined;
+	readonly baselineLoss?: number | undefined;
+	readonly meanPredicted?: number | undefined;
+	readonly meanPredictedInterval?: Interval | undefined;
+	readonly observedRate?: number | undefined;
+	readonly observedRateInterval?: Interval | undefined;
+	readonly roc?: readonly Interval[] | undefined;
+	readonly calibration?:
+		| readonly { readonly predicted: number; readonly observed: number; readonly interval: Interval }[]
+		| undefined;
+	readonly r2?: number | undefined;
+	readonly r2Interval?: Interval | undefined;
+	readonly baselineError?: number | undefined;
 }
 
 const LOSS_FIELDS = ["evaluationLoss", "evaluationLossInterval"];
-const SCORE_FIELDS = ["accuracy", "accuracyInterval", "meanError", "meanErrorInterval", "meanErrorMargin"];
+const SCORE_FIELDS =
+	/^(accuracy|meanError|auc|majorityAccuracy|baseline|meanPredicted|observedRate|roc|calibration|r2)/;
 
 /** Removes the metrics that are marked as mostly noise. The RPC returns them, because programs rely on the fields. */
 export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Metrics {
 	const { tooNoisy, lossTooNoisy } = metrics;
 	if (!tooNoisy && !lossTooNoisy) return metrics;
-	const hidden = tooNoisy ? [...LOSS_FIELDS, ...SCORE_FIELDS] : LOSS_FIELDS;
-	return Object.fromEntries(Object.entries(metrics).filter(([name]) => !hidden.includes(name))) as Metrics;
+	const isHidden = (name: string) => LOSS_FIELDS.includes(name) || (tooNoisy && SCORE_FIELDS.test(name));
+	return Object.fromEntries(Object.entries(metrics).filter(([name]) => !isHidden(name))) as Metrics;
 }
 
 export const TOO_NOISY = "too noisy to show";
@@ -31,10 +49,14 @@ export const NO_INTERVAL = "noisy, interval unknown";
 /** `77 % (70 to 84 %)`, or `77.3 %` without an interval. */
 export function accuracyText(metrics: ShownMetrics): string | undefined {
 	const { accuracy, accuracyInterval } = informative(metrics);
-	if (accuracy === undefined) return undefined;
-	if (accuracyInterval === undefined) return `${(100 * accuracy).toFixed(1)} %`;
-	const interval = [100 * accuracyInterval[0], 100 * accuracyInterval[1]] as const;
-	return `${roundedValue({ value: 100 * accuracy, interval })} % (${intervalText(interval)} %)`;
+	return percentText(accuracy, accuracyInterval);
+}
+
+export function percentText(share: number | undefined, bounds?: Interval): string | undefined {
+	if (share === undefined) return undefined;
+	if (bounds === undefined) return `${(100 * share).toFixed(1)} %`;
+	const interval = [100 * bounds[0], 100 * bounds[1]] as const;
+	return `${roundedValue({ value: 100 * share, interval })} % (${intervalText(interval)} %)`;
 }
 
 /** `0.52 (0.31 to 0.73)`, or four significant digits without an interval. */

@@ -3,9 +3,13 @@
  * value on the held-out records, not for the population. Only +, -, *, / and square roots are used: the metrics are part
  * of a round's certified result, and every node must compute the same bits.
  */
+import { LOSS_BOUND } from "../../../learning/measures/quality/qualityTally.ts";
 import { Z_95 } from "../../../learning/measures/shares.ts";
 
-/** The evaluation metrics in a round's result. Interval bounds are absent without noise. */
+/**
+ * The evaluation metrics in a round's result. Interval bounds are absent without noise. A final evaluation with
+ * `training.finalMetrics: full` adds the measures of qualityMetrics.ts, and its intervals also cover sampling error.
+ */
 export type RoundMetrics = {
 	readonly loss?: number;
 	readonly lossLow?: number;
@@ -27,10 +31,11 @@ export type RoundMetrics = {
 	readonly tooNoisy?: number;
 	/** 1 if the loss is mostly noise. */
 	readonly lossTooNoisy?: number;
+	/** The noisy number of test records or persons. Present exactly if the metrics are full. */
+	readonly records?: number;
 };
 
-/** The cap on each record's loss in an evaluation. */
-export const LOSS_BOUND = 8;
+export { LOSS_BOUND };
 
 /** Sums over the held-out records, in any one unit. A record adds from 0 to 1 to the first two, and 1 to the count. */
 export interface EvaluationSums {
@@ -51,9 +56,9 @@ export interface EvaluationSums {
 }
 
 /** A score is too noisy if its interval could be wider than this share of its range, whatever its value. */
-const MAX_SCORE_WIDTH = 0.5;
+export const MAX_SCORE_WIDTH = 0.5;
 /** A loss is too noisy if its interval is wider than this. Guessing between two classes has a loss of 0.69. */
-const MAX_LOSS_WIDTH = 1;
+export const MAX_LOSS_WIDTH = 1;
 
 type Estimate = readonly [value: number, low: number, high: number];
 

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import type { LocalTrainingPlan } from "../../../learning/localTraining.ts";
 import type { OptimizerSettings } from "../../../learning/optimizer.ts";
-import { finalEvaluationShare, testRecordsPerSite } from "../evaluation/evaluationBudget.ts";
+import { finalEvaluationShare, finalMetrics, testRecordsPerSite } from "../evaluation/evaluationBudget.ts";
 import { gossipSchema } from "./gossipChoice.ts";
 
 export const trainingSchema = z.strictObject({
@@ -109,6 +109,7 @@ export const trainingSchema = z.strictObject({
 			"Rounds between the points of the learning curve. Each point measures the model at the start of its round. The final model is evaluated separately.",
 		),
 	finalEvaluationShare,
+	finalMetrics,
 	testRecordsPerSite,
 	schedule: z
 		.enum(["synchronous", "buffered", "gossip"])

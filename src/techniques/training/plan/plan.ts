@@ -206,7 +206,7 @@ export function planHash(specHash: Uint8Array, plan: TrainingPlan, who: Particip
 			withinUnit,
 			localSteps,
 			...(report === undefined ? {} : { report: { ...report } }),
-			...(final === undefined ? {} : { final: { ...final }, evaluations: plan.evaluations }),
+			...(final === undefined ? {} : { final: { ...final } as never, evaluations: plan.evaluations }),
 			...(allocation === undefined ? {} : { prices: [...allocation.prices] }),
 		}),
 	);

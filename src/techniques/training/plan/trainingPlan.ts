@@ -7,7 +7,11 @@ import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import { type FastSet, type ShareCounts, type SplitShare, splitShare } from "../../../privacy/noiseShares.ts";
 import type { Columns } from "../automatic/columns.ts";
 import type { EvaluationBudget } from "../evaluation/evaluationBudget.ts";
-import { type FinalEvaluationPlan, planFinalEvaluation } from "../evaluation/finalEvaluation.ts";
+import {
+	type FinalEvaluationPlan,
+	planFinalEvaluation,
+	qualityShapeOf,
+} from "../evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
@@ -167,10 +171,17 @@ export const METRICS = 3;
 export function plannedEvaluations(
 	{ evaluations }: PlanOutline,
 	{ hasCurve, finalMultiplier }: EvaluationBudget,
-	{ privacy, training }: Pick<ResolvedJobSpec, "privacy" | "training">,
+	spec: ResolvedJobSpec,
 	who: Participation,
 ): Pick<TrainingPlan, "evaluations" | "final"> {
 	if (finalMultiplier === undefined) return { evaluations };
-	const final = planFinalEvaluation(privacy, who, finalMultiplier, training.testRecordsPerSite);
+	const { privacy, training } = spec;
+	const final = planFinalEvaluation(
+		privacy,
+		who,
+		finalMultiplier,
+		training.testRecordsPerSite,
+		qualityShapeOf(spec),
+	);
 	return { evaluations: hasCurve ? evaluations : 0, final };
 }

@@ -24,7 +24,11 @@ import { MAX_RECORD_CAP, recordCap } from "../../../jobs/keys/recordCap.ts";
 import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { sumBits } from "../../../jobs/keys/sumBits.ts";
 import type { Participation } from "../../../jobs/participation.ts";
-import { finalEvaluationShare, testRecordsPerSite } from "../../training/evaluation/evaluationBudget.ts";
+import {
+	finalEvaluationShare,
+	finalMetrics,
+	testRecordsPerSite,
+} from "../../training/evaluation/evaluationBudget.ts";
 import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
@@ -215,6 +219,7 @@ export const treeJobSchema = z.strictObject({
 					"The number of rounds between points of the learning curve. The final model is evaluated separately.",
 				),
 			finalEvaluationShare,
+			finalMetrics,
 			testRecordsPerSite,
 		})
 		.prefault({}),

@@ -5,7 +5,9 @@
 
 import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import type { Rows } from "../../../data/batches/plannedBatches.ts";
+import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import { exampleLoss, exampleScore } from "../../../learning/loss.ts";
+import type { QualityRecords } from "../../../learning/measures/quality/qualityTally.ts";
 import type { Task } from "../../../learning/model.ts";
 import type { Evaluation } from "../../../learning/trainer.ts";
 import { addExactly } from "../../training/evaluation/exactEvaluation.ts";
@@ -92,6 +94,31 @@ export class Examples {
 			addExactly(sums, losses / rows.length, scores / rows.length);
 		});
 		return sums;
+	}
+
+	/** Returns the predictions for all records, or for the rows drawn of each person, in the label's unit. */
+	predicted(step: Step, state: TreeState): QualityRecords {
+		this.#follow(step, state);
+		const { task, outputs: width, person, spec } = this.#table;
+		const { centre, spread } = state.output;
+		const { factor, offset } = unitOf(spec.data.description) ?? { factor: 1, offset: 0 };
+		const inUnit = (value: number) => factor * value + offset;
+		const outputs = new Float64Array(this.#scores.length);
+		const labels = new Float64Array(this.#records.rows);
+		const starts = [0];
+		let at = 0;
+		forEachUnit(this.#records, person, 1, (rows) => {
+			for (const row of rows) {
+				const own = outputs.subarray(at * width, (at + 1) * width);
+				for (let k = 0; k < width; k++) own[k] = inUnit(centre + spread * this.#scores[row * width + k]!);
+				if (task !== "regression") applyLink(task, own);
+				labels[at++] = inUnit(this.#records.labels[row]!);
+			}
+			if (person !== undefined) starts.push(at);
+		});
+		const classes = task === "regression" ? 0 : Math.max(2, width);
+		const personStarts = person && Uint32Array.from(starts);
+		return { predictions: { classes, outputs, labels }, personStarts, centre: inUnit(centre) };
 	}
 
 	#follow({ edges }: Step, { terms, trees }: TreeState): void {

@@ -3,7 +3,10 @@
  */
 
 import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
+import { QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
+import { STEPS } from "../../training/evaluation/exactEvaluation.ts";
+import { qualityShapeOf } from "../../training/evaluation/finalEvaluation.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import type { Table } from "../job/table.ts";
 import type { Step } from "../state/step.ts";
@@ -20,12 +23,18 @@ export class RoundSums {
 	readonly #state: TreeState;
 	readonly #step: Step;
 	readonly #histograms: Float64Array;
-	readonly #figures = new Float64Array(METRIC_COUNT);
+	/** Present in a final evaluation with full metrics. */
+	readonly #tally: QualityTally | undefined;
+	/** The three test metrics, or the sums of the tally. */
+	readonly #figures: Float64Array;
 
 	constructor(table: Table, round: number, state: TreeState) {
 		const { training, selection } = table.spec;
 		this.needsTraining = !isFinalEvaluation(training, round);
 		this.needsHeldOut = !this.needsTraining || evaluates(training, round) || reportsLosses(selection);
+		const quality = this.needsTraining ? undefined : qualityShapeOf(table.spec);
+		this.#tally = quality && new QualityTally(quality, STEPS);
+		this.#figures = this.#tally?.sums ?? new Float64Array(METRIC_COUNT);
 		this.#state = state;
 		this.#step = stepOf(table, state);
 		this.#histograms = new Float64Array(this.#step.histogramLength);
@@ -40,27 +49,32 @@ export class RoundSums {
 	}
 
 	addHeldOut(examples: Examples): void {
+		if (this.#tally !== undefined) {
+			this.#tally.add(examples.predicted(this.#step, this.#state));
+			return;
+		}
 		const { lossSum, correct, examples: count } = examples.evaluate(this.#step, this.#state);
 		for (const [i, figure] of [lossSum / LOSS_BOUND, correct, count].entries()) this.#figures[i]! += figure;
 	}
 
 	/** Returns the metrics and histograms so far. Unlike {@link result}, which rounds, they add up over disjoint records. */
 	totals(): Float64Array {
-		const totals = new Float64Array(METRIC_COUNT + this.#histograms.length);
+		const totals = new Float64Array(this.#figures.length + this.#histograms.length);
 		totals.set(this.#figures);
-		totals.set(this.#histograms, METRIC_COUNT);
+		totals.set(this.#histograms, this.#figures.length);
 		return totals;
 	}
 
 	/** Adds the {@link totals} of other records in the same round. */
 	addTotals(totals: Float64Array): void {
-		for (let i = 0; i < METRIC_COUNT; i++) this.#figures[i]! += totals[i]!;
-		for (let i = 0; i < this.#histograms.length; i++) this.#histograms[i]! += totals[METRIC_COUNT + i]!;
+		const { length } = this.#figures;
+		for (let i = 0; i < length; i++) this.#figures[i]! += totals[i]!;
+		for (let i = 0; i < this.#histograms.length; i++) this.#histograms[i]! += totals[length + i]!;
 	}
 
 	/**
 	 * Returns the three test metrics, to each of which a record or person adds 0 to 1, followed by the step's vector, if
-	 * any.
+	 * any. A final evaluation with full metrics returns its tally.
 	 */
 	result(): Float64Array {
 		if (!this.needsTraining) return this.#figures;

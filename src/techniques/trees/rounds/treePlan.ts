@@ -38,6 +38,7 @@ import {
 	type FinalEvaluationPlan,
 	finalCharges,
 	planFinalEvaluation,
+	qualityShapeOf,
 } from "../../training/evaluation/finalEvaluation.ts";
 import { reportCharges } from "../../training/plan/charges.ts";
 import {
@@ -96,7 +97,13 @@ export function planTrees(spec: ResolvedTreeJob, who: Participation): TreePlan {
 			step,
 			evaluation,
 			...(finalMultiplier !== undefined && {
-				final: planFinalEvaluation(spec.privacy, who, finalMultiplier, testRecordsOf(spec, isWide)),
+				final: planFinalEvaluation(
+					spec.privacy,
+					who,
+					finalMultiplier,
+					testRecordsOf(spec, isWide),
+					qualityShapeOf(spec),
+				),
 			}),
 			coordinateBound: Math.floor(stepRoom.sumBound / who.participants),
 			report,

@@ -7,7 +7,11 @@ import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 import { residuesOf, signedSums } from "../../../privacy/signedSums.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { WIDE_MARGIN } from "../../training/evaluation/exactEvaluation.ts";
-import { finalContribution, finalMetrics } from "../../training/evaluation/finalEvaluation.ts";
+import {
+	finalContribution,
+	releasedMetrics,
+	tallyContribution,
+} from "../../training/evaluation/finalEvaluation.ts";
 import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
 import { noisedReport } from "../../training/plan/lossReports.ts";
 import { errorOf, maxErrorOf } from "../../training/release/labelUnit.ts";
@@ -55,6 +59,8 @@ export class Contributor {
 		const { evaluation, step, final, report } = this.#plan;
 		const noise = new Noise(words);
 		if (isFinalEvaluation(training, round)) {
+			if (final?.quality)
+				return { vector: tallyContribution(privacy, final, sums, noise), draws: noise.draws };
 			const totals = { lossSum: sums[0]! * LOSS_BOUND, correct: sums[1]!, examples: sums[2]! };
 			return { vector: finalContribution(privacy, final!, totals, noise), draws: noise.draws };
 		}
@@ -95,8 +101,7 @@ export function applySum(
 	{ round, sum, survivors }: OpenedSum,
 ): AppliedSum {
 	if (isFinalEvaluation(table.spec.training, round)) {
-		const largestError = maxErrorOf(table.task, table.spec.data.description);
-		const metrics = finalMetrics(plan.final!, { sum, survivors }, largestError);
+		const metrics = releasedMetrics(plan.final!, { sum, survivors }, table.spec.data.description);
 		return { state: encodeTreeState(state), metrics };
 	}
 	const values = signedSums(sum, ringOf(plan).modulusBits);

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { againstMajority, constantWarning } from "../../../../node/cli/train/baseline.ts";
+import { constantWarning } from "../../../../node/cli/train/baseline.ts";
 import { countQuery } from "../../../../node/cli/train/countQuery.ts";
 import { allowanceOf } from "../../../../node/cli/train/ledgerFit.ts";
 import { declarationsOf } from "../../../../node/cli/train/options.ts";
@@ -173,19 +173,6 @@ it("divides epsilon and delta without a remainder", () => {
 		}),
 		{ seed: 1 },
 	);
-});
-
-it("warns of a model that is not clearly better than the majority class", () => {
-	const warning = (accuracy: number, rows: number) =>
-		againstMajority(
-			accuracy,
-			[accuracy - 30 / rows, accuracy + 30 / rows],
-			[0.3 * rows, 0.7 * rows],
-			sharesOf({ epsilon: 2, delta: 1e-6 }, true),
-		).warning;
-	expect(warning(0.69, 1e5)).toMatch(/^The model is no better .* 69 % against 70 %/);
-	expect(warning(0.75, 300)).toMatch(/^Within the noise/);
-	expect(warning(0.75, 1e5)).toBeUndefined();
 });
 
 it("warns of a model that predicts one class all over the schema", async () => {

@@ -74,7 +74,7 @@ it("widens the final evaluation of a network for the submitter's test set", () =
 	const spec = job({
 		technique: "federated_learning",
 		model: { kind: "logistic_regression" },
-		training: { rounds: 2 },
+		training: { rounds: 2, finalMetrics: "basic" },
 		privacy: { mechanism: "none" },
 	});
 	const narrow = planJob(spec, sitesOf(10));

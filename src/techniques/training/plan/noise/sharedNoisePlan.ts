@@ -50,10 +50,11 @@ type Level = Pick<RoundNoise, "noiseMultiplier" | "evaluationMultiplier">;
 export function planSharedNoise(
 	outline: PlanOutline,
 	privacy: SharedNoise,
-	{ training }: ResolvedJobSpec,
+	spec: ResolvedJobSpec,
 	who: Participation,
 	isFine: boolean,
 ): TrainingPlan {
+	const { training } = spec;
 	const { noiseSchedule: kind, noiseRatio: ratio = 1 } = privacy;
 	const allocation = kind === "adaptive" ? planAllocation(privacy, training.rounds) : undefined;
 	const levels =
@@ -116,7 +117,7 @@ export function planSharedNoise(
 	});
 	return {
 		...plan,
-		...plannedEvaluations(outline, budget, { privacy, training }, who),
+		...plannedEvaluations(outline, budget, spec, who),
 		encoding,
 		noise,
 		...chunks,

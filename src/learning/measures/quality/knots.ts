@@ -1,0 +1,40 @@
+/**
+ * The public knots of the quality tally's histograms. A value between two knots is split between them in proportion, so
+ * the histogram keeps the exact mean (linear binning; Wand 1994).
+ */
+
+/** The distance between score knots, in log-odds. */
+export const SCORE_STEP = 0.125;
+/** e to the power of {@link SCORE_STEP}. */
+const ODDS_RATIO = 1.1331484530668263;
+const SCORE_KNOTS_A_SIDE = 64;
+
+const oddsAbove = geometric(ODDS_RATIO, SCORE_KNOTS_A_SIDE + 1).slice(1);
+
+/** Probabilities at log-odds from -8 to 8, which resolve a rare class as well as a common one. */
+export const SCORE_KNOTS: readonly number[] = [
+	...oddsAbove.map((odds) => 1 / (1 + odds)).reverse(),
+	0.5,
+	...oddsAbove.map((odds) => odds / (1 + odds)),
+];
+
+/** 0, and powers of two up to 1, in widths of the label's bounds. Loose bounds only shift the occupied knots. */
+export const SIZE_KNOTS: readonly number[] = [0, ...geometric(0.5, 21).reverse()];
+
+function geometric(ratio: number, length: number): number[] {
+	const powers = [1];
+	while (powers.length < length) powers.push(powers.at(-1)! * ratio);
+	return powers;
+}
+
+/** Returns the knot below a value, and the share of the way to the next. Values beyond the knots and NaN go to an end. */
+export function placeAmong(knots: readonly number[], value: number): [knot: number, share: number] {
+	let [knot, above] = [0, knots.length - 1];
+	while (above - knot > 1) {
+		const middle = (knot + above) >> 1;
+		if (value < knots[middle]!) above = middle;
+		else knot = middle;
+	}
+	const share = (value - knots[knot]!) / (knots[knot + 1]! - knots[knot]!);
+	return [knot, share < 1 ? Math.max(0, share) : 1];
+}

@@ -1,0 +1,181 @@
+/**
+ * The sums from which a training job derives the quality of its final model (classQuality.ts, valueQuality.ts). Unlike
+ * ../tally.ts, it has no groups, and spends its sensitivity on small test sets, rare classes and loose bounds.
+ *
+ * Sensitivity. In each section, a record adds 1 to one sum, or (v, 1 - v) to two, or (v, 1 - v, v (1 - v)) to three, with v
+ * in [0, 1]. Each has a squared norm of at most 1. With K > 2 classes it adds to K score histograms, to K - 1 of them with
+ * weight 1 / sqrt(K - 1), which makes 2. Before noise is added, a section is multiplied by its weight, and a score histogram
+ * becomes running sums (scoreHistogram.ts). They map each knot to a unit vector, so (v, 1 - v) keeps a norm of at most 1. A
+ * person adds the mean of their records' vectors, which is no longer than the longest of them.
+ */
+
+import { sum } from "../arithmetic.ts";
+import { type Predictions, predictedClass, probabilityOf } from "../predictions.ts";
+import { rankedClasses } from "../ranking.ts";
+import { type PredictedRecords, RecordSums } from "../recordSums.ts";
+import { placeAmong, SCORE_KNOTS, SIZE_KNOTS } from "./knots.ts";
+import { type NoisySums, toRunningSums } from "./scoreHistogram.ts";
+
+/** The public parameters of a quality tally. */
+export interface QualityShape {
+	/** 0 for a regression. */
+	readonly classes: number;
+	/** The width of a regression's label bounds, which caps an error. 1 for classification. */
+	readonly width: number;
+}
+
+export interface QualityRecords extends PredictedRecords {
+	/**
+	 * For a regression, a public guess of the mean label, the same at every participant. Any value gives the same R², but
+	 * one that is many standard deviations off widens its interval.
+	 */
+	readonly centre: number;
+}
+
+/** The cap on each record's loss in an evaluation. */
+export const LOSS_BOUND = 8;
+/** With more classes, each has too few test records for an AUC, and the histograms would be long. */
+export const MAX_RANKED_CLASSES = 20;
+/** A histogram of sizes has a sum for each knot, and then the sum of v (1 - v) for each gap. */
+export const SIZE_SUMS = 2 * SIZE_KNOTS.length - 1;
+
+interface Section {
+	readonly length: number;
+	readonly weight: number;
+	readonly squaredNorm: number;
+}
+
+function sectionsOf({ classes }: QualityShape) {
+	const section = (isUsed: boolean, length: number, weight: number, squaredNorm = 1): Section =>
+		isUsed ? { length, weight, squaredNorm } : { length: 0, weight: 1, squaredNorm: 0 };
+	const [isValue, isBinary, isMany] = [classes === 0, classes === 2, classes > 2];
+	const histograms = 2 * SCORE_KNOTS.length;
+	return {
+		/** Wrong and correct predictions; with two classes, for each label. */
+		outcomes: isBinary ? section(true, 4, 0.75) : section(isMany, 2, 1),
+		/** The records of each class. */
+		labels: section(isMany, classes, 0.5),
+		/** The share of the loss in its cap. With two classes and noise, the scores tell the loss better. */
+		loss: section(!isValue, 3, isBinary ? 0.125 : 0.75),
+		/** For each ranked class, its probability among all other records and among its own. */
+		scores: isBinary
+			? section(true, histograms, 1)
+			: section(isMany && classes <= MAX_RANKED_CLASSES, classes * histograms, 0.75, 2),
+		/** The probability of the predicted class, among wrong and among correct predictions. */
+		confidence: section(isMany, histograms, 0.5),
+		/** The sizes of the errors. */
+		errors: section(isValue, SIZE_SUMS, 1),
+		/** The roots of the squared error that the model saves over the centre: where it loses, and where it saves. */
+		gains: section(isValue, 2 * SIZE_SUMS, 1),
+		/** The distances of the labels from the centre: below it, and above it. */
+		deviations: section(isValue, 2 * SIZE_SUMS, 0.5),
+	};
+}
+
+type SectionName = keyof ReturnType<typeof sectionsOf>;
+
+export class QualityTally extends RecordSums<QualityRecords> {
+	readonly shape: QualityShape;
+	readonly sums: Float64Array;
+	/** Bound on the squared L2 norm of what one record or person adds to {@link forNoise}. */
+	readonly squaredSensitivity: number;
+	readonly #sections = {} as Record<SectionName, Section & { readonly first: number }>;
+
+	/** @param steps as for {@link RecordSums} */
+	constructor(shape: QualityShape, steps?: number) {
+		super(steps);
+		this.shape = shape;
+		let first = 0;
+		for (const [name, section] of Object.entries(sectionsOf(shape))) {
+			this.#sections[name as SectionName] = { ...section, first };
+			first += section.length;
+		}
+		const sections = Object.values(this.#sections);
+		this.sums = new Float64Array(first);
+		this.squaredSensitivity = sum(sections.map(({ weight, squaredNorm }) => weight * weight * squaredNorm));
+	}
+
+	/** Returns the linear map of the sums that noise is added to. Without noise, the sums themselves are released. */
+	forNoise(): Float64Array {
+		const mapped = this.sums.slice();
+		for (const { first, length, weight } of Object.values(this.#sections))
+			for (let i = first; i < first + length; i++) mapped[i]! *= weight;
+		for (const { first, length } of [this.#sections.scores, this.#sections.confidence])
+			for (let at = first; at < first + length; at += SCORE_KNOTS.length)
+				toRunningSums(mapped.subarray(at, at + SCORE_KNOTS.length));
+		return mapped;
+	}
+
+	/**
+	 * Returns a section of a released tally, in parts of equal length and without its weight.
+	 * @param noiseVariance the variance of the noise in each released sum. Unless it is 0, `sums` holds {@link forNoise}
+	 */
+	parts(name: SectionName, partLength: number, noiseVariance: number): NoisySums[] {
+		const { first, length } = this.#sections[name];
+		const weight = noiseVariance === 0 ? 1 : this.#sections[name].weight;
+		return Array.from({ length: length / partLength }, (_, part) => ({
+			sums: Array.from(
+				this.sums.subarray(first + part * partLength, first + (part + 1) * partLength),
+				(value) => value / weight,
+			),
+			noiseVariance: noiseVariance / (weight * weight),
+		}));
+	}
+
+	protected addRows({ predictions, centre }: QualityRecords, start: number, end: number): void {
+		for (let row = start; row < end; row++) {
+			if (this.shape.classes === 0) this.#addValue(predictions, row, centre);
+			else this.#addClass(predictions, row);
+		}
+	}
+
+	#addValue({ outputs, labels }: Predictions, row: number, centre: number): void {
+		const { errors, gains, deviations } = this.#sections;
+		const distance = Math.abs(outputs[row]! - labels[row]!) / this.shape.width;
+		const error = Number.isNaN(distance) ? 1 : Math.min(1, distance);
+		const deviation = (labels[row]! - centre) / this.shape.width;
+		const gain = deviation * deviation - error * error;
+		this.#addSize(errors.first, error);
+		this.#addSize(gains.first + Number(gain > 0) * SIZE_SUMS, Math.sqrt(Math.abs(gain)));
+		this.#addSize(deviations.first + Number(deviation > 0) * SIZE_SUMS, Math.abs(deviation));
+	}
+
+	#addSize(first: number, size: number): void {
+		const [knot, share] = placeAmong(SIZE_KNOTS, size);
+		this.addSplit(share, first + knot + 1, first + knot, first + SIZE_KNOTS.length + knot);
+	}
+
+	#addClass(predictions: Predictions, row: number): void {
+		const { classes } = this.shape;
+		const { outcomes, labels, loss, scores, confidence } = this.#sections;
+		const label = predictions.labels[row]!;
+		const answer = predictedClass(predictions, row);
+		const isCorrect = Number(answer === label);
+		const probability = (of: number) => probabilityOf(predictions, row, of);
+
+		this.addTerm(outcomes.first + (classes === 2 ? 2 * label : 0) + isCorrect, 1);
+		this.addSplit(-Math.log(probability(label)) / LOSS_BOUND, loss.first, loss.first + 1, loss.first + 2);
+		if (classes > 2) {
+			this.addTerm(labels.first + label, 1);
+			this.#addScore(confidence.first, isCorrect, probability(answer), 1);
+		}
+		if (scores.length === 0) return;
+		for (const [i, ranked] of rankedClasses(classes).entries()) {
+			const weight = ranked === label ? 1 : negativeWeight(classes);
+			this.#addScore(scores.first, 2 * i + Number(ranked === label), probability(ranked), weight);
+		}
+	}
+
+	#addScore(first: number, histogram: number, probability: number, weight: number): void {
+		const [knot, share] = placeAmong(SCORE_KNOTS, probability);
+		const at = first + histogram * SCORE_KNOTS.length + knot;
+		const [whole, above] = [this.onGrid(weight), this.onGrid(weight * share)];
+		this.addTerm(at, whole - above);
+		this.addTerm(at + 1, above);
+	}
+}
+
+/** What a record adds to the score histogram of a class that is not its own. */
+export function negativeWeight(classes: number): number {
+	return 1 / Math.sqrt(classes - 1);
+}

@@ -1,0 +1,207 @@
+/** The AUC, ROC curve, calibration and log loss of one class against the rest, from two noisy histograms of its score. */
+
+import { inQuadrature, logOf, squared, sum } from "../arithmetic.ts";
+import { type Estimated, estimated, reachAbove, reachBelow, standsOut, withinUnit, Z_95 } from "../shares.ts";
+import { SCORE_KNOTS, SCORE_STEP } from "./knots.ts";
+import { type Noisy, type NoisySums, ScoreHistogram } from "./scoreHistogram.ts";
+
+export interface CalibrationPoint {
+	readonly predicted: number;
+	readonly observed: Estimated;
+}
+
+/** The false-positive rates at which the ROC curve is given. It also passes through (0, 0) and (1, 1). */
+export const ROC_RATES = [0.01, 0.02, 0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9] as const;
+export const MAX_CALIBRATION_POINTS = 10;
+const MIN_CALIBRATION_POINTS = 3;
+/** Tails are counted with a ramp of this many knots, which needs less noise than a step. */
+const RAMP_KNOTS = 6;
+const MARGIN = 0.25;
+
+/** The fewest records of the rarer outcome that a point of the calibration curve expects, plus this many deviations of noise. */
+const MIN_EXPECTED = { records: 8, deviations: 2 };
+
+export class ScoreCurves {
+	readonly #knots: readonly number[];
+	readonly #negatives: ScoreHistogram;
+	readonly #positives: ScoreHistogram;
+	readonly #records: number;
+
+	/**
+	 * @param histograms of the other records and of the class's own, over {@link SCORE_KNOTS}
+	 * @param totals of both, with noise that is independent of the histograms'
+	 */
+	constructor(histograms: readonly [NoisySums, NoisySums], totals: readonly [Noisy, Noisy]) {
+		const range = occupiedKnots(histograms);
+		this.#knots = SCORE_KNOTS.slice(...range);
+		this.#negatives = new ScoreHistogram(histograms[0], range, totals[0]);
+		this.#positives = new ScoreHistogram(histograms[1], range, totals[1]);
+		this.#records = this.#negatives.total.value + this.#positives.total.value;
+	}
+
+	/** Whether both the class and the rest have enough records for the noise. */
+	get isRanked(): boolean {
+		return [this.#negatives, this.#positives].every(({ total }) => standsOut(total.value, total.variance));
+	}
+
+	/**
+	 * The AUC, with DeLong's sampling error. The value is not clamped, which would bias a mean over classes. Requires
+	 * {@link isRanked}.
+	 */
+	area(): Estimated {
+		const [downs, ups] = [this.#negatives, this.#positives];
+		const [negatives, positives] = [downs.total.value, ups.total.value];
+		const [beaten, beating] = [downs.midRanks(), ups.midRanks().map((rank) => 1 - rank)];
+		const pairsApart = (knots: number) =>
+			ups.over(downs.counts.map((_, knot) => downs.counts[knot - knots] ?? 0)) / (positives * negatives);
+		// Linear binning blurs a difference of two scores by a variance of step^2 / 3. This undoes it to second order.
+		const value = ups.over(beaten) / positives + (pairsApart(1) - pairsApart(-1)) / 12;
+
+		const spread = (own: ScoreHistogram, ranks: readonly number[]) => {
+			const centred = ranks.map((rank) => rank - value);
+			const records = squared(own.total.value);
+			return {
+				sampling: Math.max(0, own.over(centred.map(squared))) / records,
+				noise: own.noiseIn(centred) / records,
+			};
+		};
+		const [ofUps, ofDowns] = [spread(ups, beaten), spread(downs, beating)];
+		const sampled = withVariance(value, ofUps.sampling + ofDowns.sampling, Math.min(positives, negatives));
+		const noise = Z_95 * Math.sqrt(ofUps.noise + ofDowns.noise);
+
+		// Scores between the same two knots may be in any order. For smooth distributions, this bounds the error.
+		const all = this.#counts();
+		const share = Math.min(
+			1,
+			Math.max(...all.map((count, knot) => count + (all[knot + 1] ?? 0))) / this.#records,
+		);
+		const hidden = squared(share * share * share) / 2;
+		return {
+			value,
+			interval: [
+				Math.min(value, sampled.value) - inQuadrature(reachBelow(sampled), noise) - hidden,
+				Math.max(value, sampled.value) + inQuadrature(reachAbove(sampled), noise) + hidden,
+			],
+		};
+	}
+
+	/** The true-positive rates at {@link ROC_RATES}. Requires {@link isRanked}. */
+	roc(): number[] {
+		const [falseRates, trueRates] = [this.#negatives.exceeding(), this.#positives.exceeding()];
+		return ROC_RATES.map((rate) => {
+			const next = falseRates.findIndex((one) => one >= rate);
+			const share = (rate - falseRates[next - 1]!) / (falseRates[next]! - falseRates[next - 1]!);
+			return trueRates[next - 1]! + share * (trueRates[next]! - trueRates[next - 1]!);
+		});
+	}
+
+	/** The share of the records that are of the class. */
+	rate(): Estimated | undefined {
+		const [no, yes] = [this.#negatives.total, this.#positives.total];
+		const noiseVariance = Math.max(no.variance, yes.variance);
+		return estimated({ yes: yes.value, no: no.value, between: 0, noiseVariance });
+	}
+
+	meanScore(): Estimated {
+		const { value, reach } = this.#mean(this.#knots, this.#knots);
+		return withinUnit(value, value - reach, value + reach);
+	}
+
+	/** The log loss. It is convex, so the knots overstate it by the Brier score times step^2 / 12 on average. */
+	logLoss(): Estimated {
+		const excess = (own: number) => (squared(SCORE_STEP) / 12) * squared(1 - own);
+		const byLabel = (term: (own: number) => number) =>
+			this.#mean(
+				this.#knots.map((score) => term(1 - score)),
+				this.#knots.map(term),
+			);
+		const { value, reach } = byLabel((own) => -logOf(own) - excess(own));
+		const margin = reach + Math.abs(byLabel(excess).value);
+		return { value, interval: [Math.max(0, value - margin), Math.max(0, value) + margin] };
+	}
+
+	/**
+	 * The observed rate against the mean score, around evenly spaced quantiles of the score. A record counts for the two
+	 * nearest points in proportion, which needs less noise than sharp groups would.
+	 */
+	calibration(): CalibrationPoint[] {
+		const [no, yes] = [this.#negatives, this.#positives];
+		const centres = this.#centres();
+		return centres.flatMap((_, point) => {
+			const weights = this.#knots.map((_, knot) => weightAt(centres, point, knot));
+			const noiseVariance = Math.max(yes.noiseIn(weights), no.noiseIn(weights));
+			const observed = estimated({ yes: yes.over(weights), no: no.over(weights), between: 0, noiseVariance });
+			const scores = weights.map((weight, knot) => weight * this.#knots[knot]!);
+			const predicted = (yes.over(scores) + no.over(scores)) / (yes.over(weights) + no.over(weights));
+			return observed === undefined ? [] : [{ predicted: Math.min(1, Math.max(0, predicted)), observed }];
+		});
+	}
+
+	/**
+	 * Returns the knots of the calibration curve's points. Each point gets an equal share of the rarer outcome as the model
+	 * expects it, so a rare class has its points among the high scores.
+	 */
+	#centres(): number[] {
+		const expected = this.#counts().map(
+			(count, knot) => count * this.#knots[knot]! * (1 - this.#knots[knot]!),
+		);
+		const wanted = MIN_EXPECTED.records + MIN_EXPECTED.deviations * Math.sqrt(this.#positives.total.variance);
+		const points = Math.max(
+			MIN_CALIBRATION_POINTS,
+			Math.min(MAX_CALIBRATION_POINTS, Math.floor(sum(expected) / wanted)),
+		);
+		const upTo = expected.map((_, knot) => sum(expected.slice(0, knot + 1)));
+		const quantile = (share: number) => upTo.findIndex((value) => value >= share * upTo.at(-1)!);
+		return [...new Set(Array.from({ length: points }, (_, point) => quantile((point + 0.5) / points)))].sort(
+			(a, b) => a - b,
+		);
+	}
+
+	#counts(): number[] {
+		return this.#positives.counts.map((count, knot) => count + this.#negatives.counts[knot]!);
+	}
+
+	/** Returns the mean of a function of the knot and the label, and the half width of its 95% interval. */
+	#mean(ofNegatives: readonly number[], ofPositives: readonly number[]): { value: number; reach: number } {
+		const value = (this.#negatives.over(ofNegatives) + this.#positives.over(ofPositives)) / this.#records;
+		const variance = (own: ScoreHistogram, terms: readonly number[]) => {
+			const centred = terms.map((term) => term - value);
+			return Math.max(0, own.over(centred.map(squared))) + own.noiseIn(centred);
+		};
+		const total = variance(this.#negatives, ofNegatives) + variance(this.#positives, ofPositives);
+		return { value, reach: (Z_95 * Math.sqrt(total)) / this.#records };
+	}
+}
+
+/** Returns a knot's weight in a point: 1 at its centre or beyond the last centre, and 0 from its neighbors' centres on. */
+function weightAt(centres: readonly number[], point: number, knot: number): number {
+	const centre = centres[point]!;
+	const neighbor = centres[knot < centre ? point - 1 : point + 1];
+	return neighbor === undefined ? 1 : Math.max(0, (neighbor - knot) / (neighbor - centre));
+}
+
+/**
+ * Returns the range of knots that hold records. The others would add only noise. It reaches beyond the knots where the
+ * records begin to stand out from the noise, by {@link MARGIN} of their distance.
+ */
+function occupiedKnots(histograms: readonly [NoisySums, NoisySums]): [first: number, end: number] {
+	const { length } = SCORE_KNOTS;
+	const whole = histograms.map((released) => new ScoreHistogram(released, [0, length]));
+	const holdsRecords = (within: (other: number) => number) => {
+		const terms = SCORE_KNOTS.map((_, other) => Math.max(0, Math.min(1, within(other) / RAMP_KNOTS)));
+		return whole.some((one) => standsOut(one.over(terms), one.noiseIn(terms)));
+	};
+	const low = SCORE_KNOTS.findIndex((_, knot) => holdsRecords((other) => knot + 1 - other));
+	const high = SCORE_KNOTS.findLastIndex((_, knot) => holdsRecords((other) => other + 1 - knot));
+	if (low < 0 || high < 0) return [0, length];
+	const [least, largest] = [Math.min(low, high), Math.max(low, high)];
+	const margin = RAMP_KNOTS + Math.ceil(MARGIN * (largest - least));
+	return [Math.max(0, least - margin), Math.min(length, largest + 1 + margin)];
+}
+
+/** Returns Wilson's interval for a mean in [0, 1] with this variance, which stays wide near 0 and 1. */
+function withVariance(mean: number, variance: number, records: number): Estimated {
+	const value = Math.min(1, Math.max(0, mean));
+	const between = records * Math.max(0, value * (1 - value) - records * variance);
+	return estimated({ yes: value * records, no: (1 - value) * records, between, noiseVariance: 0 })!;
+}

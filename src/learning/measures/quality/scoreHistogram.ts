@@ -1,0 +1,119 @@
+/**
+ * A histogram of scores that is released as leaky running sums: s_j = count_j + rho s_(j-1). This is a matrix mechanism (Li
+ * et al. 2010) whose columns have unit norm, so its sensitivity is that of the plain histogram. But the noise in a smooth
+ * function of the score, such as the AUC, does not grow with the number of knots.
+ */
+import { sum } from "../arithmetic.ts";
+
+/** Sums in records, each with independent noise of one variance. */
+export interface NoisySums {
+	readonly sums: readonly number[];
+	readonly noiseVariance: number;
+}
+
+/** A number with Gaussian noise. */
+export interface Noisy {
+	readonly value: number;
+	readonly variance: number;
+}
+
+/** A running sum fades by a factor of e over about 1.5 in log-odds. */
+const RHO = 0.92;
+/** The factor of every running sum but the last. */
+const GAIN = Math.sqrt(1 - RHO * RHO);
+
+/** Replaces counts by what is released of them. */
+export function toRunningSums(counts: Float64Array): void {
+	let running = 0;
+	for (const [knot, count] of counts.entries()) {
+		running = RHO * running + count;
+		counts[knot] = knot === counts.length - 1 ? running : GAIN * running;
+	}
+}
+
+/** The least-squares estimate of a histogram, given that it is empty outside a range of knots. */
+export class ScoreHistogram {
+	/** One for each knot of the range. With noise, they may be negative. */
+	readonly counts: readonly number[];
+	readonly total: Noisy;
+	/** The variances of the running sums, which are independent. */
+	readonly #variances: readonly number[];
+	/** The coefficients of the running sums in the total. */
+	readonly #inTotal: readonly number[];
+	/** The variance of the difference between that total and the known one. */
+	readonly #disagreement: number;
+
+	/**
+	 * @param released running sums or, without noise, counts
+	 * @param known a measurement of the total, with independent noise
+	 */
+	constructor(released: NoisySums, [first, end]: readonly [number, number], known?: Noisy) {
+		const { sums, noiseVariance } = released;
+		const running = [
+			...sums.slice(first, end - 1).map((value) => value / GAIN),
+			fadingFrom(sums.slice(end - 1)),
+		];
+		this.#variances = running.map((_, i) => noiseVariance / (i === running.length - 1 ? 1 : GAIN * GAIN));
+		this.#inTotal = coefficientsOf(running.map(() => 1));
+		this.#disagreement = this.#covariance(this.#inTotal, this.#inTotal) + (known?.variance ?? Infinity);
+
+		const excess = (known?.value ?? 0) - sum(running.map((value, i) => value * this.#inTotal[i]!));
+		const fitted = running.map(
+			(value, i) => value + (this.#variances[i]! * this.#inTotal[i]! * excess) / this.#disagreement,
+		);
+		this.counts =
+			noiseVariance === 0
+				? sums.slice(first, end)
+				: fitted.map((value, i) => value - RHO * (fitted[i - 1] ?? 0));
+		this.total = { value: sum(this.counts), variance: this.noiseIn(running.map(() => 1)) };
+	}
+
+	/** Returns the sum over the records of a function of the knot. */
+	over(terms: readonly number[]): number {
+		return sum(this.counts.map((count, knot) => count * terms[knot]!));
+	}
+
+	/** Returns the variance of the noise in {@link over}. */
+	noiseIn(terms: readonly number[]): number {
+		const own = coefficientsOf(terms);
+		const shared = this.#covariance(own, this.#inTotal);
+		return Math.max(
+			0,
+			this.#covariance(own, own) - (shared === 0 ? 0 : (shared * shared) / this.#disagreement),
+		);
+	}
+
+	/** Returns the share of the records below each knot, with half of those at it. */
+	midRanks(): number[] {
+		let upTo = 0;
+		return this.counts.map((count) => {
+			upTo += count;
+			return (upTo - count / 2) / this.total.value;
+		});
+	}
+
+	/** Returns the rising shares of the records at or above each knot, from 0 beyond the highest knot to 1. */
+	exceeding(): number[] {
+		const shares = [0];
+		for (const count of this.counts.toReversed()) shares.push(shares.at(-1)! + count / this.total.value);
+		// Halfway between the lowest rising curve above the noisy one and the highest below it.
+		const rising = shares.map(
+			(_, i) => (Math.max(...shares.slice(0, i + 1)) + Math.min(...shares.slice(i))) / 2,
+		);
+		return [0, ...rising.slice(1, -1).map((share) => Math.min(1, Math.max(0, share))), 1];
+	}
+
+	#covariance(a: readonly number[], b: readonly number[]): number {
+		return sum(this.#variances.map((variance, i) => variance * a[i]! * b[i]!));
+	}
+}
+
+/** Returns the coefficients of the running sums in a sum over the counts. */
+function coefficientsOf(terms: readonly number[]): number[] {
+	return terms.map((term, i) => term - RHO * (terms[i + 1] ?? 0));
+}
+
+/** Estimates a running sum from the released ones at and above its knot, in which it only fades. */
+function fadingFrom(released: readonly number[]): number {
+	return released.slice(0, -1).reduceRight((later, value) => GAIN * value + RHO * later, released.at(-1)!);
+}

@@ -1,0 +1,87 @@
+/**
+ * Converts the summed quality tally of a final evaluation to a round's metrics. They are certified, so a change to these
+ * numbers needs a new value of `training.finalMetrics`.
+ */
+import { classQualityOf, outcomesOf } from "../../../learning/measures/quality/classQuality.ts";
+import type { QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
+import { valueQualityOf, valueRecordsOf } from "../../../learning/measures/quality/valueQuality.ts";
+import { type Estimated, mapped, Z_95 } from "../../../learning/measures/shares.ts";
+import { MAX_LOSS_WIDTH, MAX_SCORE_WIDTH, type RoundMetrics } from "./metrics.ts";
+
+type Metrics = Record<string, number | undefined>;
+
+/**
+ * @param noiseVariance the variance of the noise in each released sum, in records squared
+ * @param labelUnit for a regression, the distance between labels that the model's loss counts as 1
+ */
+export function qualityMetrics(tally: QualityTally, noiseVariance: number, labelUnit: number): RoundMetrics {
+	const metrics =
+		tally.shape.classes === 0
+			? valueMetrics(tally, noiseVariance, labelUnit)
+			: classMetrics(tally, noiseVariance);
+	if (metrics === undefined) return noiseVariance > 0 ? { tooNoisy: 1 } : {};
+	// Adding 0 turns -0 into 0, which has one encoding.
+	return Object.fromEntries(
+		Object.entries(metrics).flatMap(([name, value]) => (Number.isFinite(value) ? [[name, value! + 0]] : [])),
+	);
+}
+
+function classMetrics(tally: QualityTally, noiseVariance: number): Metrics | undefined {
+	const quality = classQualityOf(tally, noiseVariance);
+	if (quality === undefined) return undefined;
+
+	const [wrong, correct] = outcomesOf(tally, noiseVariance);
+	const records = wrong.value + correct.value;
+	const { roc = [], calibration } = quality;
+	return {
+		records: Math.round(records),
+		...withBounds("accuracy", quality.accuracy),
+		...lossMetrics(quality.logLoss, noiseVariance > 0),
+		...withBounds("auc", quality.auc),
+		...withBounds("predicted", quality.meanPredicted),
+		...withBounds("rate", quality.observedRate),
+		baselineAccuracy: quality.majorityAccuracy,
+		baselineLoss: quality.baselineLoss,
+		...Object.fromEntries(roc.map((rate, point) => [`roc${point}`, rate])),
+		...Object.assign(
+			{},
+			...calibration.map(({ predicted, observed }, point) => ({
+				[`bin${point}Predicted`]: predicted,
+				...withBounds(`bin${point}Rate`, observed),
+			})),
+		),
+		// The rule depends only on the count. A rule that used the score would show only the luckier draws.
+		...(2 * Z_95 * Math.sqrt(correct.variance) > MAX_SCORE_WIDTH * records && { tooNoisy: 1 }),
+	};
+}
+
+function valueMetrics(tally: QualityTally, noiseVariance: number, labelUnit: number): Metrics | undefined {
+	const quality = valueQualityOf(tally, noiseVariance);
+	if (quality === undefined) return undefined;
+
+	const { meanSquaredError, baselineError } = quality;
+	const loss = mapped(meanSquaredError, (error) => error / (labelUnit * labelUnit));
+	return {
+		records: Math.round(valueRecordsOf(tally, noiseVariance).value),
+		...withBounds("error", quality.meanAbsoluteError),
+		...(noiseVariance > 0 && { errorMargin: quality.errorNoise }),
+		...lossMetrics(loss, noiseVariance > 0),
+		...withBounds("r2", quality.r2),
+		baselineError,
+	};
+}
+
+/** An estimate of 0 would read as a perfect model, so with noise it is marked and replaced by the middle of its interval. */
+function lossMetrics(loss: Estimated | undefined, isNoised: boolean): Metrics {
+	if (loss === undefined || !isNoised) return withBounds("loss", loss);
+	const [low, high] = loss.interval;
+	return {
+		...withBounds("loss", { ...loss, value: loss.value > 0 ? loss.value : high / 2 }),
+		...((loss.value <= 0 || high - low > MAX_LOSS_WIDTH) && { lossTooNoisy: 1 }),
+	};
+}
+
+function withBounds(name: string, estimate: Estimated | undefined): Metrics {
+	const [low, high] = estimate?.interval ?? [];
+	return { [name]: estimate?.value, [`${name}Low`]: low, [`${name}High`]: high };
+}

@@ -1,0 +1,31 @@
+/** A network's predictions in the form that measures take. */
+import { unitOf } from "../../../learning/formats/describedRecords.ts";
+import { type Model, outputUnits } from "../../../learning/model.ts";
+import type { Trainer } from "../../../learning/trainer.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { modelOf } from "../plan/plan.ts";
+
+/**
+ * The number of rows that a model predicts at once. It is fixed, because a graph for fewer rows may round differently, so
+ * that one record could affect the others.
+ */
+export const PREDICTED_ROWS = 256;
+
+/** Returns outputs laid out as in `Predictions`, with values in the label's unit. */
+export type Predict = (features: Float32Array) => Promise<Float64Array>;
+
+export function networkOutputs(spec: ResolvedJobSpec, trainer: Trainer, parameters: Float32Array): Predict {
+	const model = modelOf(spec);
+	const { factor, offset } = unitOf(spec.data.description) ?? { factor: 1, offset: 0 };
+	return async (features) => {
+		const outputs = measuredOutputs(model, await trainer.predict(parameters, features));
+		return Float64Array.from(outputs, (value) => factor * value + offset);
+	};
+}
+
+/**
+ * Converts a network's outputs to the layout of `Predictions`, which keeps only the second of two classes.
+ */
+export function measuredOutputs(model: Model, outputs: Float32Array): Float32Array {
+	return outputUnits(model) === 2 ? outputs.filter((_, i) => i % 2 === 1) : outputs;
+}

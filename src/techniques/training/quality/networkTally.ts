@@ -1,0 +1,71 @@
+import { unitOf } from "../../../learning/formats/describedRecords.ts";
+import { widthOf } from "../../../learning/measures/predictions.ts";
+import { QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
+import type { Trainer } from "../../../learning/trainer.ts";
+import { STEPS } from "../evaluation/exactEvaluation.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { inUnitOf, type LocalData } from "../local/localData.ts";
+import type { LocalState } from "../local/localState.ts";
+import { globalModels, modelHere } from "../local/localSteps.ts";
+import type { TrainingPlan } from "../plan/trainingPlan.ts";
+import type { GlobalState } from "../release/globalState.ts";
+import { networkOutputs, PREDICTED_ROWS, type Predict } from "./networkOutputs.ts";
+import { typicalInputs } from "./typicalInputs.ts";
+
+interface PlannedJob {
+	readonly spec: ResolvedJobSpec;
+	readonly plan: TrainingPlan;
+}
+
+/**
+ * Returns the exact sums over the test set, for the model as this participant uses it. They never leave the node.
+ * @throws AlthingError `learning.*`
+ */
+export async function networkTally(
+	site: PlannedJob & { readonly data: LocalData; readonly trainer: Trainer },
+	state: GlobalState,
+	own: LocalState,
+): Promise<Float64Array> {
+	const { spec, plan, trainer } = site;
+	const shape = plan.final!.quality!;
+	const { train, heldOut } = inUnitOf(spec, site.data);
+	const { parameters } = await modelHere({ spec, plan, train, trainer }, spec.training.rounds, state, own);
+	const common = networkOutputs(spec, trainer, globalModels(plan, state)[0]!);
+	const centre = await centreOf(publicCentre(spec, state), common);
+
+	const predict = networkOutputs(spec, trainer, parameters);
+	const [{ inputs }, width] = [plan.model, widthOf(shape)];
+	const features = new Float32Array(PREDICTED_ROWS * inputs);
+	const outputs = new Float64Array((heldOut.rows + PREDICTED_ROWS) * width);
+	for (let first = 0; first <= heldOut.rows; first += PREDICTED_ROWS) {
+		features.fill(0).set(heldOut.features.subarray(first * inputs, (first + PREDICTED_ROWS) * inputs));
+		outputs.set(await predict(features), first * width);
+	}
+
+	const { factor, offset } = unitOf(spec.data.description) ?? { factor: 1, offset: 0 };
+	const labels = Float64Array.from(
+		heldOut.labels.subarray(0, heldOut.rows),
+		(label) => factor * label + offset,
+	);
+	const tally = new QualityTally(shape, STEPS);
+	const predictions = { classes: shape.classes, outputs, labels };
+	tally.add({ predictions, personStarts: heldOut.personStarts, centre });
+	return tally.sums;
+}
+
+/** A public guess of a regression's mean label, or a typical record's inputs, for which the network makes the guess. */
+export type Centre = number | Float32Array;
+
+export async function centreOf(centre: Centre, predict: Predict): Promise<number> {
+	return typeof centre === "number" ? centre : (await predict(centre))[0]!;
+}
+
+export function publicCentre(spec: ResolvedJobSpec, state: GlobalState): Centre {
+	const { description } = spec.data;
+	const unit = unitOf(description);
+	if (unit === undefined) return 0;
+	const { label, values } = typicalInputs(description, state);
+	if (label !== undefined) return unit.factor * label + unit.offset;
+	// Inputs that are not scaled may be tokens, which are whole numbers.
+	return description.features.scale === "none" ? values.map(Math.round) : values;
+}

@@ -1,0 +1,67 @@
+/** What a job's schema and public state say about typical records. It reads no record. */
+import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { type Columns, columnsOfSchema } from "../automatic/columns.ts";
+import type { Whitening } from "../automatic/whitening.ts";
+import type { GlobalState } from "../release/globalState.ts";
+
+/** All values are encoded, as the model takes them. */
+export interface TypicalInputs {
+	/** A typical value of each input. For a category's inputs, these are the shares of its values. */
+	readonly values: Float32Array;
+	/** The range that holds most records, by the index of a numeric input. */
+	readonly ranges: ReadonlyMap<number, readonly [number, number]>;
+	/** A typical value of a numeric label, if it was measured. */
+	readonly label?: number | undefined;
+	/** Whether the values were measured during training. Otherwise they are the middle of the schema's bounds. */
+	readonly isMeasured: boolean;
+}
+
+/** The half width of a measured range, in standard deviations. */
+const RANGE_SCALES = 2.5;
+
+export function typicalInputs(description: DatasetSchema, { automatic }: GlobalState): TypicalInputs {
+	const stated = statedInputs(description);
+	if (automatic === undefined || automatic.measured === 0) return stated;
+
+	const columns = columnsOfSchema(description);
+	const { centers, scales } = automatic.scaling;
+	const ranges = new Map(stated.ranges);
+	let label: number | undefined;
+	for (const [i, { input }] of columns.numeric.entries()) {
+		const [center, reach] = [centers[i]!, RANGE_SCALES * scales[i]!];
+		if (input === undefined) label = center;
+		else ranges.set(input, within(stated.ranges.get(input)!, center - reach, center + reach));
+	}
+	return { values: meansIn(columns, automatic.whitening), ranges, label, isMeasured: true };
+}
+
+function statedInputs({ features }: DatasetSchema): TypicalInputs {
+	const { layout, width, scale } = new FeatureEncoder(features);
+	const values = new Float32Array(width);
+	const ranges = new Map<number, readonly [number, number]>();
+	for (const part of layout) {
+		if (part.kind === "oneHot") values.fill(1 / part.values, part.first, part.first + part.values);
+		if (part.kind !== "scaled") continue;
+		const [least, largest] = rangeOf(part.bounds, scale);
+		ranges.set(part.first, [least, largest]);
+		values[part.first] = (least + largest) / 2;
+	}
+	return { values, ranges, isMeasured: false };
+}
+
+function within(bounds: readonly [number, number], low: number, high: number): readonly [number, number] {
+	const [least, largest] = [Math.max(bounds[0], low), Math.min(bounds[1], high)];
+	return least < largest ? [least, largest] : bounds;
+}
+
+/** Returns the inputs that whitening maps to 0, by substitution in its triangular blocks. */
+function meansIn({ inputs, blocks }: Columns, { matrix, offset }: Whitening): Float32Array {
+	const means = Float64Array.from(offset.subarray(0, inputs));
+	for (const { first, size, matrixAt } of blocks)
+		for (let j = 0; j < size; j++) {
+			for (let i = 0; i < j; i++) means[first + j]! -= means[first + i]! * matrix[matrixAt + i * size + j]!;
+			means[first + j]! /= matrix[matrixAt + j * size + j]!;
+		}
+	return Float32Array.from(means);
+}
