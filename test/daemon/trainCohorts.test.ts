@@ -54,9 +54,16 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	expect(records).toMatchObject({
 		person: "patient_id",
 		label: { classes: ["down", "up"] },
-		features: { columns: [{ bounds: [16, 128] }, { values: ["cardio", "icu"] }] },
+		features: { columns: [{ bounds: [expect.toBeOneOf([0, -128]), 2048] }, { values: ["cardio", "icu"] }] },
 	});
-	for (const { path } of trained.files) expect(await readFile(path, "latin1")).not.toContain("ISOLATION");
+	expect(trained.warnings).toEqual(
+		expect.arrayContaining([
+			expect.stringMatching(/are clamped: 1000 in "age"/),
+			expect.stringMatching(/"other": 1000 in "ward" \(2 kept\)/),
+		]),
+	);
+	for (const { path } of trained.files)
+		expect(await readFile(path, "latin1")).not.toMatch(/ISOLATION|1000 in "/);
 	expect(await readFile(join(`${file}.model`, "model-card.md"), "utf8")).toMatch(
 		/epsilon 4 per person.*its number of persons rounded/,
 	);

@@ -4,12 +4,12 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../../data/measuring/findings.ts";
-import { schemaOf, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
+import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";
 import { type Declaration, type MeasuringPlan, planMeasuring } from "../../data/measuring/measuringPlan.ts";
 import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
 import { badDeclaration, declarationsOf, noColumn, type TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
-import { askDeclarations, CAUTION_SIGMAS, openColumns, tooFewRecords } from "./smallTable.ts";
+import { askDeclarations, openColumns, tooFewRecords } from "./smallTable.ts";
 import { sharesOf } from "./trainingJob.ts";
 
 /**
@@ -17,6 +17,8 @@ import { sharesOf } from "./trainingJob.ts";
  * model.
  */
 export const LUCKY_SIGMAS = 3;
+/** A finding must hold with counts this many standard deviations off to count as reliable. */
+const CAUTION_SIGMAS = -2;
 
 interface Planned {
 	readonly plan: MeasuringPlan;
@@ -68,11 +70,13 @@ export async function planned({ options, out }: Run, name: string, file: Undescr
 		const tallies = await file.tally(plan);
 		requireUsable(plan, tallies);
 		const isLabelOptional = tallies.missingLabels > 0 || excludesNullLabel(options);
-		const open = openColumns(plan, tallies, named);
+		const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
+		const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
+		const open = openColumns(plan, tallies, findings, named);
 		if (open.length === 0) {
 			if (schemaOf(name, plan, rehearseColumns(plan, tallies, LUCKY_SIGMAS)) === undefined)
 				throw noFeatures();
-			const expected = schemaOf(name, plan, rehearseColumns(plan, tallies, CAUTION_SIGMAS));
+			const expected = schemaOf(name, plan, findings);
 			requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
 			return { plan, tallies, isLabelOptional };
 		}

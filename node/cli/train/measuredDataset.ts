@@ -8,14 +8,19 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type FileTallies, withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { type Findings, measureColumns, rehearseColumns } from "../../data/measuring/findings.ts";
-import { MAX_CATEGORIES, schemaOf, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
-import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
+import {
+	MAX_CATEGORIES,
+	schemaOf,
+	withLabelAsFeature,
+	withNamedClassesOnly,
+} from "../../data/measuring/measuredSchema.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset } from "../data/addDataset.ts";
 import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
 import { LUCKY_SIGMAS, planned } from "./filePlan.ts";
 import { allowanceOf } from "./ledgerFit.ts";
+import { lossWarnings } from "./losses.ts";
 import {
 	charging,
 	check,
@@ -73,7 +78,12 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 	const fitted = async (findings: Findings, before: Pick<ParamsOf<"train.check">, "measurement">) => {
 		let refusal: unknown;
 		for (const limit of CATEGORY_LIMITS) {
-			const measured = schemaOf(name, plan, findings, limit);
+			const measured = schemaOf(
+				name,
+				plan,
+				isLabelOptional ? withNamedClassesOnly(findings) : findings,
+				limit,
+			);
 			if (measured === undefined)
 				throw await tooFewRecords(name, plan, tallies, {
 					open: undeclaredColumns(plan, tallies),
@@ -128,7 +138,10 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		formats: formatsFor(schema, tallies),
 	});
 	if (!isMeasured) await beforeUse();
-	run.warnings.push(...rowWarnings(added), ...omissions(plan, tallies, measured, isLabelOptional));
+	run.warnings.push(
+		...rowWarnings(added),
+		...lossWarnings({ plan, tallies, schema: measured, isLabelOptional }, added),
+	);
 	if (
 		[...findings].some(
 			([column, found]) => column !== label && found.kind === "category" && found.values.length > limit,
@@ -186,59 +199,4 @@ function formatsFor(
 			return kind === undefined ? [] : [[column, format]];
 		}),
 	);
-}
-
-/**
- * Returns warnings about everything that the schema omits. They contain exact counts, so only the operator
- * may see them.
- */
-function omissions(
-	plan: MeasuringPlan,
-	tallies: FileTallies,
-	{ label, features, ignore = [] }: DatasetSchema,
-	isLabelOptional: boolean,
-): string[] {
-	const left = ignore.filter((name) => !plan.declared.has(name));
-	// Of a person, the tallies hold one row.
-	const [units, atLeast] = plan.person === undefined ? ["records", ""] : ["persons", "at least "];
-	const warnings =
-		left.length === 0
-			? []
-			: [
-					`Left out as identifiers, or for too few ${units} with the same value: ${left.join(", ")}. To use one, declare it with --bounds or --categories.`,
-				];
-	for (const { name, kind } of columnsOf(features)) {
-		const kinds = tallies.columns.get(name)?.kinds;
-		if (kinds === undefined) continue;
-		const advice = "If its values are categories, list them with --categories.";
-		if (
-			kind === "category" &&
-			kinds.number > 0 &&
-			!plan.declared.has(name) &&
-			plan.columns.some((column) => column.name === name && column.findsBounds)
-		)
-			warnings.push(
-				`Column "${name}": ${atLeast}${kinds.number} cells hold a number among text, and all count as one other value. ${advice}`,
-			);
-		if (kind !== "number" && kind !== "date") continue;
-		const unreadable = tallies.rows - kinds.missing - kinds[kind];
-		if (unreadable > 0)
-			warnings.push(
-				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${advice}`,
-			);
-	}
-	if (tallies.missingLabels > 0)
-		warnings.push(
-			`Label "${plan.label}" is missing in ${tallies.missingLabels} of ${tallies.allRows} records, which are left out. The model card shows that labels may be missing, but not how many.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
-		);
-	if (label.kind !== "class") return warnings;
-	const tally = tallies.columns.get(label.column);
-	if (tally === undefined) return warnings;
-	const unselected = tallies.rows - tally.kinds.missing - tally.countOf(label.classes);
-	const fate = isLabelOptional ? "are left out" : `count as "${label.otherwise}"`;
-	if (unselected > 0)
-		warnings.push(
-			`${atLeast && "At least "}${unselected} records have a class that is too rare to be named, and ${fate}. To keep such classes, list all of them with --categories.`,
-		);
-	return warnings;
 }

@@ -13,8 +13,8 @@ import { type ColumnChoice, FILL, proposalText, type SchemaChoice } from "../../
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { ColumnTally } from "../../data/measuring/columnTally.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
-import { type Findings, ROW_NUMBER_PAIRS, rehearseColumns } from "../../data/measuring/findings.ts";
-import { labelOf, schemaOf } from "../../data/measuring/measuredSchema.ts";
+import { type Findings, ROW_NUMBER_PAIRS } from "../../data/measuring/findings.ts";
+import { labelOf, schemaOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { printable, quoted } from "../common/text.ts";
 import { parseBounds, parseCategories } from "./options.ts";
@@ -25,10 +25,11 @@ export interface OpenColumn {
 	readonly kind: "number" | "date" | "category" | "yes-no";
 }
 
-/** A finding must hold with counts this many standard deviations off to count as reliable. */
-export const CAUTION_SIGMAS = -2;
-/** Share of the records whose class may be too rare to be selected. */
-const MAX_UNSELECTED_LABELS = 0.01;
+/**
+ * The share of the records whose class may be too rare to be named: if they get a class of their own, if they do not,
+ * and if the label may be a quantity.
+ */
+const MAX_UNNAMED = { apart: 0.2, merged: 0.05, ofQuantity: 0.01 };
 const MAX_NUMERIC_CLASSES = 20;
 /** A label with a larger share of numbers that are not integers is suggested as a quantity. */
 const MAX_FRACTIONS = 0.01;
@@ -38,14 +39,15 @@ const MIN_ROWS_OF_ROW_NUMBERS = 20;
 
 /**
  * Returns the columns that must be declared before schema estimation is worth its budget.
+ * @param expected the findings of a cautious rehearsal
  * @param named the columns that the cohort flags need
  */
 export function openColumns(
 	plan: MeasuringPlan,
 	tallies: FileTallies,
-	named: ReadonlySet<string> = new Set(),
+	expected: Findings,
+	named: ReadonlySet<string>,
 ): OpenColumn[] {
-	const expected = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
 	const undeclared = undeclaredColumns(plan, tallies);
 	const isLabelOpen = !isLabelFound(plan, tallies, expected);
 	if (!plan.isSmall && isLabelOpen) return undeclared.filter(({ name }) => name === plan.label);
@@ -75,7 +77,15 @@ function isLabelFound(
 	if (label?.kind !== "class" || declared.has(name)) return label !== undefined;
 	const tally = columns.get(name)!;
 	const labelled = rows - tally.kinds.missing;
-	return labelled - tally.countOf(label.classes) <= MAX_UNSELECTED_LABELS * labelled;
+	const unnamed = labelled - tally.countOf(label.classes);
+	const hasManyNumbers =
+		tally.kinds.number > tally.kinds.text && tally.values.keys.size > MAX_NUMERIC_CLASSES;
+	const limit = hasManyNumbers || isQuantity(tally) ? MAX_UNNAMED.ofQuantity : MAX_UNNAMED.apart;
+	if (unnamed > limit * labelled) return false;
+	if (label.otherwise === UNNAMED_CLASS) return unnamed > 0;
+	// Merging must not leave a single class, as for "no" and a rare "maybe".
+	const filled = label.classes.filter((one) => tally.countOf([one]) > 0);
+	return unnamed <= (filled.length > 1 ? MAX_UNNAMED.merged * labelled : 0);
 }
 
 /** Returns the undeclared columns, excluding identifiers and row numbers. */

@@ -16,27 +16,35 @@ import {
 	selectionThreshold,
 	selectPartitions,
 } from "../../../src/privacy/mechanisms/partitionSelection.ts";
-import {
-	boundsFrom,
-	CLEARLY_FILLED,
-	DATE_EDGES,
-	NUMBER_EDGES,
-} from "../../../src/techniques/queries/measuredBounds.ts";
+import { CLEARLY_FILLED, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import { counterpartOf, PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { type ColumnTally, FIRST_DATE_CELL, isNone, RANGE_CELLS } from "./columnTally.ts";
 import type { FileTallies } from "./fileTallies.ts";
-import type { Declaration, MeasuredColumn, MeasuringPlan } from "./measuringPlan.ts";
+import { type Declaration, LABEL_IN_SECOND_PASS, type MeasuringPlan, sigmaOf } from "./measuringPlan.ts";
+import {
+	type Bulk,
+	dateBounds,
+	dateBulk,
+	type NoisyCells,
+	numberBounds,
+	numberBulk,
+	typicalDate,
+	typicalNumber,
+} from "./ranges.ts";
 
-/**
- * The findings for each measured column, in the form of a declaration. Values are sorted by descending noisy
- * count.
- */
-export type Findings = ReadonlyMap<string, Declaration>;
+/** What the histograms show about a column. Values are sorted by descending noisy count. */
+export type Finding = Declaration & {
+	/** A number or date near the median, which stands in for missing ones. */
+	readonly typical?: number | string;
+	/** Whether a label has classes that are too rare to be named, and needs a class for them. */
+	readonly hasUnnamed?: boolean;
+};
+
+export type Findings = ReadonlyMap<string, Finding>;
 
 /** Releases a histogram of L2 sensitivity 1. */
 type Release = (histogram: SparseHistogram, selection: Selection) => SparseHistogram;
 
-const DAY_MS = 86_400_000;
 /** A numeric label with more selected values than this is treated as a quantity. */
 const MAX_NUMERIC_CLASSES = 20;
 /** A numeric label is also a quantity if its selected values cover less than this share of its numbers. */
@@ -46,6 +54,18 @@ const MIN_CLASS_COVERAGE = 0.8;
  * fifth and a half.
  */
 export const ROW_NUMBER_PAIRS = 0.3;
+/**
+ * What a feature's releases weigh in the second pass. Repeating its range cells matters only if no column needs more.
+ */
+const WEIGHTS = { values: 1, pairs: 0.4, ranges: 0.02 };
+/** The part of the second pass for the values of a label that spreads like a quantity. */
+const QUANTITY_IN_SECOND_PASS = 0.1;
+/** Class codes rarely reach this number, and rarely fill this many range cells. */
+const QUANTITY = { largest: 64, filledCells: 4 };
+/** Text that stays below this many standard deviations in the survey is too rare to hold a category. */
+const SOME_TEXT = 2;
+/** Noise alone leaves this many standard deviations of a label unexplained once in 30,000 runs. */
+const CLEARLY_UNEXPLAINED = 4;
 
 /**
  * Measures the columns with differential privacy. The operator's CLI runs this, and its node keeps the ledger.
@@ -87,61 +107,180 @@ export function rehearseColumns(plan: MeasuringPlan, tallies: FileTallies, sigma
 	});
 }
 
+/** The noisy histogram in which each cell of a column counts toward one range, or as text. */
+interface Survey {
+	readonly ranges: NoisyCells;
+	readonly texts: number;
+	readonly textSigma: number;
+}
+
+/** The releases of one column in the second pass, and their weights or shares. 0 stands for no release. */
+type Needs = Readonly<Record<keyof typeof WEIGHTS, number>>;
+
+/** All that was released about a column. */
+interface Measured {
+	readonly survey: Survey | undefined;
+	readonly values: Counted;
+	readonly valueSigma: number;
+	readonly pairs: { readonly count: number; readonly sigma: number } | undefined;
+}
+
 function findingsBy(plan: MeasuringPlan, tallies: FileTallies, release: Release): Findings {
+	const { label, columns, minimumCount, selectionDelta } = plan;
+	// Public cells have no threshold, so they use none of the delta.
+	const releaseCells = (cells: readonly number[], share: number): NoisyCells => {
+		const sigma = sigmaOf(plan, share);
+		const selection = { sigma, minimumCount, delta: selectionDelta };
+		return { counts: release({ cells, keys: new Map() }, selection).cells, sigma };
+	};
+
+	const surveys = columns.map(({ name, findsBounds, surveyShare }): Survey | undefined => {
+		if (!findsBounds) return undefined;
+		const { ranges, kinds } = tallies.columns.get(name)!;
+		const { counts, sigma } = releaseCells([...ranges, kinds.text], surveyShare);
+		return {
+			ranges: { counts: counts.slice(0, RANGE_CELLS), sigma },
+			texts: counts.at(-1)!,
+			textSigma: sigma,
+		};
+	});
+
+	const shares = secondPassShares(plan, surveys);
+	const delta = selectionDelta / shares.filter(({ values }) => values > 0).length;
 	return new Map(
-		plan.columns.map((column) => {
-			const find = column.name === plan.label ? labelFinding : featureFinding;
-			return [column.name, find(column, tallies.columns.get(column.name)!, release)];
+		columns.map(({ name }, place) => {
+			const tally: ColumnTally = tallies.columns.get(name)!;
+			const [first, share] = [surveys[place], shares[place]!];
+			const valueSigma = share.values > 0 ? sigmaOf(plan, share.values) : 0;
+			const selection = { sigma: valueSigma, minimumCount, delta };
+			const values = share.values > 0 ? selectedValues(release(tally.values, selection), valueSigma) : [];
+			const pairs = share.pairs > 0 ? releaseCells([tally.consecutivePairs], share.pairs) : undefined;
+			const survey =
+				first && share.ranges > 0
+					? { ...first, ranges: averaged(first.ranges, releaseCells(tally.ranges, share.ranges)) }
+					: first;
+
+			const measured = {
+				survey,
+				values,
+				valueSigma,
+				pairs: pairs && { count: pairs.counts[0]!, sigma: pairs.sigma },
+			};
+			return [name, name === label ? labelFinding(measured) : featureFinding(measured)];
 		}),
 	);
 }
 
-/**
- * Makes two releases if bounds are needed. In one, each cell counts toward either a range or a value. The
- * other is the number of consecutive pairs.
- */
-function featureFinding(
-	{ findsBounds, selection }: MeasuredColumn,
-	tally: ColumnTally,
-	release: Release,
-): Declaration {
-	const { sigma } = selection;
-	if (!findsBounds) return categories(selectedValues(release(tally.values, selection), sigma));
-	const { cells, keys } = release(
-		{ ...tally.values, cells: [...tally.ranges, ...tally.values.cells] },
-		selection,
+/** Splits what the survey has left among the columns. It reads only the survey's noisy counts. */
+function secondPassShares(
+	{ label, columns }: MeasuringPlan,
+	surveys: readonly (Survey | undefined)[],
+): Needs[] {
+	const passShare = 1 - sum(columns.map(({ surveyShare }) => surveyShare));
+	const labelPlace = columns.findIndex(({ name }) => name === label);
+	const needs = surveys.map((survey, place) => (place === labelPlace ? undefined : needsOf(survey)));
+	const weights = sum(needs.flatMap((one) => Object.values(one ?? {})));
+
+	const labelPart = labelPlace < 0 ? 0 : weights === 0 ? 1 : labelPartOf(surveys[labelPlace]);
+	const scale = (passShare * (1 - labelPart)) / (weights || 1);
+	return needs.map((one) =>
+		one === undefined
+			? { values: passShare * labelPart, pairs: 0, ranges: 0 }
+			: { values: scale * one.values, pairs: scale * one.pairs, ranges: scale * one.ranges },
 	);
-	const [pairs = 0] = release({ cells: [tally.consecutivePairs], keys: new Map() }, selection).cells;
-	const values = selectedValues({ cells: cells.slice(RANGE_CELLS), keys }, sigma);
-	const numbers = rangeIn(NUMBER_EDGES, cells.slice(0, FIRST_DATE_CELL), sigma);
-	const dates = rangeIn(DATE_EDGES, cells.slice(FIRST_DATE_CELL, RANGE_CELLS), sigma);
-	const texts = total(values.filter(([value]) => !isNone(value)));
-	if (numbers !== undefined && numbers.count >= Math.max(texts, dates?.count ?? 0)) {
-		const isRowNumber = pairs > Math.max(CLEARLY_FILLED * sigma, ROW_NUMBER_PAIRS * numbers.count);
-		return isRowNumber ? { kind: "ignored" } : { kind: "number", bounds: numbers.bounds };
-	}
-	if (dates === undefined || dates.count < texts) return categories(values);
-	return { kind: "date", bounds: [isoDate(dates.bounds[0]), isoDate(dates.bounds[1])] };
 }
 
-/** Makes two releases if bounds are needed: one for the values and one for the numeric range cells. */
-function labelFinding(
-	{ findsBounds, selection }: MeasuredColumn,
-	tally: ColumnTally,
-	release: Release,
-): Declaration {
-	const values = selectedValues(release(tally.values, selection), selection.sigma);
-	if (!findsBounds) return categories(values);
-	const { cells } = release({ cells: tally.ranges.slice(0, FIRST_DATE_CELL), keys: new Map() }, selection);
-	const numbers = rangeIn(NUMBER_EDGES, cells, selection.sigma);
+function labelPartOf(survey: Survey | undefined): number {
+	const numbers = survey && numberBulk(numberCells(survey));
+	return numbers !== undefined && spreadsWidely(numbers) && numbers.filledCells >= QUANTITY.filledCells
+		? QUANTITY_IN_SECOND_PASS
+		: LABEL_IN_SECOND_PASS;
+}
+
+function spreadsWidely({ span: [least, largest] }: Bulk): boolean {
+	return Math.max(-least, largest) >= QUANTITY.largest;
+}
+
+function needsOf(survey: Survey | undefined): Needs {
+	if (survey === undefined) return { values: WEIGHTS.values, pairs: 0, ranges: 0 };
+	const [numbers, dates] = [numberBulk(numberCells(survey)), dateBulk(dateCells(survey))];
+	const found = Math.max(numbers?.count ?? 0, dates?.count ?? 0);
+	const hasText = survey.texts > Math.max(SOME_TEXT * survey.textSigma, found / 2);
+	// Distinct integers need at least as wide a span as they are many.
+	const mayCountRows = numbers !== undefined && Math.max(...numbers.span.map(Math.abs)) >= numbers.count / 4;
+	const isUnclear = found === 0 && !hasText;
+	return {
+		values: hasText ? WEIGHTS.values : 0,
+		pairs: mayCountRows || isUnclear ? WEIGHTS.pairs : 0,
+		ranges: isUnclear ? WEIGHTS.values : found > 0 ? WEIGHTS.ranges : 0,
+	};
+}
+
+/** Combines two releases of the same cells, each weighted by its precision. */
+function averaged(first: NoisyCells, second: NoisyCells): NoisyCells {
+	const weight = second.sigma ** 2 / (first.sigma ** 2 + second.sigma ** 2);
+	return {
+		counts: first.counts.map((count, cell) => weight * count + (1 - weight) * second.counts[cell]!),
+		sigma: first.sigma * Math.sqrt(weight),
+	};
+}
+
+function numberCells({ ranges: { counts, sigma } }: Survey): NoisyCells {
+	return { counts: counts.slice(0, FIRST_DATE_CELL), sigma };
+}
+
+function dateCells({ ranges: { counts, sigma } }: Survey): NoisyCells {
+	return { counts: counts.slice(FIRST_DATE_CELL), sigma };
+}
+
+function featureFinding({ survey, values, pairs }: Measured): Finding {
+	if (survey === undefined) return categories(values);
+	const [numbers, dates] = [numberBulk(numberCells(survey)), dateBulk(dateCells(survey))];
+	const texts = total(values.filter(([value]) => !isNone(value)));
+	if (numbers !== undefined && numbers.count >= Math.max(texts, dates?.count ?? 0)) {
+		const isRowNumber =
+			pairs !== undefined &&
+			pairs.count > Math.max(CLEARLY_FILLED * pairs.sigma, ROW_NUMBER_PAIRS * numbers.count);
+		if (isRowNumber) return { kind: "ignored" };
+		return {
+			kind: "number",
+			bounds: numberBounds(numbers, numberCells(survey)),
+			typical: typicalNumber(numbers),
+		};
+	}
+	if (dates === undefined || dates.count < texts) return categories(values);
+	return { kind: "date", bounds: dateBounds(dates), typical: typicalDate(dates) };
+}
+
+function labelFinding({ survey, values, valueSigma }: Measured): Finding {
+	if (survey === undefined) return classes(values, false);
+	const cells = numberCells(survey);
+	const numbers = numberBulk(cells);
+	/** Whether these values leave clearly more of `count` records unexplained than the noise does. */
+	const leaves = (found: Counted, count: number, surveyCells: number): boolean =>
+		count - total(found) >
+		CLEARLY_UNEXPLAINED * Math.sqrt(surveyCells * cells.sigma ** 2 + found.length * valueSigma ** 2);
 	const numeric = values.filter(([value]) => /^[+-]?[\d.,]*\d(?:e[+-]?\d+)?$/i.test(value));
-	if (numbers === undefined || numbers.count < total(values) - total(numeric)) return categories(values);
+	if (numbers === undefined || numbers.count < total(values) - total(numeric))
+		return classes(values, leaves(values, survey.texts, 1));
+
+	const hasRareNumbers = leaves(numeric, numbers.count, numbers.filledCells);
 	const isQuantity =
 		numeric.length > MAX_NUMERIC_CLASSES ||
 		numeric.some(([value]) => !/^[+-]?\d+$/.test(value)) ||
-		(numeric.length > 2 && hasFractions(cells, selection.sigma)) ||
-		total(numeric) < MIN_CLASS_COVERAGE * numbers.count;
-	return isQuantity ? { kind: "number", bounds: numbers.bounds } : categories(values);
+		(numeric.length > 2 && hasFractions(cells.counts, cells.sigma)) ||
+		(total(numeric) < MIN_CLASS_COVERAGE * numbers.count && (numeric.length < 2 || hasRareNumbers)) ||
+		(hasRareNumbers && spreadsWidely(numbers));
+	return isQuantity
+		? { kind: "number", bounds: numberBounds(numbers, cells) }
+		: classes(values, hasRareNumbers);
+}
+
+/** A label has at least two classes, so a single one that implies no other leaves some unnamed. */
+function classes(counted: Counted, leavesRecords: boolean): Finding {
+	const found = categories(counted);
+	if (found.kind !== "category") return found;
+	return leavesRecords || found.values.length === 1 ? { ...found, hasUnnamed: true } : found;
 }
 
 /**
@@ -172,22 +311,10 @@ function categories(counted: Counted): Declaration {
 	return { kind: "category", values: counterpart === undefined ? values : [...values, counterpart] };
 }
 
-/** Bounds around the cells that stand out from the noise, and the noisy number of records in these cells. */
-function rangeIn(
-	edges: readonly number[],
-	cells: readonly number[],
-	sigma: number,
-): { readonly bounds: [number, number]; readonly count: number } | undefined {
-	const bounds = boundsFrom(edges, cells, sigma);
-	if (bounds === undefined) return undefined;
-	const count = cells.reduce((sum, cell) => (cell > CLEARLY_FILLED * sigma ? sum + cell : sum), 0);
-	return { bounds: [...bounds], count };
-}
-
 function total(counted: Counted): number {
-	return counted.reduce((sum, [, count]) => sum + count, 0);
+	return sum(counted.map(([, count]) => count));
 }
 
-function isoDate(day: number): string {
-	return new Date(day * DAY_MS).toISOString().slice(0, 10);
+function sum(terms: readonly number[]): number {
+	return terms.reduce((all, term) => all + term, 0);
 }

@@ -8,15 +8,18 @@ import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/feat
 import { middleOf } from "../../../src/data/features/middles.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
-import type { Findings } from "./findings.ts";
+import type { Finding, Findings } from "./findings.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
+import { looksEstimated } from "./ranges.ts";
 
 /** The maximum number of selected categories per column that get their own input. */
 export const MAX_CATEGORIES = 1000;
+/** The class of the records whose own class is too rare to be named. */
+export const UNNAMED_CLASS = "(other)";
 
 /**
  * Builds a schema that no single cell can violate: every column accepts missing and unreadable cells, and
- * labels too rare to be selected map to a selected class.
+ * labels too rare to be selected map to a class of their own or to the most frequent one.
  * @param maxCategories how many of each column's most frequent selected categories are kept; declared ones
  *   are all kept
  * @returns undefined if the label has neither bounds nor two classes, or no feature is left
@@ -48,6 +51,14 @@ export function schemaOf(
 		...(person === undefined ? {} : { person }),
 		...(ignore.length === 0 ? {} : { ignore }),
 	};
+}
+
+/**
+ * Returns the findings for a label that is registered as a feature. Its unnamed classes cannot be told from missing
+ * values, so they get no class.
+ */
+export function withNamedClassesOnly(findings: Findings): Findings {
+	return new Map([...findings].map(([column, found]) => [column, { ...found, hasUnnamed: false }]));
 }
 
 /**
@@ -83,7 +94,9 @@ export function looksMeasured({ key, label, features }: DatasetSchema): boolean 
 			? column.values.every((value, i) => i === 0 || column.values[i - 1]! <= value)
 			: isEmbedded(column) ||
 				((isLenient(column) || mayBeLabel(column, place)) &&
-					column.missing === (column.kind === "yes-no" ? "no" : middleOf(column.bounds)));
+					(column.kind === "yes-no"
+						? column.missing === "no"
+						: column.missing === middleOf(column.bounds) || looksEstimated(column)));
 	return (
 		key === undefined &&
 		features.scale === "symmetric" &&
@@ -96,23 +109,31 @@ export function looksMeasured({ key, label, features }: DatasetSchema): boolean 
 export function labelOf(
 	column: string,
 	declared: Declaration | undefined,
-	found?: Declaration,
+	found?: Finding,
 ): DatasetSchema["label"] | undefined {
-	const known = declared ?? found;
+	const known: Finding | undefined = declared ?? found;
 	if (known?.kind === "number") return { kind: "number", column, bounds: known.bounds };
+	if (known?.kind === "category" && known.hasUnnamed) {
+		const classes = [...new Set([...known.values, UNNAMED_CLASS])].sort();
+		return classes.length < 2 ? undefined : { kind: "class", column, classes, otherwise: UNNAMED_CLASS };
+	}
 	if (known?.kind !== "category" || known.values.length < 2) return undefined;
 	const otherwise = declared === undefined ? { otherwise: known.values[0]! } : {};
 	return { kind: "class", column, classes: known.values.toSorted(), ...otherwise };
 }
 
 /** Returns a schema feature, or undefined if the column is left out. */
-export function featureOf(name: string, known: Declaration | undefined): FeatureColumn | undefined {
+export function featureOf(name: string, known: Finding | undefined): FeatureColumn | undefined {
 	const unreadable = "missing";
 	switch (known?.kind) {
-		case "number":
-			return { name, ...known, missing: Number(middleOf(known.bounds)), unreadable };
-		case "date":
-			return { name, ...known, missing: String(middleOf(known.bounds)), unreadable };
+		case "number": {
+			const { kind, bounds, typical = middleOf(bounds) } = known;
+			return { name, kind, bounds, missing: Number(typical), unreadable };
+		}
+		case "date": {
+			const { kind, bounds, typical = middleOf(bounds) } = known;
+			return { name, kind, bounds, missing: String(typical), unreadable };
+		}
 		case "category":
 			return known.values.every(isYesOrNo)
 				? { name, kind: "yes-no", missing: "no", unreadable }

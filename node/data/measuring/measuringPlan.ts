@@ -1,10 +1,14 @@
 /**
  * Plans the noisy histograms from which `althing train` infers a schema. The plan depends only on public
  * inputs: the header, the operator's declarations, the privacy parameters and the file's rounded size.
+ *
+ * There are two passes. The survey finds each column's kind and magnitude. The second pass spends the rest on the
+ * columns that the survey showed to need it, mostly on naming categories. Gaussian releases compose by the sum of
+ * 1 / z^2, and a share is a fraction of that sum. The plan fixes each pass's share, and only the split of the second
+ * follows the survey's noisy results. So the passes compose to the plan's one Gaussian mechanism.
  */
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { sigmaFor } from "../../../src/privacy/integerNoise.ts";
-import type { Selection } from "../../../src/privacy/mechanisms/partitionSelection.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";
 import { isCodeName, isIdentifierName } from "../describing/identifiers.ts";
 import { COUNTED_VALUES } from "./frequentValues.ts";
@@ -33,10 +37,10 @@ export interface MeasuringRequest {
 
 export interface MeasuredColumn {
 	readonly name: string;
-	/** Whether the column may hold numbers or dates. If so, it needs two releases instead of one. */
+	/** Whether the column may hold numbers or dates. Only then is it surveyed. */
 	readonly findsBounds: boolean;
-	/** The parameters of each of its releases. */
-	readonly selection: Selection;
+	/** Its share in the survey, or 0. */
+	readonly surveyShare: number;
 }
 
 export interface MeasuringPlan extends MeasuringRequest {
@@ -50,6 +54,8 @@ export interface MeasuringPlan extends MeasuringRequest {
 	 * The probability that a key made a candidate by one record passes the thresholds. It is part of `delta`.
 	 */
 	readonly selectionDelta: number;
+	/** Values that fewer records have are never released. */
+	readonly minimumCount: number;
 }
 
 /**
@@ -59,8 +65,16 @@ export interface MeasuringPlan extends MeasuringRequest {
 const SELECTION_SHARE = 1e-3;
 /** The minimum records per sigma to reliably find a cell that holds a third of the records. */
 const ROWS_PER_SIGMA_FOR_BOUNDS = 20;
+/** The survey aims at this many records per sigma, at which it finds cells with 5% of them. */
+const AMPLE_ROWS_PER_SIGMA = 100;
 /** The minimum records per sigma to reliably find a value shared by half of the records. */
 const ROWS_PER_SIGMA_FOR_VALUES = 14;
+const MIN_SURVEY_SHARE = 0.1;
+const MAX_SURVEY_SHARE = 0.4;
+/** The label's part of the survey, unless that is less than a feature's. */
+const LABEL_IN_SURVEY = 0.2;
+/** The part of the second pass for a label that may hold classes, if features need that pass too. */
+export const LABEL_IN_SECOND_PASS = 0.4;
 
 /**
  * Plans as much as the file's size allows: all columns, only their categories, or only the label's classes.
@@ -69,33 +83,45 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 	const { header, label, person, publicRows, epsilon, delta } = request;
 	const declared = new Map(request.declared);
 	if (person !== undefined) declared.set(person, { kind: "ignored" });
+	const labels = label === undefined || declared.has(label) ? [] : [label];
 	const features = header.filter((name) => name !== label && !declared.has(name) && !isIdentifierName(name));
-	const selectionDelta = SELECTION_SHARE * delta;
 	const noiseMultiplier = gaussianNoiseMultiplier(epsilon, accountedDelta(delta));
-	// Above rows / COUNTED_VALUES, so that counting in bounded memory misses no candidate.
-	const minimumCount = 2 + Math.floor(publicRows / COUNTED_VALUES);
-
-	const columnsFor = (names: readonly string[], withBounds: boolean): MeasuredColumn[] => {
-		// Gaussian releases compose by the sum of 1 / z^2. The label has half of it, and the features share the rest.
-		const groups = [label === undefined || declared.has(label) ? [] : [label], names].filter(
-			({ length }) => length > 0,
-		);
-		const findsBounds = (name: string): boolean => withBounds && (name === label || !isCodeName(name));
-		return groups.flatMap((group) => {
-			const releases = group.length + group.filter(findsBounds).length;
-			const each = noiseMultiplier * Math.sqrt(groups.length * releases);
-			const sigma = sigmaFor({ noiseMultiplier: each, sensitivity: 1 });
-			const selection = { sigma, minimumCount, delta: selectionDelta / groups.flat().length };
-			return group.map((name) => ({ name, findsBounds: findsBounds(name), selection }));
-		});
+	const common = {
+		...request,
+		declared,
+		noiseMultiplier,
+		selectionDelta: SELECTION_SHARE * delta,
+		// Above rows / COUNTED_VALUES, so that counting in bounded memory misses no candidate.
+		minimumCount: 2 + Math.floor(publicRows / COUNTED_VALUES),
 	};
-	const hasRows = (columns: readonly MeasuredColumn[], perSigma: number): boolean =>
-		columns.every(({ selection }) => publicRows >= perSigma * selection.sigma);
+	const hasRows = (share: number, perSigma: number): boolean =>
+		publicRows >= perSigma * sigmaOf(common, share);
+	/** Whether the second pass finds frequent values even if every column holds categories. */
+	const findsValues = (passShare: number): boolean =>
+		hasRows(
+			(passShare * (1 - labels.length * LABEL_IN_SECOND_PASS)) / Math.max(1, features.length),
+			ROWS_PER_SIGMA_FOR_VALUES,
+		);
 
-	const common = { ...request, declared, noiseMultiplier, selectionDelta };
-	const all = columnsFor(features, true);
-	if (hasRows(all, ROWS_PER_SIGMA_FOR_BOUNDS)) return { ...common, isSmall: false, columns: all };
-	const values = columnsFor(features, false);
-	const columns = hasRows(values, ROWS_PER_SIGMA_FOR_VALUES) ? values : columnsFor([], false);
-	return { ...common, isSmall: true, columns };
+	const surveyed = features.filter((name) => !isCodeName(name));
+	const labelWeight = Math.max(1, (surveyed.length * LABEL_IN_SURVEY) / (1 - LABEL_IN_SURVEY));
+	const weights = surveyed.length + labels.length * labelWeight;
+	const ample = weights * ((AMPLE_ROWS_PER_SIGMA * noiseMultiplier) / publicRows) ** 2;
+	const surveyShare = Math.min(MAX_SURVEY_SHARE, Math.max(MIN_SURVEY_SHARE, ample));
+	const each = surveyShare / Math.max(1, weights);
+	const columnOf = (name: string, share = 0) => ({ name, findsBounds: share > 0, surveyShare: share });
+	if (hasRows(each, ROWS_PER_SIGMA_FOR_BOUNDS) && findsValues(1 - surveyShare)) {
+		const columns = [
+			...labels.map((name) => columnOf(name, labelWeight * each)),
+			...features.map((name) => columnOf(name, isCodeName(name) ? 0 : each)),
+		];
+		return { ...common, isSmall: false, columns };
+	}
+	const names = findsValues(1) ? [...labels, ...features] : labels;
+	return { ...common, isSmall: true, columns: names.map((name) => columnOf(name)) };
+}
+
+/** Returns the sigma of a release of L2 sensitivity 1 that takes this share of the plan. */
+export function sigmaOf({ noiseMultiplier }: Pick<MeasuringPlan, "noiseMultiplier">, share: number): number {
+	return sigmaFor({ noiseMultiplier: noiseMultiplier / Math.sqrt(share), sensitivity: 1 });
 }

@@ -11,6 +11,7 @@ import { measuredClassWarnings } from "../../../../node/cli/train/reuse.ts";
 import { train } from "../../../../node/cli/train/train.ts";
 import { looksMeasured } from "../../../../node/data/measuring/measuredSchema.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
+import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { runCli } from "../cli.ts";
 
@@ -300,4 +301,38 @@ it.each([
 ])("suggests the categories %s for a small table's %j", TEST, async (values, cells) => {
 	const lines = labelled((i) => `${classes(i)},${cells[i % 4]}`, 20).with(0, "age,y,view");
 	expect((await attempt(lines)).error.message).toContain(`--categories view=${values}`);
+});
+
+/** 5,000 records with 30 numbers, 10 columns of five categories, and a label. */
+function wide(label: (row: number) => string): string[] {
+	const cells = (row: number) => [
+		...Array.from({ length: 30 }, (_, column) => 20 + ((row * 7 + column) % 60)),
+		...Array.from({ length: 10 }, (_, column) => `kind ${(row + column) % 5}`),
+	];
+	const header = [...cells(0).map((_, column) => `x${column}`), "y"];
+	return [header, ...Array.from({ length: 5000 }, (_, row) => [...cells(row), label(row)])].map(String);
+}
+
+it("keeps the categories of a wide table, and a class that is too rare to be named", TEST, async () => {
+	const { schema } = await attempt(
+		wide((row) => (row % 100 === 0 ? "fraud" : "honest")),
+		{ epsilon: 2 },
+	);
+
+	expect(schema!.label).toMatchObject({ classes: ["(other)", "honest"], otherwise: "(other)" });
+	const categories = columnsOf(schema!.features).flatMap((column) =>
+		"values" in column ? column.values : [],
+	);
+	expect(categories.length).toBeGreaterThanOrEqual(48);
+	expect(looksMeasured(schema!)).toBe(true);
+});
+
+it.each<[string, (row: number) => string]>([
+	["merging would leave one class", (row) => (row % 100 === 0 ? "maybe" : "no")],
+	["too many records have rare classes", (row) => (row % 4 === 0 ? `rare ${row % 400}` : "common")],
+	["a rare class would count as missing", (row) => ["fraud", ""][row % 100] ?? "honest"],
+])("asks for the classes if %s", TEST, async (_, label) => {
+	const { error } = await attempt(wide(label), { epsilon: 2 });
+
+	expect(error).toMatchObject({ code: "train.too_few_records", facts: { columns: ["y"], epsilonSpent: 0 } });
 });

@@ -2,15 +2,20 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { loadRecords } from "../../../../node/data/catalogRecords.ts";
+import { PUBLIC_WORDS } from "../../../../node/data/describing/publicWords.ts";
 import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
+import { measureColumns } from "../../../../node/data/measuring/findings.ts";
 import { COUNTED_VALUES } from "../../../../node/data/measuring/frequentValues.ts";
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
 import { datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
 import { gaussianLogDelta } from "../../../../src/privacy/accounting/gaussian.ts";
 import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
+import { selectPartitions } from "../../../../src/privacy/mechanisms/partitionSelection.ts";
 import { measureFile } from "./measureFile.ts";
+
+vi.mock("../../../../src/privacy/mechanisms/partitionSelection.ts", { spy: true });
 
 let folder: string;
 beforeAll(async () => {
@@ -20,15 +25,15 @@ afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const PRIVACY = { epsilon: 2, delta: 1e-7 };
 
-/** The schema of a table, without the empty cells and public words that noise adds about once in 3,000 columns. */
+/** The schema of a table, without the cells and public words that noise adds now and then. */
 async function measure(header: string, rows: readonly string[]) {
 	const path = join(folder, "table.csv");
 	await writeFile(path, `${[header, ...rows].join("\n")}\n`);
 	const measured = await measureFile(path, { label: "y", ...PRIVACY });
 	const schemas = await Promise.all(
-		[1, 2, 3, 4, 5].map(async () => JSON.stringify(await measured.measure())),
+		Array.from({ length: 15 }, async () => JSON.stringify(await measured.measure())),
 	);
-	const schema = schemas.find((one) => schemas.filter((other) => other === one).length >= 3);
+	const schema = schemas.find((one) => schemas.filter((other) => other === one).length >= 8);
 	return { path, schema: datasetSchemaShape.parse(JSON.parse(schema!)) };
 }
 
@@ -53,13 +58,13 @@ describe("the measured schema", () => {
 		features: {
 			scale: "symmetric",
 			columns: [
-				{ name: "age", kind: "number", bounds: [16, 128], missing: 72, ...lenient },
+				{ name: "age", kind: "number", bounds: [0, 2048], missing: 48, ...lenient },
 				{ name: "ward", kind: "category", values: ["east", "north", "west"] },
 				{
 					name: "born",
 					kind: "date",
-					bounds: ["1980-01-01", "1983-01-01"],
-					missing: "1981-07-02",
+					bounds: ["1974-01-01", "1989-01-01"],
+					missing: "1981-07-01",
 					...lenient,
 				},
 				{ name: "smokes", kind: "yes-no", missing: "no", ...lenient },
@@ -124,7 +129,7 @@ describe("the measured schema", () => {
 					table((i) => 40 + (i % 800) / 10),
 				)
 			).schema.label,
-		).toEqual({ kind: "number", column: "y", bounds: [32, 128] });
+		).toEqual({ kind: "number", column: "y", bounds: [0, 512] });
 	});
 });
 
@@ -144,9 +149,7 @@ it("moves each release by one count at most when a record is added", () => {
 			...counted("word", values.cells),
 			...[...values.keys].map(([key, count]) => [`key ${key}`, count] as const),
 		];
-		const histograms = asValues
-			? [ofValues, counted("range", ranges)]
-			: [[...ofValues, ...counted("range", ranges)]];
+		const histograms = [ofValues, counted("survey", [...ranges, tally.kinds.text])];
 		return [...histograms, counted("pairs", [consecutivePairs])].map((entries) => new Map(entries));
 	};
 	fc.assert(
@@ -170,26 +173,50 @@ it("moves each release by one count at most when a record is added", () => {
 	);
 });
 
-it("plans releases that compose to no more than is charged, within epsilon and delta", () => {
+it("makes releases that compose to what is charged, within epsilon and delta", async () => {
+	const CELLS = [
+		(i: number) => i,
+		(i: number) => i % 7,
+		(i: number) => `v${i % 3}`,
+		() => "2001-02-03",
+		() => "",
+	];
+	const kind = fc.nat(CELLS.length - 1);
 	const epsilons = fc.double({ min: 0.01, max: 10, noNaN: true });
-	fc.assert(
-		fc.property(
-			fc.integer({ min: 1, max: 200 }),
+	const tables = fc.record({ kinds: fc.array(kind, { minLength: 2, maxLength: 9 }), hasLabel: fc.boolean() });
+	await fc.assert(
+		fc.asyncProperty(
+			tables,
 			fc.integer({ min: 1, max: 8 }),
 			epsilons,
 			fc.integer({ min: 5, max: 12 }),
-			(width, rowDigits, epsilon, digits) => {
-				const header = ["y", "ward_id", ...Array.from({ length: width }, (_, i) => `x${i}`)];
+			async ({ kinds, hasLabel }, rowDigits, epsilon, digits) => {
+				const header = kinds.map((_, place) => ["y", "zip"][place] ?? `x${place}`);
 				const [publicRows, delta] = [10 ** rowDigits, 10 ** -digits];
-				const plan = planMeasuring({ header, label: "y", declared: new Map(), publicRows, epsilon, delta });
+				const label = hasLabel ? "y" : undefined;
+				const plan = planMeasuring({ header, label, declared: new Map(), publicRows, epsilon, delta });
+				fc.pre(plan.columns.length > 0);
+				const columns = plan.columns.map(({ name, findsBounds }) => {
+					const tally = new ColumnTally({
+						format: {},
+						publicRows: 500,
+						asValues: name === label || !findsBounds,
+					});
+					for (let i = 0; i < 500; i++) tally.add(String(CELLS[kinds[header.indexOf(name)]!]!(i)));
+					return [name, tally] as const;
+				});
+
+				vi.mocked(selectPartitions).mockClear();
+				await measureColumns(plan, { columns: new Map(columns) } as never, async () => {});
+
 				let precision = 0;
 				let thresholdDelta = 0;
-				for (const { findsBounds, selection } of plan.columns) {
-					precision +=
-						(findsBounds ? 2 : 1) / effectiveNoiseMultiplier({ ...selection, sensitivity: 1 }) ** 2;
-					thresholdDelta += selection.delta;
+				for (const [{ cells }, selection] of vi.mocked(selectPartitions).mock.calls) {
+					precision += 1 / effectiveNoiseMultiplier({ ...selection, sensitivity: 1 }) ** 2;
+					if (cells.length === PUBLIC_WORDS.length) thresholdDelta += selection.delta;
 					expect(selection.minimumCount).toBeGreaterThan(publicRows / COUNTED_VALUES);
 				}
+				expect(precision * plan.noiseMultiplier ** 2).toBeCloseTo(1, 3);
 				expect(precision * plan.noiseMultiplier ** 2).toBeLessThanOrEqual(1 + 1e-9);
 				expect(thresholdDelta).toBeLessThanOrEqual(plan.selectionDelta * (1 + 1e-9));
 				expect(
@@ -197,6 +224,6 @@ it("plans releases that compose to no more than is charged, within epsilon and d
 				).toBeLessThanOrEqual(delta);
 			},
 		),
-		{ seed: 1 },
+		{ seed: 1, numRuns: 60 },
 	);
 });

@@ -1,0 +1,120 @@
+/**
+ * Tells the operator what an estimated schema loses of a file. The warnings hold exact counts, so they
+ * must never reach a job, a model or its card.
+ */
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import type { FileTallies } from "../../data/measuring/fileTallies.ts";
+import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
+import { shortList } from "../../data/report.ts";
+
+interface Estimate {
+	readonly plan: MeasuringPlan;
+	readonly tallies: FileTallies;
+	/** With its label, even if that is registered as a feature. */
+	readonly schema: DatasetSchema;
+	readonly isLabelOptional: boolean;
+}
+
+/** @param registered the node's answer to the registration, which has counted the cells of every row */
+export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail, "summary">): string[] {
+	return [
+		...leftOut(estimate),
+		...outside(estimate, registered),
+		...misread(estimate),
+		...lostLabels(estimate),
+	];
+}
+
+function leftOut({ plan, schema: { ignore = [] } }: Estimate): string[] {
+	const left = ignore.filter((name) => !plan.declared.has(name));
+	const units = plan.person === undefined ? "records" : "persons";
+	if (left.length === 0) return [];
+	return [
+		`Left out as identifiers, or for too few ${units} with the same value: ${left.join(", ")}. To use one, declare it with --bounds or --categories.`,
+	];
+}
+
+/** Reports the values that are clamped, and those that share the input for other categories. */
+function outside(
+	{ schema: { features, label } }: Estimate,
+	{ summary }: Pick<DatasetDetail, "summary">,
+): string[] {
+	const counts = new Map(summary?.columns.map((column) => [column.name, column.outside]));
+	const columns = [
+		...columnsOf(features),
+		...(label.kind === "number" ? [{ ...label, name: label.column }] : []),
+	];
+	const lossy = columns
+		.map((column) => ({ column, count: counts.get(column.name) ?? 0 }))
+		.filter(({ count }) => count > 0)
+		.sort((a, b) => b.count - a.count);
+
+	const clamped = lossy.flatMap(({ column, count }) =>
+		"bounds" in column ? `${count} in "${column.name}" (${column.bounds.join(" to ")})` : [],
+	);
+	const merged = lossy.flatMap(({ column, count }) =>
+		"values" in column ? `${count} in "${column.name}" (${column.values.length} kept)` : [],
+	);
+	const findings = [
+		[clamped, "lie outside their bounds and are clamped", "declare wider bounds with --bounds"],
+		[merged, 'are merged into the category "other"', "list a column's categories with --categories"],
+	] as const;
+	return findings.flatMap(([items, what, advice]) =>
+		items.length === 0
+			? []
+			: `In ${summary!.rows} records, some values ${what}: ${shortList(items)}. To keep them, ${advice}.`,
+	);
+}
+
+/** Reports cells that are not of their column's kind. */
+function misread({ plan, tallies, schema }: Estimate): string[] {
+	const atLeast = atLeastIn(plan);
+	const warnings: string[] = [];
+	for (const { name, kind } of columnsOf(schema.features)) {
+		const kinds = tallies.columns.get(name)?.kinds;
+		if (kinds === undefined) continue;
+		const advice = "If its values are categories, list them with --categories.";
+		if (
+			kind === "category" &&
+			kinds.number > 0 &&
+			!plan.declared.has(name) &&
+			plan.columns.some((column) => column.name === name && column.findsBounds)
+		)
+			warnings.push(
+				`Column "${name}": ${atLeast}${kinds.number} cells hold a number among text, and all count as one other value. ${advice}`,
+			);
+		if (kind !== "number" && kind !== "date") continue;
+		const unreadable = tallies.rows - kinds.missing - kinds[kind];
+		if (unreadable > 0)
+			warnings.push(
+				`Column "${name}": ${atLeast}${unreadable} cells hold no ${kind} and count as missing. ${advice}`,
+			);
+	}
+	return warnings;
+}
+
+function lostLabels({ plan, tallies, schema: { label }, isLabelOptional }: Estimate): string[] {
+	const atLeast = atLeastIn(plan);
+	const warnings: string[] = [];
+	if (tallies.missingLabels > 0)
+		warnings.push(
+			`Label "${plan.label}" is missing in ${tallies.missingLabels} of ${tallies.allRows} records, which are left out. The model card shows that labels may be missing, but not how many.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
+		);
+	if (label.kind !== "class") return warnings;
+	const tally = tallies.columns.get(label.column);
+	if (tally === undefined) return warnings;
+	const unselected = tallies.rows - tally.kinds.missing - tally.countOf(label.classes);
+	const fate = isLabelOptional ? "are left out" : `count as "${label.otherwise}"`;
+	if (unselected > 0)
+		warnings.push(
+			`${atLeast && "At least "}${unselected} records have a class that is too rare to be named, and ${fate}. To keep such classes, list all of them with --categories.`,
+		);
+	return warnings;
+}
+
+/** Of a person, the tallies hold one row. */
+function atLeastIn({ person }: MeasuringPlan): string {
+	return person === undefined ? "" : "at least ";
+}
