@@ -25,6 +25,8 @@ export const JOB_CAPABILITIES = {
 	"small-federations": { what: "sums that withstand one cheater in a small federation" },
 	embeddings: { what: "a schema with text or image columns" },
 	"full-metrics": { what: "AUC and R² in the final evaluation", avoid: "set training.finalMetrics to basic" },
+	"additive-model": { what: "an additive model", avoid: "choose another model.kind" },
+	calibration: { what: "training.calibration", avoid: "set training.calibration to false" },
 	"tight-noise": { what: "privacy.tightNoise", avoid: "set privacy.tightNoise to false" },
 } as const satisfies Record<string, JobFeature>;
 

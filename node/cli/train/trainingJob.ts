@@ -15,7 +15,7 @@ import {
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";
-import { isTreeKind, linearModel, statedModel } from "./models.ts";
+import { defaultModel, isTreeKind, type StatedModel, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
 
 export interface Privacy {
@@ -51,6 +51,8 @@ const MIN_MEDIAN_SIGNAL = 50;
 const MIN_MEDIAN_EPSILON = 1e-3;
 /** Larger batches gain little, and the bound on float32 rounding in their sum adds noise. */
 const BATCH_ROWS = 10_000;
+/** In a smaller batch, the sampling error of a quantile or of a rare class would exceed the noise. */
+const ADDITIVE_BATCH_ROWS = 4000;
 /** Smaller batches need so little noise that the ledger's accounting becomes loose. */
 const MIN_SAMPLING_RATE = 0.0035;
 /** The command shows no learning curve, so the final model gets the whole evaluation budget. */
@@ -106,6 +108,13 @@ export function sizeFrom(counts: readonly number[], epsilon: number, publicTrain
 	return { rows, maxTrainingRows: Math.max(roundedCount(Math.ceil(rows + margin)), publicTrainingRows) };
 }
 
+/** Returns the sampling rate of a network's rounds on about this many training records. */
+export function samplingRateFor({ kind }: StatedModel, trainingRows: number): number {
+	const usual = Math.min(DEFAULT_SAMPLING_RATE, BATCH_ROWS / trainingRows);
+	const rate = kind === "additive" ? Math.max(usual, Math.min(1, ADDITIVE_BATCH_ROWS / trainingRows)) : usual;
+	return Number(Math.max(MIN_SAMPLING_RATE, rate).toPrecision(2));
+}
+
 /** The inputs from which a job is built. */
 interface Terms {
 	/** The training's share of the command's epsilon and delta. */
@@ -142,7 +151,7 @@ export function trainingJob(
 	};
 	const unit = schema.person !== undefined && { unit: "person", rowsPerPerson };
 	const noise = { delta: share.delta, ...unit };
-	const model = statedModel(flags) ?? linearModel(schema);
+	const model = statedModel(flags) ?? defaultModel(schema);
 	if (isTreeKind(model.kind)) {
 		const maximumRecordsPerSite = Math.max(MIN_CAPACITY, size.maxTrainingRows);
 		const privacy = { ...noise, epsilon: fittingEpsilon(allowance, share) };
@@ -150,8 +159,7 @@ export function trainingJob(
 	}
 	// The rounds, the optimizer and its step sizes are those of any job that states none.
 	const { rounds } = checkJobSpec({ name: "any", data: { set: "any" }, model, privacy: share }).training;
-	const batchRate = Math.max(MIN_SAMPLING_RATE, BATCH_ROWS / ((1 - HELD_OUT_FRACTION) * size.rows));
-	const samplingRate = Number(Math.min(DEFAULT_SAMPLING_RATE, batchRate).toPrecision(2));
+	const samplingRate = samplingRateFor(model, (1 - HELD_OUT_FRACTION) * size.rows);
 	return {
 		...common,
 		data,

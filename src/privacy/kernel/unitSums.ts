@@ -3,7 +3,7 @@
  * function returns or throws, one unit moves the integers by at most {@link sensitivityOf}. README.md has the proof.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { addTerms, type Layers } from "../../statistics/exactSummation.ts";
+import { addTerms, emptyLayers, type Layers, roundedSums } from "../../statistics/exactSummation.ts";
 
 /**
  * Writes the vector of the unit with the rows from `start` up to `end` into `vector`, which holds zeros. The vector must
@@ -81,6 +81,17 @@ export function addUnits(sum: UnitSum, unitStarts: Uint32Array, write: WriteUnit
 		totals.fill(0);
 	}
 	addTerms(sums, totals);
+}
+
+/**
+ * Returns the sum of the units' clipped vectors, for a plug-in that encodes it itself. One unit moves it by at most
+ * bound × (1 + 2⁻²⁰), apart from the rounding of each coordinate to a double.
+ * @throws AlthingError as {@link addUnits}
+ */
+export function clippedSum(sum: UnitSum, unitStarts: Uint32Array, write: WriteUnit): Float64Array {
+	const layers = emptyLayers(sum.length);
+	addUnits(sum, unitStarts, write, layers);
+	return roundedSums(layers).map((total) => (total / FINE_SCALE) * sum.bound);
 }
 
 /** Converts the sum of all of this participant's clipped vectors from fine steps to integer units. */

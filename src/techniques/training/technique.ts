@@ -16,6 +16,7 @@ import type { JobTraits, PrivacyGuarantee } from "../../jobs/traits.ts";
 import { guaranteeOf } from "../../jobs/traits.ts";
 import { parameterCount } from "../../learning/model.ts";
 import type { ChargeView } from "../../privacy/budget/charges.ts";
+import { calibrationRounds } from "./automatic/calibratedNetwork.ts";
 import { trainingDisclosure } from "./disclosure.ts";
 import {
 	isFinalEvaluation,
@@ -25,7 +26,8 @@ import {
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
-import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
+import { isAdditive, scheduleOf } from "./job/additiveChoice.ts";
+import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
@@ -63,7 +65,10 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	replaced: withoutRetiredOptions,
 	proposed: (spec, allSupport) =>
 		withTightNoise(
-			withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics"))),
+			withDefaultCalibration(
+				withSingleMomentum(withFinalEvaluation(spec, allSupport("full-metrics"))),
+				allSupport("calibration"),
+			),
 			allSupport("tight-noise"),
 		),
 	resolved: resolveJobSpec,
@@ -71,7 +76,9 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 	traits,
 	capabilities: (spec) =>
 		capabilitiesWhere({
+			"additive-model": isAdditive(spec),
 			"automatic-optimizer": isAutomatic(spec),
+			calibration: spec.training.calibration !== undefined,
 			"declared-batch": followsDeclaredSizes(spec),
 			"full-metrics": spec.training.finalMetrics !== undefined,
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
@@ -105,12 +112,23 @@ function shapeSettings(spec: ResolvedJobSpec): LabeledValue[] {
 	return [{ label: "input shape", value: `[${inputShape.join(", ")}], assumed from the schema` }];
 }
 
-function automaticSettings(spec: JobSpec): LabeledValue[] {
+function automaticSettings(spec: ResolvedJobSpec): LabeledValue[] {
 	if (!isAutomatic(spec)) return [];
 	const { training, privacy } = spec;
 	const sampled = privacy.mechanism === "none" ? "" : ` at sampling rate ${privacy.samplingRate}`;
-	const rounds = `${MEASURING_ROUNDS} rounds standardize the columns and ${training.rounds - MEASURING_ROUNDS} train`;
-	return [{ label: "optimizer", value: `automatic; ${rounds}${sampled}` }];
+	const [measuring, calibrating] = measuringAndCalibrating(spec);
+	const steps = `${training.rounds - measuring - calibrating} train`;
+	const last = calibrating === 0 ? ` and ${steps}` : `, ${steps} and ${calibrating} calibrate`;
+	return [
+		{ label: "optimizer", value: `automatic; ${measuring} rounds standardize the columns${last}${sampled}` },
+	];
+}
+
+/** Returns the number of the first rounds, which measure the columns, and of the last, which calibrate. */
+function measuringAndCalibrating(spec: ResolvedJobSpec): [number, number] {
+	if (!isAdditive(spec)) return [MEASURING_ROUNDS, calibrationRounds(spec, modelOf(spec))];
+	const { covariances, joint, calibration } = scheduleOf(spec.data.description, spec.training.rounds);
+	return [covariances, calibration - joint];
 }
 
 function personSettings({ privacy }: JobSpec): LabeledValue[] {

@@ -11,10 +11,12 @@ import { epsilonTooSmall } from "../ledgerFit.ts";
 import type { StatedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 import { READING } from "../run.ts";
-import { NO_CURVE } from "../trainingJob.ts";
+import { NO_CURVE, samplingRateFor } from "../trainingJob.ts";
 
 /** The smallest epsilon of a tree job. A model trained with less is noise. */
 const MIN_EPSILON = 0.01;
+/** Another member may be much larger, and would take long over all its records. */
+const MAX_SHARED_RATE = 0.5;
 const MAX_FITS = 8;
 /** The ledger's epsilon falls more slowly than the job's, so each fit aims slightly lower. */
 const MARGIN = 0.985;
@@ -22,19 +24,32 @@ const MARGIN = 0.985;
 /**
  * Returns a job that leaves its settings to the defaults.
  * @param schema the registered schema, or the effective one of the cohort flags
+ * @param cost of an earlier check, whose public size sets the sampling rate of an additive model
  */
-export function registeredJob(schema: DatasetSchema, model: StatedModel, options: DatasetOptions) {
+export function registeredJob(
+	schema: DatasetSchema,
+	model: StatedModel,
+	options: DatasetOptions,
+	cost?: CheckedJob["cost"],
+) {
 	const { data, federation, epsilon, delta } = options;
 	const { rowsPerPerson = DEFAULT_ROWS_PER_PERSON, sitesPerPerson = 1 } = options;
 	const person = { unit: "person", rowsPerPerson, ...(federation && { sitesPerPerson }) };
+	const sampling = model.kind === "additive" && cost !== undefined && samplingFor(model, cost);
 	return {
 		name: data,
 		technique: federation ? "federated_learning" : "differential_privacy",
 		data: { set: data, ...(derivationKeysOf(schema) as JsonObject) },
 		model,
 		training: NO_CURVE,
-		privacy: { epsilon, delta, ...(schema.person !== undefined && person) },
+		privacy: { epsilon, delta, ...sampling, ...(schema.person !== undefined && person) },
 	};
+}
+
+function samplingFor(model: StatedModel, { declaredSize, participants }: CheckedJob["cost"]) {
+	if (declaredSize === undefined) return undefined;
+	const rate = samplingRateFor(model, participants * declaredSize);
+	return { samplingRate: participants === 1 ? rate : Math.min(MAX_SHARED_RATE, rate) };
 }
 
 export type RegisteredJob = ReturnType<typeof registeredJob>;

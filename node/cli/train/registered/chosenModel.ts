@@ -1,8 +1,8 @@
-/** Chooses a kind of model from public facts: the schema, epsilon, the number of members and this organization's public size. */
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, privacyUnitOf } from "../../../../src/data/schema.ts";
-import { networkFormats, treeFormats } from "../../../api/jobs/modelFormats.ts";
-import { linearModel, type StatedModel } from "../models.ts";
+/** The model of `althing train --data` if no flag names one. */
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { MAX_CURVES } from "../../../../src/techniques/training/job/additiveChoice.ts";
+import { networkFormats } from "../../../api/jobs/modelFormats.ts";
+import { defaultModel, linearModel, type StatedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 
 export interface ChosenModel {
@@ -11,40 +11,19 @@ export interface ChosenModel {
 	readonly reason: string;
 }
 
-/**
- * The records times epsilon, for each column and output, from which curves come close to their accuracy without noise.
- * Chosen on the development tables of `npm run bench -- untuned`.
- */
-const MIN_SIGNAL_OF_CURVES = 1500;
-const CURVES = { kind: "explainable_boosting" } as const;
-
-/** Returns the models to try in order. A later one is for when the node refuses the earlier. */
+/** Returns the models to try in order. A later one is for when the job of the earlier would be refused. */
 export function chosenModels(
 	schema: DatasetSchema,
-	{ epsilon, format }: Pick<DatasetOptions, "epsilon" | "format">,
-	{
-		participants,
-		declaredSize = 0,
-	}: { readonly participants: number; readonly declaredSize?: number | undefined },
+	{ format }: Pick<DatasetOptions, "format">,
 ): ChosenModel[] {
-	const linear = (reason: string) => ({ model: linearModel(schema), reason });
-	const holds = (formats: readonly string[]) => formats.includes(format);
-	if (!holds(networkFormats)) return [{ model: CURVES, reason: `--format ${format} holds only tree models` }];
-	if (!holds(treeFormats)) return [linear(`--format ${format} holds no tree model`)];
-	if (schema.derivation?.where !== undefined)
-		return [linear("the size of the cohort is not public, and a linear model needs the fewest records")];
-	const { label, features } = schema;
-	const columns = columnsOf(features).length;
-	const outputs = label.kind === "class" && label.classes.length > 2 ? label.classes.length : 1;
-	const size = participants * declaredSize;
-	const assumed =
-		participants === 1 ? "" : ` (if each of the ${participants} members has this one's public size)`;
-	const facts = `about ${size.toLocaleString("en")} ${privacyUnitOf(schema)}s${assumed} at epsilon ${epsilon}`;
-	const curves = `a curve for each of ${columns} columns${outputs === 1 ? "" : ` and ${outputs} classes`}`;
-	if (size * epsilon < MIN_SIGNAL_OF_CURVES * columns * outputs)
-		return [linear(`${facts} are too few for ${curves}`)];
+	if (!networkFormats.some((held) => held === format))
+		return [{ model: { kind: "explainable_boosting" }, reason: `--format ${format} holds only tree models` }];
+
+	const model = defaultModel(schema);
+	if (model.kind !== "additive")
+		return [{ model, reason: `the dataset has more than ${MAX_CURVES} numbers and dates` }];
 	return [
-		{ model: CURVES, reason: `${facts} are enough for ${curves}` },
-		linear(`this node would refuse ${CURVES.kind}`),
+		{ model, reason: "it is the default" },
+		{ model: linearModel(schema), reason: "an additive model would be refused" },
 	];
 }

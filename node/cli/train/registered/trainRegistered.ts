@@ -78,14 +78,14 @@ async function schemaFor({ client, options }: DatasetRun): Promise<DatasetSchema
 async function chosenJob({ client, options }: DatasetRun, schema: DatasetSchema): Promise<Chosen> {
 	const stated = statedModel(options);
 	const first = await checked(client, registeredJob(schema, stated ?? linearModel(schema), options));
-	const models = stated
-		? [{ model: stated, reason: "you asked for it" }]
-		: chosenModels(schema, options, first.cost);
+	const models = stated ? [{ model: stated, reason: "you asked for it" }] : chosenModels(schema, options);
 	let refusal: unknown;
 	for (const { model, reason } of models)
 		try {
-			const isChecked = model.kind === first.job.model.kind;
-			const job = isChecked ? first : await checked(client, registeredJob(schema, model, options));
+			const isChecked = model.kind === first.job.model.kind && model.kind !== "additive";
+			const job = isChecked
+				? first
+				: await checked(client, registeredJob(schema, model, options, first.cost));
 			return { ...(await fitted(client, job)), reason };
 		} catch (error) {
 			if (!(error instanceof RefusedJob)) throw error;

@@ -1,4 +1,5 @@
 /** A round of the automatic optimizer: a participant's sum, and the public step from the total to the next state. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Batch } from "../../../learning/batch.ts";
 import type { Summation } from "../../../learning/clipping.ts";
@@ -12,8 +13,16 @@ import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clientMomentumOf } from "../robustness/robustnessChoice.ts";
 import { type AutomaticState, isMeasuring } from "./automaticState.ts";
 import { boundedSum, COUNT_UNIT, type Means, STATISTICS_NORM } from "./boundedSums.ts";
+import {
+	CALIBRATION_LENGTH,
+	calibrationRounds,
+	calibrationSum,
+	withCalibration,
+} from "./calibratedNetwork.ts";
+import { calibrated, initialCalibration } from "./calibration.ts";
 import { automaticLength, type Columns, measuredLength } from "./columns.ts";
 import { folded, standardized } from "./coordinates.ts";
+import { countsAfter, exampleNorm, examplesIn, type Total } from "./counts.ts";
 import { followsLoss, GRADIENT_SHARE, LOSS_BOUND, LOSS_SHARE, smoothedLoss } from "./residuals.ts";
 import { deviationsOf, rescaled } from "./scaling.ts";
 import { stepSettings } from "./stepSettings.ts";
@@ -36,14 +45,15 @@ export function exactSamplingRate(trainingRows: number): number {
 	return Math.min(1, EXACT_BATCH / Math.max(1, trainingRows));
 }
 
-/** The L2 bound on one example's part of a sum. */
-function exampleNorm({ privacy }: ResolvedJobSpec): number {
-	return privacy.mechanism === "none" ? 1 : privacy.clippingNorm;
+/** Returns the round after the last gradient step. */
+function descentEnd({ spec, model }: AutomaticJob): number {
+	return spec.training.rounds - calibrationRounds(spec, model);
 }
 
-function settingsOf({ spec, model }: AutomaticJob, { whitening, noise, loss }: AutomaticState) {
-	const { rounds, momentum } = spec.training;
-	const steps = rounds - MEASURING_ROUNDS;
+function settingsOf(job: AutomaticJob, { whitening, noise, loss }: AutomaticState) {
+	const { spec, model } = job;
+	const { momentum } = spec.training;
+	const steps = descentEnd(job) - MEASURING_ROUNDS;
 	return stepSettings(model, {
 		whitening,
 		noise,
@@ -62,9 +72,10 @@ export async function automaticSum(
 	trainer: Trainer,
 	state: AutomaticState,
 	batch: Batch,
+	round: number,
 ): Promise<Float64Array> {
-	const { columns } = job;
-	const length = automaticLength(columns, trainer.parameterCount);
+	const { spec, model, columns } = job;
+	const length = automaticLength(spec, columns, trainer.parameterCount);
 	const bound = exampleNorm(job.spec);
 	if (isMeasuring(state)) {
 		const addRow =
@@ -73,11 +84,17 @@ export async function automaticSum(
 				: momentsOf(columns, state.whitening, batch);
 		return boundedSum(batch, length, addRow).map((value) => value * bound);
 	}
+	const padded = new Float64Array(length);
+	if (round >= descentEnd(job)) {
+		const network = { model, parameters: folded(model, columns, state, state.average) };
+		const { calibration = initialCalibration(2) } = state;
+		padded.set(calibrationSum(network, calibration, spec.training.rounds - round - 1, batch));
+		return padded.map((value) => value * bound);
+	}
 	const { clippingNorm } = settingsOf(job, state);
 	const clipping = { mode: "flat", norm: clippingNorm * bound, ...job.summation } as const;
 	const rows = standardized(columns, state, batch);
 	const { sum } = await trainer.clippedGradientSum(state.weights, rows, clipping);
-	const padded = new Float64Array(length);
 	const factor = gradientShare(job) / clippingNorm;
 	padded.set(sum.map((value) => value * factor));
 	if (followsLoss(job.spec, job.model)) {
@@ -89,15 +106,6 @@ export async function automaticSum(
 
 function gradientShare({ spec, model }: AutomaticJob): number {
 	return followsLoss(spec, model) ? GRADIENT_SHARE : 1;
-}
-
-/** What a round reveals. */
-interface AutomaticTotal {
-	/** The total of the participants' {@link automaticSum} or, without noise, the mean over their examples. */
-	readonly values: Float64Array;
-	/** The standard deviation of the noise on each value. */
-	readonly sigma: number;
-	readonly survivors: number;
 }
 
 interface Trained {
@@ -114,15 +122,16 @@ interface Trained {
 export function afterAutomaticRound(
 	job: AutomaticJob,
 	before: Trained,
-	total: AutomaticTotal,
+	total: Total,
 	round: number,
 ): Trained {
 	const { spec, model, columns } = job;
 	const state = before.automatic;
 	if (isMeasuring(state)) return { ...before, automatic: afterMeasuring(job, state, total) };
+	if (round >= descentEnd(job)) return { ...before, ...afterCalibrating(job, state, total, round) };
 	const { clippingNorm, learningRate } = settingsOf(job, state);
-	const { serverLearningRate, momentum, rounds } = spec.training;
-	const examples = total.sigma === 0 ? 1 : examplesIn(spec, state, total);
+	const { serverLearningRate, momentum } = spec.training;
+	const examples = total.sigma === 0 ? 1 : examplesIn(state, total, exampleNorm(spec));
 	const unit = clippingNorm / (gradientShare(job) * examples);
 	const gradient = total.values.subarray(0, state.weights.length).map((value) => value * unit);
 	const settings = { learningRate: serverLearningRate * learningRate * (1 - momentum), momentum };
@@ -132,7 +141,7 @@ export function afterAutomaticRound(
 		state.weights,
 		valuesOf(gradient),
 	);
-	const averaged = 2 * round < rounds + MEASURING_ROUNDS ? 1 : state.averaged + 1;
+	const averaged = 2 * round < descentEnd(job) + MEASURING_ROUNDS ? 1 : state.averaged + 1;
 	const average = state.average.map((value, i) => value + (weights[i]! - value) / averaged);
 	const parameters = folded(model, columns, state, average);
 	if (!allFinite(parameters))
@@ -144,35 +153,41 @@ export function afterAutomaticRound(
 	return { parameters, optimizer, automatic: { ...state, loss, weights, average, averaged } };
 }
 
+function afterCalibrating(
+	{ spec, model, columns }: AutomaticJob,
+	state: AutomaticState,
+	total: Total,
+	round: number,
+) {
+	const examples = examplesIn(state, total, exampleNorm(spec));
+	const unit = 1 / (exampleNorm(spec) * examples);
+	const values = total.values.slice(0, CALIBRATION_LENGTH).map((value) => value * unit);
+	const means = { values, noise: total.sigma * unit, examples };
+	const calibration = calibrated(
+		state.calibration ?? initialCalibration(2),
+		means,
+		spec.training.rounds - round - 1,
+	);
+	const parameters = withCalibration(model, folded(model, columns, state, state.average), calibration);
+	return { parameters, automatic: { ...state, calibration } };
+}
+
 /** @param mean of the value that follows the examples' gradients */
 function lossAfter({ spec, model }: AutomaticJob, { loss }: AutomaticState, mean: number): number {
 	if (!followsLoss(spec, model)) return loss;
 	return smoothedLoss(loss, (mean * LOSS_BOUND) / (LOSS_SHARE * exampleNorm(spec)));
 }
 
-/** Estimates the examples in a noised sum from the counts so far. It is never less than the noise could explain. */
-function examplesIn(
-	spec: ResolvedJobSpec,
-	{ examples, contributors }: Pick<AutomaticState, "examples" | "contributors">,
-	{ sigma, survivors }: AutomaticTotal,
-): number {
-	return Math.max((examples / contributors) * survivors, sigma / (exampleNorm(spec) * COUNT_UNIT));
-}
-
 function afterMeasuring(
 	{ spec, columns }: AutomaticJob,
 	state: AutomaticState,
-	total: AutomaticTotal,
+	total: Total,
 ): AutomaticState {
 	const bound = exampleNorm(spec);
 	const count = total.values[0]! / (bound * COUNT_UNIT);
-	const counts = {
-		measured: state.measured + 1,
-		examples: state.examples + count,
-		contributors: state.contributors + total.survivors,
-	};
+	const counts = { measured: state.measured + 1, ...countsAfter(state, total, bound) };
 	// A norm bound scales a participant's count along with its statistics, so their ratio is still a weighted mean.
-	const examples = total.sigma === 0 ? Math.max(count, MIN_NOISE) : examplesIn(spec, counts, total);
+	const examples = total.sigma === 0 ? Math.max(count, MIN_NOISE) : examplesIn(counts, total, bound);
 	const noise = Math.max(MIN_NOISE, total.sigma / (bound * examples));
 	const unit = 1 / (bound * STATISTICS_NORM * examples);
 	const values = total.values.subarray(1, measuredLength(columns)).map((value) => value * unit);

@@ -1,18 +1,14 @@
 /** The automatic optimizer's part of the global state. All of it follows from revealed sums. */
+
 import { z } from "zod";
-import { allFinite } from "../../../learning/finite.ts";
-import {
-	float32FromBytes,
-	float32ToBytes,
-	float64FromBytes,
-	float64ToBytes,
-} from "../../../learning/littleEndian.ts";
 import type { Model } from "../../../learning/model.ts";
 import { MEASURING_ROUNDS } from "../job/automaticChoice.ts";
+import { type Calibration, calibrationSchema } from "./calibration.ts";
 import type { Columns } from "./columns.ts";
 import { POOR_LOSS } from "./residuals.ts";
 import { initialScaling, type Scaling } from "./scaling.ts";
 import { initialWeights } from "./stepSettings.ts";
+import { finiteVector, finiteWeights } from "./storedVectors.ts";
 import { diagonalWhitening, type Whitening } from "./whitening.ts";
 
 export interface AutomaticState {
@@ -33,6 +29,8 @@ export interface AutomaticState {
 	readonly weights: Float32Array;
 	readonly average: Float32Array;
 	readonly averaged: number;
+	/** Present from the first sum that calibrates the averaged model. */
+	readonly calibration?: Calibration | undefined;
 }
 
 /** @param random the model's usual initial parameters */
@@ -59,39 +57,10 @@ export function isMeasuring(state: AutomaticState | undefined): boolean {
 	return state !== undefined && state.measured < MEASURING_ROUNDS;
 }
 
-/** Returns the form that {@link automaticStateSchema} reads. */
-export function storedAutomaticState({
-	scaling,
-	whitening,
-	moments,
-	weights,
-	average,
-	...counts
-}: AutomaticState) {
-	const { centers, scales, doubts, distances } = scaling;
-	const { matrix, offset } = whitening;
-	return {
-		...counts,
-		scaling: {
-			...scaling,
-			centers: float64ToBytes(centers),
-			scales: float64ToBytes(scales),
-			doubts: float64ToBytes(doubts),
-			distances: float64ToBytes(distances),
-		},
-		whitening: { ...whitening, matrix: float64ToBytes(matrix), offset: float64ToBytes(offset) },
-		moments: float64ToBytes(moments),
-		weights: float32ToBytes(weights),
-		average: float32ToBytes(average),
-	};
-}
-
-const bytes = z.instanceof(Uint8Array);
-export const finiteVector = bytes.transform(float64FromBytes).refine(allFinite);
-const finiteWeights = bytes.transform(float32FromBytes).refine(allFinite);
 const count = z.int().min(0);
 const positive = z.number().positive();
 
+/** Converts between a state and its stored form. */
 export const automaticStateSchema: z.ZodType<AutomaticState> = z.strictObject({
 	measured: count,
 	examples: z.number(),
@@ -115,4 +84,5 @@ export const automaticStateSchema: z.ZodType<AutomaticState> = z.strictObject({
 	weights: finiteWeights,
 	average: finiteWeights,
 	averaged: count,
+	calibration: calibrationSchema.optional(),
 });

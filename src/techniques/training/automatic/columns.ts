@@ -1,7 +1,10 @@
 /** What the schema says about a model's inputs before any record is measured. */
+
 import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { packedLength } from "../../../statistics/matrices.ts";
+import type { JobSpec } from "../job/jobSchema.ts";
+import { CALIBRATION_LENGTH } from "./calibratedNetwork.ts";
 
 /** A value that is centered and scaled: a numeric input, or a numeric label. */
 export interface NumericColumn {
@@ -21,15 +24,18 @@ export interface Block {
 	readonly packedAt: number;
 }
 
-export interface Columns {
-	readonly inputs: number;
-	readonly numeric: readonly NumericColumn[];
-	/** The number of categorical columns and missing indicators. Each sets at most one input to 1. */
-	readonly indicators: number;
+export interface Blocks {
 	readonly blocks: readonly Block[];
 	/** The entries of all blocks' matrices, and of their upper triangles. */
 	readonly matrixLength: number;
 	readonly packedLength: number;
+}
+
+export interface Columns extends Blocks {
+	readonly inputs: number;
+	readonly numeric: readonly NumericColumn[];
+	/** The number of categorical columns and missing indicators. Each sets at most one input to 1. */
+	readonly indicators: number;
 }
 
 /** Limits the length of a round's vector and the work per record. Up to 256 inputs form one block. */
@@ -56,7 +62,7 @@ export function columnsOfSchema({ features, label }: DatasetSchema): Columns {
 	return { inputs: width, numeric, indicators, ...blocksOf(width) };
 }
 
-function blocksOf(inputs: number): Pick<Columns, "blocks" | "matrixLength" | "packedLength"> {
+export function blocksOf(inputs: number): Blocks {
 	const largest = Math.max(1, Math.floor(MAX_MATRIX_LENGTH / inputs));
 	const blocks: Block[] = [];
 	let [matrixAt, packedAt] = [0, 0];
@@ -75,6 +81,10 @@ export function measuredLength({ inputs, numeric, packedLength: packed }: Column
 }
 
 /** Returns the number of values that a participant sends in each round. A gradient may be followed by a loss. */
-export function automaticLength(columns: Columns, parameterCount: number): number {
-	return Math.max(parameterCount + 1, measuredLength(columns));
+export function automaticLength(
+	{ training }: Pick<JobSpec, "training">,
+	columns: Columns,
+	parameterCount: number,
+): number {
+	return Math.max(parameterCount + 1, measuredLength(columns), training.calibration ? CALIBRATION_LENGTH : 0);
 }

@@ -2,7 +2,9 @@
  * Finds the center and spread of each numeric column, however loose its bounds are. Each round measures the mean and the
  * mean absolute value around the current center, and narrows the scale, much as CoinPress does (Biswas et al. 2020).
  */
+
 import type { Batch } from "../../../learning/batch.ts";
+import { clamp } from "../../../statistics/clamp.ts";
 import { type AddRow, intoUnitBall, type Means } from "./boundedSums.ts";
 import type { Columns } from "./columns.ts";
 
@@ -90,12 +92,12 @@ export function rescaled({ numeric }: Columns, before: Scaling, means: Means, re
 		// A Kalman filter averages the rounds' centers. A shift that noise cannot explain renews the doubt.
 		const gain = doubts[i]! / (doubts[i]! + noise * noise);
 		const doubt = doubts[i]! * (1 - gain) + Math.max(0, shift * shift - 4 * noise * noise) / 2;
-		centers[i] = within(centers[i]! + scale * shift * gain, middle - reach, middle + reach);
+		centers[i] = clamp(centers[i]! + scale * shift * gain, middle - reach, middle + reach);
 		const factor =
 			remaining === 0
 				? finalFactor((distance + before.distances[i]!) / 2, noise, minDistance)
 				: scaleFactor({ shift, distance, noise }, remaining);
-		scales[i] = within(scale * factor, MIN_SCALE * reach, reach);
+		scales[i] = clamp(scale * factor, MIN_SCALE * reach, reach);
 		doubts[i] = doubt * (scale / scales[i]!) * (scale / scales[i]!);
 	}
 	const affordable = Math.min(MAX_RADIUS, WANTED_NOISE / (Math.SQRT2 * means.noise));
@@ -122,8 +124,4 @@ function finalFactor(distance: number, noise: number, minDistance: number): numb
 /** Under heavy noise, the public bounds are a better guess than a measurement. */
 function caution(noise: number): number {
 	return 2 * Math.max(0, noise - WANTED_NOISE);
-}
-
-function within(value: number, least: number, largest: number): number {
-	return Math.min(largest, Math.max(least, value));
 }

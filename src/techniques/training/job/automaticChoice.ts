@@ -1,4 +1,5 @@
 /** The rules of `training.optimizer: automatic`, which measures the columns and derives its steps (../automatic). */
+import { isAdditive, MIN_ADDITIVE_ROUNDS } from "./additiveChoice.ts";
 
 /** The rounds that center and scale the numeric columns. */
 export const SCALING_ROUNDS = 10;
@@ -11,6 +12,7 @@ const MIN_ROUNDS = 2 * MEASURING_ROUNDS;
 export const USUAL_MOMENTUM = 0.85;
 
 const TABLE_KINDS = [
+	"additive",
 	"linear_regression",
 	"logistic_regression",
 	"softmax_regression",
@@ -39,12 +41,13 @@ export function automaticNeeds(job: JobKeys): string | undefined {
 	const { model, training, privacy, robustness } = job;
 	const isUsual = (value: unknown, ...usual: string[]) =>
 		value === undefined || usual.includes(value as string);
+	const minRounds = isAdditive(job) ? MIN_ADDITIVE_ROUNDS : MIN_ROUNDS;
 	const needs = [
 		[TABLE_KINDS.includes(model.kind as string), `one of the model kinds ${TABLE_KINDS.join(", ")}`],
 		[model.start === undefined, "a job without model.start"],
 		[isUsual(training.algorithm, "fedsgd"), "training.algorithm fedsgd"],
 		[isUsual(training.schedule, "synchronous"), "training.schedule synchronous"],
-		[Number(training.rounds ?? MIN_ROUNDS) >= MIN_ROUNDS, `at least ${MIN_ROUNDS} training.rounds`],
+		[Number(training.rounds ?? minRounds) >= minRounds, `at least ${minRounds} training.rounds`],
 		[privacy.mechanism !== "site_gaussian", "privacy.mechanism distributed_gaussian or none"],
 		[isUsual(privacy.unit, "record", "person"), "privacy.unit record or person"],
 		[isUsual(privacy.clipping, "flat"), "privacy.clipping flat"],
@@ -62,10 +65,41 @@ export function automaticNeeds(job: JobKeys): string | undefined {
  * @param clientMomentum the job's, including the default
  */
 export function automaticContradiction(job: JobKeys, clientMomentum: number): string | undefined {
+	if (isAdditive(job)) return additiveContradiction(job);
+	if (job.training.calibration === true && !canCalibrate(job))
+		return "training.calibration needs training.optimizer automatic and privacy.mechanism distributed_gaussian. Remove it.";
 	if (!isAutomatic(job)) return undefined;
 	const isDoubled = clientMomentum > 0 && job.training.momentum !== 0;
 	const unmet = automaticNeeds(job) ?? (isDoubled && "training.momentum 0 or robustness.clientMomentum 0");
 	return unmet
 		? `training.optimizer automatic needs ${unmet}. Change that, or choose another optimizer.`
 		: undefined;
+}
+
+function additiveContradiction(job: JobKeys): string | undefined {
+	const { training, privacy, robustness } = job;
+	if (privacy.mechanism !== "distributed_gaussian")
+		return "model.kind additive needs privacy.mechanism distributed_gaussian. Without it, use boosted_trees or explainable_boosting.";
+	const needs = [
+		[isAutomatic(job), "training.optimizer automatic"],
+		[
+			training.calibration === undefined,
+			"a job without training.calibration, because it is always calibrated",
+		],
+		// A bound that scales a participant's sum would distort its histograms.
+		[(robustness?.mode ?? "none") === "none", "robustness.mode none"],
+	] as const;
+	const unmet = needs.find(([isMet]) => !isMet)?.[1] ?? automaticNeeds(job);
+	return unmet && `model.kind additive needs ${unmet}. Change that, or choose another kind of model.`;
+}
+
+function canCalibrate(job: JobKeys): boolean {
+	return isAutomatic(job) && !isAdditive(job) && job.privacy.mechanism === "distributed_gaussian";
+}
+
+/** Returns a new job that calibrates by default, if it may be a classifier. A job that opts out keeps no key for older builds to refuse. */
+export function withDefaultCalibration<Spec extends JobKeys>(spec: Spec, isSupported: boolean): Spec {
+	const isDefault = isSupported && canCalibrate(spec) && spec.model.kind !== "linear_regression";
+	const { calibration = isDefault, ...training } = spec.training;
+	return { ...spec, training: calibration ? { ...training, calibration } : training };
 }

@@ -1,4 +1,5 @@
 /** The `model` section of a job, and the network that each kind of model builds. */
+
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { FeatureEncoder, inputCount, rangeOf } from "../../../data/features/featureEncoder.ts";
@@ -19,6 +20,7 @@ import {
 	tensorsSchema,
 } from "../../../learning/model.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
+import { additiveLayers, curveCount, MAX_CURVES } from "./additiveChoice.ts";
 import { impliedImage, impliedSequence } from "./inputShape.ts";
 
 const activation = z.enum(["relu", "tanh", "sigmoid"]);
@@ -40,6 +42,14 @@ const start = z
 	);
 
 const networks = [
+	z.strictObject({
+		kind: z
+			.literal("additive")
+			.describe(
+				"The default model of `althing train`: a curve for each number and a weight for each category, with a few interactions, and calibrated. It needs differential privacy, and takes up to 128 numbers and dates.",
+			),
+		start: start.describe("Not supported: an additive model cannot continue from another."),
+	}),
 	z.strictObject({
 		kind: z.literal("linear_regression").describe("Linear regression, for a numeric label."),
 		start,
@@ -213,6 +223,12 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 				tensors: choice.layout,
 				task: classes === 0 ? "regression" : "multiclass",
 			});
+		case "additive":
+			if (curveCount(description) > MAX_CURVES)
+				refuse(
+					`it has more than ${MAX_CURVES} numbers and dates. Choose some with data.features, or use ${classes === 0 ? "linear_regression" : "softmax_regression"}.`,
+				);
+			return multilayerPerceptron(inputs, additiveLayers(description, outputs), outputs, "relu");
 		case "linear_regression":
 			if (classes > 0) refuse("its labels are classes. Use logistic_regression or softmax_regression.");
 			return linearRegression(inputs);

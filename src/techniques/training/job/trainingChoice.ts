@@ -37,7 +37,7 @@ export const trainingSchema = z.strictObject({
 		.enum(["sgd", "adam", "yogi", "adagrad", "append", "automatic"])
 		.default("sgd")
 		.describe(
-			"The server optimizer. `automatic` spends 18 rounds on standardizing the columns, and derives the learning rate and clipping norm, which `serverLearningRate` and `privacy.clippingNorm` then multiply. It is the default for regressions and perceptrons in a job that sets no optimizer keys and leaves out `rounds` or a needed `expectedBatch`. With `fedavg` these give FedAvg (FedAvgM with `momentum`), FedAdam, FedYogi and FedAdagrad; the adaptive ones usually need `serverLearningRate` near 0.03 and `optimizerEpsilon` near 1e-3. `append`, for trainers whose last tensor is a matrix, stores each sum in its next row and ignores `serverLearningRate` and `momentum`.",
+			"The server optimizer. `automatic` spends 18 rounds on standardizing the columns, and derives the learning rate and clipping norm, which `serverLearningRate` and `privacy.clippingNorm` then multiply. It is the only optimizer of an `additive` model, and the default for regressions and perceptrons in a job that sets no optimizer keys and leaves out `rounds` or a needed `expectedBatch`. With `fedavg` these give FedAvg (FedAvgM with `momentum`), FedAdam, FedYogi and FedAdagrad; the adaptive ones usually need `serverLearningRate` near 0.03 and `optimizerEpsilon` near 1e-3. `append`, for trainers whose last tensor is a matrix, stores each sum in its next row and ignores `serverLearningRate` and `momentum`.",
 		),
 	momentum: z
 		.number()
@@ -45,6 +45,12 @@ export const trainingSchema = z.strictObject({
 		.lt(1)
 		.default(0)
 		.describe("The momentum of the server optimizer. For `adam` and `yogi` this is beta1, typically 0.9."),
+	calibration: z
+		.boolean()
+		.optional()
+		.describe(
+			"Whether the last tenth of the rounds calibrates the probabilities of a linear model or a perceptron of two classes and at most 131,072 parameters. It needs the `automatic` optimizer and `distributed_gaussian`, and is then the default if all members support it. An `additive` model is always calibrated.",
+		),
 	secondMomentDecay: z
 		.number()
 		.min(0.5)

@@ -2,8 +2,10 @@
  * The settings of an untuned job: one that leaves out `training.rounds`, or the sampling of its records. They are written
  * into the signed specification. No signed job lacks those keys, so none is changed when it is parsed again.
  */
+
 import { z } from "zod";
 import { isMapping } from "../../../yaml/schemaForms.ts";
+import { ADDITIVE_MOMENTUM, isAdditive } from "./additiveChoice.ts";
 import { automaticNeeds, isAutomatic, type JobKeys, type Keys, USUAL_MOMENTUM } from "./automaticChoice.ts";
 import { DEFAULT_SAMPLING_RATE } from "./privacyChoice.ts";
 import { TRAINER_ROUNDS, TRAINER_SAMPLING_RATE, trainerSteps } from "./trainerDefaults.ts";
@@ -37,7 +39,8 @@ function completed(job: unknown): unknown {
 	if (!isMapping(training) || !isMapping(stated)) return job;
 	const privacy = { mechanism: "distributed_gaussian", ...stated };
 	const needsBatch = clipsSharedExamples(privacy) && training.expectedBatch === undefined;
-	if (training.rounds !== undefined && !needsBatch && !isAutomatic({ training })) return { ...job, privacy };
+	const followsModel = isAutomatic({ training }) || (isMapping(model) && isAdditive({ model }));
+	if (training.rounds !== undefined && !needsBatch && !followsModel) return { ...job, privacy };
 	const samples = needsBatch && (stated.correlation ?? "none") === "none";
 	const written = {
 		...job,
@@ -76,6 +79,7 @@ function isUntunedTrainer(job: JobKeys): boolean {
 
 function trainingDefaults(job: JobKeys): Keys {
 	const { algorithm = "fedsgd", schedule, rounds = TRAINER_ROUNDS } = job.training;
+	if (isAdditive(job)) return { optimizer: "automatic", momentum: ADDITIVE_MOMENTUM, ...CURVE };
 	if (isAutomatic(job)) return automaticDefaults(job);
 	if (choosesOptimizer(job)) return {};
 	if (isUntunedTrainer(job)) return typeof rounds === "number" && rounds >= 1 ? trainerSteps(rounds) : {};

@@ -5,7 +5,9 @@ import type { StreamedRound } from "../../../jobs/passes.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
 import { warming } from "../../../learning/warmUp.ts";
 import { Padding, padded } from "../../../privacy/kernel/padding.ts";
+import { calibrationRounds } from "../automatic/calibratedNetwork.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
+import { phaseOf } from "../job/additiveChoice.ts";
 import { MEASURING_ROUNDS } from "../job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clusterPhase } from "../job/personalizationChoice.ts";
@@ -78,8 +80,15 @@ export class Rehearsal {
 		const { training, personalization } = this.#spec;
 		if (round === undefined) return "after";
 		if (isFinalEvaluation(training, round)) return "final";
-		const phase = this.#plan.columns === undefined ? 0 : Math.min(round, MEASURING_ROUNDS);
-		return `${phase}/${clusterPhase(personalization, training, round)}/${round % training.evaluateEveryRounds === 0}`;
+		return `${this.#phaseOf(round)}/${clusterPhase(personalization, training, round)}/${round % training.evaluateEveryRounds === 0}`;
+	}
+
+	#phaseOf(round: number): string | number {
+		const { additive, columns, model } = this.#plan;
+		if (additive !== undefined) return phaseOf(additive.schedule, round);
+		if (columns === undefined) return 0;
+		const isCalibrating = round >= this.#spec.training.rounds - calibrationRounds(this.#spec, model);
+		return isCalibrating ? "calibration" : Math.min(round, MEASURING_ROUNDS);
 	}
 
 	/** Returns the largest batches that a round can sample, because a random sample could be smaller than the cohort's. */

@@ -12,6 +12,7 @@ import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import { unlessFailed } from "../../../privacy/kernel/failures.ts";
 import type { Noise } from "../../../privacy/kernel/noise.ts";
 import { mapped, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
+import { additiveSum } from "../additive/additiveRound.ts";
 import { automaticSum, exactSamplingRate } from "../automatic/automaticRound.ts";
 import { type PrivacyChoice, personBounds, recordRate, type SharedNoise } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
@@ -82,9 +83,11 @@ export async function recordUpdate(
 	// A keyed hash spreads records as evenly as random sampling. The rounding error is bounded only up to this
 	// size.
 	requireRoom(personCount(batch) <= maxSampleSize(expectedBatchOf(spec, plan)));
+	if (plan.additive !== undefined)
+		return valuesOf(additiveSum({ ...plan.additive, spec }, state.additive!, round, batch));
 	if (columns !== undefined)
 		return valuesOf(
-			await automaticSum({ spec, model, columns, summation }, trainer, state.automatic!, batch),
+			await automaticSum({ spec, model, columns, summation }, trainer, state.automatic!, batch, round),
 		);
 	const clipping = { ...clippingOf(privacy.clipping, model, norm), ...summation };
 	const { sum, withinNorm, examples } = await trainer.clippedGradientSum(state.parameters, batch, clipping);
@@ -242,7 +245,8 @@ export async function unprotectedUpdate(
 	// Under a norm bound, the weight is applied together with the bound (robustUpdate.ts).
 	const share = weighsAlike(spec) ? 1 : claimed;
 	const { direction, cluster, steps, keep } =
-		(await automaticMean(site, state)) ?? (await runLocalSteps(site, round, state, own, plainSteps(site)));
+		(await automaticMean(site, state, round)) ??
+		(await runLocalSteps(site, round, state, own, plainSteps(site)));
 	const { sent, ...rest } = split(site, direction);
 	const factor = shrinkage(sent, boundOf(spec, state));
 	// Control variates are an unweighted mean over the participants.
@@ -255,12 +259,12 @@ export async function unprotectedUpdate(
 }
 
 /** Returns the automatic optimizer's mean over a sample, as the outcome of one local step; undefined with another optimizer. */
-async function automaticMean(site: RoundContext, { automatic }: GlobalState) {
+async function automaticMean(site: RoundContext, { automatic }: GlobalState, round: number) {
 	const { spec, plan, train, trainer, streamed, own } = site;
 	const { model, columns } = plan;
 	if (columns === undefined) return undefined;
 	const batch = streamed?.batches[0] ?? batchOf(site, sampleExamples(train, exactSamplingRate(train.rows)));
-	const sum = await automaticSum({ spec, model, columns }, trainer, automatic!, batch);
+	const sum = await automaticSum({ spec, model, columns }, trainer, automatic!, batch, round);
 	return {
 		direction: scaled(valuesOf(sum), 1 / Math.max(1, batch.rows)),
 		cluster: 0,

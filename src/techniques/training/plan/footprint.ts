@@ -64,7 +64,7 @@ export function trainingFootprint(
 	const rowsEach = (spec.model.kind !== "trainer" && personBounds(spec.privacy)?.rowsPerPerson) || 1;
 	return (
 		// The automatic optimizer copies a batch, which may be all records, and standardizes it.
-		(plan.columns === undefined ? 1 : 3) * rows * (model.inputs + 1) * FLOAT32 +
+		((plan.columns ?? plan.additive) === undefined ? 1 : 3) * rows * (model.inputs + 1) * FLOAT32 +
 		largestStep +
 		own +
 		momenta +
@@ -105,6 +105,8 @@ function besideParameters(spec: ResolvedJobSpec, plan: TrainingPlan): number {
 	const values =
 		// Two float32 copies of the weights, the whitening and the moments.
 		(plan.columns === undefined ? 0 : shared.count + plan.columns.matrixLength + whole.length) +
+		// The whitening, then the covariances, their pooled sums and the three copies of the weights.
+		(plan.additive === undefined ? 0 : plan.additive.terms.matrixLength + 5 * whole.length) +
 		(spec.training.algorithm === "scaffold" ? shared.count : 0) +
 		(KEEPING_THE_MEAN.has(spec.robustness?.mode) ? whole.length : 0) +
 		(correlation === undefined ? 0 : participationReach(correlation).releases * layout.update);

@@ -14,9 +14,11 @@ import {
 	correlationStrategy,
 	participationReach,
 } from "../../../privacy/correlatedNoise/strategy.ts";
+import { planAdditive } from "../additive/additiveRound.ts";
 import { columnsOfSchema } from "../automatic/columns.ts";
 import { FINAL_RING } from "../evaluation/finalEvaluation.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
+import { isAdditive } from "../job/additiveChoice.ts";
 import { isAutomatic } from "../job/automaticChoice.ts";
 import { jobSpecHash, type ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";
@@ -69,8 +71,9 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const model = modelOf(spec);
 	const { privacy, training } = spec;
 	const shared = sharedParametersOf(model, spec.personalization);
-	const columns = isAutomatic(spec) ? columnsOfSchema(spec.data.description) : undefined;
-	const whole = updateLayoutOf(spec, shared.count, columns);
+	const additive = isAdditive(spec) ? planAdditive(spec.data.description, training.rounds) : undefined;
+	const columns = isAutomatic(spec) && !additive ? columnsOfSchema(spec.data.description) : undefined;
+	const whole = updateLayoutOf(spec, shared.count, { columns, additive });
 	const compression =
 		spec.compression === undefined ? undefined : planCompression(spec.compression, whole.length);
 	const count = "clipping" in privacy && privacy.clipping === "adaptive" ? 1 : 0;
@@ -92,6 +95,7 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 		evaluations: Math.ceil(training.rounds / training.evaluateEveryRounds),
 		report: planReports(spec),
 		...(columns && { columns }),
+		...(additive && { additive }),
 		...declaredBatchOf(spec, who),
 	};
 	requireValidatable(spec, who);

@@ -1,10 +1,12 @@
 /** The structure of a training plan: the model, the layout and encoding of the aggregated vector, and the noise. */
+
 import type { Participation } from "../../../jobs/participation.ts";
 import type { Summation } from "../../../learning/clipping.ts";
 import type { Model } from "../../../learning/model.ts";
 import type { CorrelationStrategy } from "../../../privacy/correlatedNoise/strategy.ts";
 import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
 import { type FastSet, type ShareCounts, type SplitShare, splitShare } from "../../../privacy/noiseShares.ts";
+import type { AdditivePlan } from "../additive/additiveState.ts";
 import type { Columns } from "../automatic/columns.ts";
 import type { EvaluationBudget } from "../evaluation/evaluationBudget.ts";
 import {
@@ -60,7 +62,9 @@ export interface RoundNoise {
 
 export interface TrainingPlan extends PlannedBatch {
 	readonly model: Model;
-	/** Present with the automatic optimizer. */
+	/** Present for an additive model. */
+	readonly additive?: AdditivePlan;
+	/** Present for another model with the automatic optimizer. */
 	readonly columns?: Columns;
 	/** The size of one model. A clustered job has several. */
 	readonly parameterCount: number;

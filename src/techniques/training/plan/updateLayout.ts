@@ -1,5 +1,7 @@
 /** The layout of an update before compression, and the units of its parts. */
 
+import { additiveLength } from "../additive/additiveRound.ts";
+import type { AdditivePlan } from "../additive/additiveState.ts";
 import { automaticLength, type Columns } from "../automatic/columns.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
 import { clustersOf } from "../job/personalizationChoice.ts";
@@ -21,13 +23,20 @@ export interface UpdateLayout {
 	readonly steps?: number;
 }
 
-/**
- * @param shared the number of shared parameters in one model
- * @param columns present for the automatic optimizer, whose statistics may be longer than a gradient
- */
-export function updateLayoutOf(spec: JobSpec, shared: number, columns?: Columns): UpdateLayout {
-	if (columns !== undefined)
-		return { shared, clusters: 1, length: automaticLength(columns, shared), weights: 1 };
+/** @param shared the number of shared parameters in one model */
+export function updateLayoutOf(
+	spec: JobSpec,
+	shared: number,
+	{
+		columns,
+		additive,
+	}: { readonly columns?: Columns | undefined; readonly additive?: AdditivePlan | undefined } = {},
+): UpdateLayout {
+	const length = additive
+		? additiveLength(additive.terms)
+		: columns && automaticLength(spec, columns, shared);
+	// The automatic optimizer's statistics may be longer than a gradient.
+	if (length !== undefined) return { shared, clusters: 1, length, weights: 1 };
 	const { privacy, training, personalization } = spec;
 	const clusters = clustersOf(personalization);
 	const scaffold = training.algorithm === "scaffold";

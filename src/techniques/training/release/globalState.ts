@@ -17,13 +17,13 @@ import {
 	optimizerStateParts,
 } from "../../../learning/optimizer.ts";
 import type { DecoderState } from "../../../privacy/correlatedNoise/decoder.ts";
+import { type AdditiveState, additiveStateSchema, initialAdditiveState } from "../additive/additiveState.ts";
 import {
 	type AutomaticState,
 	automaticStateSchema,
-	finiteVector,
 	initialAutomaticState,
-	storedAutomaticState,
 } from "../automatic/automaticState.ts";
+import { finiteVector } from "../automatic/storedVectors.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import {
@@ -40,6 +40,8 @@ import { type CompressionState, compressionStateSchema, initialCompression } fro
 export interface GlobalState {
 	/** With the automatic optimizer, what it has measured, and the weights that it trains. */
 	readonly automatic?: AutomaticState;
+	/** The same for an additive model. */
+	readonly additive?: AdditiveState;
 	/** With `reputation`, each participant's score, in the job's order. */
 	readonly reputations?: Float64Array;
 	/** With `reputation`, the long-term deviation of each score, in the same order. */
@@ -104,6 +106,7 @@ export function initialState(
 			? { clippingNorm: privacy.clippingNorm }
 			: {}),
 		...(plan.columns && { automatic: initialAutomaticState(plan.model, plan.columns, base) }),
+		...(plan.additive && { additive: initialAdditiveState(plan.additive.terms) }),
 		...initialNormBound(spec),
 		...(plan.correlation === undefined ? {} : { decoder: [] }),
 		...(plan.allocation === undefined ? {} : { allocation: initialAllocation(plan.allocation) }),
@@ -155,7 +158,8 @@ function partsOf(state: GlobalState): Uint8Array[] {
 	const { controlVariate, clusterLosses, normBound, lastAggregate, reputations, standings } = state;
 	const byMode =
 		reputations ?? lastAggregate ?? clippingNorm ?? decoder ?? allocation ?? normBound ?? compression;
-	const extended = (byMode ?? controlVariate ?? clusterLosses ?? state.automatic) !== undefined;
+	const extended =
+		(byMode ?? controlVariate ?? clusterLosses ?? state.automatic ?? state.additive) !== undefined;
 	const optimizerParts = optimizerStateParts(optimizer);
 	const rest = encodeCanonical({
 		...(clippingNorm === undefined ? {} : { clippingNorm }),
@@ -168,7 +172,8 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(reputations === undefined ? {} : { reputations: float64ToBytes(reputations) }),
 		...(standings === undefined ? {} : { standings: float64ToBytes(standings) }),
 		...(compression === undefined ? {} : { compression }),
-		...(state.automatic && { automatic: storedAutomaticState(state.automatic) }),
+		...(state.automatic && { automatic: z.encode(automaticStateSchema, state.automatic) as never }),
+		...(state.additive && { additive: z.encode(additiveStateSchema, state.additive) }),
 	});
 	const header = Uint32Array.of(extended ? EXTENDED_MAGIC : PLAIN_MAGIC, parameters.length);
 	const plain = [words(header), float32AsBytes(parameters)];
@@ -188,6 +193,7 @@ const restSchema = z.strictObject({
 	standings: finiteVector.optional(),
 	compression: compressionStateSchema.optional(),
 	automatic: automaticStateSchema.optional(),
+	additive: additiveStateSchema.optional(),
 });
 
 /**
@@ -228,6 +234,7 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				...(standings === undefined ? {} : { standings }),
 				...(rest.data.compression === undefined ? {} : { compression: rest.data.compression }),
 				...(rest.data.automatic && { automatic: rest.data.automatic }),
+				...(rest.data.additive && { additive: rest.data.additive }),
 			};
 		}
 		default:

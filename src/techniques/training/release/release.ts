@@ -9,6 +9,7 @@ import { applyGradient } from "../../../learning/optimizer.ts";
 import { decodeRound } from "../../../privacy/correlatedNoise/decoder.ts";
 import { decodedValues } from "../../../privacy/fixedPoint.ts";
 import { part, type Values, valueAt, valuesOf, whole } from "../../../privacy/values.ts";
+import { afterAdditiveRound } from "../additive/additiveRound.ts";
 import { afterAutomaticRound } from "../automatic/automaticRound.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
@@ -42,7 +43,7 @@ interface Release extends OpenedSum {
 	readonly inPlace?: boolean;
 }
 
-type Stepped = Pick<GlobalState, "parameters" | "optimizer" | "clusterLosses" | "automatic">;
+type Stepped = Pick<GlobalState, "parameters" | "optimizer" | "clusterLosses" | "automatic" | "additive">;
 
 export function applyRelease(input: Release): {
 	state: GlobalState;
@@ -74,7 +75,7 @@ export function applyRelease(input: Release): {
 	const controlVariate = controlVariateAfter(spec, plan, state, estimate);
 	const reputation = reputationAfter(spec, state, () => whole(means), input.alignments, round);
 	const update = restored === undefined ? means : valuesOf(restored);
-	const { parameters, optimizer, clusterLosses, automatic }: Stepped =
+	const { parameters, optimizer, clusterLosses, automatic, additive }: Stepped =
 		automaticStep(input, estimate, units[0]!) ??
 		(appendsSums(spec)
 			? { ...state, parameters: withAppendedSum(spec, plan, state.parameters, estimate) }
@@ -90,6 +91,7 @@ export function applyRelease(input: Release): {
 			...(controlVariate === undefined ? {} : { controlVariate }),
 			...(clusterLosses === undefined ? {} : { clusterLosses }),
 			...(automatic === undefined ? {} : { automatic }),
+			...(additive === undefined ? {} : { additive }),
 			...decoded,
 			...normBoundAfter(spec, plan, state, input.norms),
 			...robust?.kept,
@@ -115,13 +117,21 @@ function automaticStep(
 	unit: number,
 ): Stepped | undefined {
 	const { model, columns, noise, encoding } = plan;
-	const { parameters, optimizer, automatic } = state;
-	if (columns === undefined || automatic === undefined) return undefined;
+	const { parameters, optimizer, automatic, additive } = state;
+	if ((automatic ?? additive) === undefined) return undefined;
+
 	const share = splitShareOf(plan, noise[0]!, fastSet)?.sigmaFast ?? noise[0]!.parameterSigma;
 	const sigma = (share * Math.sqrt(survivors)) / encoding.scale;
 	const sums = whole(part(estimate, 0, plan.whole.length));
 	const total = { values: sigma === 0 ? sums.map((value) => value * unit) : sums, sigma, survivors };
-	return afterAutomaticRound({ spec, model, columns }, { parameters, optimizer, automatic }, total, round);
+	if (additive !== undefined)
+		return { optimizer, ...afterAdditiveRound({ ...plan.additive!, spec, model }, additive, round, total) };
+	return afterAutomaticRound(
+		{ spec, model, columns: columns! },
+		{ parameters, optimizer, automatic: automatic! },
+		total,
+		round,
+	);
 }
 
 /** Decodes the sum to real units. Compression and correlated noise need the whole vector in memory. */

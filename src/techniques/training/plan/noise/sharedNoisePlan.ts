@@ -288,8 +288,9 @@ function reachOf(
 		correlation,
 		compression,
 		columns,
+		additive,
 		summation,
-	}: Pick<TrainingPlan, "correlation" | "compression" | "columns" | "summation">,
+	}: Pick<TrainingPlan, "correlation" | "compression" | "columns" | "additive" | "summation">,
 	batch: number,
 	withinUnit: number,
 ): Pick<EncodingRequest, "clippingNorm" | "perSiteBound" | "roundings"> {
@@ -299,7 +300,8 @@ function reachOf(
 	// A whole update is clipped in double precision, so the error in its norm is below float32 rounding.
 	if (privacy.unit === "client") return { clippingNorm: norm * (1 + 2 ** -24), perSiteBound: 1 };
 	// Unlike gradients, the automatic optimizer's statistics do not cancel.
-	const perSiteBound = columns === undefined ? Math.max(MIN_LOCAL_BATCH, batch / 2) : maxSampleSize(batch);
+	const perSiteBound =
+		(columns ?? additive) === undefined ? Math.max(MIN_LOCAL_BATCH, batch / 2) : maxSampleSize(batch);
 	const clippingNorm = reachOfRecord(norm, batch, compression?.rotated === true, summation);
 	if (correlation === undefined) return { clippingNorm, perSiteBound };
 	const { columnNorm, rowSum, releases } = participationReach(correlation);

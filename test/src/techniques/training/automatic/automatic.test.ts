@@ -103,7 +103,9 @@ describe("the automatic optimizer", () => {
 			fc.constantFrom(0, 10, 18),
 			async (own, seed, measured) => {
 				const batch = { ...datasetOf(own), personStarts: Uint32Array.of(0, own.length) };
-				const norm = Math.hypot(...(await automaticSum(job, trainer, steered(job, seed, measured), batch)));
+				const norm = Math.hypot(
+					...(await automaticSum(job, trainer, steered(job, seed, measured), batch, measured)),
+				);
 				longest.set(measured, Math.max(longest.get(measured) ?? 0, norm));
 			},
 		);
@@ -158,7 +160,7 @@ describe("the automatic optimizer", () => {
 				optimizer: { step: 0, velocity: parameters },
 				automatic: { ...automatic, loss },
 			};
-			const values = await automaticSum(job, trainer, before.automatic, datasetOf([[0, label]]));
+			const values = await automaticSum(job, trainer, before.automatic, datasetOf([[0, label]]), 0);
 			const after = afterAutomaticRound(job, before, { values, sigma: 1e-3, survivors: 1 }, 18);
 			return { loss: after.automatic.loss, biasGradient: values[1]! };
 		};

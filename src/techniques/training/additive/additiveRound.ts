@@ -1,0 +1,111 @@
+/** A round of an additive model: a participant's sum, and the public step from the total to the next state. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import type { Batch } from "../../../learning/batch.ts";
+import { allFinite } from "../../../learning/finite.ts";
+import type { Model } from "../../../learning/model.ts";
+import { countsAfter, exampleNorm, examplesIn, type Total } from "../automatic/counts.ts";
+import { unitSum } from "../automatic/unitSum.ts";
+import { PHASES, type Phase, phaseOf, scheduleOf } from "../job/additiveChoice.ts";
+import {
+	type AdditivePlan,
+	type AdditiveState,
+	NO_VALUES,
+	type PhaseRound,
+	type PhaseRules,
+	pooledWith,
+} from "./additiveState.ts";
+import { calibrationPhase } from "./calibrationPhase.ts";
+import { curvesPhase, jointPhase } from "./descent.ts";
+import { labelPhase } from "./labelScale.ts";
+import { covariancesPhase, meansPhase } from "./moments.ts";
+import { networkOf } from "./network.ts";
+import { quantilesPhase } from "./quantiles.ts";
+import { screeningPhase } from "./screening.ts";
+import { type Terms, termsOf } from "./terms.ts";
+
+const RULES: Readonly<Record<Phase, PhaseRules>> = {
+	quantiles: quantilesPhase,
+	label: labelPhase,
+	means: meansPhase,
+	covariances: covariancesPhase,
+	curves: curvesPhase,
+	screening: screeningPhase,
+	joint: jointPhase,
+	calibration: calibrationPhase,
+};
+
+export type AdditiveJob = AdditivePlan & Pick<PhaseRound, "spec">;
+
+export function planAdditive(schema: DatasetSchema, rounds: number): AdditivePlan {
+	return { terms: termsOf(schema), schedule: scheduleOf(schema, rounds) };
+}
+
+/** Returns the number of values that a participant sends in each round. */
+export function additiveLength(terms: Terms): number {
+	return Math.max(...PHASES.map((phase) => RULES[phase].length(terms)));
+}
+
+/**
+ * Returns a participant's sum in a round, counted from 0, padded with zeros. The kernel clips each record's or person's
+ * vector to `privacy.clippingNorm`, whatever the state holds.
+ */
+export function additiveSum(
+	job: AdditiveJob,
+	state: AdditiveState,
+	round: number,
+	batch: Batch,
+): Float64Array {
+	const now = roundOf(job, state, round);
+	const rules = RULES[now.state.phase];
+	const sum = new Float64Array(additiveLength(job.terms));
+	sum.set(unitSum(batch, rules.length(job.terms), rules.writer(now, batch)));
+	return sum.map((value) => value * exampleNorm(job.spec));
+}
+
+/**
+ * Returns the state after a round, and the parameters of its network.
+ * @throws AlthingError `learning.not_finite`
+ */
+export function afterAdditiveRound(
+	job: AdditiveJob & { readonly model: Model },
+	before: AdditiveState,
+	round: number,
+	total: Total,
+): { readonly additive: AdditiveState; readonly parameters: Float32Array } {
+	const { terms, model } = job;
+	const bound = exampleNorm(job.spec);
+	const now = roundOf(job, before, round);
+	const { state } = now;
+	const rules = RULES[state.phase];
+
+	const counts = rules.counts ? countsAfter(state.counts, total, bound) : state.counts;
+	const examples = examplesIn(counts, total, bound);
+	const values = total.values.slice(0, rules.length(terms)).map((value) => value / (bound * examples));
+	const noise = total.sigma / (bound * examples);
+
+	const changes = rules.step?.(now, { values, noise, examples }) ?? { pooled: pooledWith(state, values) };
+	const additive = inPhaseOf(job, { ...state, ...changes, counts, noise, sums: state.sums + 1 }, round + 1);
+	const parameters = networkOf(model, terms, additive);
+	if (!allFinite(parameters))
+		throw new AlthingError(
+			"learning.not_finite",
+			"Training has diverged. Lower training.serverLearningRate.",
+		);
+	return { additive, parameters };
+}
+
+function roundOf(job: AdditiveJob, before: AdditiveState, round: number): PhaseRound {
+	const state = inPhaseOf(job, before, round);
+	return { ...job, state, remaining: job.schedule[state.phase] - round - 1 };
+}
+
+/** Ends the phases before that of a round. The state lags behind if the last round of a phase was void. */
+function inPhaseOf({ terms, schedule }: AdditivePlan, before: AdditiveState, round: number): AdditiveState {
+	let state = before;
+	for (let at = PHASES.indexOf(state.phase); at < PHASES.indexOf(phaseOf(schedule, round)); at++) {
+		const changes = RULES[state.phase].end?.(terms, state);
+		state = { ...state, ...changes, phase: PHASES[at + 1]!, sums: 0, pooled: NO_VALUES };
+	}
+	return state;
+}

@@ -1,0 +1,131 @@
+/** An additive model's part of the global state. All of it follows from revealed sums. */
+import { z } from "zod";
+import type { Batch } from "../../../learning/batch.ts";
+import { calibrationSchema, initialCalibration } from "../automatic/calibration.ts";
+import { finiteVector } from "../automatic/storedVectors.ts";
+import type { UnitMeans, WriteRow } from "../automatic/unitSum.ts";
+import { KNOTS, MAX_PAIRS, PHASES, type Schedule } from "../job/additiveChoice.ts";
+import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import type { Terms } from "./terms.ts";
+
+const count = z.int().min(0);
+const positive = z.number().positive();
+const pair = z.strictObject({ first: count, second: count, scale: positive });
+
+export const additiveStateSchema = z.strictObject({
+	phase: z.enum(PHASES),
+	/** The number of this phase's sums so far. In a phase that pools them, `pooled` is their mean. */
+	sums: count,
+	pooled: finiteVector,
+	/** The standard deviation of the noise on the last round's means. */
+	noise: positive,
+	counts: z.strictObject({ examples: z.number(), contributors: count }),
+	/** For each curve and then a numeric label: the current estimates of its quantiles. */
+	quantiles: finiteVector,
+	/** While they are measured: the quantiles of each round so far, and the share of all rows up to each. */
+	probes: z.strictObject({ positions: finiteVector, shares: finiteVector }),
+	/** A numeric label is trained as (label - center) / scale. `tiedShare` of the labels are close to the center. */
+	label: z.strictObject({ center: z.number(), scale: positive, tiedShare: z.number() }),
+	/** The terms' means, and the upper triangles of their covariances within each block. */
+	means: finiteVector,
+	covariances: finiteVector,
+	/** The standard deviation of the noise on a variance. */
+	covarianceNoise: z.number().min(0),
+	/** Maps the centered terms to coordinates. It is block diagonal, and each block is upper triangular and row-major. */
+	whitening: finiteVector,
+	/** The value of the last coordinate, whose weights are the intercepts. */
+	bias: positive,
+	/** The weights of the factors that interactions are made of (pairs.ts). */
+	factors: z.strictObject({ ofColumns: finiteVector, ofScore: finiteVector }),
+	/** The interactions that are screened, and those of the model. */
+	candidates: z.array(pair),
+	pairs: z.array(pair).max(MAX_PAIRS),
+	/** The median length of a row's coordinates, and the residual at which such a row's gradient is clipped. */
+	length: positive,
+	residual: positive,
+	/** Coordinates × outputs: after the last step, its momentum, and the mean over the last `averaged` steps. */
+	weights: finiteVector,
+	velocity: finiteVector,
+	average: finiteVector,
+	averaged: count,
+	calibration: calibrationSchema,
+});
+
+export type AdditiveState = Readonly<z.output<typeof additiveStateSchema>>;
+
+/** What a job's specification says about its additive model. */
+export interface AdditivePlan {
+	readonly terms: Terms;
+	readonly schedule: Schedule;
+}
+
+/** What a phase knows in a round. */
+export interface PhaseRound extends AdditivePlan {
+	readonly spec: Pick<ResolvedJobSpec, "training" | "privacy">;
+	readonly state: AdditiveState;
+	/** The rounds of this phase after this one. */
+	readonly remaining: number;
+}
+
+/** One phase of training. Its public steps use only + - × / and square roots, so that all nodes get the same bits. */
+export interface PhaseRules {
+	/** Whether a row's vector begins with the count's unit. */
+	readonly counts?: true;
+	/** Returns the length of a row's vector. */
+	length(terms: Terms): number;
+	writer(round: PhaseRound, batch: Batch): WriteRow;
+	/** Returns what a round's means change. By default, they are pooled. */
+	step?(round: PhaseRound, means: UnitMeans): Partial<AdditiveState>;
+	/** Returns what the end of the phase changes. It may have had no sum. */
+	end?(terms: Terms, state: AdditiveState): Partial<AdditiveState>;
+}
+
+/** A row's coordinates are its whitened terms, its interactions and the bias. */
+export function coordinateCount({ count }: Terms): number {
+	return count + MAX_PAIRS + 1;
+}
+
+export const NO_VALUES: Float64Array = new Float64Array(0);
+
+export function initialAdditiveState(terms: Terms): AdditiveState {
+	const measured = terms.label === undefined ? terms.curves : [...terms.curves, terms.label];
+	const evenlySpaced = measured.flatMap(({ least, largest }) =>
+		Array.from({ length: KNOTS }, (_, k) => least + ((largest - least) * (k + 1)) / (KNOTS + 1)),
+	);
+	const weights = new Float64Array(coordinateCount(terms) * terms.outputs);
+	return {
+		phase: PHASES[0],
+		sums: 0,
+		pooled: NO_VALUES,
+		noise: 1,
+		counts: { examples: 0, contributors: 0 },
+		quantiles: Float64Array.from(evenlySpaced),
+		probes: { positions: NO_VALUES, shares: NO_VALUES },
+		label: { center: 0, scale: 1, tiedShare: 0 },
+		means: NO_VALUES,
+		covariances: NO_VALUES,
+		covarianceNoise: 0,
+		whitening: NO_VALUES,
+		bias: 1,
+		factors: { ofColumns: NO_VALUES, ofScore: NO_VALUES },
+		candidates: [],
+		pairs: [],
+		length: 1,
+		residual: 1,
+		weights,
+		velocity: weights,
+		average: weights,
+		averaged: 0,
+		calibration: initialCalibration(terms.outputs),
+	};
+}
+
+/** Returns the mean of the phase's sums, including one more. */
+export function pooledWith({ pooled, sums }: AdditiveState, values: Float64Array): Float64Array {
+	return values.map((value, i) => (sums === 0 ? value : pooled[i]! + (value - pooled[i]!) / (sums + 1)));
+}
+
+/** Returns the standard deviation of the noise on the pooled means. */
+export function pooledNoise({ noise, sums }: AdditiveState): number {
+	return noise / Math.sqrt(Math.max(1, sums));
+}

@@ -1,0 +1,80 @@
+/**
+ * The last phase, which removes most of the bias of clipping. A classifier is calibrated as in ../automatic/calibration.ts. A
+ * regression refits its slope and intercept with loose clipping, because tight clipping follows a skewed label's median.
+ */
+import { clamp } from "../../../statistics/clamp.ts";
+import { calibrated, calibrationLength, calibrationWriter } from "../automatic/calibration.ts";
+import type { AdditiveState, PhaseRound, PhaseRules } from "./additiveState.ts";
+import { scoreEffect } from "./effects.ts";
+import { PAIR_VARIANCE } from "./pairs.ts";
+import { scorerOf, writeGradient } from "./scorer.ts";
+import type { Terms } from "./terms.ts";
+import { termWeights } from "./whitening.ts";
+
+/** The noise that the whole phase may add to the intercept and to the slope, in scales of the label. */
+const WANTED_NOISE = 0.02;
+const CLIPPING_RANGE = [2, 200] as const;
+/** The variance of each before the first round. */
+const PRIOR_VARIANCE = 0.1;
+/** Steps shrink a little more slowly than in a plain mean, because clipping lowers the curvature. */
+const PATIENCE = 0.7;
+const MIN_DEVIATION = 1e-6;
+
+export const calibrationPhase: PhaseRules = {
+	length: ({ label, outputs }) => (label === undefined ? calibrationLength(outputs) : 2),
+
+	writer(round, batch) {
+		const { terms, state, remaining } = round;
+		const { scores, residuals, score } = scorerOf(terms, state, state.average, batch);
+		if (terms.label === undefined) {
+			const write = calibrationWriter(state.calibration, remaining);
+			return (row, into) => {
+				score(row);
+				write(scores, batch.labels[row]!, into);
+			};
+		}
+
+		const { slope, offsets } = state.calibration;
+		const { mean, deviation } = scoreMoments(terms, state);
+		const [inputs, bound] = [Float64Array.of(1, 0), clippingNormOf(round)];
+		return (row, into) => {
+			score(row);
+			inputs[1] = (scores[0]! - mean) / deviation;
+			residuals[0]! += (slope - 1) * scores[0]! + offsets[0]!;
+			writeGradient(inputs, residuals, bound, 1, into);
+		};
+	},
+
+	step(round, means) {
+		const { terms, state, remaining } = round;
+		if (terms.label === undefined) return { calibration: calibrated(state.calibration, means, remaining) };
+
+		const { slope, offsets } = state.calibration;
+		const { mean, deviation } = scoreMoments(terms, state);
+		const bound = clippingNormOf(round);
+		const noise = means.noise * bound;
+		const gain = 1 / (1 + PATIENCE * state.sums + (noise * noise) / PRIOR_VARIANCE);
+		const [shift, turn] = means.values.map((value) => -gain * bound * value);
+		const change = turn! / deviation;
+		const offset = offsets[0]! + shift! - change * mean;
+		return { calibration: { ...state.calibration, slope: slope + change, offsets: Float64Array.of(offset) } };
+	},
+};
+
+function clippingNormOf({ schedule, state }: PhaseRound): number {
+	const noise = state.noise / Math.sqrt(schedule.calibration - schedule.joint);
+	return clamp(WANTED_NOISE / noise, ...CLIPPING_RANGE);
+}
+
+/** Estimates the mean and the standard deviation of a regression's score. */
+function scoreMoments(terms: Terms, { covariances, whitening, average, bias, pairs }: AdditiveState) {
+	let { importance: variance } = scoreEffect(terms, covariances, termWeights(terms, whitening, average));
+	for (const [i, { scale }] of pairs.entries()) {
+		const weight = scale * average[terms.count + i]!;
+		variance += PAIR_VARIANCE * weight * weight;
+	}
+	return {
+		mean: average.at(-1)! * bias,
+		deviation: Math.max(MIN_DEVIATION, Math.sqrt(Math.max(0, variance))),
+	};
+}

@@ -1,0 +1,113 @@
+/**
+ * DP-SGD with momentum in the whitened coordinates. The clipping norm follows two measured quantiles (Andrew et al. 2021),
+ * and the learning rate follows from the noise. The constants were chosen on the development tables of
+ * `npm run bench -- tables`.
+ */
+import { clamp } from "../../../statistics/clamp.ts";
+import { type AdditiveState, coordinateCount, type PhaseRound, type PhaseRules } from "./additiveState.ts";
+import { candidatesOf } from "./pairs.ts";
+import { normOf, scorerOf, writeGradient } from "./scorer.ts";
+import type { Terms } from "./terms.ts";
+import { termWeights } from "./whitening.ts";
+
+interface Rule {
+	/** The clipping norm, over the median row's length and the state's `residual`. */
+	readonly clipping: number;
+	/** The standard deviation that the noise of all steps would add to an output, if no later step corrected it. */
+	readonly outputNoise: number;
+	/** The learning rate with little noise. It applies to the moving average of the gradients. */
+	readonly maxRate: number;
+}
+
+const RULES = {
+	classes: { clipping: 0.55, outputNoise: 1, maxRate: 8 },
+	number: { clipping: 1, outputNoise: 0.6, maxRate: 3.3 },
+} satisfies Record<string, Rule>;
+
+/** A row's vector is its gradient, and ±0.1 each for a long row and a clipped gradient: 0.989² + 2 × 0.1² < 1. */
+const GRADIENT_SHARE = 0.989;
+const VOTE_UNIT = 0.1;
+/** The share of a regression's gradients that should be clipped. */
+const CLIPPED_SHARE = 0.3;
+const RESIDUAL_RANGE = { least: 0.02, largest: 30 };
+/** If more of the labels are equal, a constant fits them, and the tracked residual would shrink until the others hardly count. */
+const MAX_TIED_SHARE = 0.4;
+/** The most that one round changes the tracked length or residual, relative to itself. */
+const TRACKING_RATE = 0.5;
+/** The share of a phase's rounds whose weights are averaged. The joint fit starts near its end point. */
+const AVERAGED_SHARE = { curves: 0.5, joint: 0.75 };
+
+function ruleOf({ label }: Terms): Rule {
+	return label === undefined ? RULES.classes : RULES.number;
+}
+
+/** Returns the norm to which the gradient of a row of this length is clipped. */
+export function clippingNormOf(terms: Terms, { residual }: AdditiveState, length: number): number {
+	return ruleOf(terms).clipping * residual * length;
+}
+
+function learningRateOf({ terms, schedule, state, spec }: PhaseRound, noise: number): number {
+	const { outputNoise, maxRate } = ruleOf(terms);
+	const steps = schedule.joint - schedule.screening + schedule.curves - schedule.covariances;
+	const gradientNoise = noise * clippingNormOf(terms, state, state.length);
+	const quiet = outputNoise / (gradientNoise * state.length * Math.sqrt(steps));
+	// Tighter clipping limits each step, so a higher rate is still stable.
+	return spec.training.serverLearningRate * Math.min(quiet, maxRate / Math.sqrt(Math.min(1, state.residual)));
+}
+
+/** Moves a quantile's estimate toward the value that `wanted` of the rows exceed. Noisy votes move it less. */
+function tracked(estimate: number, vote: number, wanted: number, noise: number): number {
+	const above = clamp(0.5 + vote / (2 * VOTE_UNIT), 0, 1);
+	const trust = VOTE_UNIT / (VOTE_UNIT + noise);
+	return estimate * (1 + TRACKING_RATE * trust * (above - wanted));
+}
+
+function residualAfter({ residual, label }: AdditiveState, vote: number, noise: number): number {
+	const least = clamp((label.tiedShare - MAX_TIED_SHARE) / MAX_TIED_SHARE, RESIDUAL_RANGE.least, 1.5);
+	return clamp(tracked(residual, vote, CLIPPED_SHARE, noise), least, RESIDUAL_RANGE.largest);
+}
+
+export const jointPhase: PhaseRules = {
+	length: (terms) => coordinateCount(terms) * terms.outputs + 2,
+
+	writer({ terms, state }, batch) {
+		const { coordinates, residuals, score } = scorerOf(terms, state, state.weights, batch);
+		const bound = clippingNormOf(terms, state, state.length);
+		return (row, into) => {
+			score(row);
+			const isClipped = writeGradient(coordinates, residuals, bound, GRADIENT_SHARE, into);
+			into[into.length - 2] = normOf(coordinates) > state.length ? VOTE_UNIT : -VOTE_UNIT;
+			into[into.length - 1] = isClipped ? VOTE_UNIT : -VOTE_UNIT;
+		};
+	},
+
+	step(round, { values, noise }) {
+		const { terms, state, spec, remaining } = round;
+		const { momentum } = spec.training;
+		const unit = clippingNormOf(terms, state, state.length) / GRADIENT_SHARE;
+		const rate = learningRateOf(round, noise);
+		// Noise would otherwise collect in the places of absent pairs.
+		const [from, to] = [terms.count + state.pairs.length, coordinateCount(terms) - 1].map(
+			(at) => at * terms.outputs,
+		);
+		const velocity = state.velocity
+			.map((last, i) => momentum * last + (1 - momentum) * unit * values[i]!)
+			.fill(0, from, to);
+		const weights = state.weights.map((weight, i) => weight - rate * velocity[i]!);
+
+		const share = state.phase === "curves" ? AVERAGED_SHARE.curves : AVERAGED_SHARE.joint;
+		const isAveraged = remaining + 1 < share * (state.sums + 1 + remaining);
+		const averaged = isAveraged ? state.averaged + 1 : 1;
+		const average = state.average.map((mean, i) => mean + (weights[i]! - mean) / averaged);
+
+		const length = Math.max(state.bias, tracked(state.length, values.at(-2)!, 0.5, noise));
+		const residual = terms.label === undefined ? 1 : residualAfter(state, values.at(-1)!, noise);
+		return { velocity, weights, average, averaged, length, residual };
+	},
+};
+
+export const curvesPhase: PhaseRules = {
+	...jointPhase,
+	end: (terms, { covariances, whitening, average }) =>
+		candidatesOf(terms, covariances, termWeights(terms, whitening, average)),
+};

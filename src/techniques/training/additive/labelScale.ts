@@ -1,0 +1,68 @@
+/**
+ * Finds the scale of a numeric label from a histogram of its distances from the median. The quantiles alone would miss it
+ * where most labels are equal, as with costs that are usually zero.
+ */
+import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/boundedSums.ts";
+import { KNOTS } from "../job/additiveChoice.ts";
+import { type AdditiveState, type PhaseRules, pooledNoise } from "./additiveState.ts";
+import type { Terms } from "./terms.ts";
+
+/** Each bin reaches this many times less far than the one before. */
+const RATIO = 3;
+const BINS = 13;
+/** A bin's typical distance over its largest. */
+const TYPICAL = 0.5;
+/** Noise lifts an empty bin above this many standard deviations with a probability of 3e-7. */
+const THRESHOLD = 5;
+/** A normal distribution's outer quantiles lie about this many standard deviations apart. */
+const SPREAD_IN_SCALES = 3.5;
+/** Labels within this many scales of the median count as equal to it. */
+const TIE = 0.1;
+
+function medianOf({ quantiles }: AdditiveState): number {
+	return quantiles[quantiles.length - KNOTS + (KNOTS >> 1)]!;
+}
+
+/** Returns each bin's largest distance, from the width of the bounds downward. */
+function reachesOf({ label }: Terms): number[] {
+	const reaches = [label!.largest - label!.least];
+	while (reaches.length < BINS) reaches.push(reaches.at(-1)! / RATIO);
+	return reaches;
+}
+
+export const labelPhase: PhaseRules = {
+	counts: true,
+	length: () => 1 + BINS,
+
+	writer({ terms, state }, { labels }) {
+		const [center, reaches] = [medianOf(state), reachesOf(terms)];
+		return (row, into) => {
+			const distance = Math.abs(labels[row]! - center);
+			let bin = 0;
+			for (let next = 1; next < BINS; next++) bin += distance <= reaches[next]! ? 1 : 0;
+			into[0] = COUNT_UNIT;
+			into[1 + bin] = STATISTICS_NORM;
+		};
+	},
+
+	end(terms, state) {
+		if (terms.label === undefined) return {};
+
+		const { pooled, quantiles } = state;
+		const reaches = reachesOf(terms);
+		let squares = 0;
+		for (const [bin, reach] of reaches.entries()) {
+			const share = pooled[1 + bin] ?? 0;
+			if (share > THRESHOLD * pooledNoise(state))
+				squares += (share / STATISTICS_NORM) * TYPICAL * TYPICAL * reach * reach;
+		}
+
+		const ofQuantiles = (quantiles.at(-1)! - quantiles.at(-KNOTS)!) / SPREAD_IN_SCALES;
+		const scale = Math.max(Math.sqrt(squares), ofQuantiles, reaches.at(-1)!);
+		const tied = reaches.reduce(
+			(sum, reach, bin) => sum + (reach <= TIE * scale ? (pooled[1 + bin] ?? 0) : 0),
+			0,
+		);
+		return { label: { center: medianOf(state), scale, tiedShare: tied / STATISTICS_NORM } };
+	},
+};

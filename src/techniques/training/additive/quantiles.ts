@@ -1,0 +1,150 @@
+/**
+ * Finds the quantiles of each number, however loose its bounds are. A round counts the rows between the current estimates.
+ * The next estimates come from all counts so far, made monotone, so one noisy round cannot lose a part of the range.
+ */
+import { clamp } from "../../../statistics/clamp.ts";
+import { isotonic } from "../../../statistics/isotonic.ts";
+import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/boundedSums.ts";
+import { KNOTS } from "../job/additiveChoice.ts";
+import { type AdditiveState, NO_VALUES, type PhaseRules, pooledWith } from "./additiveState.ts";
+import { type Measured, RAMP_HEIGHT, type Terms } from "./terms.ts";
+
+/** The bins between and around the quantiles, and one for missing values. */
+const BINS = KNOTS + 2;
+/** The share of rows outside the first and the last quantile: this many times a bin's noise, within bounds. */
+const OUTER_SHARE = { noises: 3, least: 0.02, largest: 0.15 };
+/** Relative to the bounds. It is the resolution of float32 inputs. */
+const MIN_SCALE = 2 ** -24;
+
+function measuredOf({ curves, label }: Terms): readonly Measured[] {
+	return label === undefined ? curves : [...curves, label];
+}
+
+/** What a row adds to one bin of each histogram. */
+function binUnit(terms: Terms): number {
+	return STATISTICS_NORM / Math.sqrt(Math.max(1, measuredOf(terms).length));
+}
+
+export const quantilesPhase: PhaseRules = {
+	counts: true,
+	length: (terms) => 1 + BINS * measuredOf(terms).length,
+
+	writer({ terms, state: { quantiles } }, { features, labels }) {
+		const [measured, unit] = [measuredOf(terms), binUnit(terms)];
+		return (row, into) => {
+			into[0] = COUNT_UNIT;
+			for (let i = 0; i < measured.length; i++) {
+				const { input, hasFlag } = measured[i]!;
+				const at = row * terms.inputs + (input ?? 0);
+				const value = input === undefined ? labels[row]! : features[at]!;
+				let bin = 0;
+				for (let k = 0; k < KNOTS; k++) bin += value > quantiles[i * KNOTS + k]! ? 1 : 0;
+				into[1 + i * BINS + (hasFlag && features[at + 1] !== 0 ? BINS - 1 : bin)] = unit;
+			}
+		};
+	},
+
+	step({ terms, state, remaining }, { values, noise }) {
+		const [measured, unit] = [measuredOf(terms), binUnit(terms)];
+		const pooled = pooledWith(state, values);
+		const binNoise = noise / unit;
+		const present = measured.map((column, i) => {
+			const missing = pooled[(i + 1) * BINS]! / unit;
+			const isSeen = column.hasFlag && missing > (2 * binNoise) / Math.sqrt(state.sums + 1);
+			return clamp(isSeen ? 1 - missing : 1, Math.min(1, 3 * binNoise), 1);
+		});
+
+		const histogram = (i: number) => values.slice(1 + i * BINS, (i + 1) * BINS).map((value) => value / unit);
+		const shares = measured.flatMap((_, i) => cumulativeShares(histogram(i), present[i]!));
+		const probes = {
+			positions: Float64Array.from([...state.probes.positions, ...state.quantiles]),
+			shares: Float64Array.from([...state.probes.shares, ...shares]),
+		};
+
+		const quantiles = measured.flatMap((column, i) => {
+			const points = pointsOf(probes, i, measured.length, present[i]!);
+			const last = state.quantiles.subarray(i * KNOTS, (i + 1) * KNOTS);
+			return quantilesFrom(points, column, last, levelsFor(binNoise / present[i]!, remaining % 2 === 1));
+		});
+		return { pooled, probes, quantiles: Float64Array.from(quantiles) };
+	},
+
+	end(terms, { noise }) {
+		const means = new Float64Array(terms.count);
+		const levels = levelsFor(noise / binUnit(terms));
+		for (const { firstTerm } of terms.curves)
+			for (let k = 0; k + 1 < KNOTS; k++)
+				means[firstTerm + k] = RAMP_HEIGHT * (1 - (levels[k]! + levels[k + 1]!) / 2);
+		for (const { firstTerm, size, expected } of terms.direct)
+			means.fill(expected, firstTerm, firstTerm + size);
+		return { means, probes: { positions: NO_VALUES, shares: NO_VALUES } };
+	},
+};
+
+/** Returns the share of all rows up to each quantile, after spreading the error of the total over the bins. */
+function cumulativeShares(histogram: Float64Array, present: number): number[] {
+	const excess = (histogram.reduce((sum, share) => sum + share, 0) - present) / histogram.length;
+	let reached = 0;
+	return Array.from({ length: KNOTS }, (_, k) => {
+		reached += histogram[k]! - excess;
+		return reached;
+	});
+}
+
+/**
+ * Returns the levels of the quantiles. The outer ones lie as far out as the noise allows.
+ * @param isNarrow every other round probes further in, which corrects an outer quantile that noise has sent into empty space
+ */
+function levelsFor(binNoise: number, isNarrow = false): number[] {
+	const outer =
+		(isNarrow ? 2 : 1) * clamp(OUTER_SHARE.noises * binNoise, OUTER_SHARE.least, OUTER_SHARE.largest);
+	return Array.from({ length: KNOTS }, (_, k) => outer + ((1 - 2 * outer) * k) / (KNOTS - 1));
+}
+
+interface Point {
+	readonly position: number;
+	readonly share: number;
+}
+
+/** Returns a column's distribution function at all positions that were probed, in ascending order. */
+function pointsOf(
+	{ positions, shares }: AdditiveState["probes"],
+	column: number,
+	columns: number,
+	present: number,
+): Point[] {
+	const probed: Point[] = [];
+	for (let first = column * KNOTS; first < positions.length; first += columns * KNOTS)
+		for (let at = first; at < first + KNOTS; at++)
+			probed.push({ position: positions[at]!, share: shares[at]! / present });
+	// Falling shares make the regression pool the probes of one position.
+	probed.sort((one, other) => one.position - other.position || other.share - one.share);
+
+	const fitted = isotonic(probed.map(({ share }) => share));
+	return probed.map(({ position }, i) => ({ position, share: clamp(fitted[i]!, 0, 1) }));
+}
+
+/**
+ * Inverts the distribution function. It interpolates on a scale that shrinks distances far from the last median, because a
+ * wide gap toward a loose bound is mostly empty.
+ */
+function quantilesFrom(
+	probed: readonly Point[],
+	{ least, largest }: Measured,
+	last: Float64Array,
+	levels: readonly number[],
+): number[] {
+	const middle = KNOTS >> 1;
+	const center = last[middle]!;
+	const scale = Math.max(last[middle + 2]! - last[middle - 2]!, MIN_SCALE * (largest - least));
+	const shrunk = (position: number) => (position - center) / (scale + Math.abs(position - center));
+	const points = [{ position: least, share: 0 }, ...probed, { position: largest, share: 1 }];
+
+	return levels.map((level) => {
+		const next = points.findIndex(({ share }) => share >= level);
+		const [below, above] = [points[next - 1]!, points[next]!];
+		const part = (level - below.share) / (above.share - below.share);
+		const at = shrunk(below.position) + part * (shrunk(above.position) - shrunk(below.position));
+		return clamp(center + (scale * at) / (1 - Math.abs(at)), below.position, above.position);
+	});
+}

@@ -1,0 +1,81 @@
+/** Computes a row's coordinates, and the model's outputs and residuals for it. */
+import type { Batch } from "../../../learning/batch.ts";
+import { softmaxInPlace } from "../automatic/calibration.ts";
+import { type AdditiveState, coordinateCount } from "./additiveState.ts";
+import { pairWriter } from "./pairs.ts";
+import { shapesOf, type Terms, writeTerms } from "./terms.ts";
+import { whitener } from "./whitening.ts";
+
+/** The vectors that hold the last row's values. */
+export interface Scorer {
+	/** The uncentered terms. */
+	readonly values: Float64Array;
+	readonly coordinates: Float64Array;
+	/** The logits, or the standardized prediction. */
+	readonly scores: Float64Array;
+	/** The gradient of the loss with respect to the scores. */
+	readonly residuals: Float64Array;
+	/** Overwrites all vectors with a row's values. */
+	score(row: number): void;
+}
+
+/** @param weights coordinates × outputs */
+export function scorerOf(
+	terms: Terms,
+	state: AdditiveState,
+	weights: Float64Array,
+	{ features, labels }: Batch,
+): Scorer {
+	const { outputs, count, label } = terms;
+	const shapes = shapesOf(terms, state.quantiles);
+	const [whiten, writePairs] = [whitener(terms, state), pairWriter(terms, state, state.pairs)];
+	const [values, coordinates] = [new Float64Array(count), new Float64Array(coordinateCount(terms))];
+	const [scores, residuals] = [new Float64Array(outputs), new Float64Array(outputs)];
+	coordinates[coordinates.length - 1] = state.bias;
+
+	const score = (row: number): void => {
+		writeTerms(terms, shapes, state.means, features, row, values);
+		whiten(values, coordinates);
+		writePairs(values, coordinates, count);
+
+		for (let k = 0; k < outputs; k++) {
+			let sum = 0;
+			for (let i = 0; i < coordinates.length; i++) sum += coordinates[i]! * weights[i * outputs + k]!;
+			scores[k] = sum;
+		}
+
+		residuals.set(scores);
+		if (label !== undefined) residuals[0]! -= (labels[row]! - state.label.center) / state.label.scale;
+		else {
+			softmaxInPlace(residuals);
+			residuals[labels[row]!]! -= 1;
+		}
+	};
+	return { values, coordinates, scores, residuals, score };
+}
+
+/**
+ * Writes the outer product of `inputs` and `residuals`, clipped to `bound` and rescaled to a norm of at most `share`.
+ * @returns whether it was clipped
+ */
+export function writeGradient(
+	inputs: Float64Array,
+	residuals: Float64Array,
+	bound: number,
+	share: number,
+	into: Float64Array,
+): boolean {
+	const norm = normOf(inputs) * normOf(residuals);
+	const factor = share / Math.max(bound, norm);
+	for (let k = 0; k < residuals.length; k++) {
+		const residual = factor * residuals[k]!;
+		for (let i = 0; i < inputs.length; i++) into[i * residuals.length + k] = residual * inputs[i]!;
+	}
+	return norm > bound;
+}
+
+export function normOf(vector: Float64Array): number {
+	let squares = 0;
+	for (let i = 0; i < vector.length; i++) squares += vector[i]! * vector[i]!;
+	return Math.sqrt(squares);
+}

@@ -1,0 +1,188 @@
+/** The terms of an additive model: the functions of one column each, whose weighted sum is the model without interactions. */
+import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/featureEncoder.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { clamp } from "../../../statistics/clamp.ts";
+import { type Blocks, blocksOf } from "../automatic/columns.ts";
+import { KNOTS } from "../job/additiveChoice.ts";
+
+/** A numeric column or label, whose quantiles are measured. */
+export interface Measured {
+	/** Its encoded bounds. */
+	readonly least: number;
+	readonly largest: number;
+	/** Its index among the inputs; undefined for the label. */
+	readonly input: number | undefined;
+	/** Whether the next input is 1 where the value is missing. */
+	readonly hasFlag: boolean;
+}
+
+/** A number or date. It has {@link KNOTS} terms: a ramp between each two knots, and a line that follows the tails. */
+export interface Curve extends Measured {
+	readonly input: number;
+	readonly firstTerm: number;
+}
+
+/** Terms that are multiples of consecutive inputs. */
+export interface Direct {
+	readonly input: number;
+	readonly firstTerm: number;
+	readonly size: number;
+	readonly factor: number;
+	/** Whether exactly one of the inputs is 1. */
+	readonly isOneHot: boolean;
+	/** Each term's mean, before it is measured. */
+	readonly expected: number;
+}
+
+export interface Terms extends Blocks {
+	readonly inputs: number;
+	readonly outputs: number;
+	readonly count: number;
+	/** Each column's first term, followed by the number of terms. */
+	readonly columnStarts: readonly number[];
+	readonly curves: readonly Curve[];
+	readonly direct: readonly Direct[];
+	readonly label: Measured | undefined;
+	/** The usual total variance of the terms. */
+	readonly variance: number;
+}
+
+/**
+ * The terms' sizes are a prior on their weights, because directions of small variance are not stretched. Chosen on the
+ * development tables of `npm run bench -- tables`.
+ */
+export const RAMP_HEIGHT = 0.6;
+const YES_NO_HEIGHT = 1.4;
+const VECTOR_NORM = 2;
+const VARIANCE = { curve: 0.48, yesNo: 0.4, category: 0.9, vector: VECTOR_NORM * VECTOR_NORM };
+/** The distance from the median at which a line ends, in spreads. An outlier could dominate a classifier's other columns. */
+const TAIL_SPREADS = { classes: 3, number: 8 };
+
+export function termsOf({ features, label }: DatasetSchema): Terms {
+	const { columns, layout, scale, width: inputs } = new FeatureEncoder(features);
+	const [curves, direct, columnStarts]: [Curve[], Direct[], number[]] = [[], [], []];
+	let [count, variance] = [0, 0];
+	const addDirect = (input: number, size: number, factor: number, expected: number, isOneHot = false) => {
+		direct.push({ input, firstTerm: count, size, factor, expected, isOneHot });
+		count += size;
+	};
+
+	for (const [column, part] of layout.entries()) {
+		columnStarts.push(count);
+		if (part.kind === "oneHot") {
+			addDirect(part.first, part.values + 1, 1, 1 / (part.values + 1), true);
+			variance += (VARIANCE.category * part.values) / (part.values + 1);
+		} else if (part.kind === "vector") {
+			addDirect(part.first, part.width, VECTOR_NORM, 0);
+			variance += VARIANCE.vector;
+		} else {
+			const [least, largest] = rangeOf(part.bounds, scale);
+			const hasFlag = part.fill !== undefined;
+			if (columns[column]!.kind === "yes-no") {
+				const factor = YES_NO_HEIGHT / (largest - least);
+				addDirect(part.first, 1, factor, (factor * (least + largest)) / 2);
+				variance += VARIANCE.yesNo;
+			} else {
+				curves.push({ least, largest, input: part.first, hasFlag, firstTerm: count });
+				count += KNOTS;
+				variance += VARIANCE.curve;
+			}
+			if (hasFlag) addDirect(part.first + 1, 1, 1, 0);
+		}
+	}
+
+	const [least, largest] =
+		label.kind === "number" ? label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)) : [];
+	return {
+		inputs,
+		outputs: label.kind === "class" ? label.classes.length : 1,
+		count,
+		columnStarts: [...columnStarts, count],
+		curves,
+		direct,
+		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },
+		variance: Math.max(VARIANCE.yesNo, variance),
+		...blocksOf(count),
+	};
+}
+
+/** Where a curve's terms bend. All positions are float32 values, in encoded units. */
+export interface Shape {
+	/** Strictly ascending. */
+	readonly knots: readonly number[];
+	readonly median: number;
+	/** The line rises by 1 over this distance, from `low` to `high`. */
+	readonly spread: number;
+	readonly low: number;
+	readonly high: number;
+}
+
+/** Relative to the bounds. A steeper ramp would lose precision in the float32 network. */
+const MIN_GAP = 2 ** -18;
+const MIN_GAP_OF_SPREAD = 1e-3;
+/** The spread of a column whose quantiles coincide, relative to its bounds. */
+const UNKNOWN_SPREAD = 1 / 8;
+
+/** @param quantiles {@link KNOTS} for each curve */
+export function shapesOf({ curves, label }: Terms, quantiles: Float64Array): Shape[] {
+	const tail = label === undefined ? TAIL_SPREADS.classes : TAIL_SPREADS.number;
+	return curves.map(({ least, largest }, curve) => {
+		const own = quantiles.subarray(curve * KNOTS, (curve + 1) * KNOTS);
+		const finest = MIN_GAP * Math.max(largest - least, Math.abs(least) / 4, Math.abs(largest) / 4);
+		const measured = own[KNOTS - 1]! - own[0]!;
+		const gap = Math.max(finest, MIN_GAP_OF_SPREAD * measured);
+
+		const knots = [Math.fround(own[0]!)];
+		for (let k = 1; k < KNOTS; k++) knots.push(Math.fround(Math.max(own[k]!, knots[k - 1]! + gap)));
+
+		const covered = knots[KNOTS - 1]! - knots[0]!;
+		const spread = measured < 2 * finest ? Math.max(covered, UNKNOWN_SPREAD * (largest - least)) : covered;
+		const median = knots[KNOTS >> 1]!;
+		return {
+			knots,
+			median,
+			spread,
+			low: Math.fround(median - tail * spread),
+			high: Math.fround(median + tail * spread),
+		};
+	});
+}
+
+/** Writes a curve's terms for a value. */
+export function writeCurve(
+	{ knots, median, spread, low, high }: Shape,
+	value: number,
+	into: Float64Array,
+	at: number,
+): void {
+	for (let k = 0; k + 1 < KNOTS; k++)
+		into[at + k] = RAMP_HEIGHT * clamp((value - knots[k]!) / (knots[k + 1]! - knots[k]!), 0, 1);
+	into[at + KNOTS - 1] = (clamp(value, low, high) - median) / spread;
+}
+
+/** Writes a row's terms. A missing number's terms are their means, so that its flag alone has its effect. */
+export function writeTerms(
+	{ curves, direct, inputs }: Terms,
+	shapes: readonly Shape[],
+	means: Float64Array,
+	features: Float32Array,
+	row: number,
+	into: Float64Array,
+): void {
+	const start = row * inputs;
+	for (let curve = 0; curve < curves.length; curve++) {
+		const { input, hasFlag, firstTerm } = curves[curve]!;
+		writeCurve(shapes[curve]!, features[start + input]!, into, firstTerm);
+		if (hasFlag && features[start + input + 1] !== 0)
+			for (let k = firstTerm; k < firstTerm + KNOTS; k++) into[k] = means[k]!;
+	}
+	for (const { input, firstTerm, size, factor, isOneHot } of direct) {
+		let total = 0;
+		for (let i = 0; i < size; i++) {
+			into[firstTerm + i] = factor * features[start + input + i]!;
+			total += into[firstTerm + i]!;
+		}
+		// Only a blank record has no category. It must take as long as a real one (../local/rehearsal.ts).
+		if (isOneHot && total === 0) into[firstTerm] = 1;
+	}
+}
