@@ -1,5 +1,6 @@
 /** Guesses which columns of two sketched tables are the same. A wrong guess costs time only: no rows will match. */
-import { type ColumnProfile, DIGEST_RANGE, type Sketch, scramble } from "./sketch.ts";
+import { scramble } from "../../../src/data/hashing/scramble.ts";
+import { type ColumnProfile, DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
 /** Indices of a column in the earlier table and in the added one. */
 export type Pair = readonly [earlier: number, added: number];

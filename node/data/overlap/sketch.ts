@@ -4,6 +4,7 @@
  */
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
+import { scramble } from "../../../src/data/hashing/scramble.ts";
 import { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { inTurns } from "../../workers/inTurns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
@@ -124,13 +125,6 @@ export class Tokenizer {
 			tokens[at] = scramble(scramble(tokens[at]! ^ inner) ^ outer);
 		}
 	}
-}
-
-/** MurmurHash3's finalizer: a permutation that spreads values evenly for sampling. It hides nothing. */
-export function scramble(word: number): number {
-	const once = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
-	const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
-	return twice ^ (twice >>> 16);
 }
 
 /** Parquet and Postgres return booleans as 0 and 1, while a CSV file spells them out. */

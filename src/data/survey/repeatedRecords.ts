@@ -3,6 +3,7 @@
  * a record. Rows can also be equal by chance, but then they are so within a part too.
  */
 import type { ColumnChunk } from "../columns.ts";
+import { scramble } from "../hashing/scramble.ts";
 
 /** The number of rows with each hash, in a sample of one part. */
 export type RowCounts = ReadonlyMap<number, number>;
@@ -130,14 +131,8 @@ function mixColumn(column: Float64Array, rows: number, high: Int32Array, low: In
 		const isPlain = column[row]! > 0 || column[row]! < 0;
 		const first = isPlain ? words[2 * row]! : Number(column[row] === 0);
 		const second = isPlain ? words[2 * row + 1]! : 0;
-		const mixed = spread(spread(high[row]! ^ first) ^ second);
-		low[row] = spread(low[row]! + mixed) ^ first;
+		const mixed = scramble(scramble(high[row]! ^ first) ^ second);
+		low[row] = scramble(low[row]! + mixed) ^ first;
 		high[row] = mixed ^ low[row]!;
 	}
-}
-
-function spread(word: number): number {
-	const once = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
-	const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
-	return twice ^ (twice >>> 16);
 }

@@ -122,6 +122,6 @@ export class SurveyTotals {
 }
 
 /** Whether to look for signs that persons have several rows. */
-export function checksRepeats({ description, known }: SurveyedSet): boolean {
+function checksRepeats({ description, known }: SurveyedSet): boolean {
 	return description.person === undefined && known === undefined;
 }
