@@ -1,6 +1,7 @@
 /** The operator's report on records that have just been read, for a new dataset and for a delivery alike. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { nonRecordWarning } from "../../src/data/survey/nonRecords.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
 
@@ -21,13 +22,13 @@ export function requireLikely(description: DatasetSchema, summary: DataSummary):
 
 /** Returns the exact counts and the warnings. */
 export function reportOf(found: DataSummary): { summary: Summary; warnings: string[] } {
-	const { rows, columns, persons, unseenClasses, warnings = [] } = found;
+	const { rows, columns, persons, unseenClasses, nonRecords = [], warnings = [] } = found;
 	const doubts = doubtful(found).map(
 		(doubt) => `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`,
 	);
 	return {
 		summary: { rows, columns: [...columns], ...(persons && { persons }), unseenClasses: [...unseenClasses] },
-		warnings: [...doubts, ...manyCells(found), ...warnings],
+		warnings: [...doubts, ...manyCells(found), ...nonRecords.map(nonRecordWarning), ...warnings],
 	};
 }
 

@@ -14,7 +14,7 @@ import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed, isLegacySplit, personSplitter } from "../../../src/data/split/split.ts";
-import { asRefusal } from "../../../src/data/survey/nonRecords.ts";
+import { nonRecordRefusal } from "../../../src/data/survey/nonRecords.ts";
 import { type DataSummary, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
 import { unusable } from "../../../src/data/survey/unusableRecords.ts";
@@ -197,8 +197,7 @@ function requireRecords(
 	// In that case, the columns are probably in a different order.
 	const order =
 		location.kind === "csv" && location.format?.header === "none" && headerlessWarning(location.format);
-	// Filling in their cells would turn them into records.
-	const others = (summary.warnings ?? []).map(asRefusal);
+	const others = (summary.nonRecords ?? []).map(nonRecordRefusal);
 	throw new AlthingError(
 		problem.code,
 		[problem.message, order || [], others].flat().join(" "),

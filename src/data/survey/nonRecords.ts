@@ -18,8 +18,24 @@ const MAX_EMPTY_SHARE = 0.05;
 const SAMPLED_ROWS = 256;
 const USUAL_SHARE = 0.6;
 
-const TOTALS = "Some rows look like totals, subtotals or means of other rows";
-const NOTES = "Some rows at the end of a file look like notes, because they have no value for the schema";
+const FINDINGS = {
+	totals: {
+		what: "Some rows look like totals, subtotals or means of other rows",
+		advice:
+			"A total distorts results and holds other people's values, which weakens their privacy. Remove such rows and register the data again.",
+	},
+	notes: {
+		what: "Some rows at the end of a file look like notes, because they have no value for the schema",
+		advice: "Remove any notes and register the data again.",
+	},
+};
+
+/** Rows of one kind that seem to be no records. */
+export interface NonRecordFinding {
+	readonly kind: keyof typeof FINDINGS;
+	/** The first of them, such as `lines 4, 9`. */
+	readonly where: string;
+}
 
 /** The findings in some consecutive whole files, as plain data. */
 export interface NonRecordsPart {
@@ -78,26 +94,18 @@ export class NonRecords {
 	}
 }
 
-/** Returns the warnings for the operator. @param placesOf names the first records of a tally */
-export function nonRecordWarnings(
-	{ totals, notes }: Omit<NonRecordsPart, "sums">,
-	placesOf: (tally: Tallied) => string,
-): string[] {
-	return [
-		totals.count > 0 &&
-			`${TOTALS} (${placesOf(totals)}). They are read as records. A total distorts results and holds other people's values, which weakens their privacy. Remove such rows and register the data again.`,
-		notes.count > 0 &&
-			`${NOTES} (${placesOf(notes)}). They are read as records. Remove any notes and register the data again.`,
-	].filter((warning) => typeof warning === "string");
+export function nonRecordWarning({ kind, where }: NonRecordFinding): string {
+	return `${FINDINGS[kind].what} (${where}). They are read as records. ${FINDINGS[kind].advice}`;
 }
 
-/** Restates one of {@link nonRecordWarnings} for a source that is refused. */
-export function asRefusal(warning: string): string {
-	return warning.replace(/\. They are read as records\..*/, ": remove those first, and do not fill them in.");
+/** The advice for a source that is refused. Filling in their cells would turn these rows into records. */
+export function nonRecordRefusal({ kind, where }: NonRecordFinding): string {
+	return `${FINDINGS[kind].what} (${where}): remove those first, and do not fill them in.`;
 }
 
+/** Recognizes a {@link nonRecordWarning} in an RPC result, whose warnings are plain texts. */
 export function isNonRecordWarning(warning: string): boolean {
-	return warning.startsWith(TOTALS) || warning.startsWith(NOTES);
+	return Object.values(FINDINGS).some(({ what }) => warning.startsWith(what));
 }
 
 /** A row with the codes of all its columns. */

@@ -4,7 +4,7 @@ import type { PersonSummary } from "../persons/personSurvey.ts";
 import { type LineFinder, placeNamer, RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { addDigests } from "../split/splitSurvey.ts";
-import { NonRecords, type NonRecordsPart, nonRecordWarnings } from "./nonRecords.ts";
+import { type NonRecordFinding, NonRecords, type NonRecordsPart } from "./nonRecords.ts";
 
 const FINDINGS = ["missing", "unreadable", "outside"] as const;
 
@@ -32,6 +32,7 @@ export interface DataSummary {
 	readonly persons?: PersonSummary;
 	/** Classes of the public list that no record has. */
 	readonly unseenClasses: readonly string[];
+	readonly nonRecords?: readonly NonRecordFinding[];
 	/** Readings that the operator should check. */
 	readonly warnings?: readonly string[];
 }
@@ -198,10 +199,10 @@ export class RecordSurvey {
 		if (this.#label !== undefined && label.kind !== "none")
 			columns.push(summaryOf(label.column, "label", this.#label, placesOf));
 		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
-		return withWarnings(
-			{ rows: this.#rows, columns, unseenClasses },
-			nonRecordWarnings(nonRecords, placesOf),
-		);
+		const found = (["totals", "notes"] as const)
+			.filter((kind) => nonRecords[kind].count > 0)
+			.map((kind) => ({ kind, where: placesOf(nonRecords[kind]) }));
+		return { rows: this.#rows, columns, unseenClasses, ...(found.length > 0 && { nonRecords: found }) };
 	}
 }
 

@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { isNonRecordWarning } from "../../../../src/data/survey/nonRecords.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 
 /** A ward's code, -1 if it is not listed, and two numbers. */
@@ -23,12 +22,12 @@ function surveyOf(files: readonly (readonly Row[])[], chunkRows = 2048): RecordS
 	return survey;
 }
 
-const warningsOf = async (survey: RecordSurvey) => (await survey.summary([], undefined)).warnings ?? [];
+const findingsOf = async (survey: RecordSurvey) => (await survey.summary([], undefined)).nonRecords ?? [];
 
 /** Returns what is reported, such as `totals (record 61)`. */
 async function reported(...files: (readonly Row[])[]): Promise<string> {
-	const warnings = (await warningsOf(surveyOf(files))).filter(isNonRecordWarning);
-	return warnings.map((one) => one.replace(/.*?like (totals|notes).*?(\(.*?\)).*/, "$1 $2")).join("; ");
+	const findings = await findingsOf(surveyOf(files));
+	return findings.map(({ kind, where }) => `${kind} (${where})`).join("; ");
 }
 
 let state = 1;
@@ -126,7 +125,7 @@ it("warns alike for any chunks and any shards", async () => {
 	const isSame = async (shards: Row[][][], chunkRows: number) => {
 		const merged = new RecordSurvey(schema);
 		for (const files of shards) merged.merge(structuredClone(surveyOf(files, chunkRows).part()));
-		expect(await warningsOf(merged)).toEqual(await warningsOf(surveyOf(shards.flat())));
+		expect(await findingsOf(merged)).toEqual(await findingsOf(surveyOf(shards.flat())));
 	};
 	const shards = fc.array(fc.array(file, { maxLength: 2 }), { maxLength: 3 });
 	await fc.assert(fc.asyncProperty(shards, fc.integer({ min: 1, max: 9 }), isSame), {
