@@ -42,6 +42,14 @@ const FEATHER = {
 	advice: withPython("pandas pyarrow", "pandas", "pandas.read_feather(sys.argv[1])"),
 };
 
+/** A line that is one JSON object, or the start of an array of them. A table's first cell may be JSON too. */
+const JSON_START = String.raw`(?:\{ *"[^\t\n]*(?:\} *\r?\n|$)|\[\s*\{)`;
+
+/** Matches JSON below lines that begin with a pattern. */
+function jsonBelow(line: string): RegExp {
+	return new RegExp(String.raw`^(?:\xef\xbb\xbf)?\s*(?:(?:${line})[^\n]*\n\s*)+${JSON_START}`);
+}
+
 const SIGNATURES: readonly Signature[] = [
 	{ start: "PK\x05\x06", what: "an empty ZIP archive", advice: unpack },
 	{
@@ -86,6 +94,16 @@ const SIGNATURES: readonly Signature[] = [
 		advice: () => "Download the table itself and add that file.",
 	},
 	{ has: /^(?:\xef\xbb\xbf)?<\?xml/, what: "an XML document", advice: saveAsTable },
+	{
+		has: jsonBelow(String.raw`#|//|/\*`),
+		what: "JSON with comments",
+		advice: () => "Remove the comment lines.",
+	},
+	{
+		has: jsonBelow("```|~~~"),
+		what: "JSON in a Markdown code block",
+		advice: () => "Remove the lines that open and close the block.",
+	},
 ];
 
 /** @param start the first bytes of a file, as Latin-1 */

@@ -97,13 +97,22 @@ describe("other formats", () => {
 		[/\.xls.*soffice/, Buffer.from("d0cf11e0a1b11ae1", "hex")],
 		[/\.ods.*soffice/, "PK\x03\x04\x14mimetypeapplication/vnd.oasis.opendocument.spreadsheet"],
 		[/\.rds.*readRDS/, gzipSync("X\n\0\0\0\x03")],
+		[/JSON with comments.*Remove/, '# exported today\n# by Ann\n{"a": 1, "b": 2}\n{"a": 3, "b": 4}\n'],
+		[/JSON with comments/, '\ufeff// visits\r\n\r\n[\r\n  {\r\n"a": 1}]'],
+		[/JSON with comments/, `/* visits */\n{"a": "${"x".repeat(5000)}"}\n`],
+		[/Markdown code block.*Remove/, '```jsonl\n{"a": 1}\n{"a": 2}\n```\n'],
 		[/binary file of unknown format/, Uint8Array.from({ length: 999 }, () => 256 * random())],
 	])("%s is named by its first bytes", async (message, content) => {
 		await expect(fileKind(saved(content))).rejects.toMatchObject(refusal("data.wrong_format", message));
 	});
 
 	it("are not what a header that begins like one makes of a text", async () => {
-		for (const text of ["PAR1,PAR2\n1,2\n", "X\n1\n"])
+		for (const text of [
+			"PAR1,PAR2\n1,2\n",
+			"X\n1\n",
+			'#doc,n\n{"a": 1},2\n',
+			'#doc\tb\n{"a": 1}\t{"b": 2}\n',
+		])
 			expect((await fileKind(saved(text))).kind).toBe("text");
 	});
 });
