@@ -9,7 +9,7 @@ import { personAdvice } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
 import { shortList } from "./report.ts";
-import { fileName } from "./sources/folders/localFile.ts";
+import { fileName } from "./sources/folders/shownPaths.ts";
 import type { FolderLocation } from "./sources/location.ts";
 
 /** Far outside the error of the sketch's estimate of distinct rows. */
@@ -44,9 +44,10 @@ export function repeatedFileWarnings(
 		if (earlier === undefined) firstOf.set(`${fingerprint}/${rows}`, part);
 		else found.set(part, { part, earlier, rows });
 	}
+	const nameOf = (index: number) => fileName(folder.path, folder.files[index]!.path, index);
 	const files = [...found.values()].map(
 		({ part, earlier, rows }) =>
-			`${fileName(folder, part)} has ${samples.rate < 1 ? "about " : ""}${rows} of ${fileName(folder, earlier)}`,
+			`${nameOf(part)} has ${samples.rate < 1 ? "about " : ""}${rows} of ${nameOf(earlier)}`,
 	);
 	if (files.length === 0) return [];
 	return [

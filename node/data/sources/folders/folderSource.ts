@@ -11,9 +11,9 @@ import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";
 import { isOnS3 } from "../s3/endpoint.ts";
 import { partitionOf } from "../tables/partitions.ts";
-import { fileName, type LocalFile, localFile } from "./localFile.ts";
+import { type LocalFile, localFile } from "./localFile.ts";
 import { alikeBatches, type Run, runsOf } from "./runs.ts";
-import { renamedIn, withoutValues } from "./shownPaths.ts";
+import { fileName, renamedIn, withoutValues } from "./shownPaths.ts";
 
 type Read<T> = (source: RecordSource, run: readonly FolderFile[]) => AsyncIterable<T>;
 
@@ -145,7 +145,10 @@ export async function openFolder(
 			const file = files[index]!;
 			const own = some.map((record) => record - starts[index]!);
 			const lines = file.format && (await ask(file, passSignal(), ({ texts }) => texts!.linesOf!(own)));
-			const found = { file: fileName(folder, index), unit: lines ? "line" : "record" } as const;
+			const found = {
+				file: fileName(folder.path, file.path, index),
+				unit: lines ? "line" : "record",
+			} as const;
 			places.push(
 				...own.map((record, i) => ({ ...found, number: (lines?.[i] as number | undefined) ?? record })),
 			);

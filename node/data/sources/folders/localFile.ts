@@ -1,9 +1,9 @@
 /** Gives a folder's file a name for messages, and a local path, which for an object on S3 is that of a temporary copy. */
 import { changed } from "../../../../src/data/split/split.ts";
 import { versionOf } from "../fileDigest.ts";
-import { type FolderFile, type FolderLocation, stampOf } from "../location.ts";
+import { type FolderFile, stampOf } from "../location.ts";
 import type { FileAccess } from "../remoteSettings.ts";
-import { renamedIn, shownPath } from "./shownPaths.ts";
+import { renamedIn } from "./shownPaths.ts";
 
 type PinnedFile = Pick<FolderFile, "path" | "sizeBytes" | "version" | "digest" | "credentialsFile">;
 
@@ -45,10 +45,4 @@ export async function withLocalFile<T>(
 	} finally {
 		await release();
 	}
-}
-
-/** Names a file within its folder. Partition values are cells, so its number stands in for them. */
-export function fileName({ path, files }: FolderLocation, index: number): string {
-	const name = shownPath(path, files[index]!.path).slice(path.replace(/\/$/, "").length + 1);
-	return name.includes("=*") ? `${name} (file ${index + 1})` : name;
 }

@@ -21,7 +21,7 @@ import { partitionOf } from "../tables/partitions.ts";
 import { badFolder, type ListedFile, listFolder } from "./listing.ts";
 import { withLocalFile } from "./localFile.ts";
 import { batchesOf } from "./runs.ts";
-import { shownPath, withoutValues } from "./shownPaths.ts";
+import { shownFile, withoutValues } from "./shownPaths.ts";
 
 type Options = Omit<FileOptions, "raw"> & { readonly signal?: AbortSignal | undefined };
 
@@ -84,13 +84,12 @@ export async function manifestOf(
 	const doubts: string[] = [];
 	let header: string[] | undefined;
 	let features: ReadonlySet<string> | undefined;
-	let seen = 0;
 	let empty = 0;
 	const add = (found: Examined | undefined) => {
-		seen++;
 		if (found === undefined || found.file.records === 0) return void empty++;
 		const { file } = found;
-		const shown = `${shownPath(folder, file.path)} (file ${seen})`;
+		// A refusal counts every listed file, and a dataset only its own.
+		const shown = shownFile(folder, file.path, files.length + empty);
 		// Files of different programs may mean different numbers by 2.117.
 		if (!isDeepStrictEqual(dialectOf(file), dialectOf(files[0] ?? file)))
 			throw badFolder(
@@ -112,7 +111,8 @@ export async function manifestOf(
 		const hasHeader = format !== undefined && isDeepStrictEqual(format.columns, header);
 		files.push(hasHeader ? { ...file, format: { ...format, columns: [] } } : file);
 		columns.add(found.columns);
-		doubts.push(...found.warnings.map((warning) => `${shown}: ${warning}`));
+		const kept = shownFile(folder, file.path, files.length - 1);
+		doubts.push(...found.warnings.map((warning) => `${kept}: ${warning}`));
 	};
 	const take = (found: readonly (Examined | undefined)[]) => found.forEach(add);
 	await (examine?.(unread, paths, take) ??

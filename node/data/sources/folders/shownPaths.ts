@@ -2,16 +2,19 @@
 import { relative, sep } from "node:path";
 import { AlthingError } from "../../../../crypto/error.ts";
 
-/** Returns a file's path for messages. Partition values are cells, so they are left out. */
-export function shownPath(folder: string, path: string): string {
+/**
+ * Names a file within its folder. Partition values are cells, so the file's number stands in for them.
+ * @param index the file's place in the folder
+ */
+export function fileName(folder: string, path: string, index?: number): string {
 	const names = relative(folder, path).split(sep);
-	return [folder.replace(/\/$/, ""), ...names.map((name) => name.replace(/=.*/s, "=*"))].join("/");
+	const name = names.map((one) => one.replace(/=.*/s, "=*")).join("/");
+	return index !== undefined && name.includes("=*") ? `${name} (file ${index + 1})` : name;
 }
 
-/** Like {@link shownPath}, and tells files apart that it would name alike. @param index the file's place in the folder */
+/** Returns a file's whole path, with its {@link fileName}. */
 export function shownFile(folder: string, path: string, index?: number): string {
-	const shown = shownPath(folder, path);
-	return index === undefined || shown === path ? shown : `${shown} (file ${index + 1})`;
+	return `${folder.replace(/\/$/, "")}/${fileName(folder, path, index)}`;
 }
 
 /** Restates an error about a file with its {@link shownFile}. */
