@@ -6,6 +6,7 @@
 import type { NodeEvent } from "../node/api/call.ts";
 import { bytesText, printable } from "../node/cli/common/text.ts";
 import { accuracyText, lossText } from "../src/techniques/training/evaluation/metricText.ts";
+import { Smoother } from "../src/techniques/training/evaluation/smoothing.ts";
 import type { Daemon } from "./daemon.ts";
 import type { RoundReport } from "./eventFeed.ts";
 import type { Reporter } from "./reporter.ts";
@@ -52,6 +53,7 @@ export class Progress {
 	readonly #plannedRounds: number;
 	#pending: { readonly round: number; readonly reports: ReadonlyMap<Daemon, RoundReport> } | undefined;
 	#headed = false;
+	readonly #curve = new Smoother<RoundReport>();
 	/** The messages already printed. Most events are reported by every node. */
 	readonly #told = new Set<string>();
 
@@ -89,13 +91,14 @@ export class Progress {
 			this.#headed = true;
 			this.#reporter.text(COLUMNS.map(([title, width]) => title.padEnd(width)).join(""));
 		}
+		const shown = this.#curve.next(first);
 		const cells = [
 			`${pending.round}/${this.#plannedRounds}`,
 			first.coordinator === undefined ? "none" : name(first.coordinator),
 			String(cohort.length),
 			String(survivors.length),
-			lossText({ ...first, evaluationLoss: loss }) ?? "-",
-			accuracyText(first) ?? (first.tooNoisy ? "too noisy" : "-"),
+			lossText({ ...shown, evaluationLoss: shown.evaluationLoss ?? first.trainingLoss }) ?? "-",
+			accuracyText(shown) ?? (shown.tooNoisy ? "too noisy" : "-"),
 			epsilon === 0 ? "-" : epsilon.toFixed(2),
 			bytesText(Math.round(costs.bytesSent)),
 			costs.seconds.toFixed(1),
@@ -104,6 +107,7 @@ export class Progress {
 		const leftOut = (first.leftOut ?? []).map(name);
 		const excluded = (first.excluded ?? []).map(name);
 		const remarks = [
+			...(shown.smoothedPoints === undefined ? [] : [`mean of ${shown.smoothedPoints} evaluations`]),
 			...(missing.length === 0 ? [] : [`without ${missing.join(", ")}`]),
 			...(leftOut.length === 0 ? [] : [`rule leaves out ${leftOut.join(", ")}`]),
 			...(excluded.length === 0 ? [] : [`excluded ${excluded.join(", ")}`]),

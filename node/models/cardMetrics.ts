@@ -3,10 +3,15 @@
 import { type Interval, roundedInterval } from "../../src/jobs/results/digits.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import { lacksInterval, roundedEstimate } from "../../src/techniques/training/evaluation/metricText.ts";
-import { intervalNote } from "../../src/techniques/training/evaluation/qualityText.ts";
+import {
+	intervalNote,
+	qualityRows,
+	verdictsOn,
+} from "../../src/techniques/training/evaluation/qualityText.ts";
 import { keepsOwnLayers } from "../../src/techniques/training/job/personalizationChoice.ts";
 import { usesAllRecords } from "../../src/techniques/training/job/statisticsChoice.ts";
 import type { ModelSpec } from "./jobModel.ts";
+import { qualityFigure } from "./qualityFigure.ts";
 import type { ModelMetrics } from "./records.ts";
 
 /** Significant digits for a metric without an interval. */
@@ -16,7 +21,7 @@ const DIGITS = { exact: 4, noisy: 2 };
 export function cardMetrics(
 	{ data, privacy }: ModelSpec,
 	shown: ModelMetrics,
-): Pick<ModelCardFacts, "metrics" | "intervals"> {
+): Pick<ModelCardFacts, "metrics" | "intervals" | "quality"> {
 	const metrics: Record<string, number> = {};
 	const intervals: Record<string, Interval> = {};
 	const add = (name: string, value: number | undefined, interval?: Interval): void => {
@@ -31,8 +36,19 @@ export function cardMetrics(
 		add("standard error of it, by noise", shown.meanErrorMargin);
 	} else add("held-out loss", shown.evaluationLoss, shown.evaluationLossInterval);
 	add("held-out accuracy", shown.accuracy, shown.accuracyInterval);
+	add("held-out AUC", shown.auc, shown.aucInterval);
+	add("held-out R squared", shown.r2, shown.r2Interval);
+	add("held-out mean prediction", shown.meanPredicted, shown.meanPredictedInterval);
+	add("held-out true rate", shown.observedRate, shown.observedRateInterval);
 	if (shown.evaluatedRounds !== undefined) metrics["rounds of the evaluated model"] = shown.evaluatedRounds;
-	return { metrics, ...(Object.keys(intervals).length > 0 && { intervals }) };
+
+	const rows = shown.testRecords === undefined ? [] : qualityRows(shown, label);
+	const quality = { rows, warnings: verdictsOn(shown, label), figure: qualityFigure(shown, label) };
+	return {
+		metrics,
+		...(Object.keys(intervals).length > 0 && { intervals }),
+		...(rows.length > 0 && { quality }),
+	};
 }
 
 /**

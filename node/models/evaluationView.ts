@@ -5,6 +5,9 @@ import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 /** `RoundMetrics`, as they are certified and stored. */
 type Metrics = Readonly<Record<string, number | undefined>>;
 
+/** Matches the metrics that are points of the ROC or calibration curve. */
+export const CURVE_POINT = /^(roc|bin)\d/;
+
 export function evaluationView(metrics: Metrics): HeldOutMetrics {
 	const view: HeldOutMetrics = {
 		evaluationLoss: metrics.loss,

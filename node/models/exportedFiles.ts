@@ -1,11 +1,18 @@
 /** The files included in every model export. */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
-import { type ModelCard, modelCardJson } from "../../src/learning/formats/modelCard.ts";
+import {
+	type ModelCard,
+	type ModelCardFacts,
+	modelCardJson,
+	QUALITY_FILE,
+} from "../../src/learning/formats/modelCard.ts";
 import type { ModelArtifact } from "../api/jobs/models.ts";
 import { signatureFiles } from "../threshold/signatureFiles.ts";
 
 export const BINARY = "application/octet-stream";
+export const CARD_FILE = "model-card.md";
+export const SVG = "image/svg+xml";
 
 export function textFile(name: string, mediaType: string, content: string): ModelArtifact {
 	return { name, mediaType, bytes: new TextEncoder().encode(content) };
@@ -16,10 +23,15 @@ export function hashesOf(files: readonly ModelArtifact[]): Record<string, string
 	return Object.fromEntries(files.map(({ name, bytes }) => [name, toHex(sha256(bytes))]));
 }
 
+/** Returns the picture of the model's ROC and calibration curves, if it has any. */
+export function qualityFiles({ quality }: ModelCardFacts): ModelArtifact[] {
+	return quality?.figure === undefined ? [] : [textFile(QUALITY_FILE, SVG, quality.figure.svg)];
+}
+
 /** Returns the card as Markdown and JSON, plus the federation's signature if it exists. */
 export function cardFiles(card: ModelCard<object>, markdown: string): ModelArtifact[] {
 	return [
-		textFile("model-card.md", "text/markdown; charset=utf-8", markdown),
+		textFile(CARD_FILE, "text/markdown; charset=utf-8", markdown),
 		textFile("model-card.json", "application/json", modelCardJson(card)),
 		...(card.signature === undefined ? [] : signatureFiles(card.signature)),
 	];

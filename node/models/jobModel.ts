@@ -1,6 +1,7 @@
 /** The interface to a job's model, implemented by each model family (networks/ and trees/). */
 
 import { AlthingError } from "../../crypto/error.ts";
+import type { Figure } from "../../src/charts/figure.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
@@ -21,6 +22,14 @@ export interface ModelSource<Spec extends ModelSpec> {
 	state(): Promise<Uint8Array>;
 }
 
+export interface HeaderOptions {
+	/**
+	 * Returns the feature column names in this organization's file, or none if the dataset is not registered
+	 * anymore.
+	 */
+	readonly header: (data: ModelSpec["data"]) => readonly string[];
+}
+
 export interface ModelIdentity {
 	/** The parameter hash shown on the model card. */
 	readonly hash: Uint8Array;
@@ -39,6 +48,8 @@ export interface JobModel {
 	identity(): Promise<ModelIdentity>;
 	/** Renders the model card as Markdown. */
 	card(facts: ModelCardFacts): Promise<string>;
+	/** Draws each column's effect. */
+	figures(): Promise<Figure[]>;
 	/** Returns the personal model's evaluation, or undefined if there is no personal model. */
 	personalEvaluation(): Promise<Partial<PersonalEvaluation> | undefined>;
 	/**

@@ -196,10 +196,10 @@ export class Models implements ModelService {
 		};
 	}
 
-	/** Returns the figures that explain a job's model. There are none without a model, or for a network. */
+	/** Returns the figures that explain a job's model. There are none without a model. */
 	async figures(jobId: string): Promise<Figure[]> {
 		const model = (await this.#recorded.ofJob(jobId))?.model;
-		return model instanceof JobTrees ? await model.figures() : [];
+		return (await model?.figures()) ?? [];
 	}
 
 	/** Returns the ids of finished jobs with several participants and a shared model. */

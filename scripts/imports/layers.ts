@@ -62,6 +62,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/privacy/budget/unitText.ts",
 	"src/techniques/training/evaluation/metricText.ts",
 	"src/techniques/training/evaluation/qualityText.ts",
+	"src/techniques/training/evaluation/smoothing.ts",
 ];
 export const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
 

@@ -8,7 +8,14 @@ import {
 	lossText,
 	metricsText,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
-import type { QualityRow } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import {
+	intervalNote,
+	labelOfJob,
+	type QualityRow,
+	qualityRows,
+	verdictsOn,
+} from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { bytesText, figure, peoplesRound, printable, shortPeer, table } from "../common/text.ts";
@@ -19,7 +26,8 @@ import { revealsExactly } from "./disclosureText.ts";
  * @param names the organizations' names, by peer id
  */
 export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, out: Output): string[] {
-	const { history, finalEvaluation } = job;
+	const { finalEvaluation } = job;
+	const history = smoothed(job.history);
 	const isRegression = [...history, finalEvaluation].some((one) => one?.meanError !== undefined);
 	const quality = isRegression ? ["MEAN ERROR"] : ["LOSS", "ACCURACY"];
 	const rounds = table(
@@ -36,11 +44,11 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 		"No rounds yet.",
 		out.colors.bold,
 	);
-	const notes = curveNotes(job).join("\n");
+	const notes = curveNotes({ ...job, history }).join("\n");
 	return [
 		rounds,
 		...(notes === "" ? [] : [notes]),
-		...(finalEvaluation === undefined ? [] : [finalEvaluationText(finalEvaluation)]),
+		...(finalEvaluation === undefined ? [] : finalQuality(job, finalEvaluation)),
 	];
 }
 
@@ -61,20 +69,37 @@ function curveNotes({ history, promise, localMetrics }: JobDetail): string[] {
 			"These metrics contain noise and may be far off. The version that started this job recorded no intervals.",
 		history.map(informative).some((one) => (one.accuracyInterval ?? one.meanErrorInterval) !== undefined) &&
 			"In parentheses: 95 % intervals for the noise.",
+		smoothingNote(history),
 		leftOut > 0 && `The metrics of ${leftOut} of ${history.length} rounds are mostly noise and are left out.`,
-	].filter((note) => note !== false);
+	].filter((note) => typeof note === "string");
+}
+
+function finalQuality(job: JobDetail, evaluation: RoundView): string[] {
+	const label = labelOfJob(job);
+	const rows = evaluation.testRecords === undefined ? [] : qualityRows(evaluation, label);
+	if (rows.length === 0) return [finalEvaluationText(evaluation)];
+	const notes = [
+		intervalNote(evaluation, { hasNoise: job.promise !== undefined, unit: job.promise?.unit }),
+		...verdictsOn(evaluation, label).map((verdict) => `warning: ${printable(verdict)}`),
+	];
+	return [`${finalHeading(evaluation)}:\n${qualityTable(rows)}`, notes.join("\n")];
+}
+
+function finalHeading({ survivors }: RoundView): string {
+	return `final model on the test set${survivors.length === 1 ? "" : ` of ${survivors.length} organizations`}`;
 }
 
 export function qualityTable(rows: readonly QualityRow[]): string {
 	const cells = rows.map(({ measure, model, baseline }) => [printable(measure), model, baseline]);
-	return table(["ON THE TEST SET", "MODEL", "BASELINE"], cells, "");
+	return table(["TEST METRIC", "MODEL (95 % INTERVAL)", "BASELINE"], cells, "");
 }
 
 export function finalEvaluationText(evaluation: RoundView): string {
 	const metrics = metricsText(evaluation);
 	if (metrics === undefined) return "final model: not evaluated; `althing model evaluate` measures it";
-	const { survivors, accuracyInterval, meanErrorInterval } = informative(evaluation);
-	const whose = survivors.length === 1 ? "" : ` of ${survivors.length} organizations`;
-	const noise = (accuracyInterval ?? meanErrorInterval) === undefined ? "" : ", with 95 % intervals";
-	return `final model on the test set${whose}${noise}: ${metrics}`;
+	const { accuracyInterval, meanErrorInterval, testRecords } = informative(evaluation);
+	const covered = testRecords === undefined ? "the noise" : "sampling error and any noise";
+	const intervals =
+		(accuracyInterval ?? meanErrorInterval) === undefined ? "" : `, with 95 % intervals for ${covered}`;
+	return `${finalHeading(evaluation)}${intervals}: ${metrics}`;
 }

@@ -14,6 +14,7 @@ import {
 	metricsText,
 	NO_INTERVAL,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { Smoother } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import type { NodeEvent } from "../../api/call.ts";
 import {
 	GAP_EVENT,
@@ -141,6 +142,7 @@ class Progress {
 	#hasLocalMetrics = false;
 	#isExact = false;
 	#delta: number | undefined;
+	readonly #curve = new Smoother<RoundView>();
 	#lastRound = -1;
 	/** The last notice printed about the job exceeding its epsilon. */
 	#excess: unknown;
@@ -230,9 +232,11 @@ class Progress {
 		this.#out.line({ type: JOB_EVALUATED_EVENT, data: evaluation }, ({ data }) => finalEvaluationText(data));
 	}
 
-	#metrics(round: RoundView): string[] {
+	#metrics(given: RoundView): string[] {
+		const round = this.#curve.next(given);
 		const text = metricsText(round);
 		if (text === undefined) return [];
+		if (round.smoothedPoints !== undefined) return [`${text}, mean of ${round.smoothedPoints} evaluations`];
 		return [
 			!this.#isExact && !this.#hasLocalMetrics && lacksInterval(round) ? `${text} (${NO_INTERVAL})` : text,
 		];

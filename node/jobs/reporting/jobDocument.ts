@@ -25,6 +25,13 @@ import {
 } from "../../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { metricsText } from "../../../src/techniques/training/evaluation/metricText.ts";
+import {
+	intervalNote,
+	labelOfJob,
+	qualityRows,
+	verdictsOn,
+} from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { smoothed } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { SOFTWARE } from "../../version.ts";
 
@@ -132,18 +139,30 @@ function resultBlocks(job: JobDetail): Block[] {
 		tables = [],
 		details = [],
 	} = job.presentation?.result ?? {};
-	const measured = [...job.history, ...(job.finalEvaluation ? [job.finalEvaluation] : [])].findLast(
+	const measured = [...smoothed(job.history), ...(job.finalEvaluation ? [job.finalEvaluation] : [])].findLast(
 		metricsText,
 	);
+	const quality = measured?.testRecords === undefined ? [] : qualityRows(measured, labelOfJob(job));
 	const trained: Field[] = [
 		...(job.parameters === undefined ? [] : [["Parameters", job.parameters.toLocaleString("en")] as const]),
 		...(job.model === undefined ? [] : [["Rounds", String(job.round)] as const]),
-		...(measured ? [[`Test metrics after ${measured.round} rounds`, metricsText(measured)!] as const] : []),
+		...(measured && quality.length === 0
+			? [[`Test metrics after ${measured.round} rounds`, metricsText(measured)!] as const]
+			: []),
 	];
-	const facts = [...labeled(values), ...trained];
+	const against = quality.map(
+		({ measure, model, baseline }): Field => [
+			capitalized(measure),
+			baseline ? `${model}; baseline ${baseline}` : model,
+		],
+	);
+	const covered = { hasNoise: job.promise !== undefined, unit: job.promise?.unit };
+	const judged =
+		quality.length === 0 ? [] : [intervalNote(measured!, covered), ...verdictsOn(measured!, labelOfJob(job))];
+	const facts = [...labeled(values), ...trained, ...against];
 	return [
 		...warnings.map(warningBlock),
-		...[...(caption === undefined || sections ? [] : [caption]), ...summary].map(paragraph),
+		...[...(caption === undefined || sections ? [] : [caption]), ...summary, ...judged].map(paragraph),
 		...(facts.length === 0 ? [] : [fields(...facts)]),
 		...[...tables, ...details].flatMap((table) => tableBlocks(printed(table, job))),
 	];

@@ -6,9 +6,11 @@ import { csvLine } from "../../../src/csv.ts";
 import type { Document } from "../../../src/documents/blocks.ts";
 import { htmlOf } from "../../../src/documents/html.ts";
 import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import { labelOfJob } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JobReportService } from "../../api/jobs/jobReports.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { qualityFigure } from "../../models/qualityFigure.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { fieldRows } from "./fieldRows.ts";
 import { jobDocument, namesIn, specOf } from "./jobDocument.ts";
@@ -28,7 +30,8 @@ export class JobReports implements JobReportService {
 	}
 
 	async figures(job: JobDetail, { caller }: CallContext): Promise<Figure[]> {
-		const own = (await reportingOf(job))?.figures() ?? [];
+		const quality = job.finalEvaluation && qualityFigure(job.finalEvaluation, labelOfJob(job));
+		const own = [...((await reportingOf(job))?.figures() ?? []), ...(quality ? [quality] : [])];
 		if (job.model === undefined || !MODEL_ROLES.includes(caller.role)) return own;
 		return [...own, ...(await this.#modelFigures(job.model))];
 	}

@@ -2,6 +2,7 @@
 import type { Figure } from "../../../src/charts/figure.ts";
 import { learningCurve } from "../../../src/charts/learningCurve.ts";
 import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 
 export const METRICS = [
@@ -23,14 +24,19 @@ export function measurementsOf(
 	});
 }
 
-export function learningFigures(job: JobDetail): Figure[] {
+export function learningFigures(given: JobDetail): Figure[] {
+	const job = { ...given, history: smoothed(given.history) };
 	const noise =
 		job.promise === undefined
 			? ""
-			: " Values are noisy, and a band is their 95% interval. Rounds without a usable measurement are left out.";
+			: ` Values are noisy, and a band is the 95% interval of their noise. Rounds without a usable measurement are left out. ${smoothingNote(job.history) ?? ""}`.trimEnd();
+	const sampling =
+		job.finalEvaluation?.testRecords === undefined
+			? ""
+			: " The last point's interval includes sampling error.";
 	const caption = job.localMetrics
 		? "Measured on this organization's own records, without noise."
-		: `Measured over the participating organizations.${noise}`;
+		: `Measured over the participating organizations.${noise}${sampling}`;
 	return METRICS.flatMap((metric) => {
 		const measurements = measurementsOf(job, metric);
 		if (measurements.length < 2) return [];

@@ -9,6 +9,7 @@ import type { Specification } from "../../../src/jobs/specification.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { mechanismOf } from "../../../src/privacy/budget/report.ts";
 import type { Budgets } from "../../budget/budgets.ts";
+import { CURVE_POINT } from "../../models/evaluationView.ts";
 import type { MechanismExecution, Store } from "../../store/index.ts";
 import type { FinishedRound, Payment, Recovered } from "../runs/run.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -181,7 +182,7 @@ export class RecordKeeping {
 			parameters: { ...ran.parameters, round, partition, event: facts(event) },
 			epsilonConsumed: Math.max(0, spent - earlier),
 			deltaConsumed: charge.extraDelta,
-			utilityMetrics: facts(ran.metrics),
+			utilityMetrics: facts(withoutCurves(ran.metrics)),
 			durationMs: ran.durationMs,
 			executedAt: ran.at,
 		});
@@ -235,6 +236,10 @@ interface Execution {
 	readonly metrics: FinishedRound["metrics"];
 	readonly durationMs: number;
 	readonly at: string;
+}
+
+function withoutCurves(metrics: Execution["metrics"]): Execution["metrics"] {
+	return Object.fromEntries(Object.entries(metrics).filter(([name]) => !CURVE_POINT.test(name)));
 }
 
 function budgetId(dataset: string, jobId: string): string {

@@ -6,6 +6,7 @@
 import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { Figure } from "../../../src/charts/figure.ts";
 import {
 	createModelCard,
 	type ModelCardFacts,
@@ -18,14 +19,22 @@ import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSp
 import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
-import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
+import { decodeGlobalState, type GlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { fittingFormat, networkFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
-import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
+import { CARD_FILE, hashesOf, qualityFiles } from "../exportedFiles.ts";
+import {
+	type HeaderOptions,
+	type JobModel,
+	type ModelIdentity,
+	type ModelSource,
+	noPersonalModel,
+} from "../jobModel.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
+import type { ExplainedNetwork } from "./explanation.ts";
 import { globalModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
 
-export interface NetworkOptions {
+export interface NetworkOptions extends HeaderOptions {
 	/** Computes the model's outputs for scaled features, in the worker pool. */
 	readonly predict: (
 		spec: ResolvedJobSpec,
@@ -84,7 +93,45 @@ export class JobNetwork implements JobModel {
 		const { description } = this.#source.spec.data;
 		const { artifactsOf } = await import("./artifacts.ts");
 		const shown = own === undefined || showsOwnFigures ? own : { ...own, evaluation: undefined };
-		return artifactsOf(trained, fitting, description, (files) => this.#facts({ ...facts, files }, shown));
+		if (own !== undefined)
+			return artifactsOf(trained, fitting, description, (files) => this.#facts({ ...facts, files }, shown));
+
+		const { exportedExplanation } = await import("./explanation.ts");
+		const { section: explanation, files: effects } = await exportedExplanation(await this.#explained());
+		const pictures = [...qualityFiles(facts), ...effects];
+		const all = artifactsOf(trained, fitting, description, (files) =>
+			this.#facts({ ...facts, explanation, files: { ...files, ...hashesOf(pictures) } }, undefined),
+		);
+		return all.toSpliced(
+			all.findIndex(({ name }) => name === CARD_FILE),
+			0,
+			...pictures,
+		);
+	}
+
+	async figures(): Promise<Figure[]> {
+		const { networkFigures } = await import("./explanation.ts");
+		return await networkFigures(await this.#explained());
+	}
+
+	async #explained(): Promise<ExplainedNetwork> {
+		const { spec } = this.#source;
+		const state = await this.#state();
+		const header = this.#options.header(spec.data);
+		return {
+			spec,
+			state,
+			header,
+			predict: (features) => this.#options.predict(spec, state.parameters, features),
+		};
+	}
+
+	async #state(): Promise<GlobalState> {
+		const { spec } = this.#source;
+		return decodeGlobalState(
+			await this.#source.state(),
+			clustersOf(spec.personalization) * parameterCount(modelOf(spec)),
+		);
 	}
 
 	async fileHashes(): Promise<Record<string, string> | undefined> {
@@ -137,7 +184,7 @@ export class JobNetwork implements JobModel {
 		const model = modelOf(spec);
 		const clusters = clustersOf(spec.personalization);
 		const count = parameterCount(model);
-		const { parameters } = decodeGlobalState(await this.#source.state(), clusters * count);
+		const { parameters } = await this.#state();
 		return Array.from({ length: clusters }, (_, cluster) => ({
 			model,
 			parameters: parameters.subarray(cluster * count, (cluster + 1) * count),

@@ -48,7 +48,7 @@ export function personalModelOf(
 /** Adapts the global model's card facts to a personal model. */
 export function personalCardFacts(
 	spec: ResolvedJobSpec,
-	{ intervals: _intervals, metricNotes: _notes, ...facts }: ModelCardFacts,
+	{ intervals: _intervals, metricNotes: _notes, quality: _quality, ...facts }: ModelCardFacts,
 	evaluation: PersonalEvaluation | undefined,
 ): ModelCardFacts {
 	const { personalization, privacy } = spec;

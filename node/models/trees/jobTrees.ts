@@ -10,18 +10,19 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { summaryIn } from "../../../src/techniques/trees/state/treeState.ts";
 import { fittingFormat, treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
-import { type JobModel, type ModelIdentity, type ModelSource, noPersonalModel } from "../jobModel.ts";
+import {
+	type HeaderOptions,
+	type JobModel,
+	type ModelIdentity,
+	type ModelSource,
+	noPersonalModel,
+} from "../jobModel.ts";
 import { codesOf, namedPredictions } from "../rows.ts";
 import type { TreeAnswers, TreeRequest, TreeTask } from "./treeTasks.ts";
 
-export interface TreeOptions {
+export interface TreeOptions extends HeaderOptions {
 	/** Runs `performOnTrees` in the worker pool. */
 	readonly onTrees: (task: TreeTask) => Promise<TreeAnswers[keyof TreeAnswers]>;
-	/**
-	 * Returns the feature column names in this organization's file, or none if the dataset is not registered
-	 * anymore.
-	 */
-	readonly header: (data: ResolvedTreeJob["data"]) => readonly string[];
 }
 
 export class JobTrees implements JobModel {

@@ -10,8 +10,8 @@ import {
 } from "../../../src/learning/formats/modelCard.ts";
 import { Captions } from "../../../src/techniques/trees/explanation/captions.ts";
 import { type Explanation, explain } from "../../../src/techniques/trees/explanation/effects.ts";
-import { figuresOf, picturesOf } from "../../../src/techniques/trees/explanation/pictures.ts";
-import { cardSection, EFFECTS_FILE, effectsJson } from "../../../src/techniques/trees/explanation/tables.ts";
+import { figuresOf } from "../../../src/techniques/trees/explanation/pictures.ts";
+import { cardSection } from "../../../src/techniques/trees/explanation/tables.ts";
 import { exportTreesOnnx } from "../../../src/techniques/trees/formats/onnx.ts";
 import { exportXgboost } from "../../../src/techniques/trees/formats/xgboost.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
@@ -19,7 +19,8 @@ import { leavesOf, predict, type TreeModel } from "../../../src/techniques/trees
 import { modelIn, summaryIn } from "../../../src/techniques/trees/state/treeState.ts";
 import { treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
-import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
+import { explanationFiles } from "../explanationFiles.ts";
+import { BINARY, cardFiles, hashesOf, qualityFiles, textFile } from "../exportedFiles.ts";
 
 type TreeFormat = (typeof treeFormats)[number];
 
@@ -63,7 +64,11 @@ export function performOnTrees(task: TreeTask): TreeAnswers[keyof TreeAnswers] {
 	if (question.kind === "figures") return figuresOf(explanation.effects, captions);
 	const isExported = question.kind === "artifacts";
 	const files = isExported
-		? [modelFile(model, spec, question.format), ...explanationFiles(explanation, captions)]
+		? [
+				modelFile(model, spec, question.format),
+				...qualityFiles(question.facts),
+				...explanationFiles(explanation, captions),
+			]
 		: [];
 	const card = cardOf(state, explanation, captions, { ...question.facts, files: hashesOf(files) });
 	const markdown = cardMarkdown(
@@ -80,16 +85,12 @@ function modelFile(model: TreeModel, { data }: ResolvedTreeJob, format: TreeForm
 		: textFile("model.xgboost.json", "application/json", exportXgboost(model, data.description));
 }
 
-function explanationFiles(explanation: Explanation, captions: Captions): ModelArtifact[] {
-	return [
-		...[...picturesOf(explanation.effects, captions)].map(([name, svg]) =>
-			textFile(name, "image/svg+xml", svg),
-		),
-		textFile(EFFECTS_FILE, "application/json", effectsJson(explanation, captions)),
-	];
-}
-
-function cardOf(state: Uint8Array, { effects }: Explanation, captions: Captions, facts: ModelCardFacts) {
+function cardOf(
+	state: Uint8Array,
+	{ effects }: Explanation,
+	captions: Captions<TreeModel>,
+	facts: ModelCardFacts,
+) {
 	const { kind, task, bins, terms, trees } = captions.model;
 	const model = { kind, task, columns: bins.length, terms: terms.length, trees: trees.length };
 	const { hash, parameterCount } = summaryIn(state);

@@ -4,6 +4,8 @@
  */
 
 import type { Participation } from "../../jobs/participation.ts";
+import { outcomesOf } from "../../learning/measures/quality/classQuality.ts";
+import { QualityTally } from "../../learning/measures/quality/qualityTally.ts";
 import {
 	type Estimated,
 	estimated,
@@ -72,8 +74,9 @@ function siteNoise(spec: SimulatedJob, who: Participation): number {
  * The final evaluation sums correct and incorrect predictions. At worst, that is equivalent to a score and a
  * count with half the variance.
  */
-function finalNoise({ sigmaLocal, scale }: FinalEvaluationPlan): number {
-	return sigmaLocal / scale / Math.SQRT2;
+function finalNoise({ sigmaLocal, scale, quality }: FinalEvaluationPlan): number {
+	const variance = quality?.classes ? outcomesOf(new QualityTally(quality), 1)[0].variance : 1;
+	return (sigmaLocal / scale) * Math.sqrt(variance / 2);
 }
 
 /** @param value a round's accuracy, or mean absolute error */

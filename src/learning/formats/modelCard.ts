@@ -20,6 +20,20 @@ interface PrivacySpent {
 	readonly accountant: string;
 }
 
+export const QUALITY_FILE = "quality.svg";
+
+/** The metrics in words, each beside its baseline. */
+interface CardQuality {
+	readonly rows: readonly {
+		readonly measure: string;
+		readonly model: string;
+		readonly baseline: string | undefined;
+	}[];
+	readonly warnings: readonly string[];
+	/** The content of {@link QUALITY_FILE}, and how to read it. It is not part of the JSON. */
+	readonly figure?: { readonly svg: string; readonly caption: string } | undefined;
+}
+
 export interface ModelCardFacts {
 	readonly job: { readonly name: string; readonly id: string };
 	readonly federation: { readonly name: string; readonly members: number };
@@ -39,10 +53,14 @@ export interface ModelCardFacts {
 	/** The trainer's runtime, as reported by `Trainer.backend`. */
 	readonly backend: string;
 	readonly metrics: Readonly<Record<string, number>>;
-	/** The 95 % intervals of the metrics that contain noise, by the same names. */
+	/** The 95 % intervals of the metrics, by the same names. The notes say what they cover. */
 	readonly intervals?: Readonly<Record<string, readonly [low: number, high: number]>>;
 	/** Notes on the test data and reliability of the metrics, one sentence each. */
 	readonly metricNotes?: readonly string[];
+	/** Present if the final evaluation has full metrics. */
+	readonly quality?: CardQuality;
+	/** Markdown lines on what the model depends on. They are not part of the JSON. */
+	readonly explanation?: readonly string[];
 	/** Limits of the guarantee, in addition to the card's own, one sentence each. */
 	readonly limits: readonly string[];
 	/** SHA-256 in hex of each exported file. */
@@ -92,8 +110,9 @@ const PRIVATE_LIMITS = [
 ];
 
 /** The card as indented JSON. */
-export function modelCardJson(card: ModelCard<object>): string {
-	return `${JSON.stringify(card, null, "\t")}\n`;
+export function modelCardJson({ explanation: _, ...card }: ModelCard<object>): string {
+	const quality = card.quality && { ...card.quality, figure: undefined };
+	return `${JSON.stringify({ ...card, quality }, null, "\t")}\n`;
 }
 
 /** A network's card, as {@link cardMarkdown} writes it. */
@@ -105,7 +124,11 @@ export function modelCardMarkdown(card: ModelCard): string {
 				? layer.function
 				: layer.kind,
 	);
-	return cardMarkdown(card, ["Layers", [`${card.model.inputs} inputs`, ...layers].join(", ")], []);
+	return cardMarkdown(
+		card,
+		["Layers", [`${card.model.inputs} inputs`, ...layers].join(", ")],
+		card.explanation ?? [],
+	);
 }
 
 /**
@@ -142,6 +165,7 @@ export function cardMarkdown(
 			],
 		),
 		"",
+		...(card.quality === undefined ? [] : qualityLines(card, card.quality)),
 		...(section.length === 0 ? [] : [...section, ""]),
 		"## Data",
 		"",
@@ -162,11 +186,7 @@ export function cardMarkdown(
 		"",
 		...card.limits.map((limit) => `- ${escapeMarkdown(limit)}`),
 		"",
-		"## Metrics",
-		"",
-		...metricLines(card),
-		...(card.metricNotes ?? []).flatMap((note) => ["", note]),
-		"",
+		...(card.quality === undefined ? metricsSection(card, metricLines(card)) : []),
 		"## Hashes (SHA-256)",
 		"",
 		...markdownTable(
@@ -179,6 +199,26 @@ export function cardMarkdown(
 		),
 		...signatureLines(card.signature),
 	].join("\n")}\n`;
+}
+
+function metricsSection(
+	{ metricNotes = [] }: ModelCardFacts,
+	table: readonly string[],
+	after: readonly string[] = [],
+): string[] {
+	return ["## Metrics", "", ...table, ...[...metricNotes, ...after].flatMap((note) => ["", note]), ""];
+}
+
+function qualityLines(card: ModelCardFacts, { rows, warnings, figure }: CardQuality): string[] {
+	const cells = rows.map(({ measure, model, baseline = "none" }) => [measure, model, baseline]);
+	const picture =
+		figure && QUALITY_FILE in card.files
+			? [`![ROC and calibration curves](${QUALITY_FILE})`, figure.caption]
+			: [];
+	return metricsSection(card, markdownTable(["Metric", "Value (95 % interval)", "Baseline"], cells), [
+		...warnings.map((warning) => `**Warning:** ${escapeMarkdown(warning)}`),
+		...picture,
+	]);
 }
 
 function metricLines({ metrics, intervals }: ModelCardFacts): string[] {

@@ -297,6 +297,33 @@ describe("finding", () => {
 });
 
 describe("files", () => {
+	const full = { records: 900, accuracy: 0.7, accuracyLow: 0.66, accuracyHigh: 0.74, baselineAccuracy: 0.4 };
+	const curve = { bin0Predicted: 0.5, bin0Rate: 0.6, bin0RateLow: 0.5, bin0RateHigh: 0.7 };
+	const textOf = async (name: string) => {
+		const files = await models.artifacts({ model: jobId, format: "onnx" });
+		return new TextDecoder().decode(files.find((file) => file.name === name)?.bytes);
+	};
+
+	test("a network's card shows full metrics beside their baselines, with its curves and effects", async () => {
+		const spec = { ...classes, training: { ...classes.training, finalEvaluationShare: 0.8 } };
+		await finish(19, { spec });
+		await finish(20, { spec, metrics: { ...full, ...curve } }, 19);
+		const card = await textOf("model-card.md");
+		expect(card).toContain("| accuracy | 70 % (66 to 74 %) | 40.0 %, the majority class |");
+		expect(card).toContain("cover the privacy noise and the sampling error of about 900 test records");
+		for (const name of ["quality.svg", "importances.svg", "curves.svg"]) {
+			expect(card).toContain(`](${name})`);
+			expect(await textOf(name)).toMatch(/^<svg/);
+		}
+		expect(await textOf("model-card.json")).not.toContain("<svg");
+	});
+
+	test("a network whose outputs are not finite is exported without effects", async () => {
+		await finish(0);
+		models = new Models({ ...noTrees, store, own, predict: async () => Float32Array.of(Number.NaN) });
+		expect(await textOf("model-card.md")).toContain("not drawn, because the model's outputs are not finite");
+	});
+
 	test("each format reads back as the model, with a card that names its hashes", async () => {
 		await finish(0);
 		const model = modelOf(classes);

@@ -1,5 +1,7 @@
 /** The Compare page. The job ids are in the address, so a comparison can be shared as a link. */
+
 import type { ComponentChildren } from "preact";
+import { smoothed } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import { Loaded, Page, Section, Table } from "../../components/index.ts";
 import { formatDuration } from "../../format.ts";
 import { href, navigate, type Route } from "../../route.ts";
@@ -68,7 +70,7 @@ function Comparison({ jobs }: { readonly jobs: readonly Job[] }) {
 		label: jobs.some((other) => other.name === name && other.id !== id)
 			? `${name} (${id.slice(0, 6)})`
 			: name,
-		history,
+		history: smoothed(history),
 	}));
 	const row = (key: string, cell: (job: Job) => ComponentChildren) => ({ key, values: jobs.map(cell) });
 	const outcomes = [

@@ -2,6 +2,7 @@
 
 import { useMemo } from "preact/hooks";
 import type { Cell, ResultView } from "../../../src/jobs/results/presentation.ts";
+import { smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import { Chart, type Column, Download, Notice, Section, Table } from "../../components/index.ts";
 import { formatBytes, formatDuration } from "../../format.ts";
 import { answerCellText, answerTables } from "./answerTables.ts";
@@ -39,15 +40,18 @@ export function Charts({
 	);
 }
 
-/** Notes which metrics are omitted because they are mostly noise. */
+/** Notes which metrics are smoothed or omitted because they are mostly noise. */
 export function NoiseNotice({ job: { history, finalEvaluation } }: { readonly job: Job }) {
 	const leftOut = history.filter(({ tooNoisy }) => tooNoisy).length;
 	const whose = [
 		leftOut > 0 && `${leftOut} of ${history.length} rounds`,
 		finalEvaluation?.tooNoisy && "the final model",
 	].filter(Boolean);
-	if (whose.length === 0) return null;
-	return <p class="muted">The metrics of {whose.join(" and ")} are mostly noise and are not shown.</p>;
+	const notes = [
+		smoothingNote(history),
+		whose.length > 0 && `The metrics of ${whose.join(" and ")} are mostly noise and are not shown.`,
+	].filter(Boolean);
+	return notes.length === 0 ? null : <p class="muted">{notes.join(" ")}</p>;
 }
 
 export function RoundTable({ job }: { readonly job: Job }) {

@@ -1,6 +1,9 @@
 /** The page of one job. */
 
+import { useMemo } from "preact/hooks";
 import { distinctName } from "../../../src/audit/memberNames.ts";
+import { labelOfJob } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { smoothed } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import {
 	Confirm,
 	Facts,
@@ -19,6 +22,7 @@ import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Estimate } from "../models/Estimate.tsx";
+import { Quality } from "../models/Quality.tsx";
 import { Disclosure, privacyText } from "./Disclosure.tsx";
 import { Answer, Charts, NoiseNotice, namesIn, RoundTable } from "./History.tsx";
 import { isUnderWay, JobState, roundsText, techniqueName } from "./JobState.tsx";
@@ -55,7 +59,8 @@ export function JobPage({ id }: { readonly id: string }) {
 	);
 }
 
-function Course({ job }: Props) {
+function Course({ job: given }: Props) {
+	const job = useMemo(() => ({ ...given, history: smoothed(given.history) }), [given]);
 	const { history } = job;
 	const rounds = evaluatedRounds(job);
 	return (
@@ -85,6 +90,7 @@ function Course({ job }: Props) {
 			)}
 			{isUnderWay(job) && <Now job={job.id} />}
 			{job.presentation?.result && <Answer job={job} result={job.presentation.result} />}
+			<Quality metrics={job.finalEvaluation} label={labelOfJob(job)} guarantee={job.promise} />
 			{job.state === "completed" && <Report job={job} />}
 			{job.neighbours && (
 				<p class="muted">

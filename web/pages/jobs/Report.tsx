@@ -2,10 +2,10 @@
 
 import type { PrintedTable } from "../../../src/jobs/results/presentation.ts";
 import { JOB_REPORT_FORMATS, type JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import { Figure, Folded } from "../../components/Figure.tsx";
 import { Download, Failure, Notice, Section } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
-import { Figure } from "./Figure.tsx";
 import type { Job } from "./rounds.ts";
 
 /** A wide model has ten pages of curves, which would bury the rest of the page. */
@@ -30,13 +30,7 @@ export function Report({ job }: { readonly job: Job }) {
 		<>
 			<Section title="Report" description="Tables, figures and methods in one file." actions={downloads}>
 				<Failure error={query.error} />
-				{general.slice(0, OPEN_FIGURES)}
-				{general.length > OPEN_FIGURES && (
-					<details>
-						<summary>More figures</summary>
-						<div class="stack">{general.slice(OPEN_FIGURES)}</div>
-					</details>
-				)}
+				<Folded figures={general} open={OPEN_FIGURES} />
 			</Section>
 			{sections.map(({ title, summary, warnings, tables, notes }, at) => (
 				<Section key={title} title={title} description={summary.join(" ")}>

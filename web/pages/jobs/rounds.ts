@@ -3,6 +3,7 @@ import type { Interval } from "../../../src/jobs/results/digits.ts";
 import {
 	accuracyText,
 	errorText,
+	estimateText,
 	informative,
 	lacksInterval,
 	lossText,
@@ -30,6 +31,24 @@ interface Measure {
 }
 
 const QUALITY: readonly Measure[] = [
+	{
+		title: "AUC",
+		of: (round) => informative(round).auc,
+		format: formatNumber,
+		noisy: {
+			interval: (round) => round.aucInterval,
+			text: (round) => estimateText(round.auc, round.aucInterval),
+		},
+	},
+	{
+		title: "R²",
+		of: (round) => informative(round).r2,
+		format: formatNumber,
+		noisy: {
+			interval: (round) => round.r2Interval,
+			text: (round) => estimateText(round.r2, round.r2Interval),
+		},
+	},
 	{
 		title: "Accuracy",
 		of: (round) => informative(round).accuracy,
@@ -99,8 +118,9 @@ export function caveat(measure: Measure, job: Job): string | undefined {
 	const last = evaluatedRounds(job).findLast((round) => measure.of(round) !== undefined);
 	if (last === undefined) return undefined;
 	const model = last === finalEvaluation ? "final model" : `before round ${last.round + 1}`;
+	if (last.testRecords !== undefined) return `${model}, 95 % interval`;
 	if (!promise || neighbours) return model;
-	return `${model}, ${lacksInterval(last) ? NO_INTERVAL : "95 % interval"}`;
+	return `${model}, ${lacksInterval(last) ? NO_INTERVAL : "95 % interval of the noise"}`;
 }
 
 /** Returns one chart line per job, over all rounds in which any job has a value. */

@@ -2,7 +2,9 @@
 
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { Code, Facts, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
+import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { Figure, Folded } from "../../components/Figure.tsx";
+import { Code, Facts, Failure, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
 import { counted, EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -10,7 +12,8 @@ import { may } from "../../rpc/session.ts";
 import { type Block, cardSections } from "./card.ts";
 import { Estimate } from "./Estimate.tsx";
 import { Files } from "./Files.tsx";
-import { lossOf, scoreOf } from "./metrics.ts";
+import { lossOf, scoreOf, skillOf } from "./metrics.ts";
+import { Quality } from "./Quality.tsx";
 
 /** Longer nested lists, such as features, start collapsed. */
 const MAX_UNFOLDED = 8;
@@ -41,6 +44,13 @@ export function ModelPage({ job }: { readonly job: string }) {
 				{(model) => (
 					<>
 						<div class="stats">
+							{skillOf(model) && (
+								<Stat
+									label={skillOf(model)!.title}
+									value={<Estimate text={skillOf(model)!.text} />}
+									detail="95 % interval"
+								/>
+							)}
 							<Stat
 								label={model.meanError === undefined ? "Accuracy" : "Mean error"}
 								value={<Estimate text={scoreOf(model)} />}
@@ -61,6 +71,14 @@ export function ModelPage({ job }: { readonly job: string }) {
 							/>
 							<Stat label="Parameters" value={formatCount(model.parameterCount)} />
 						</div>
+						<Quality
+							metrics={model}
+							label={labelIn(model)}
+							guarantee={model.epsilon === undefined ? undefined : model}
+						/>
+						{model.evaluatedRounds !== undefined && may("job.figures") && (
+							<Curves job={model.job} name={model.name} />
+						)}
 						{may("model.export") && <Files model={model} />}
 						<Section title="Model card">
 							{cardSections(model.card).map(({ title, blocks }) => (
@@ -78,6 +96,23 @@ export function ModelPage({ job }: { readonly job: string }) {
 				)}
 			</Loaded>
 		</Page>
+	);
+}
+
+/** The ROC and calibration curves, the importances and the first page of effects start open. */
+const OPEN_FIGURES = 3;
+
+function Curves({ job, name }: { readonly job: string; readonly name: string }) {
+	const { data, error } = useQuery("job.figures", { job }, { once: true });
+	const figures = (data?.figures ?? []).map((figure, at) => (
+		<Figure key={figure.title} figure={figure} name={`${name}-figure-${at + 1}`} />
+	));
+	if (figures.length === 0 && error === undefined) return null;
+	return (
+		<Section title="Curves">
+			<Failure error={error} />
+			<Folded figures={figures} open={OPEN_FIGURES} />
+		</Section>
 	);
 }
 

@@ -5,7 +5,7 @@ import { EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { ModelPage } from "./ModelPage.tsx";
-import { lossOf, scoreOf } from "./metrics.ts";
+import { lossOf, scoreOf, skillOf } from "./metrics.ts";
 
 export function Models({ path: [job] }: Route) {
 	return job === undefined ? <ModelList /> : <ModelPage key={job} job={job} />;
@@ -31,6 +31,12 @@ function ModelList() {
 									title: "Model",
 									value: (one) => one.name,
 									cell: (one) => <a href={href(["models", one.job])}>{one.name}</a>,
+								},
+								{
+									title: "AUC or R²",
+									value: (one) => informative(one).auc ?? informative(one).r2,
+									cell: (one) => skillOf(one)?.text,
+									numeric: true,
 								},
 								{
 									title: "Accuracy",

@@ -2,6 +2,7 @@
 import {
 	accuracyText,
 	errorText,
+	estimateText,
 	informative,
 	lossText,
 	TOO_NOISY,
@@ -17,6 +18,13 @@ export function scoreOf(model: Model): string {
 	if (model.meanError !== undefined)
 		return (model.meanErrorInterval && errorText(model)) ?? formatNumber(model.meanError);
 	return (model.accuracyInterval && accuracyText(model)) ?? formatPercent(model.accuracy);
+}
+
+/** The AUC or R², if the final evaluation measured it. */
+export function skillOf(model: Model): { readonly title: string; readonly text: string } | undefined {
+	const { auc, aucInterval, r2, r2Interval } = informative(model);
+	if (auc !== undefined) return { title: "AUC", text: estimateText(auc, aucInterval)! };
+	return r2 === undefined ? undefined : { title: "R²", text: estimateText(r2, r2Interval)! };
 }
 
 export function lossOf(model: Model): string {

@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 # A failed or waiting job may go on; the others never do.
 ENDED = ("completed", "aborted", "rejected", "failed")
 CURVES = {"evaluationLoss": "loss", "accuracy": "accuracy", "meanError": "off by", "epsilonSpent": "epsilon"}
+# Only a final evaluation has these.
+SKILLS = {"auc": "AUC", "r2": "R squared"}
 EXACT = "exact, no differential privacy"
 
 
@@ -89,6 +91,9 @@ def _final_texts(job: Mapping[str, Any]) -> list[str]:
 def _metrics_text(one: Mapping[str, Any]) -> str:
     known = [name for name in CURVES if _shows(one, name)]
     figures = [f"{CURVES[name]} {_estimate_text(one[name], one.get(f'{name}Interval'))}" for name in known]
+    for name, title in SKILLS.items():
+        if _shows(one, name):
+            figures.append(f"{title} {_estimate_text(one[name], one.get(f'{name}Interval'))}")
     if one.get("tooNoisy"):
         figures.insert(0, "metrics too noisy to show")
     if "epsilonSpent" not in one:

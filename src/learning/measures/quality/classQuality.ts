@@ -28,6 +28,9 @@ export interface ClassQuality {
 	readonly baselineLoss: number;
 }
 
+/** The half width of the noise above which a class's AUC is as good as unknown. */
+const MAX_CLASS_NOISE = 0.35;
+
 /** Returns the wrong and the correct predictions. @param noiseVariance as for {@link QualityTally.parts} */
 export function outcomesOf(tally: QualityTally, noiseVariance: number): [wrong: Noisy, correct: Noisy] {
 	const parts = tally.parts("outcomes", 2, noiseVariance);
@@ -97,12 +100,13 @@ function curvesOf(
 }
 
 function rankingOf(curves: readonly ScoreCurves[], isNoised: boolean): Pick<ClassQuality, "auc" | "roc"> {
-	const mean = meanOverClasses(
-		curves.map((one) => (one.isRanked ? one.area() : undefined)),
-		isNoised,
-	);
+	const all = curves.map((one) => (one.isRanked ? one.area() : undefined));
+	// One rare class would swamp the mean with its noise. Without it, the interval allows it any AUC.
+	const precise = all.map((area) => (area && area.noiseReach <= MAX_CLASS_NOISE ? area : undefined));
+	const areas = 2 * precise.filter(Boolean).length > curves.length ? precise : all;
+	const mean = meanOverClasses(areas, isNoised);
 	if (mean === undefined) return { auc: undefined, roc: undefined };
-	const rocs = curves.filter(({ isRanked }) => isRanked).map((one) => one.roc());
+	const rocs = curves.filter((_, i) => areas[i] !== undefined).map((one) => one.roc());
 	return {
 		auc: withinUnit(mean.value, ...mean.interval),
 		roc: ROC_RATES.map((_, i) => sum(rocs.map((roc) => roc[i]!)) / rocs.length),

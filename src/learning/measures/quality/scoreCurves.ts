@@ -19,13 +19,15 @@ const RAMP_KNOTS = 6;
 const MARGIN = 0.25;
 
 /** The fewest records of the rarer outcome that a point of the calibration curve expects, plus this many deviations of noise. */
-const MIN_EXPECTED = { records: 8, deviations: 2 };
+const MIN_EXPECTED = { records: 8, deviations: 5 };
 
 export class ScoreCurves {
 	readonly #knots: readonly number[];
 	readonly #negatives: ScoreHistogram;
 	readonly #positives: ScoreHistogram;
 	readonly #records: number;
+	/** The standard deviation of the noise in a released sum of the class's own records. */
+	readonly #deviation: number;
 
 	/**
 	 * @param histograms of the other records and of the class's own, over {@link SCORE_KNOTS}
@@ -36,6 +38,7 @@ export class ScoreCurves {
 		this.#knots = SCORE_KNOTS.slice(...range);
 		this.#negatives = new ScoreHistogram(histograms[0], range, totals[0]);
 		this.#positives = new ScoreHistogram(histograms[1], range, totals[1]);
+		this.#deviation = Math.sqrt(histograms[1].noiseVariance);
 		this.#records = this.#negatives.total.value + this.#positives.total.value;
 	}
 
@@ -48,7 +51,7 @@ export class ScoreCurves {
 	 * The AUC, with DeLong's sampling error. The value is not clamped, which would bias a mean over classes. Requires
 	 * {@link isRanked}.
 	 */
-	area(): Estimated {
+	area(): Estimated & { readonly noiseReach: number } {
 		const [downs, ups] = [this.#negatives, this.#positives];
 		const [negatives, positives] = [downs.total.value, ups.total.value];
 		const [beaten, beating] = [downs.midRanks(), ups.midRanks().map((rank) => 1 - rank)];
@@ -78,6 +81,7 @@ export class ScoreCurves {
 		const hidden = squared(share * share * share) / 2;
 		return {
 			value,
+			noiseReach: noise,
 			interval: [
 				Math.min(value, sampled.value) - inQuadrature(reachBelow(sampled), noise) - hidden,
 				Math.max(value, sampled.value) + inQuadrature(reachAbove(sampled), noise) + hidden,
@@ -145,7 +149,7 @@ export class ScoreCurves {
 		const expected = this.#counts().map(
 			(count, knot) => count * this.#knots[knot]! * (1 - this.#knots[knot]!),
 		);
-		const wanted = MIN_EXPECTED.records + MIN_EXPECTED.deviations * Math.sqrt(this.#positives.total.variance);
+		const wanted = MIN_EXPECTED.records + MIN_EXPECTED.deviations * this.#deviation;
 		const points = Math.max(
 			MIN_CALIBRATION_POINTS,
 			Math.min(MAX_CALIBRATION_POINTS, Math.floor(sum(expected) / wanted)),

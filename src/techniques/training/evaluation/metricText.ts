@@ -84,7 +84,14 @@ export function errorText(metrics: ShownMetrics): string | undefined {
 /** The accuracy, the mean error of a regression, or why there is neither. */
 export function scoreText(metrics: ShownMetrics): string | undefined {
 	if (metrics.tooNoisy) return TOO_NOISY;
-	return metrics.meanError === undefined ? accuracyText(metrics) : `off by ${errorText(metrics)}`;
+	const score = metrics.meanError === undefined ? accuracyText(metrics) : `off by ${errorText(metrics)}`;
+	return score && `${score}${skillText(metrics)}`;
+}
+
+/** The AUC or R² of a final evaluation, to follow its score. */
+function skillText({ auc, aucInterval, r2, r2Interval }: ShownMetrics): string {
+	if (auc !== undefined) return `  AUC ${estimateText(auc, aucInterval)}`;
+	return r2 === undefined ? "" : `  R² ${estimateText(r2, r2Interval)}`;
 }
 
 /** All metrics on one line; undefined where there are none. */
@@ -93,7 +100,7 @@ export function metricsText(metrics: ShownMetrics): string | undefined {
 	if (metrics.meanError !== undefined) return scoreText(metrics);
 	if (metrics.accuracy === undefined) return undefined;
 	const loss = lossText(metrics);
-	return `${loss === undefined ? "" : `loss ${loss}  `}accuracy ${accuracyText(metrics)}`;
+	return `${loss === undefined ? "" : `loss ${loss}  `}accuracy ${scoreText(metrics)}`;
 }
 
 /** Whether a score is shown without an interval, which is right only if it has no noise. */

@@ -32,6 +32,11 @@ export function labelIn({
 	return records?.label as ShownLabel | undefined;
 }
 
+/** Returns the label of a job, as `job.show` describes it. */
+export function labelOfJob({ spec }: { readonly spec: { readonly data?: unknown } }): ShownLabel | undefined {
+	return labelIn({ records: (spec.data as { description?: { label?: unknown } } | undefined)?.description });
+}
+
 /** Returns one row for each measure that is known and not mostly noise. */
 export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow[] {
 	const metrics = informative(given);
@@ -68,7 +73,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	];
 }
 
-function hasManyClasses(label: ShownLabel | undefined): boolean {
+export function hasManyClasses(label: ShownLabel | undefined): boolean {
 	return (label?.classes?.length ?? 0) > 2;
 }
 

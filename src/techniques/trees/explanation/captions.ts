@@ -3,19 +3,35 @@
 import { dateText, type Interval, numberText } from "../../../charts/scales.ts";
 import { columnsOf, dayOf, type FeatureColumn, mayBeMissing } from "../../../data/features/featureColumns.ts";
 import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";
-import type { TreeModel } from "../model/treeModel.ts";
+import type { ColumnBins, TreeModel } from "../model/treeModel.ts";
 import type { Cell, Effect } from "./effects.ts";
 
-export class Captions {
-	readonly model: TreeModel;
+const MIN_MISSING_SHARE = 0.02;
+
+export interface ExplainedBins extends Pick<ColumnBins, "edges" | "shares"> {
+	/** The part of a number's or date's bounds that the bins cover, if not all. */
+	readonly range?: Interval;
+}
+
+/** What the pictures and tables need of a model. A network is probed around measured typical values, or the bounds' middle. */
+export interface ExplainedModel extends Pick<TreeModel, "task" | "intercept"> {
+	readonly kind: TreeModel["kind"] | "network" | "unmeasured_network";
+	readonly bins: readonly ExplainedBins[];
+}
+
+export class Captions<Model extends ExplainedModel = ExplainedModel> {
+	readonly model: Model;
+	/** A network's effects are smooth, and the records' distribution is unknown. */
+	readonly isNetwork: boolean;
 	readonly columns: readonly FeatureColumn[];
 	/** The subject of each output: a class, or the label. */
 	readonly outputs: readonly string[];
 	/** The quantity that effects add to, such as "the log-odds of outcome = died". */
 	readonly score: string;
 
-	constructor(model: TreeModel, { features, label }: DescribedRecords) {
+	constructor(model: Model, { features, label }: DescribedRecords) {
 		this.model = model;
+		this.isNetwork = model.kind === "network" || model.kind === "unmeasured_network";
 		this.columns = columnsOf(features);
 		const name = label.kind === "none" ? "value" : label.column;
 		this.outputs = label.kind === "class" ? label.classes.slice(-model.intercept.length) : [name];
@@ -43,7 +59,11 @@ export class Captions {
 		const column = this.columns[place]!;
 		if (this.isMissing(place, cell)) return column.kind === "category" ? "other or missing" : "missing";
 		if (column.kind === "category") return cell.bins.map((bin) => column.values[bin]).join(", ");
-		const { edges } = this.model.bins[place]!;
+		const { edges, range } = this.model.bins[place]!;
+		if (range !== undefined) {
+			const middle = ((edges[cell.bins[0]! - 1] ?? range[0]) + (edges[cell.bins[0]!] ?? range[1])) / 2;
+			return `at ${column.kind === "date" ? dateText(Math.round(middle)) : numberText(middle, 4)}`;
+		}
 		const [from, below] = [edges[cell.bins[0]! - 1], edges[cell.bins.at(-1)!]].map((edge) => {
 			if (edge === undefined) return undefined;
 			return column.kind === "date" ? dateText(Math.ceil(edge)) : numberText(edge, 4);
@@ -59,16 +79,20 @@ export class Captions {
 	}
 
 	/**
-	 * Whether a cell can occur. The missing-value cell cannot if the column's schema allows no missing values.
+	 * Whether a cell can occur. The missing-value cell cannot if the column's schema allows no missing values. A network's
+	 * is also left out if hardly any record has it, because its weight is then mostly noise and would set the scale.
 	 */
 	isPossible(place: number, cell: Cell): boolean {
 		const column = this.columns[place]!;
-		return mayBeMissing(column) || !this.isMissing(place, cell);
+		const isRare = this.isNetwork && cell.share < MIN_MISSING_SHARE;
+		return (mayBeMissing(column) && !isRare) || !this.isMissing(place, cell);
 	}
 
 	/** Returns the bounds of a number or date column as codes, or undefined for other columns. */
 	bounds(place: number): Interval | undefined {
 		const column = this.columns[place]!;
+		const { range } = this.model.bins[place]!;
+		if (range !== undefined) return range;
 		if (column.kind === "date") return [dayOf(column.bounds[0]), dayOf(column.bounds[1])];
 		return column.kind === "number" ? column.bounds : undefined;
 	}

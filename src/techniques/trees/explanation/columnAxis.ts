@@ -53,11 +53,12 @@ function listedAxis({ column, cells }: EffectAxis, captions: Captions, pixels: I
 	const shown = isCut
 		? possible.toSorted((a, b) => cells[b]!.share - cells[a]!.share).slice(0, MAX_CATEGORIES)
 		: possible;
+	const chosen = captions.model.kind === "unmeasured_network" ? "first" : "most common";
 	const scale = linearScale([0, shown.length], pixels);
 	return {
 		spans: shown.map((cell, i) => ({ cell, fromPx: scale(i), toPx: scale(i + 1) })),
 		ticks: shown.map((cell, i) => ({ value: scale(i + 0.5), label: captions.cell(column, cells[cell]!) })),
-		...(isCut ? { note: `the ${shown.length} most common of ${possible.length}` } : {}),
+		...(isCut ? { note: `the ${shown.length} ${chosen} of ${possible.length}` } : {}),
 	};
 }
 
@@ -74,11 +75,12 @@ function scaledAxis(
 		(sum, edge, bin) => sum + (edge <= least + CROWDED.part * (largest - least) ? shares[bin]! : 0),
 		0,
 	);
-	const isStretched = !isDate && low > CROWDED.records * (1 - shares.at(-1)!);
+	const isStretched = !isDate && !captions.isNetwork && low > CROWDED.records * (1 - shares.at(-1)!);
 	const mayBeMissing = captions.isPossible(column, cells.at(-1)!);
 	const along = linearScale([0, 1], pixels);
 	const end = mayBeMissing ? BESIDE_MISSING[0] : 1;
-	const valuePixels: Interval = [along(OVERHANG), along(end - OVERHANG)];
+	const overhang = captions.isNetwork ? 0 : OVERHANG;
+	const valuePixels: Interval = [along(overhang), along(end - overhang)];
 	const scale = (isStretched ? squareRootScale : linearScale)(bounds, valuePixels);
 	const round = isDate ? dateTicks(bounds) : isStretched ? squareRootTicks(bounds) : numberTicks(bounds);
 	const missing = { cell: cells.length - 1, fromPx: along(BESIDE_MISSING[1]), toPx: along(1) };

@@ -33,7 +33,7 @@ export interface Effect {
 }
 
 export interface Explanation {
-	/** The mean score, by output. */
+	/** The mean score, by output. Empty for a network. */
 	readonly baseline: readonly number[];
 	/** The effects in descending order of importance. Columns that the model does not use have none. */
 	readonly effects: readonly Effect[];
@@ -92,7 +92,11 @@ function summed(terms: readonly Term[], { bins, intercept }: TreeModel): ReturnT
 }
 
 /** @param keyOf returns the same key for all bins of one cell */
-function axisOf(column: number, { shares }: ColumnBins, keyOf: (bin: number) => string): EffectAxis {
+export function axisOf(
+	column: number,
+	{ shares }: Pick<ColumnBins, "shares">,
+	keyOf: (bin: number) => string,
+): EffectAxis {
 	const groups = Map.groupBy(shares.keys(), (bin) => (bin === shares.length - 1 ? undefined : keyOf(bin)));
 	const cells = [...groups.values()].map((bins) => ({ bins, share: sumOf(bins.map((bin) => shares[bin]!)) }));
 	return { column, cells };
@@ -106,7 +110,11 @@ export function gridOf(axes: readonly EffectAxis[]): Cell[][] {
 	);
 }
 
-function centred(axes: readonly EffectAxis[], raw: readonly number[][]): { effect: Effect; mean: number[] } {
+/** Returns an effect with mean zero, and the mean that it had. @param raw the scores of each output, by cell */
+export function centred(
+	axes: readonly EffectAxis[],
+	raw: readonly number[][],
+): { effect: Effect; mean: number[] } {
 	const shares = gridOf(axes).map((cells) => cells.reduce((product, { share }) => product * share, 1));
 	const meanOf = (values: readonly number[]) => sumOf(values.map((value, i) => value * shares[i]!));
 	const mean = raw.map(meanOf);

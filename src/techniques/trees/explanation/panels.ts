@@ -1,4 +1,4 @@
-/** Plots one effect: a step curve for a number or date, bars for categories, or a heat map for a pair. */
+/** Plots one effect: a curve for a number or date, bars for categories, or a heat map for a pair. */
 import { bottomAxis, leftAxis, legend, SMALL_PRINT } from "../../../charts/axes.ts";
 import { divergingColor, SERIES, SHADE } from "../../../charts/colors.ts";
 import { type Interval, linearScale, numberTicks, type Tick } from "../../../charts/scales.ts";
@@ -13,6 +13,7 @@ const CENTRED = { ...SMALL_PRINT, anchor: "middle" } as const;
 const FLUSH_RIGHT = { ...SMALL_PRINT, anchor: "end" } as const;
 const LEGEND = { x: 0, y: 31, width: 316 };
 const FOOT_PX = 234;
+const MISSING_LABEL_PX = 12;
 
 interface Series {
 	readonly label: string;
@@ -51,21 +52,29 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 	const top = series.length > 1 ? 42 : 28;
 	const bottom = 206;
 	const plot = { x: 38, y: top, width: 274, height: bottom - top };
-	const y = linearScale(range, [bottom - DENSITY.heightPx - 6, top]);
+	const y = linearScale(range, [
+		bottom - (captions.isNetwork ? MISSING_LABEL_PX : DENSITY.heightPx) - 6,
+		top,
+	]);
 	const { spans, missing, ticks, note } = columnAxis(axis, captions, [plot.x, plot.x + plot.width]);
 	const corners = ({ scores }: Series) =>
-		spans.flatMap(({ cell, fromPx, toPx }) => [fromPx, toPx].map((x) => [x, y(scores[cell]!)] as const));
+		spans.flatMap((span) =>
+			(captions.isNetwork ? [middleOf(span)] : [span.fromPx, span.toPx]).map(
+				(x) => [x, y(scores[span.cell]!)] as const,
+			),
+		);
 	const apart = (span: Span) => [
 		...series.map(({ scores, color }) =>
 			element("circle", { cx: middleOf(span), cy: y(scores[span.cell]!), r: 3.5, fill: color }),
 		),
-		text(middleOf(span), bottom - 13, "missing", CENTRED),
-		text(middleOf(span), bottom - 1, percentText(axis.cells[span.cell]!.share), CENTRED),
+		...["missing", ...shareText(axis.cells[span.cell]!, captions)].map((label, line, { length }) =>
+			text(middleOf(span), bottom - 1 - MISSING_LABEL_PX * (length - 1 - line), label, CENTRED),
+		),
 	];
 	return [
 		...bottomAxis(plot, (pixel) => pixel, ticks),
 		...leftAxis(plot, y, scoreTicks(range)),
-		...density(spans, axis.cells, bottom),
+		...(captions.isNetwork ? [] : density(spans, axis.cells, bottom)),
 		...series.map((one) => line(corners(one), one.color, 1.8)),
 		...(missing === undefined ? [] : apart(missing)),
 		...footnote(plot, note),
@@ -103,7 +112,9 @@ function bars(axis: EffectAxis, series: readonly Series[], captions: Captions, r
 	const height = Math.min(18, (0.75 * plot.height) / spans.length / series.length);
 	const rows = spans.flatMap((span, row) => [
 		text(plot.x - 6, middleOf(span) + 4, ticks[row]!.label, { anchor: "end", widthPx: plot.x - 6 }),
-		text(312, middleOf(span) + 4, percentText(axis.cells[span.cell]!.share), FLUSH_RIGHT),
+		...shareText(axis.cells[span.cell]!, captions).map((share) =>
+			text(312, middleOf(span) + 4, share, FLUSH_RIGHT),
+		),
 		...series.map(({ scores, color }, i) => {
 			const end = x(scores[span.cell]!);
 			const y = middleOf(span) + (i - series.length / 2) * height;
@@ -165,6 +176,10 @@ function withMissing({ missing, ...axis }: ColumnAxis): ColumnAxis {
 		spans: [...axis.spans, missing],
 		ticks: [...ticks, { value: middleOf(missing), label: "missing" }],
 	};
+}
+
+function shareText({ share }: Cell, { isNetwork }: Captions): string[] {
+	return isNetwork ? [] : [percentText(share)];
 }
 
 function scoreTicks(range: Interval): Tick[] {

@@ -4,7 +4,7 @@ import { MUTED, SERIES } from "../../../charts/colors.ts";
 import { FIGURE_WIDTH_PX, type Figure, pagedFigures, pagesOf } from "../../../charts/figure.ts";
 import { type Interval, linearScale, numberText, numberTicks } from "../../../charts/scales.ts";
 import { element, rectangle, svgDocument, text } from "../../../charts/svg.ts";
-import type { Captions } from "./captions.ts";
+import type { Captions, ExplainedModel } from "./captions.ts";
 import type { Effect } from "./effects.ts";
 import { PANEL, panelOf } from "./panels.ts";
 
@@ -16,6 +16,21 @@ const MARGIN_PX = 24;
 const REPORT = { columns: 2, panels: 6, effects: 60 };
 const DENSITY_NOTE =
 	"Grey bars and percentages show where the training records lie. Where they are few, an effect is uncertain.";
+
+const PROBED = "Each effect varies one column while the others stay typical, so it hides interactions.";
+const METHODS: Record<ExplainedModel["kind"], readonly string[]> = {
+	boosted_trees: [
+		"Each effect is averaged over the other columns (partial dependence), so it hides interactions.",
+	],
+	explainable_boosting: [
+		"The effects are the whole model: a record's score is the baseline plus one value from each.",
+	],
+	network: [PROBED, "Typical values and ranges were measured in training, with its noise."],
+	unmeasured_network: [
+		PROBED,
+		"Training measured no typical values, so the schema's bounds and their middle stand in.",
+	],
+};
 
 /** Returns the file names of the pages of curves. */
 export function curveFiles(effects: readonly Effect[]): string[] {
@@ -49,7 +64,7 @@ export function figuresOf(effects: readonly Effect[], captions: Captions): Figur
 	});
 	const notes = [
 		...readingNotes(captions),
-		DENSITY_NOTE,
+		...(captions.isNetwork ? [] : [DENSITY_NOTE]),
 		...(captions.outputs.length > SERIES.length
 			? [`A panel shows the ${SERIES.length} classes that it moves most.`]
 			: []),
@@ -70,12 +85,11 @@ export function figuresOf(effects: readonly Effect[], captions: Captions): Figur
 
 /** Returns notes on how to interpret an effect. */
 export function readingNotes({ model }: Captions): string[] {
-	const method =
-		model.kind === "boosted_trees"
-			? "Each effect is averaged over the other columns (partial dependence), so it hides interactions."
-			: "The effects are the whole model: a record's score is the baseline plus one value from each.";
 	const odds = model.task === "binary" ? " +0.7 doubles the odds, -0.7 halves them." : "";
-	return [method, `Zero is the average record.${odds} Effects show associations, not causes.`];
+	return [
+		...METHODS[model.kind],
+		`Zero is the average record.${odds} Effects show associations, not causes.`,
+	];
 }
 
 function importancesSvg(effects: readonly Effect[], captions: Captions): string {
@@ -112,7 +126,7 @@ function curvesSvg(effects: readonly Effect[], page: number, captions: Captions)
 			: "";
 	const head = heading(title, width, [
 		...readingNotes(captions),
-		DENSITY_NOTE,
+		...(captions.isNetwork ? [] : [DENSITY_NOTE]),
 		`Effects ${first + 1} to ${first + shown.length} of ${effects.length}, by importance${classes}.`,
 	]);
 	const panels = panelGrid(shown, captions, PAGE.columns, head.heightPx);

@@ -1,11 +1,13 @@
 /** Tabulates a model's effects: the most important ones for the model card, and all of them as JSON. */
 import { numberText } from "../../../charts/scales.ts";
+import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { escapeMarkdown, markdownTable } from "../../../learning/formats/modelCard.ts";
 import { type Captions, percentText, signedText } from "./captions.ts";
 import { type Effect, type Explanation, gridOf } from "./effects.ts";
 import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
 export const EFFECTS_FILE = "effects.json";
+export const SECTION_TITLE = "## What the model depends on";
 const MAX_ROWS = 20;
 
 /**
@@ -17,8 +19,7 @@ export function cardSection(
 	captions: Captions,
 	isExported: boolean,
 ): string[] {
-	const title = "## What the model depends on";
-	if (effects.length === 0) return [title, "", "No column yet: every record gets the same answer."];
+	if (effects.length === 0) return [SECTION_TITLE, "", "No column yet: every record gets the same answer."];
 	const gain = captions.model.kind === "boosted_trees" ? ["Share of gain"] : [];
 	const rows = effects
 		.slice(0, MAX_ROWS)
@@ -28,6 +29,7 @@ export function cardSection(
 			...(effect.gainShare === undefined ? [] : [percentText(effect.gainShare)]),
 			...extremesOf(effect, captions),
 		]);
+	const undrawn = captions.columns.filter(isEmbedded).map(({ name }) => name);
 	const sentences = [
 		`Importance is how far a column moves ${captions.score}, up or down, on average.`,
 		...readingNotes(captions),
@@ -35,6 +37,11 @@ export function cardSection(
 		...(rows.length < effects.length
 			? [`These are the ${rows.length} most important of ${effects.length}.`]
 			: []),
+		...(undrawn.length === 0
+			? []
+			: [
+					`Only numbers, dates and categories have an effect to draw, so these columns have none: ${undrawn.join(", ")}.`,
+				]),
 	];
 	const pictures = isExported
 		? [
@@ -44,7 +51,7 @@ export function cardSection(
 			]
 		: ["`althing model export` writes the curves as pictures."];
 	return [
-		title,
+		SECTION_TITLE,
 		"",
 		escapeMarkdown(sentences.join(" ")),
 		"",
@@ -73,7 +80,11 @@ export function effectsJson({ baseline, effects }: Explanation, captions: Captio
 		axes: axes.map(({ column, cells }) => ({
 			column: captions.columns[column]!.name,
 			edges: captions.model.bins[column]!.edges,
-			cells: cells.map((cell) => ({ label: captions.cell(column, cell), ...cell })),
+			cells: cells.map(({ bins, share }) => ({
+				label: captions.cell(column, { bins, share }),
+				bins,
+				...(!captions.isNetwork && { share }),
+			})),
 		})),
 		...figures,
 	}));

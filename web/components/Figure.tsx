@@ -1,10 +1,10 @@
 /** Shows a figure that the node drew, in the colors of the current theme. */
 import { type ComponentChildren, h } from "preact";
 import { useMemo } from "preact/hooks";
-import { GRID, INK, MUTED, SERIES, SHADE } from "../../../src/charts/colors.ts";
-import { type SvgNode, svgTree } from "../../../src/charts/svgTree.ts";
-import { Download } from "../../components/index.ts";
-import type { ResultOf } from "../../rpc/types.ts";
+import { GRID, INK, MUTED, SERIES, SHADE } from "../../src/charts/colors.ts";
+import { type SvgNode, svgTree } from "../../src/charts/svgTree.ts";
+import type { ResultOf } from "../rpc/types.ts";
+import { Download } from "./Download.tsx";
 
 export type JobFigure = ResultOf<"job.figures">["figures"][number];
 
@@ -38,6 +38,27 @@ export function Figure({
 				<Download file={() => ({ name: `${name}.svg`, content: svg })}>SVG</Download>
 			</figcaption>
 		</figure>
+	);
+}
+
+/** Shows the first figures, and the others on request. */
+export function Folded({
+	figures,
+	open,
+}: {
+	readonly figures: readonly ComponentChildren[];
+	readonly open: number;
+}) {
+	return (
+		<>
+			{figures.slice(0, open)}
+			{figures.length > open && (
+				<details>
+					<summary>More figures</summary>
+					<div class="stack">{figures.slice(open)}</div>
+				</details>
+			)}
+		</>
 	);
 }
 

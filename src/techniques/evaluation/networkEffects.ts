@@ -1,0 +1,132 @@
+/**
+ * Each column's effect on a network's output: the network predicts along one column while the others stay typical. It uses
+ * only the released model and public values, so it costs no privacy.
+ */
+import type { Interval } from "../../charts/scales.ts";
+import { type ColumnInputs, FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
+import { widthOf } from "../../learning/measures/predictions.ts";
+import { type Model, parameterCount } from "../../learning/model.ts";
+import type { Predict } from "../training/quality/networkOutputs.ts";
+import type { TypicalInputs } from "../training/quality/typicalInputs.ts";
+import { Captions, type ExplainedBins } from "../trees/explanation/captions.ts";
+import { axisOf, centred, type Explanation } from "../trees/explanation/effects.ts";
+
+/** The values at which a number or date is predicted. */
+const POINTS = 32;
+/** Limits the memory for the probes, in inputs, and the work, in multiplications. */
+const MAX = { inputs: 2 ** 23, work: 2 ** 32 };
+/** Outputs are float32, which resolves no smaller distance from a probability of 1. */
+const MIN_PROBABILITY = 1e-7;
+
+/** A column's cells, the last of which is for missing or unlisted values, and a code for each. */
+interface ProbedColumn extends ExplainedBins {
+	readonly codes: readonly number[];
+}
+
+/** Returns why a network's columns have no effects to draw, or undefined if they have. */
+export function whyUnexplained(model: Model, { features }: DatasetSchema): string | undefined {
+	if (model.tensors !== undefined) return "the organizations' own trainers compute the model";
+	if (model.inputShape !== undefined || model.layers.some(({ kind }) => kind === "embedding"))
+		return "the model reads its inputs as an image or a sequence";
+	const probes = new FeatureEncoder(features).layout.reduce((sum, part) => sum + cellCount(part), 0);
+	if (probes === 0) return "none is a number, date or category";
+	const isLarge = probes * model.inputs > MAX.inputs || probes * parameterCount(model) > MAX.work;
+	return isLarge ? "the model has too many inputs or parameters" : undefined;
+}
+
+function cellCount(part: ColumnInputs): number {
+	if (part.kind === "oneHot") return part.values + 1;
+	return part.kind === "scaled" ? POINTS + 1 : 0;
+}
+
+/**
+ * Returns the effects in descending order of importance. Requires that {@link whyUnexplained} has no objection.
+ * @returns undefined if the network's outputs are not finite
+ * @throws what `predict` throws
+ */
+export async function networkEffects(
+	description: DatasetSchema,
+	typical: TypicalInputs,
+	predict: Predict,
+): Promise<{ readonly explanation: Explanation; readonly captions: Captions } | undefined> {
+	const encoder = new FeatureEncoder(description.features);
+	const columns = encoder.layout.map((_, column) => probedColumn(encoder, column, typical));
+	const probes = columns.flatMap(({ codes }, column) => codes.map((code) => ({ column, code })));
+	const features = new Float32Array(probes.length * encoder.width);
+	for (const [row, { column, code }] of probes.entries()) {
+		features.set(typical.values, row * encoder.width);
+		encoder.write(column, code, features, row * encoder.width);
+	}
+
+	const outputs = await predict(features);
+	if (!outputs.every(Number.isFinite)) return undefined;
+
+	const classes = description.label.kind === "class" ? description.label.classes.length : 0;
+	const width = widthOf({ classes });
+	let row = 0;
+	const effects = columns.flatMap((probed, column) => {
+		const scores = probed.codes.map(() => scoresOf(classes, outputs.subarray(row * width, ++row * width)));
+		if (scores.length === 0) return [];
+		const byOutput = Array.from({ length: width }, (_, output) => scores.map((cell) => cell[output]!));
+		return [centred([axisOf(column, probed, String)], byOutput).effect];
+	});
+	const model = {
+		kind: typical.isMeasured ? "network" : "unmeasured_network",
+		task: classes === 0 ? "regression" : classes === 2 ? "binary" : "multiclass",
+		bins: columns,
+		intercept: new Array<number>(width).fill(0),
+	} as const;
+	return {
+		explanation: { baseline: [], effects: effects.sort((a, b) => b.importance - a.importance) },
+		captions: new Captions(model, description),
+	};
+}
+
+/** Returns the value, the log-odds, or each class's logit less their mean. */
+function scoresOf(classes: number, outputs: Float64Array): number[] {
+	if (classes === 0) return [...outputs];
+	const logOf = (probability: number) => Math.log(Math.max(MIN_PROBABILITY, probability));
+	if (classes === 2) return [logOf(outputs[0]!) - logOf(1 - outputs[0]!)];
+	const logs = Array.from(outputs, logOf);
+	const mean = logs.reduce((sum, value) => sum + value, 0) / classes;
+	return logs.map((value) => value - mean);
+}
+
+function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalInputs): ProbedColumn {
+	const part = encoder.layout[column]!;
+	const typicalAt = (offset: number) => typical.values[part.first + offset]!;
+	if (part.kind === "oneHot") {
+		const codes = [...Array(part.values + 1).keys()];
+		return { codes, edges: [], shares: asShares(codes.map(typicalAt)) };
+	}
+	if (part.kind !== "scaled") return { codes: [], edges: [], shares: [] };
+
+	const encoded = rangeOf(part.bounds, encoder.scale);
+	const codeOf = (input: number) =>
+		part.bounds[0] + ((input - encoded[0]) / (encoded[1] - encoded[0])) * (part.bounds[1] - part.bounds[0]);
+	const missing = part.fill === undefined ? 0 : Math.min(1, Math.max(0, typicalAt(1)));
+	const withMissing = (weights: readonly number[]) => [
+		...asShares(weights).map((share) => share * (1 - missing)),
+		missing,
+	];
+	const centre = codeOf(typicalAt(0));
+	if (encoder.columns[column]!.kind === "yes-no")
+		return { codes: [0, 1, Number.NaN], edges: [0.5], shares: withMissing([1 - centre, centre]) };
+
+	const range = typical.ranges.get(part.first)!.map(codeOf) as unknown as Interval;
+	const along = (share: number) => range[0] + share * (range[1] - range[0]);
+	const codes = Array.from({ length: POINTS }, (_, point) => along((point + 0.5) / POINTS));
+	const edges = codes.slice(1).map((_, point) => along((point + 1) / POINTS));
+	// The records' distribution is unknown. A bell around the typical value stands in for it, to rank the columns.
+	const deviation = (range[1] - range[0]) / 5;
+	const weights = codes.map((code) => Math.exp(-(((code - centre) / deviation) ** 2) / 2));
+	return { codes: [...codes, Number.NaN], edges, shares: withMissing(weights), range };
+}
+
+/** Noise can make a measured share negative, or all of them. */
+function asShares(weights: readonly number[]): number[] {
+	const positive = weights.map((weight) => Math.max(0, weight));
+	const total = positive.reduce((sum, weight) => sum + weight, 0);
+	return positive.map((weight) => (total > 0 ? weight / total : 1 / weights.length));
+}

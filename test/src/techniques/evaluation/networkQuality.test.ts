@@ -1,0 +1,141 @@
+import { expect, it } from "vitest";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { asProposed } from "../../../../src/catalog/techniques.ts";
+import { collectParts } from "../../../../src/data/collect.ts";
+import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { splitterOf } from "../../../../src/data/split/split.ts";
+import { createTrainer } from "../../../../src/learning/trainer.ts";
+import { exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";
+import { networkEffects, whyUnexplained } from "../../../../src/techniques/evaluation/networkEffects.ts";
+import { qualityQuery } from "../../../../src/techniques/evaluation/qualityQuery.ts";
+import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { INITIAL_LOCAL_STATE } from "../../../../src/techniques/training/local/localState.ts";
+import { roundPasses } from "../../../../src/techniques/training/plan/opaque.ts";
+import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import { networkTally } from "../../../../src/techniques/training/quality/networkTally.ts";
+import { typicalInputs } from "../../../../src/techniques/training/quality/typicalInputs.ts";
+import {
+	encodeGlobalState,
+	type GlobalState,
+	initialState,
+} from "../../../../src/techniques/training/release/globalState.ts";
+import { cardSection } from "../../../../src/techniques/trees/explanation/tables.ts";
+import { VISITS, visitSource } from "../queries/visitsForTests.ts";
+
+const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
+
+it.each([
+	["record", { mechanism: "none" }],
+	[
+		"person",
+		{
+			mechanism: "distributed_gaussian",
+			epsilon: 2,
+			delta: 1e-6,
+			unit: "person",
+			sitesPerPerson: 1,
+			samplingRate: 0.5,
+		},
+	],
+])("tallies a streamed test set as one in memory, per %s", async (unit, privacy) => {
+	const description: DatasetSchema = {
+		...VISITS,
+		label: { kind: "class", column: "group", classes: ["a", "b"] },
+	};
+	const training = { rounds: 1, expectedBatch: 50, optimizer: "sgd" };
+	const job = {
+		name: "visits",
+		data: { set: "visits" },
+		model: { kind: "logistic_regression" },
+		training,
+		privacy,
+	};
+	const spec = resolveSpecification(
+		asProposed(checkAnyJob({ ...job, technique: "federated_learning" })),
+		description,
+	) as ResolvedJobSpec;
+	const plan = planTraining(spec, WHO);
+	const state = {
+		...initialState(spec, plan, "ab", new Uint8Array(32)),
+		parameters: Float32Array.of(4, 0, -2),
+	};
+
+	const persons = Array.from({ length: 200 }, (_, person) =>
+		Array.from({ length: 1 + (person % 4) }, (_, row) => ({
+			age: (7 * person + row) % 100,
+			income: 0,
+			group: person % 3 ? "a" : "b",
+		})),
+	);
+	const source = visitSource(persons);
+	const split = { kind: "person", key: new Uint8Array(32), heldOutFraction: 0.7 } as const;
+	const { isHeldOut } = splitterOf(split, source, description);
+	let heldOutRows = 0;
+	for await (const chunk of source.chunks())
+		for (let row = 0; row < chunk.rows; row++) heldOutRows += Number(isHeldOut(chunk, row));
+	const records = { source, description, split, heldOutRows };
+	const data = await collectParts({ ...records, trainingRows: persons.flat().length - heldOutRows });
+
+	const trainer = await createTrainer({ model: plan.model });
+	const inMemory = await networkTally({ spec, plan, data, trainer }, state, INITIAL_LOCAL_STATE);
+	await trainer.dispose();
+	const question = qualityQuery(roundPasses(spec, plan), encodeGlobalState(state), {
+		backend: "onnx",
+		paddedRows: 500,
+	});
+	expect(await exactTally({ ...records, grouping: { memoryMiB: 16 } }, question)).toEqual(inMemory);
+	const counted = inMemory.subarray(0, 4).reduce((sum, count) => sum + count);
+	expect(counted).toBeCloseTo(unit === "record" ? heldOutRows : data.heldOut.personStarts!.length - 1, 2);
+});
+
+const HOUSES: DatasetSchema = {
+	name: "houses",
+	label: { kind: "number", column: "price", bounds: [0, 100] },
+	features: {
+		scale: "unit",
+		columns: [
+			{ kind: "number", name: "area", bounds: [0, 200] },
+			{ kind: "category", name: "town", values: ["east", "west"] },
+		],
+	},
+};
+
+it("finds the effects of a linear model around the measured typical record", async () => {
+	const typical = {
+		values: Float32Array.of(0.25, 0.75, 0.25, 0),
+		ranges: new Map([[0, [0, 0.5] as const]]),
+		isMeasured: true,
+	};
+	const predict = async (features: Float32Array) =>
+		Float64Array.from(
+			{ length: features.length / 4 },
+			(_, row) => 200 * features[4 * row]! + 8 * features[4 * row + 2]!,
+		);
+	const { explanation, captions } = (await networkEffects(HOUSES, typical, predict))!;
+	const [area, town] = explanation.effects.map(({ scores }) => scores[0]!);
+	expect(area![31]! - area![0]!).toBeCloseTo((100 * 31) / 32);
+	expect(town!.slice(0, 2)).toEqual([-2, 6]);
+	expect(cardSection(explanation, captions, false).join("\n")).toContain(
+		"| area | 15.5 | -48.4: at 1.563 | +48.4: at 98.44 |",
+	);
+});
+
+it("takes typical inputs from the schema if training measured none", () => {
+	expect(typicalInputs(HOUSES, {} as GlobalState)).toEqual({
+		values: Float32Array.of(0.5, 0.5, 0.5, 0),
+		ranges: new Map([[0, [0, 1]]]),
+		isMeasured: false,
+	});
+});
+
+it("draws no effects for an image, or for a model that is too large to probe", () => {
+	const dense = (units: number) =>
+		({
+			inputs: 4,
+			task: "regression",
+			layers: [units, units, 1].map((size) => ({ kind: "dense" as const, units: size, useBias: true })),
+		}) as const;
+	expect(whyUnexplained(dense(8), HOUSES)).toBeUndefined();
+	expect(whyUnexplained({ ...dense(8), inputShape: [2, 2, 1] }, HOUSES)).toMatch(/image/);
+	expect(whyUnexplained(dense(2 ** 14), HOUSES)).toMatch(/too many/);
+});
