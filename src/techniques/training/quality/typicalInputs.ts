@@ -1,6 +1,9 @@
 /** What a job's schema and public state say about typical records. It reads no record. */
 import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
+import type { AdditiveState } from "../additive/additiveState.ts";
+import { shapesOf, termsOf } from "../additive/terms.ts";
+import type { AutomaticState } from "../automatic/automaticState.ts";
 import { type Columns, columnsOfSchema } from "../automatic/columns.ts";
 import type { Whitening } from "../automatic/whitening.ts";
 import type { GlobalState } from "../release/globalState.ts";
@@ -20,10 +23,35 @@ export interface TypicalInputs {
 /** The half width of a measured range, in standard deviations. */
 const RANGE_SCALES = 2.5;
 
-export function typicalInputs(description: DatasetSchema, { automatic }: GlobalState): TypicalInputs {
+export function typicalInputs(description: DatasetSchema, state: GlobalState): TypicalInputs {
+	const { additive, automatic } = state;
 	const stated = statedInputs(description);
-	if (automatic === undefined || automatic.measured === 0) return stated;
+	if (additive !== undefined && additive.means.length > 0) return ofAdditive(description, stated, additive);
+	return automatic === undefined || automatic.measured === 0
+		? stated
+		: ofAutomatic(description, stated, automatic);
+}
 
+/** A number is typical at its median, and ranges between its outer quantiles. */
+function ofAdditive(description: DatasetSchema, stated: TypicalInputs, state: AdditiveState): TypicalInputs {
+	const terms = termsOf(description);
+	const [values, ranges] = [stated.values.slice(), new Map(stated.ranges)];
+	for (const [curve, { knots, median, low, high }] of shapesOf(terms, state.quantiles).entries()) {
+		const { input } = terms.curves[curve]!;
+		const [least, largest] = knots.length > 1 ? [knots[0]!, knots.at(-1)!] : [low, high];
+		values[input] = median;
+		ranges.set(input, within(stated.ranges.get(input)!, least, largest));
+	}
+	for (const { input, firstTerm, size, factor } of terms.direct)
+		for (let i = 0; i < size; i++) values[input + i] = state.means[firstTerm + i]! / factor;
+	return { values, ranges, label: terms.label && state.label.center, isMeasured: true };
+}
+
+function ofAutomatic(
+	description: DatasetSchema,
+	stated: TypicalInputs,
+	automatic: AutomaticState,
+): TypicalInputs {
 	const columns = columnsOfSchema(description);
 	const { centers, scales } = automatic.scaling;
 	const ranges = new Map(stated.ranges);

@@ -21,6 +21,7 @@ import {
 } from "../../../../src/techniques/training/release/globalState.ts";
 import { cardSection } from "../../../../src/techniques/trees/explanation/tables.ts";
 import { VISITS, visitSource } from "../queries/visitsForTests.ts";
+import { batchOf, drawsOf, fitted, jobOf, numbers } from "../training/additive/fitting.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 
@@ -138,4 +139,28 @@ it("draws no effects for an image, or for a model that is too large to probe", (
 	expect(whyUnexplained(dense(8), HOUSES)).toBeUndefined();
 	expect(whyUnexplained({ ...dense(8), inputShape: [2, 2, 1] }, HOUSES)).toMatch(/image/);
 	expect(whyUnexplained(dense(2 ** 14), HOUSES)).toMatch(/too many/);
+});
+
+it("takes an additive model's typical inputs from its quantiles, however loose the bounds", {
+	tags: "slow",
+}, () => {
+	const columns = [...numbers(1, [0, 10_000]), { name: "town", kind: "category", values: ["east", "west"] }];
+	const job = jobOf(columns, { column: "y", kind: "number", bounds: [0, 10_000] }, {}, "unit");
+	const { normal } = drawsOf(3);
+	const rows = Array.from({ length: 4000 }, (_, row) => [
+		50 + 10 * normal(),
+		Number(row % 4 === 0),
+		200 + 20 * normal(),
+	]);
+	const { additive } = fitted(job, batchOf(job, rows));
+	const { values, ranges, label } = typicalInputs(job.spec.data.description, { additive } as GlobalState);
+	const [least, largest] = ranges.get(0)!;
+	for (const [encoded, expected] of [
+		[least, 33],
+		[values[0]!, 50],
+		[largest, 67],
+		[label!, 200],
+	] as const)
+		expect(Math.abs(10_000 * encoded - expected)).toBeLessThan(6);
+	expect(values[1]).toBeCloseTo(0.75, 1);
 });
