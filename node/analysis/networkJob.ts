@@ -28,6 +28,6 @@ function auditable(spec: JobSpec): JobSpec {
 	if (!isAutomatic(spec)) return spec;
 	throw new AlthingError(
 		"job.invalid",
-		"The canary audit does not support training.optimizer automatic. Set it to sgd, which has the same noise and charges.",
+		"The canary audit does not support training.optimizer automatic. Audit a linear model or a perceptron with sgd, which has the same noise and charges.",
 	);
 }

@@ -20,7 +20,7 @@ interface Rule {
 }
 
 const RULES = {
-	classes: { clipping: 0.55, outputNoise: 1, maxRate: 8 },
+	classes: { clipping: 0.8, outputNoise: 0.8, maxRate: 8 },
 	number: { clipping: 1, outputNoise: 0.6, maxRate: 3.3 },
 } satisfies Record<string, Rule>;
 
@@ -37,17 +37,13 @@ const TRACKING_RATE = 0.5;
 /** The share of a phase's rounds whose weights are averaged. The joint fit starts near its end point. */
 const AVERAGED_SHARE = { curves: 0.5, joint: 0.75 };
 
-function ruleOf({ label }: Terms): Rule {
-	return label === undefined ? RULES.classes : RULES.number;
-}
-
 /** Returns the norm to which the gradient of a row of this length is clipped. */
 export function clippingNormOf(terms: Terms, { residual }: AdditiveState, length: number): number {
-	return ruleOf(terms).clipping * residual * length;
+	return RULES[terms.task].clipping * residual * length;
 }
 
 function learningRateOf({ terms, schedule, state, spec }: PhaseRound, noise: number): number {
-	const { outputNoise, maxRate } = ruleOf(terms);
+	const { outputNoise, maxRate } = RULES[terms.task];
 	const steps = schedule.joint - schedule.screening + schedule.curves - schedule.covariances;
 	const gradientNoise = noise * clippingNormOf(terms, state, state.length);
 	const quiet = outputNoise / (gradientNoise * state.length * Math.sqrt(steps));

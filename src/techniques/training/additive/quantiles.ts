@@ -7,7 +7,7 @@ import { isotonic } from "../../../statistics/isotonic.ts";
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/boundedSums.ts";
 import { KNOTS } from "../job/additiveChoice.ts";
 import { type AdditiveState, NO_VALUES, type PhaseRules, pooledWith } from "./additiveState.ts";
-import { type Measured, RAMP_HEIGHT, type Terms } from "./terms.ts";
+import type { Measured, Terms } from "./terms.ts";
 
 /** The bins between and around the quantiles, and one for missing values. */
 const BINS = KNOTS + 2;
@@ -74,7 +74,7 @@ export const quantilesPhase: PhaseRules = {
 		const levels = levelsFor(noise / binUnit(terms));
 		for (const { firstTerm } of terms.curves)
 			for (let k = 0; k + 1 < KNOTS; k++)
-				means[firstTerm + k] = RAMP_HEIGHT * (1 - (levels[k]! + levels[k + 1]!) / 2);
+				means[firstTerm + k] = terms.rampHeight * (1 - (levels[k]! + levels[k + 1]!) / 2);
 		for (const { firstTerm, size, expected } of terms.direct)
 			means.fill(expected, firstTerm, firstTerm + size);
 		return { means, probes: { positions: NO_VALUES, shares: NO_VALUES } };

@@ -89,7 +89,7 @@ function keptPairs({ outputs }: Terms, state: AdditiveState): Pair[] {
 		.map(({ pair, squares }) => ({ ...pair, scale: PAIR_SCALE * Math.sqrt(1 - (0.7 * limit) / squares) }));
 }
 
-/** Returns each term's factor: its column's relative importance to the power of 3/8. */
+/** Returns each term's factor: its column's relative importance to the power of 1/2 for classes, and of 3/8 for a number. */
 function emphasisOf(terms: Terms, { covariances }: AdditiveState, weights: Float64Array): Float64Array {
 	const effects = columnEffects(terms, covariances, weights);
 	const mean = effects.reduce((sum, { importance }) => sum + importance, 0) / effects.length;
@@ -97,10 +97,8 @@ function emphasisOf(terms: Terms, { covariances }: AdditiveState, weights: Float
 	if (!(mean > 0)) return emphasis;
 
 	for (const { range, importance } of effects) {
-		const fourthRoot = Math.sqrt(
-			Math.sqrt((Math.max(0, importance) / mean + MIN_IMPORTANCE) / (1 + MIN_IMPORTANCE)),
-		);
-		emphasis.fill(fourthRoot * Math.sqrt(fourthRoot), ...range);
+		const root = Math.sqrt((Math.max(0, importance) / mean + MIN_IMPORTANCE) / (1 + MIN_IMPORTANCE));
+		emphasis.fill(terms.task === "classes" ? root : root / Math.sqrt(Math.sqrt(root)), ...range);
 	}
 	return emphasis;
 }

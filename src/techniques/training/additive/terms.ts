@@ -34,7 +34,18 @@ export interface Direct {
 	readonly expected: number;
 }
 
-export interface Terms extends Blocks {
+type Task = "classes" | "number";
+
+interface CurveRule {
+	readonly rampHeight: number;
+	/** The line's rise over the spread, which is the distance between the outer knots. */
+	readonly lineHeight: number;
+	/** The distance from the median at which the line ends. An outlier could dominate a classifier's other columns. */
+	readonly tailSpreads: number;
+}
+
+export interface Terms extends Blocks, CurveRule {
+	readonly task: Task;
 	readonly inputs: number;
 	readonly outputs: number;
 	readonly count: number;
@@ -51,12 +62,13 @@ export interface Terms extends Blocks {
  * The terms' sizes are a prior on their weights, because directions of small variance are not stretched. Chosen on the
  * development tables of `npm run bench -- tables`.
  */
-export const RAMP_HEIGHT = 0.6;
+const CURVE_RULES = {
+	classes: { rampHeight: 0.4, lineHeight: 1.5, tailSpreads: 3 },
+	number: { rampHeight: 0.6, lineHeight: 1, tailSpreads: 8 },
+} satisfies Record<Task, CurveRule>;
 const YES_NO_HEIGHT = 1.4;
 const VECTOR_NORM = 2;
 const VARIANCE = { curve: 0.48, yesNo: 0.4, category: 0.9, vector: VECTOR_NORM * VECTOR_NORM };
-/** The distance from the median at which a line ends, in spreads. An outlier could dominate a classifier's other columns. */
-const TAIL_SPREADS = { classes: 3, number: 8 };
 
 export function termsOf({ features, label }: DatasetSchema): Terms {
 	const { columns, layout, scale, width: inputs } = new FeatureEncoder(features);
@@ -93,7 +105,10 @@ export function termsOf({ features, label }: DatasetSchema): Terms {
 
 	const [least, largest] =
 		label.kind === "number" ? label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)) : [];
+	const task = label.kind === "number" ? "number" : "classes";
 	return {
+		task,
+		...CURVE_RULES[task],
 		inputs,
 		outputs: label.kind === "class" ? label.classes.length : 1,
 		count,
@@ -111,8 +126,9 @@ export interface Shape {
 	/** Strictly ascending. */
 	readonly knots: readonly number[];
 	readonly median: number;
-	/** The line rises by 1 over this distance, from `low` to `high`. */
-	readonly spread: number;
+	readonly rampHeight: number;
+	/** The line has this slope from `low` to `high`, and is flat elsewhere. */
+	readonly slope: number;
 	readonly low: number;
 	readonly high: number;
 }
@@ -124,8 +140,10 @@ const MIN_GAP_OF_SPREAD = 1e-3;
 const UNKNOWN_SPREAD = 1 / 8;
 
 /** @param quantiles {@link KNOTS} for each curve */
-export function shapesOf({ curves, label }: Terms, quantiles: Float64Array): Shape[] {
-	const tail = label === undefined ? TAIL_SPREADS.classes : TAIL_SPREADS.number;
+export function shapesOf(
+	{ curves, rampHeight, lineHeight, tailSpreads }: Terms,
+	quantiles: Float64Array,
+): Shape[] {
 	return curves.map(({ least, largest }, curve) => {
 		const own = quantiles.subarray(curve * KNOTS, (curve + 1) * KNOTS);
 		const finest = MIN_GAP * Math.max(largest - least, Math.abs(least) / 4, Math.abs(largest) / 4);
@@ -141,23 +159,24 @@ export function shapesOf({ curves, label }: Terms, quantiles: Float64Array): Sha
 		return {
 			knots,
 			median,
-			spread,
-			low: Math.fround(median - tail * spread),
-			high: Math.fround(median + tail * spread),
+			rampHeight,
+			slope: lineHeight / spread,
+			low: Math.fround(median - tailSpreads * spread),
+			high: Math.fround(median + tailSpreads * spread),
 		};
 	});
 }
 
 /** Writes a curve's terms for a value. */
 export function writeCurve(
-	{ knots, median, spread, low, high }: Shape,
+	{ knots, median, rampHeight, slope, low, high }: Shape,
 	value: number,
 	into: Float64Array,
 	at: number,
 ): void {
 	for (let k = 0; k + 1 < KNOTS; k++)
-		into[at + k] = RAMP_HEIGHT * clamp((value - knots[k]!) / (knots[k + 1]! - knots[k]!), 0, 1);
-	into[at + KNOTS - 1] = (clamp(value, low, high) - median) / spread;
+		into[at + k] = rampHeight * clamp((value - knots[k]!) / (knots[k + 1]! - knots[k]!), 0, 1);
+	into[at + KNOTS - 1] = slope * (clamp(value, low, high) - median);
 }
 
 /** Writes a row's terms. A missing number's terms are their means, so that its flag alone has its effect. */

@@ -15,7 +15,7 @@ import type { AdditiveState } from "./additiveState.ts";
 import type { Terms } from "./terms.ts";
 
 /** A direction is stretched as if it had this much more variance: a constant, and a multiple of the noise's eigenvalues. */
-const RIDGE = { least: 0.02, noises: 2 };
+const RIDGE = { least: 0.02, noises: { classes: 4, number: 2 } };
 /** The bias shrinks where the terms have less total variance, because it would dominate each clipped gradient. */
 const VARIANCE_OF_FULL_BIAS = 8;
 const MIN_LARGEST_VARIANCE = 0.05;
@@ -37,7 +37,7 @@ export function whitened(
 ): Pick<AdditiveState, "whitening" | "bias" | "length"> {
 	// The noise's eigenvalues reach this value (Wigner's semicircle law).
 	const noiseLevel = covarianceNoise * Math.sqrt(2 * terms.blocks[0]!.size);
-	const ridge = RIDGE.least + (RIDGE.noises * noiseLevel * dot(emphasis, emphasis)) / terms.count;
+	const ridge = RIDGE.least + (RIDGE.noises[terms.task] * noiseLevel * dot(emphasis, emphasis)) / terms.count;
 
 	const whitening = new Float64Array(terms.matrixLength);
 	let [total, largest] = [0, MIN_LARGEST_VARIANCE];
