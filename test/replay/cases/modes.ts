@@ -78,6 +78,14 @@ const training = [
 		merged(NETWORK, { training: { optimizer: "automatic", rounds: 36, expectedBatch: undefined } }),
 		{ isSlow: true },
 	),
+	...[classes, numbers].map((tables) =>
+		jobCase(
+			`training/additive model of ${tables === classes ? "classes" : "a number"}`,
+			tables,
+			job("differential_privacy", { model: { kind: "additive" }, training: { rounds: 50 }, privacy: shared }),
+			{ ...ALONE, mustMove: true, isSlow: tables === numbers, only: /training record with extreme/ },
+		),
+	),
 	jobCase("training/regression", numbers, NETWORK),
 	jobCase("training/streamed", streamed, merged(NETWORK, everyRecord)),
 	localSteps("FedAvg", {}),

@@ -42,7 +42,12 @@ async function outcome(flags: Partial<DatasetOptions>, node: Scripted = {}) {
 			const job: RegisteredJob = JSON.parse(file);
 			const code = node.problemOf?.(job);
 			const ledgerEpsilon = ledgerFloor + 1.15 * job.privacy.epsilon;
-			const cost = { participants: 3, rounds: 100, declaredSize, ledgerEpsilon };
+			const cost = {
+				participants: job.technique === "differential_privacy" ? 1 : 3,
+				rounds: 100,
+				declaredSize,
+				ledgerEpsilon,
+			};
 			if (!code) return { problems: [], cost };
 			return { problems: [{ code, message: "no" }], cost: node.unplanned ? undefined : cost };
 		},
@@ -71,23 +76,31 @@ async function outcome(flags: Partial<DatasetOptions>, node: Scripted = {}) {
 	return submitted ?? error;
 }
 
-const refusesTrees = ({ model }: RegisteredJob) => model.kind === "explainable_boosting" && "policy.memory";
-const THREE_CLASSES = { label: { ...SCHEMA.label, classes: ["a", "b", "c"] } };
+const refusesAdditive = ({ model }: RegisteredJob) => model.kind === "additive" && "policy.memory";
+const withNumbers = (count: number) => ({ features: { scale: "symmetric", count, bounds: [0, 1] } });
 
 it.each<[string, Partial<DatasetOptions>, Scripted]>([
-	["softmax_regression", {}, { declaredSize: 499 }],
-	["explainable_boosting", {}, { declaredSize: 500 }],
-	["softmax_regression", {}, { declaredSize: 500, schema: THREE_CLASSES }],
-	["softmax_regression", {}, { declaredSize: 500, problemOf: refusesTrees }],
-	["softmax_regression", {}, { declaredSize: 500, problemOf: refusesTrees, unplanned: true }],
-	["softmax_regression", { where: ["age > 50"] }, { declaredSize: 500 }],
-	["softmax_regression", { format: "tfjs" }, { declaredSize: 500 }],
+	["additive", {}, {}],
+	["additive", { format: "tfjs" }, {}],
+	["additive", {}, { schema: withNumbers(128) }],
+	["softmax_regression", {}, { schema: withNumbers(129) }],
+	["softmax_regression", {}, { problemOf: refusesAdditive }],
+	["softmax_regression", {}, { problemOf: refusesAdditive, unplanned: true }],
 	["explainable_boosting", { format: "xgboost" }, {}],
-	["linear_regression", { label: "weight" }, { schema: { label: { kind: "none" } } }],
+	["additive", { label: "weight" }, { schema: { label: { kind: "none" } } }],
 	["boosted_trees", { model: "boosted_trees" }, {}],
 	["multilayer_perceptron", { hidden: 4 }, { declaredSize: 500 }],
 ])("submits %s for %j and %j", async (kind, flags, node) => {
 	expect(await outcome(flags, node)).toMatchObject({ technique: "federated_learning", model: { kind } });
+});
+
+it.each<[number, Partial<DatasetOptions>, number]>([
+	[1, { federation: undefined }, 1000],
+	[0.5, {}, 1000],
+	[0.2, {}, 10_000],
+	[0.01, { federation: undefined }, 1_000_000],
+])("samples at rate %d for %j and a size of %d", async (samplingRate, flags, declaredSize) => {
+	expect(await outcome(flags, { declaredSize })).toMatchObject({ privacy: { samplingRate } });
 });
 
 it("protects the schema's persons, alone or in the federation", async () => {
@@ -109,7 +122,7 @@ it("fits the job to a budget that has just the command's epsilon left", async ()
 it.each<[string, Partial<DatasetOptions>, Scripted]>([
 	["federation.none", {}, { federation: null }],
 	["budget.exceeded", {}, { problemOf: () => "budget.exceeded" }],
-	["policy.memory", { model: "explainable_boosting" }, { problemOf: refusesTrees }],
+	["policy.memory", { model: "additive" }, { problemOf: refusesAdditive }],
 	["train.epsilon_too_small", {}, { ledgerFloor: 2 }],
 	["train.bad_output", { output: join(import.meta.filename, "below") }, {}],
 	["usage.invalid", {}, { schema: { label: { kind: "none" } } }],
@@ -135,7 +148,7 @@ it("names whom it waits for, and how to pick the job up after Ctrl-C", async () 
 		code: "train.interrupted",
 		message: expect.stringContaining(`althing job watch ${JOB.slice(0, 12)} && althing model export`),
 	});
-	expect(notes[0]).toMatch(/^Model: softmax_regression, because about 300 records/);
+	expect(notes[0]).toMatch(/^Model: additive, because it is the default/);
 	expect(notes.at(-1)).toBe("Waiting for North to decide");
 });
 

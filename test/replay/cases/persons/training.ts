@@ -54,6 +54,11 @@ const training = [
 	network("regression", {}, {}, numbers),
 	network("streamed", {}, {}, streamed),
 	network("single site", alone, ALONE),
+	personCase(
+		"additive model",
+		job("differential_privacy", { model: { kind: "additive" }, training: { rounds: 50 }, privacy: shared }),
+		ALONE,
+	),
 	personCase("network, local steps", LOCAL_STEPS),
 	personCase(
 		"network, own layers",
