@@ -178,7 +178,11 @@ def scored(folder: Path, name: str) -> dict[str, float]:
     """Scores the output of `althing --json model predict`, which it reads from standard input."""
     source, predicted = SOURCES[name], json.load(sys.stdin)
     labels = pd.read_csv(folder / name / "test.csv")[source.label]
-    return scores(labels, None if source.is_regression else predicted["names"], np.array(predicted["outputs"]))
+    outputs = np.array(predicted["outputs"])
+    if source.is_regression and outputs.shape[1] > 1:
+        # The command took a label of few integers for classes, so the prediction is their expected value.
+        outputs = outputs @ np.array(predicted["names"], float)[:, None]
+    return scores(labels, None if source.is_regression else predicted["names"], outputs)
 
 
 if __name__ == "__main__":
