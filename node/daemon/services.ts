@@ -9,7 +9,7 @@ import type { PeerView } from "../api/operations/node.ts";
 import type { Services } from "../api/services.ts";
 import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
-import { clusterChecks } from "../data/cluster/checks.ts";
+import { clusterChecks, withoutCause } from "../data/cluster/checks.ts";
 import type { Federation } from "../federation/federation.ts";
 import { NamedBudgets } from "../federation/namedBudgets.ts";
 import { rosterOf } from "../federation/roster.ts";
@@ -143,7 +143,8 @@ async function examined(
 		datasets,
 		isForOperator,
 		witnessing: await auditProofs.doctorChecks(),
-		cluster: cluster && (await clusterChecks(cluster, folders)),
+		cluster:
+			cluster && (await clusterChecks(cluster, folders)).map(isForOperator ? (check) => check : withoutCause),
 		key: keys.status,
 		connections: [...proxyChecks(connector), ...(await certificateChecks(certificate))],
 	});

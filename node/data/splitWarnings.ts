@@ -10,7 +10,7 @@ import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
 import { shortList } from "./report.ts";
 import { fileName } from "./sources/folders/shownPaths.ts";
-import type { FolderLocation } from "./sources/location.ts";
+import type { FolderLocation, StreamedLocation, UnreadFile } from "./sources/location.ts";
 
 /** Far outside the error of the sketch's estimate of distinct rows. */
 const MIN_DISTINCT_SHARE = 0.75;
@@ -27,6 +27,18 @@ export function repeatedKeyWarning(
 /** Whether two different records are unlikely to have equal rows. */
 export function hasIds({ key }: DatasetSchema, columns: readonly string[] = []): boolean {
 	return key !== undefined || columns.some(isIdentifierName);
+}
+
+/** Returns the columns of cells that all files of a folder have. */
+export function wholeColumns(
+	location: StreamedLocation | UnreadFile,
+	cellColumns: readonly string[] = [],
+): string[] {
+	const columns = ("columns" in location && location.columns) || [];
+	const partial = new Set(
+		columns.filter(({ isPartial }) => isPartial).map(({ name, hashedAs }) => hashedAs ?? name),
+	);
+	return cellColumns.filter((name) => !partial.has(name));
 }
 
 /** Warns of files that repeat records of earlier ones. Samples miss a small file, so whole files are compared too. */

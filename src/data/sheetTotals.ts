@@ -42,6 +42,8 @@ const FUNCTION =
 	/\b(?:SUBTOTAL|AGGREGATE|SUMPRODUCT|(?:SUM|AVERAGE|COUNT|MIN|MAX)(?:A|IFS?)?|MEDIAN|(?:STDEV|VAR)(?:\.?[SP])?)\([^()]*\)/g;
 const CELL = /\$?[A-Z]{1,3}\$?\d+/.source;
 const REFERENCE = new RegExp(`(?<![\\w!:$])${CELL}(?::${CELL})?(?![\\w!([])`, "g");
+/** A range with a fixed first row and a relative last one. Counting it numbers the records. */
+const GROWING_RANGE = /\$\d+:\$?[A-Z]+\d/;
 /** With F for each call and R for each other reference: a sum of them, which may be scaled, rounded or guarded. */
 const ONLY_AGGREGATES =
 	/^\+?(?:(?:ROUND|IFERROR)?\()*(?:F|[FR](?:\+[FR])+)(?:(?:,[^FR(),]*)?\)|[*/](?:[\d.]+|F))*$/;
@@ -126,7 +128,7 @@ function aggregateIn(text: string, row: number, column: number): Aggregate | und
 		references: formula.match(REFERENCE) ?? [],
 		tables: formula.match(/(?<=^|[(,*])[^(),*[]+(?=\[)/g) ?? [],
 		hasCondition: /IFS?\(/.test(formula),
-		isCount: /^COUNTA?\([^()]*\)$/.test(formula),
+		isCount: /^COUNTA?\([^()]*\)$/.test(formula) && !GROWING_RANGE.test(formula),
 	};
 }
 

@@ -49,6 +49,13 @@ async function workerCheck(
 	}
 }
 
+/** Returns a check for other roles than the operator's. A worker's error may name a file, whose name may come from records. */
+export function withoutCause(check: Check): Check {
+	return check.state === "failed"
+		? { ...check, detail: "failed", remedy: "an administrator's `althing doctor` says why" }
+		: check;
+}
+
 function failed(name: string, error: unknown, late: AbortSignal): Check {
 	if (late.aborted)
 		return { name, state: "failed", detail: "did not answer in time", remedy: "see `ray status`" };

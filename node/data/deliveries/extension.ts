@@ -151,10 +151,9 @@ async function committed(draft: Draft, { reason }: Extension, context: Extension
 	const account = accountOf(dataset);
 	// Whether anyone has in fact returned must not decide the accounts, because other members can see their balance.
 	const mayReturn = change === "added" && read.persons !== undefined && !read.isDisjoint;
-	const isUnvouched = change === "added" && !mayReturn && reason === undefined;
-	const shared = isUnvouched
-		? [...sharedByHand(dataset, context.registered()), ...withoutIds(dataset, read)]
-		: [];
+	const isUnvouched = change !== "compacted" && !mayReturn && reason === undefined;
+	const byHand = change === "added" ? sharedByHand(dataset, context.registered()) : [];
+	const shared = isUnvouched ? [...byHand, ...withoutIds(dataset, read, kept)] : [];
 	const declared =
 		mayReturn || shared.length > 0
 			? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) }

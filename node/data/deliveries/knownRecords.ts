@@ -5,10 +5,10 @@ import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Related } from "../accounts/recordIndex.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
+import { isRecordKeyName } from "../describing/identifiers.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 import { shortList } from "../report.ts";
 import { hasSameRecords } from "../splitChoice.ts";
-import { hasIds } from "../splitWarnings.ts";
 import { digestsOf, filesOf } from "./joined.ts";
 
 export interface KnownRecords {
@@ -115,20 +115,31 @@ export function sharedByHand(dataset: RegisteredDataset, registered: readonly Re
 }
 
 /**
- * Returns a warning if the delivery lacks a column that may be all that tells its records from earlier ones. Only the
- * header decides, because other members can see which accounts pay.
+ * Returns a warning if the new delivery lacks a column that may be all that tells its records from earlier ones, or an
+ * earlier one lacks its ids. Only headers decide, because other members can see which accounts pay.
  */
 export function withoutIds(
 	{ description }: RegisteredDataset,
-	{ location: { columns = [] } }: Delivery,
+	added: Delivery,
+	kept: readonly Delivery[],
 ): string[] {
-	const known = columns.filter(({ hashedAs, isRowNames }) => hashedAs !== null && !isRowNames);
-	const lacked = known.filter(({ isPartial }) => isPartial).map(({ name }) => `"${name}"`);
-	const others = known.filter(({ isPartial }) => !isPartial).map(({ name, hashedAs }) => hashedAs ?? name);
-	if (lacked.length === 0 || description.person !== undefined || hasIds(description, others)) return [];
+	if (kept.length === 0 || description.person !== undefined || description.key !== undefined) return [];
+
+	const lacked = [...unmatchedColumns(added), ...kept.flatMap(unmatchedColumns).filter(isRecordKeyName)];
+	if (lacked.length === 0) return [];
+	const names = shortList([...new Set(lacked)].map((name) => `"${name}"`));
 	return [
-		`The delivery has no budget of its own: without ${shortList(lacked)}, the node may not recognize earlier records in it. For records that are all new, pass --reason TEXT.`,
+		`The delivery has no budget of its own: some files lack ${names}, so the node may not recognize earlier records in it. For records that are all new, pass --reason TEXT.`,
 	];
+}
+
+/** Returns the dataset's columns that some of a delivery's files lack, unless all of them have a record key. */
+function unmatchedColumns({ location: { columns = [] } }: Delivery): string[] {
+	const known = columns.filter(({ hashedAs, isRowNames }) => hashedAs !== null && !isRowNames);
+	const hasKey = known.some(
+		({ name, hashedAs, isPartial }) => !isPartial && isRecordKeyName(hashedAs ?? name),
+	);
+	return hasKey ? [] : known.filter(({ isPartial }) => isPartial).map(({ name }) => name);
 }
 
 export function notDisjoint({ name }: RegisteredDataset): AlthingError {

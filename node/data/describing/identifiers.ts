@@ -11,7 +11,12 @@ const RECORD_KEY =
 
 /** Whether a column name suggests a row number or a record key. */
 export function isIdentifierName(name: string): boolean {
-	return ROW_NUMBER.test(name) || RECORD_KEY.test(name);
+	return ROW_NUMBER.test(name) || isRecordKeyName(name);
+}
+
+/** Whether a column name suggests a key that a record keeps in every export, unlike a row number. */
+export function isRecordKeyName(name: string): boolean {
+	return RECORD_KEY.test(name);
 }
 
 /**

@@ -18,6 +18,10 @@ const LOOKED_AT_BYTES = 4096;
 /** IDX signatures of unsigned-byte labels and images. */
 const IDX = ["\0\0\x08\x01", "\0\0\x08\x03"];
 
+/** An object, or an array of objects or rows. A table may begin with a GUID in braces, or a name in brackets. */
+const JSON_START =
+	/^(?:\xef\xbb\xbf)?\s*(?:\{\s*(?:["'}]|\w+\s*:|$)|\[\s*(?:[{\]]|\[\s*(?:["\d[\]-]|null|true|false)))/;
+
 /** @throws AlthingError `data.unreadable`, `data.empty`, or `data.wrong_format` with the detected format */
 export async function fileKind(path: string): Promise<FileKind> {
 	const packed = bytesIfSmall(path)?.subarray(0, LOOKED_AT_BYTES) ?? (await firstBytes(path));
@@ -36,7 +40,7 @@ export async function fileKind(path: string): Promise<FileKind> {
 	if (IDX.some((start) => text.startsWith(start))) return { kind: "idx", gzip };
 	const other = otherFormatOf(text) ?? (isBinary(first) ? UNKNOWN_BINARY : undefined);
 	if (other !== undefined) throw wrongFormat(path, other);
-	return { kind: /^(?:\xef\xbb\xbf)?\s*(?:\{|\[\s*[{[\]])/.test(text) ? "json" : "text", gzip };
+	return { kind: JSON_START.test(text) ? "json" : "text", gzip };
 }
 
 /** Random bytes have 10 % control characters, and most binary formats more. */

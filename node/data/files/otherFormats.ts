@@ -43,7 +43,7 @@ const FEATHER = {
 };
 
 /** A line that is one JSON object, or the start of an array of them. A table's first cell may be JSON too. */
-const JSON_START = String.raw`(?:\{ *"[^\t\n]*(?:\} *\r?\n|$)|\[\s*\{)`;
+const JSON_START = String.raw`(?!.*[}\]][\t|;])(?:\{ *"[^\t\n]*(?:\} *\r?\n|$)|\[\s*\{)`;
 
 /** Matches JSON below lines that begin with a pattern. */
 function jsonBelow(line: string): RegExp {

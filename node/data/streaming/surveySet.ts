@@ -30,7 +30,7 @@ import { PersonSketchBuilder } from "../overlap/personSketch.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
 import { examined, openLocation } from "../sources/openLocation.ts";
-import { hasIds, repeatedFileWarnings, repeatedKeyWarning } from "../splitWarnings.ts";
+import { hasIds, repeatedFileWarnings, repeatedKeyWarning, wholeColumns } from "../splitWarnings.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
 import { SurveyTotals } from "./registration/surveyTotals.ts";
@@ -137,7 +137,11 @@ async function surveyAt(
 			location.kind === "folder" && location.files.map((file, i) => ({ ...file, ...totals.files[i] }));
 		if (files && totals.samples)
 			warnings.push(
-				...repeatedFileWarnings({ ...location, files }, totals.samples, hasIds(local, source.cellColumns)),
+				...repeatedFileWarnings(
+					{ ...location, files },
+					totals.samples,
+					hasIds(local, wholeColumns(location, source.cellColumns)),
+				),
 			);
 		const isNewFile = "sizeBytes" in location && set.known === undefined;
 		const version = isNewFile && (await versionOf(location));

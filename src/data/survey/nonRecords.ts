@@ -1,5 +1,5 @@
 /**
- * Finds rows that look like totals, or like notes below a table. They are reported and never left out: the evidence
+ * Finds rows that look like totals, or like notes above or below a table. They are reported and never left out: the evidence
  * comes from other records, and one record must not decide how another is read.
  */
 import type { ColumnChunk } from "../columns.ts";
@@ -25,7 +25,7 @@ const FINDINGS = {
 			"A total distorts results and holds other people's values, which weakens their privacy. Remove such rows and register the data again.",
 	},
 	notes: {
-		what: "Some rows at the end of a file look like notes, because they have no value for the schema",
+		what: "Some rows at the start or end of a file look like notes, because they have no value for the schema",
 		advice: "Remove any notes and register the data again.",
 	},
 };
@@ -125,6 +125,8 @@ class FileRows {
 	#emptyRows = 0;
 	/** The number of the last record that cannot be a note. */
 	#lastFilled = 0;
+	/** The number of records before the first that cannot be a note. */
+	#leadingRows = 0;
 
 	constructor(kinds: Kinds) {
 		this.#kinds = kinds;
@@ -176,10 +178,13 @@ class FileRows {
 			...totalsAnywhere(all),
 		]);
 
-		const trailing = this.#rows - this.#lastFilled;
+		const leading = Math.min(this.#leadingRows, this.#lastFilled);
+		const amongRecords = this.#emptyRows - leading - (this.#rows - this.#lastFilled);
 		const notes = new RecordTally();
-		if (this.#lastFilled > 0 && this.#emptyRows - trailing <= MAX_EMPTY_SHARE * this.#lastFilled)
+		if (amongRecords <= MAX_EMPTY_SHARE * this.#lastFilled) {
+			for (let record = 1; record <= leading; record++) notes.add(record);
 			for (let record = this.#lastFilled + 1; record <= this.#rows; record++) notes.add(record);
+		}
 		return { totals, notes, sums: all };
 	}
 
@@ -192,7 +197,10 @@ class FileRows {
 		let lastFilled = -1;
 		for (let row = 0; row < rows; row++)
 			if (this.#hasValue(columns, row) || !hasFewCells(raw, row)) lastFilled = row;
-			else this.#emptyRows++;
+			else {
+				this.#emptyRows++;
+				if (lastFilled < 0 && this.#lastFilled === 0) this.#leadingRows++;
+			}
 		if (lastFilled >= 0) this.#lastFilled = before + lastFilled + 1;
 	}
 

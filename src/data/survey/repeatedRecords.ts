@@ -100,18 +100,24 @@ export class FileSamples {
 	/** One entry for each file that has been read. */
 	readonly files: Map<number, number>[] = [];
 	readonly rate: number;
+	readonly #isCompared: readonly boolean[] | undefined;
 	#high = new Int32Array(0);
 	#low = new Int32Array(0);
 
-	/** @param rows of the whole folder */
-	constructor(rows: number) {
+	/**
+	 * @param rows of the whole folder
+	 * @param isCompared for each column of cells. One that some files lack would make their rows differ from all others.
+	 */
+	constructor(rows: number, isCompared?: readonly boolean[]) {
+		this.#isCompared = isCompared;
 		this.rate = Math.min(1, SAMPLED_ROWS / rows);
 	}
 
 	add({ cells = [], rows, file = 0 }: ColumnChunk): void {
 		if (this.#high.length < rows) [this.#high, this.#low] = [new Int32Array(rows), new Int32Array(rows)];
 		const [high, low] = [this.#high.fill(0x811c9dc5), this.#low.fill(0x9e3779b1)];
-		for (const column of cells) mixColumn(column, rows, high, low);
+		for (const [i, column] of cells.entries())
+			if (this.#isCompared?.[i] !== false) mixColumn(column, rows, high, low);
 
 		this.files[file] ??= new Map();
 		const counts = this.files[file];

@@ -10,7 +10,7 @@ import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { changed } from "../../../../src/data/split/split.ts";
 import { fileKind } from "../../files/fileKind.ts";
-import { type CommonColumn, CommonColumns, type ExpectedColumn } from "../engine/alignment.ts";
+import { type CommonColumn, CommonColumns, type ExpectedColumn, placesIn } from "../engine/alignment.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";
 import { describedColumns } from "../engine/rowNames.ts";
 import { digestOf, versionOf } from "../fileDigest.ts";
@@ -83,7 +83,7 @@ export async function manifestOf(
 	const columns = new CommonColumns(expected);
 	const doubts: string[] = [];
 	let header: string[] | undefined;
-	let features: ReadonlySet<string> | undefined;
+	let features: readonly string[] | undefined;
 	let empty = 0;
 	const add = (found: Examined | undefined) => {
 		if (found === undefined || found.file.records === 0) return void empty++;
@@ -97,14 +97,23 @@ export async function manifestOf(
 				`${shown} differs from the files before it in its file format or separator. Move it out, and add it with \`althing data extend\``,
 			);
 
-		// A schema that counts its features would take any columns.
-		features ??= new Set(found.features.map(caseless));
-		const other = found.features.find((name) => !features!.has(caseless(name)));
-		if (other !== undefined)
+		// Such a file probably has no header, and no message may show its first record.
+		if (files.length > 0 && placesIn(found.columns, columns.all).every((place) => place === -1))
 			throw badFolder(
 				folder,
-				`${shown} has the feature "${other}", which the files before it lack. Name the columns alike`,
+				`${shown} has no column name in common with the files before it. Give each file the same header`,
 			);
+
+		// A schema that counts its features would take any columns, in the first file's order.
+		features ??= found.features.map(caseless);
+		const other = found.features.find((name, place) => features![place] !== caseless(name));
+		if (other !== undefined) {
+			const where = features.includes(caseless(other)) ? "have in another place. Order" : "lack. Name";
+			throw badFolder(
+				folder,
+				`${shown} has the feature "${other}", which the files before it ${where} the columns alike`,
+			);
+		}
 
 		const { format } = file;
 		header ??= format?.columns;

@@ -1,4 +1,5 @@
 /** Everything that registration counts, in a form that merges over consecutive shards. */
+
 import { chunksUntil } from "../../../../src/data/cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
 import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
@@ -12,6 +13,7 @@ import { HELD_OUT_FRACTION } from "../../../../src/techniques/training/local/loc
 import { IdScreen } from "../../describing/repeatedIds.ts";
 import { SketchBuilder } from "../../overlap/sketch.ts";
 import type { FolderFile } from "../../sources/location.ts";
+import { wholeColumns } from "../../splitWarnings.ts";
 import type { FileDigests, SurveyedSet, SurveyPart } from "../streamTasks.ts";
 
 export class SurveyTotals {
@@ -50,7 +52,13 @@ export class SurveyTotals {
 			if (set.description.key !== undefined) this.keys.expect(source.records ?? 0);
 			this.ids = new IdScreen(source, fileSchema(set.description, set.location.mapping));
 		}
-		this.samples = folderRows > 0 && set.known === undefined ? new FileSamples(folderRows) : undefined;
+		if (folderRows > 0 && set.known === undefined) {
+			const whole = new Set(wholeColumns(set.location, source.cellColumns));
+			this.samples = new FileSamples(
+				folderRows,
+				source.cellColumns?.map((name) => whole.has(name)),
+			);
+		}
 	}
 
 	/**

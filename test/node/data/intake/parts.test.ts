@@ -166,7 +166,7 @@ describe("a folder", () => {
 
 	it("matches counted features by name", async () => {
 		const counted = { ...STAYS, features: { count: 2, bounds: [0, 9], scale: "unit" } };
-		expect(await cellsOf((await add(await folder("a,b\n1,2\n", "b,a\n4,3\n"), counted)).name)).toEqual([
+		expect(await cellsOf((await add(await folder("a,b\n1,2\n", "A,b\n3,4\n"), counted)).name)).toEqual([
 			1, 2, 3, 4,
 		]);
 		await expect(add(await folder("a,b\n1,2\n", "a,c\n3,4\n"), counted)).rejects.toThrow(/1\.csv.*"c"/);
@@ -252,7 +252,7 @@ describe("a delivery", () => {
 		const bare = (first: number) => common(first).replace(/^\w+,/gm, "");
 		expect(await extend(name, bare(150))).toMatchObject({
 			newAccount: false,
-			warnings: [expect.stringContaining('without "id"')],
+			warnings: [expect.stringContaining('lack "id"')],
 		});
 		expect(await extend(name, bare(1001).replaceAll("icu", "surgery"), { reason: "new ward" })).toMatchObject(
 			{ newAccount: true },

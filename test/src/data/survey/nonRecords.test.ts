@@ -93,10 +93,17 @@ it("reports each file's total, and the total of a table that was cut into files"
 	expect(await reported(ROWS.slice(0, 30), withTotal(ROWS).slice(30))).toBe("totals (record 61)");
 });
 
-it("reports notes at the end, unless records without values are common", async () => {
+it("reports notes at either end, unless records without values are common", async () => {
 	expect(await reported([...withTotal(ROWS), NOTE, NOTE])).toBe("totals (record 61); notes (records 62, 63)");
-	expect(await reported([NOTE, NOTE, NOTE, ...ROWS.slice(3), NOTE])).toBe("notes (record 61)");
-	expect(await reported([NOTE, NOTE, NOTE, NOTE, ...ROWS.slice(4), NOTE])).toBe("");
+	expect(await reported([NOTE, ...ROWS])).toBe("notes (record 1)");
+	const amongRecords = (count: number) => [
+		ROWS[0]!,
+		...Array(count).fill(NOTE),
+		...ROWS.slice(count + 1),
+		NOTE,
+	];
+	expect(await reported(amongRecords(3))).toBe("notes (record 61)");
+	expect(await reported(amongRecords(4))).toBe("");
 });
 
 it.each<[string, () => number]>([
