@@ -8,7 +8,7 @@ import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import type { Job } from "./rounds.ts";
 
-/** A wide model has ten pages of curves, which would bury the rest of the page. */
+/** A wide model has ten pages of curves, which would bury the rest of the page. A classifier shows only its ROC and calibration. */
 const OPEN_FIGURES = 2;
 
 export function Report({ job }: { readonly job: Job }) {
@@ -30,7 +30,7 @@ export function Report({ job }: { readonly job: Job }) {
 		<>
 			<Section title="Report" description="Tables, figures and methods in one file." actions={downloads}>
 				<Failure error={query.error} />
-				<Folded figures={general} open={OPEN_FIGURES} />
+				<Folded figures={general} open={job.finalEvaluation?.calibration ? 1 : OPEN_FIGURES} />
 			</Section>
 			{sections.map(({ title, summary, warnings, tables, notes }, at) => (
 				<Section key={title} title={title} description={summary.join(" ")}>

@@ -76,10 +76,10 @@ export function ModelPage({ job }: { readonly job: string }) {
 							label={labelIn(model)}
 							guarantee={model.epsilon === undefined ? undefined : model}
 						/>
+						{may("model.export") && <Files model={model} />}
 						{model.evaluatedRounds !== undefined && may("job.figures") && (
 							<Curves job={model.job} name={model.name} />
 						)}
-						{may("model.export") && <Files model={model} />}
 						<Section title="Model card">
 							{cardSections(model.card).map(({ title, blocks }) => (
 								<div key={title} class="model-card">

@@ -5,7 +5,7 @@ import { rankedClasses } from "../ranking.ts";
 import { type Estimated, estimated, mapped, meanOverClasses, withinUnit } from "../shares.ts";
 import { SCORE_KNOTS } from "./knots.ts";
 import { LOSS_BOUND, negativeWeight, type QualityTally } from "./qualityTally.ts";
-import { type CalibrationPoint, ROC_RATES, ScoreCurves } from "./scoreCurves.ts";
+import { type CalibrationPoint, ROC_RATES, rising, ScoreCurves } from "./scoreCurves.ts";
 import type { Noisy, NoisySums } from "./scoreHistogram.ts";
 
 /** A measure is absent if its records are too few for the noise. */
@@ -109,7 +109,7 @@ function rankingOf(curves: readonly ScoreCurves[], isNoised: boolean): Pick<Clas
 	const rocs = curves.filter((_, i) => areas[i] !== undefined).map((one) => one.roc());
 	return {
 		auc: withinUnit(mean.value, ...mean.interval),
-		roc: ROC_RATES.map((_, i) => sum(rocs.map((roc) => roc[i]!)) / rocs.length),
+		roc: rising(ROC_RATES.map((_, i) => sum(rocs.map((roc) => roc[i]!)) / rocs.length)),
 	};
 }
 

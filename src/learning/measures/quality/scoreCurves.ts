@@ -89,9 +89,12 @@ export class ScoreCurves {
 		};
 	}
 
-	/** The true-positive rates at {@link ROC_RATES}. Requires {@link isRanked}. */
+	/** The true-positive rates at {@link ROC_RATES}, which noise may move out of order. Requires {@link isRanked}. */
 	roc(): number[] {
-		const [falseRates, trueRates] = [this.#negatives.exceeding(), this.#positives.exceeding()];
+		const [falseRates, trueRates] = [
+			[0, ...rising(this.#negatives.exceeding().slice(1, -1)), 1],
+			this.#positives.exceeding(),
+		];
 		return ROC_RATES.map((rate) => {
 			const next = falseRates.findIndex((one) => one >= rate);
 			const share = (rate - falseRates[next - 1]!) / (falseRates[next]! - falseRates[next - 1]!);
@@ -175,6 +178,13 @@ export class ScoreCurves {
 		const total = variance(this.#negatives, ofNegatives) + variance(this.#positives, ofPositives);
 		return { value, reach: (Z_95 * Math.sqrt(total)) / this.#records };
 	}
+}
+
+/** Returns shares in [0, 1], halfway between the lowest rising curve above the given one and the highest below it. */
+export function rising(shares: readonly number[]): number[] {
+	return shares
+		.map((_, i) => (Math.max(...shares.slice(0, i + 1)) + Math.min(...shares.slice(i))) / 2)
+		.map((share) => Math.min(1, Math.max(0, share)));
 }
 
 /** Returns a knot's weight in a point: 1 at its centre or beyond the last centre, and 0 from its neighbors' centres on. */

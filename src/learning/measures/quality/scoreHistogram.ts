@@ -92,15 +92,11 @@ export class ScoreHistogram {
 		});
 	}
 
-	/** Returns the rising shares of the records at or above each knot, from 0 beyond the highest knot to 1. */
+	/** Returns the noisy shares of the records at or above each knot, from 0 beyond the highest knot to 1. */
 	exceeding(): number[] {
 		const shares = [0];
 		for (const count of this.counts.toReversed()) shares.push(shares.at(-1)! + count / this.total.value);
-		// Halfway between the lowest rising curve above the noisy one and the highest below it.
-		const rising = shares.map(
-			(_, i) => (Math.max(...shares.slice(0, i + 1)) + Math.min(...shares.slice(i))) / 2,
-		);
-		return [0, ...rising.slice(1, -1).map((share) => Math.min(1, Math.max(0, share))), 1];
+		return shares;
 	}
 
 	#covariance(a: readonly number[], b: readonly number[]): number {
