@@ -18,6 +18,7 @@ import { ASSUMPTIONS } from "../../jobs/disclosure.ts";
 import type { Feature } from "../../jobs/featureStatus.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
+import { isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
@@ -33,12 +34,20 @@ const NEIGHBORS: Audience = {
 const APPENDED =
 	"the statistics that the trainer computes in each round (for a GLM in R: counts of used, incomplete and clamped records, column moments, score, deviance and the information matrix, which holds all two-way counts and, without noise, the values of a record that alone has a level)";
 
-function measured(isExact: boolean): string {
+const ADDITIVE =
+	"the sums of each round (the number of sampled records or persons, histograms of the numeric columns and of a numeric label, the means and covariances of the model's terms, and gradients with their clipping counts, also for interactions and for calibration)";
+
+function measured(spec: ResolvedJobSpec): string {
+	if (isAdditive(spec)) return ADDITIVE;
+	const isExact = spec.privacy.mechanism === "none";
+	const calibration = spec.training.calibration
+		? "; in a classifier's last rounds, the sums that calibrate it"
+		: "";
 	const statistics = isExact
 		? "the columns' means, mean absolute deviations and covariances, which hold all two-way shares and the values of a record that alone has a level"
 		: "the number of sampled records or persons, and the columns' means, mean absolute deviations and covariances";
 	const later = isExact ? "" : "; later, for a numeric label, also the bounded training loss";
-	return `the update of each round (in the first ${MEASURING_ROUNDS}: ${statistics}${later})`;
+	return `the update of each round (in the first ${MEASURING_ROUNDS}: ${statistics}${later}${calibration})`;
 }
 
 export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
@@ -216,7 +225,7 @@ function updateText(spec: ResolvedJobSpec): string {
 	const update = appendsSums(spec)
 		? APPENDED
 		: isAutomatic(spec)
-			? measured(isExact)
+			? measured(spec)
 			: "the update of each round";
 	return `${update}, ${summed}${perModel}${isExact ? "; a participant can subtract its own part" : ""}`;
 }
