@@ -71,7 +71,9 @@ export const reportedQuality: Bench<Options> = {
 		for (const setting of SETTINGS) {
 			for (const hasFinal of [false, true]) {
 				const job = jobOf(setting, records, epsilon);
-				const spec = resolveSpecification(hasFinal ? asProposed(job) : job);
+				const spec = resolveSpecification(
+					hasFinal ? asProposed(job, (name) => name !== "full-metrics") : job,
+				);
 				const outcomes = await outcomesOf(spec, setting.who, records, runs);
 				const evaluation = hasFinal ? "final model" : "last round";
 				rows.push({

@@ -2,7 +2,6 @@
 
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { TREE_KINDS } from "../../../src/learning/treeKinds.ts";
-import { curveCount, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
 
 export const MODEL_KINDS = [
 	"additive",
@@ -38,9 +37,4 @@ export function statedModel({ model, hidden }: ModelFlags): StatedModel | undefi
 /** Returns the linear model for a label, with one output for each class. */
 export function linearModel({ label }: Pick<DatasetSchema, "label">): StatedModel {
 	return { kind: label.kind === "class" ? "softmax_regression" : "linear_regression" };
-}
-
-/** Returns the model of a command that names none. */
-export function defaultModel(schema: Pick<DatasetSchema, "label" | "features">): StatedModel {
-	return curveCount(schema) > MAX_CURVES ? linearModel(schema) : { kind: "additive" };
 }

@@ -4,7 +4,6 @@ import { access, readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
-import { isTreeKind, type ModelFlags } from "./models.ts";
 import type { DatasetOptions, ExportOptions } from "./options.ts";
 
 const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
@@ -22,9 +21,9 @@ const EXPLANATION_FILE = /^effects\.json$|\.svg$/;
  * @throws AlthingError `model.file_exists`, `train.bad_output`
  */
 export async function requireOutputFolder(
-	options: ExportOptions & ModelFlags & Pick<DatasetOptions, "federation">,
+	options: ExportOptions & Pick<DatasetOptions, "federation">,
 ): Promise<void> {
-	const { output, force, format, model, federation } = options;
+	const { output, force, format, federation } = options;
 	const directory = resolve(output);
 	const refuse = (why: string): never => {
 		throw new AlthingError(
@@ -46,7 +45,7 @@ export async function requireOutputFolder(
 			MODEL_FILES[format].includes(name) ||
 			CARD_FILE.test(name) ||
 			(federation && SIGNATURE_FILE.test(name)) ||
-			(isTreeKind(model) && EXPLANATION_FILE.test(name));
+			EXPLANATION_FILE.test(name);
 		if (!isWritten) continue;
 		const path = join(directory, name);
 		if (entry.isDirectory()) refuse(`${path} is a directory`);

@@ -4,7 +4,7 @@
  */
 
 import { resolve } from "node:path";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import { derivationFacts } from "../../../src/data/derivation/derivationText.ts";
 import { privacyUnitOf } from "../../../src/data/schema.ts";
 import { isAddress } from "../../data/sources/address.ts";
@@ -12,6 +12,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import type { Session } from "../common/session.ts";
 import { qualityWarnings } from "./baseline.ts";
 import { medianRows, noisyCounts } from "./countQuery.ts";
+import { type ModelFlags, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
 import { prepare } from "./registration.ts";
 import { balanceOf, completed } from "./result/following.ts";
@@ -66,20 +67,36 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	};
 }
 
-/** Returns the job for the noisy size. Close to a limit, it may not fit although the one checked earlier does. */
+/**
+ * Returns the job for the noisy size. Close to a limit, the default model may not fit although the linear one does, and
+ * neither although the job that was checked earlier does.
+ */
 async function sizedJob(run: Run, prepared: Prepared, size: Size) {
 	const { options, warnings } = run;
+	const { dataset, schema, stream } = prepared;
 	const rowsPerPerson = options.rowsPerPerson ?? (await medianRows(run, prepared));
-	const wanted = jobFor({ ...options, rowsPerPerson }, prepared, size);
-	try {
-		await check(run, prepared, { dataset: prepared.dataset, spec: wanted, stream: prepared.stream });
-		return wanted;
-	} catch (error) {
-		if (hasCode(error, "data.needs_stream")) throw error;
-		if (prepared.schema.derivation !== undefined && error instanceof AlthingError)
-			warnings.push(
-				`The settings follow the size of the whole file, because those for the cohort were refused. ${error.message}`,
-			);
-		return jobFor(options, prepared);
+	const tried = async (flags: ModelFlags) => {
+		const spec = jobFor({ ...options, ...flags, rowsPerPerson }, prepared, size);
+		try {
+			await check(run, prepared, { dataset, spec, stream });
+			return { spec };
+		} catch (error) {
+			if (!(error instanceof AlthingError) || error.code === "data.needs_stream") throw error;
+			return { refusal: error.message };
+		}
+	};
+
+	if (statedModel(options) === undefined) {
+		const { spec, refusal } = await tried({ model: "additive" });
+		if (spec !== undefined) return spec;
+		warnings.push(`A linear model was trained, because the default model was refused. ${refusal}`);
 	}
+
+	const { spec, refusal } = await tried({});
+	if (spec !== undefined) return spec;
+	if (schema.derivation !== undefined)
+		warnings.push(
+			`The settings follow the size of the whole file, because those for the cohort were refused. ${refusal}`,
+		);
+	return jobFor(options, prepared);
 }

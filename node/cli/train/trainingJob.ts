@@ -15,7 +15,7 @@ import {
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type Allowance, fittingEpsilon } from "./ledgerFit.ts";
-import { defaultModel, isTreeKind, type StatedModel, statedModel } from "./models.ts";
+import { isTreeKind, linearModel, type StatedModel, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
 
 export interface Privacy {
@@ -151,7 +151,8 @@ export function trainingJob(
 	};
 	const unit = schema.person !== undefined && { unit: "person", rowsPerPerson };
 	const noise = { delta: share.delta, ...unit };
-	const model = statedModel(flags) ?? defaultModel(schema);
+	// Until the size is known, a run without --model is checked with its smallest model.
+	const model = statedModel(flags) ?? linearModel(schema);
 	if (isTreeKind(model.kind)) {
 		const maximumRecordsPerSite = Math.max(MIN_CAPACITY, size.maxTrainingRows);
 		const privacy = { ...noise, epsilon: fittingEpsilon(allowance, share) };

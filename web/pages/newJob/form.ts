@@ -108,7 +108,7 @@ function askTraining(form: Form, dataset: Surroundings["dataset"]): void {
 	const kind = form.choose(
 		"model.kind",
 		"Model",
-		"heldBy" in features ? ["trainer"] : [linear, "multilayer_perceptron", ...TREES],
+		"heldBy" in features ? ["trainer"] : ["additive", linear, "multilayer_perceptron", ...TREES],
 	);
 	const isTrees = TREES.includes(kind);
 	if (kind === "trainer")

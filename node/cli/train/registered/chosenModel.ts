@@ -1,8 +1,8 @@
 /** The model of `althing train --data` if no flag names one. */
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { MAX_CURVES } from "../../../../src/techniques/training/job/additiveChoice.ts";
+import { curveCount, MAX_CURVES } from "../../../../src/techniques/training/job/additiveChoice.ts";
 import { networkFormats } from "../../../api/jobs/modelFormats.ts";
-import { defaultModel, linearModel, type StatedModel } from "../models.ts";
+import { linearModel, type StatedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 
 export interface ChosenModel {
@@ -19,11 +19,12 @@ export function chosenModels(
 	if (!networkFormats.some((held) => held === format))
 		return [{ model: { kind: "explainable_boosting" }, reason: `--format ${format} holds only tree models` }];
 
-	const model = defaultModel(schema);
-	if (model.kind !== "additive")
-		return [{ model, reason: `the dataset has more than ${MAX_CURVES} numbers and dates` }];
+	if (curveCount(schema) > MAX_CURVES)
+		return [
+			{ model: linearModel(schema), reason: `the dataset has more than ${MAX_CURVES} numbers and dates` },
+		];
 	return [
-		{ model, reason: "it is the default" },
+		{ model: { kind: "additive" }, reason: "it is the default" },
 		{ model: linearModel(schema), reason: "an additive model would be refused" },
 	];
 }

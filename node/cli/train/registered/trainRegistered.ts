@@ -41,7 +41,7 @@ export async function trainRegistered(
 		if (options.federation) await requireFederation(client);
 		const schema = await schemaFor(run);
 		const chosen = await chosenJob(run, schema);
-		await requireOutputFolder({ ...options, model: chosen.job.model.kind });
+		await requireOutputFolder(options);
 		return await resultOf(run, schema, chosen, await trainedJob(run, chosen));
 	} catch (error) {
 		throw withCost(error, run.spent);

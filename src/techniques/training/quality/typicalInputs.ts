@@ -36,11 +36,10 @@ export function typicalInputs(description: DatasetSchema, state: GlobalState): T
 function ofAdditive(description: DatasetSchema, stated: TypicalInputs, state: AdditiveState): TypicalInputs {
 	const terms = termsOf(description);
 	const [values, ranges] = [stated.values.slice(), new Map(stated.ranges)];
-	for (const [curve, { knots, median, low, high }] of shapesOf(terms, state.quantiles).entries()) {
+	for (const [curve, { knots, median }] of shapesOf(terms, state.quantiles).entries()) {
 		const { input } = terms.curves[curve]!;
-		const [least, largest] = knots.length > 1 ? [knots[0]!, knots.at(-1)!] : [low, high];
 		values[input] = median;
-		ranges.set(input, within(stated.ranges.get(input)!, least, largest));
+		ranges.set(input, within(stated.ranges.get(input)!, knots[0]!, knots.at(-1)!));
 	}
 	for (const { input, firstTerm, size, factor } of terms.direct)
 		for (let i = 0; i < size; i++) values[input + i] = state.means[firstTerm + i]! / factor;
