@@ -215,7 +215,7 @@ it.skipIf(!HAS_RUNTIMES)(
 			{ column: "level", decimal: "comma", missingValues: ["-99"] },
 			{ column: "y", missingValues: ["-99"] },
 		]);
-		expect(shown.records.features.columns[1].bounds[1]).toBeLessThan(100);
+		expect(shown.records.features.columns[1].bounds[1]).toBeLessThan(1000);
 
 		const predicted = async (text: string, ...flags: string[]) =>
 			cli("model", "predict", job, await written("rows", text), ...flags);

@@ -40,9 +40,9 @@ beforeAll(async () => {
 
 afterAll(() => fleet?.end());
 
-/** Returns a client that cuts every job to a few rounds. The command has no flag for that, and 100 take too long. */
+/** Returns a client that cuts every job to the fewest rounds. The command has no flag for that, and 100 take too long. */
 function inFewRounds(client: RpcClient): RpcClient {
-	const cut = (job: { training: object }) => ({ ...job, training: { ...job.training, rounds: 8 } });
+	const cut = (job: { training: object }) => ({ ...job, training: { ...job.training, rounds: 50 } });
 	const call = (method: never, params: { file?: string; spec?: { training: object } }) => {
 		const { file, spec } = params;
 		const job = {
@@ -88,7 +88,7 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 			.until("a proposal", async () => (await approver.call("job.list", {})).jobs[0]?.id)
 			.then((job) => approver.call("job.approve", { job })),
 	]);
-	expect(trained).toMatchObject({ model: { kind: "explainable_boosting" }, participants: { length: 3 } });
+	expect(trained).toMatchObject({ model: { kind: "additive" }, participants: { length: 3 } });
 	expect(trained.accuracy).toBeGreaterThan(0.6);
 	expect(await readFile(join(output, "model-card.md"), "utf8")).toContain("patients");
 	for (const node of fleet.nodes) {

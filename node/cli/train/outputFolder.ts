@@ -14,7 +14,7 @@ const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
 };
 const CARD_FILE = /^model-card\.(?:md|json)$/;
 const SIGNATURE_FILE = /^(?:signed\.txt(?:\.sig)?|federation-key\.pem)$/;
-const EXPLANATION_FILE = /^effects\.json$|\.svg$/;
+const EXPLANATION_FILE = /^(?:effects\.json|(?:quality|importances|curves(?:-\d+)?)\.svg)$/;
 
 /**
  * Checks the output folder without creating it.

@@ -108,10 +108,17 @@ export function sizeFrom(counts: readonly number[], epsilon: number, publicTrain
 	return { rows, maxTrainingRows: Math.max(roundedCount(Math.ceil(rows + margin)), publicTrainingRows) };
 }
 
-/** Returns the sampling rate of a network's rounds on about this many training records. */
-export function samplingRateFor({ kind }: StatedModel, trainingRows: number): number {
+/**
+ * Returns the sampling rate of a network's rounds on about this many training records.
+ * @param paddedRows the size whose time a round takes, which for a cohort is that of the whole dataset
+ */
+export function samplingRateFor(
+	{ kind }: StatedModel,
+	trainingRows: number,
+	paddedRows = trainingRows,
+): number {
 	const usual = Math.min(DEFAULT_SAMPLING_RATE, BATCH_ROWS / trainingRows);
-	const rate = kind === "additive" ? Math.max(usual, Math.min(1, ADDITIVE_BATCH_ROWS / trainingRows)) : usual;
+	const rate = kind === "additive" ? Math.max(usual, Math.min(1, ADDITIVE_BATCH_ROWS / paddedRows)) : usual;
 	return Number(Math.max(MIN_SAMPLING_RATE, rate).toPrecision(2));
 }
 
@@ -160,7 +167,8 @@ export function trainingJob(
 	}
 	// The rounds, the optimizer and its step sizes are those of any job that states none.
 	const { rounds } = checkJobSpec({ name: "any", data: { set: "any" }, model, privacy: share }).training;
-	const samplingRate = samplingRateFor(model, (1 - HELD_OUT_FRACTION) * size.rows);
+	const trainingRows = (1 - HELD_OUT_FRACTION) * size.rows;
+	const samplingRate = samplingRateFor(model, trainingRows, schema.derivation && size.maxTrainingRows);
 	return {
 		...common,
 		data,
