@@ -49,7 +49,7 @@ const ASSETS = [
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf",
 	"node-seal/dist/seal_throws.wasm",
 ];
-const RAY_DRIVER = "node/data/cluster/rayDriver.py";
+const PYTHON_SCRIPTS = ["node/data/cluster/rayDriver.py", "node/encoders/predict.py"];
 
 /**
  * Writes the bundle and the dashboard's files.
@@ -80,6 +80,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			// Optional: used only if the user has installed them.
 			"@tensorflow/tfjs-node",
 			"pg-native",
+			"sharp",
 			"onnxruntime-node",
 			// TensorFlow.js loads it only where there is no global fetch.
 			"node-fetch",
@@ -95,7 +96,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 		},
 	});
 	const dashboard = await bundleWeb(join(directory, "dashboard"));
-	const copies = [...ASSETS.map((path) => join("node_modules", path)), RAY_DRIVER].map((path) => ({
+	const copies = [...ASSETS.map((path) => join("node_modules", path)), ...PYTHON_SCRIPTS].map((path) => ({
 		from: join(root, path),
 		to: join(directory, basename(path)),
 	}));

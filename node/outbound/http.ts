@@ -5,7 +5,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { type Connector, unlessAborted } from "./connector.ts";
 import { endpointOf } from "./proxy.ts";
 
-const MAX_ANSWER_BYTES = 4 * 2 ** 20;
+const MAX_ANSWER_MIB = 4;
 const FETCH_TIMEOUT_MS = 30_000;
 const STATUSES_WITHOUT_BODY = new Set([204, 205, 304]);
 
@@ -17,12 +17,13 @@ export interface HttpAnswer {
 
 /**
  * Sends one request on an open socket, and reads the whole response.
- * @throws AlthingError `egress.bad_answer` above 4 MiB; the socket's errors
+ * @throws AlthingError `egress.bad_answer` above `maxMiB`; the socket's errors
  */
 export async function exchangeHttp(
 	socket: Socket,
 	{ host, pathname, search }: URL,
 	sent: { method: string; headers: Readonly<Record<string, string>>; body?: string | Uint8Array | undefined },
+	maxMiB = MAX_ANSWER_MIB,
 ): Promise<HttpAnswer> {
 	const headers = { host, "user-agent": "althing", ...sent.headers };
 	const answer = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -37,8 +38,8 @@ export async function exchangeHttp(
 	let sizeBytes = 0;
 	for await (const chunk of answer as AsyncIterable<Buffer>) {
 		sizeBytes += chunk.length;
-		if (sizeBytes > MAX_ANSWER_BYTES)
-			throw new AlthingError("egress.bad_answer", `${host} answered with more than 4 MiB.`);
+		if (sizeBytes > maxMiB * 2 ** 20)
+			throw new AlthingError("egress.bad_answer", `${host} answered with more than ${maxMiB} MiB.`);
 		chunks.push(chunk);
 	}
 	return { status: answer.statusCode ?? 0, headers: answer.headers, body: Buffer.concat(chunks) };

@@ -37,7 +37,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 			"lifecycle",
 			"machineDriver.ts",
 		],
-		["audit", "relay"],
+		["audit", "relay", "encoders"],
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
 		["analysis", "schedules"],

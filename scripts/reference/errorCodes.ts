@@ -29,6 +29,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	egress: "Outgoing connections to alert receivers and other integrations.",
 	encoding: "Canonical encoding of signed and stored data.",
 	encryption: "Homomorphic encryption.",
+	encoder: "Pretrained encoders for text and images.",
 	evaluation: "Model evaluation.",
 	expression: "Expressions that select a cohort or derive a column.",
 	federation: "Membership, tickets and the charter.",

@@ -2,9 +2,11 @@
  * Parses cell text into the codes that featureEncoder.ts accepts, for files, tables and predictions alike.
  * The rules are documented in docs/reference/data-formats.md.
  */
+
 import { listLookup } from "./categories.ts";
 import type { ColumnFormat } from "./columnFormat.ts";
 import { dateParts, dayWithin } from "./dateTexts.ts";
+import { isEmbedded } from "./embeddedColumns.ts";
 import { dayBounds, type FeatureColumn, isLenient, wordsOf } from "./featureColumns.ts";
 import { numberIn } from "./numberTexts.ts";
 import { normalText } from "./text.ts";
@@ -12,8 +14,13 @@ import { normalText } from "./text.ts";
 /** Parses a cell. Returns NaN for a missing value, and infinity for text that is invalid in its column. */
 export type CellCode = (text: string) => number;
 
-/** A column to read. For a class label, `otherCode` is the code of every non-empty text outside its list. */
-export type ReadColumn = FeatureColumn & { readonly otherCode?: number };
+/** A column to read. */
+export type ReadColumn = FeatureColumn & {
+	/** For a class label, the code of every non-empty text outside its list. */
+	readonly otherCode?: number;
+	/** For a text or an image: see embeddedCells.ts. */
+	readonly cellCode?: CellCode;
+};
 
 /** Parses normalized text. Returns undefined if it is not a valid value for the column. */
 export type ValueReader = (text: string) => number | undefined;
@@ -63,6 +70,13 @@ export function codeOf(
 	readValue: ValueReader = valueReader(column, format),
 ): CellCode {
 	const isCode = missingCodeTest(column, format);
+	if (isEmbedded(column))
+		return (cell) => {
+			const text = normalText(cell);
+			// A note may well say "none".
+			const isMissing = column.kind === "text" ? text === "" : isMissingWord(text);
+			return isMissing || isCode(text, undefined) ? Number.NaN : (column.cellCode?.(text) ?? 0);
+		};
 	const unreadable = isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY;
 	const outside = column.kind === "category" ? -1 : unreadable;
 	return (cell) => {

@@ -5,6 +5,10 @@ import { missingValuesSchema } from "./columnFormat.ts";
 
 export const MAX_EMBEDDING_WIDTH = 4096;
 
+/** Limits the side of an encoder's images. The largest fits in one call to the node. */
+export const MIN_PIXELS = 8;
+export const MAX_PIXELS = 448;
+
 /** The width of a text column that does not state one. */
 export const HASHED_WORDS_WIDTH = 512;
 
@@ -38,10 +42,17 @@ export const imageColumn = z.strictObject({
 	kind: z.literal("image").describe("Names of image files, relative to the dataset's folder."),
 	encoder: pinnedEncoder.describe("The pretrained encoder."),
 	width: width.describe("Number of model inputs that an image becomes."),
+	pixels: z
+		.int()
+		.gte(MIN_PIXELS)
+		.lte(MAX_PIXELS)
+		.describe("Side of the square to which the encoder resizes an image."),
 	missingValues: missingValuesSchema.optional(),
 });
 
-export type EmbeddedColumn = z.infer<typeof textColumn | typeof imageColumn> & { readonly name: string };
+/** A text or image column without its name. */
+export type EmbeddedEntry = z.infer<typeof textColumn | typeof imageColumn>;
+export type EmbeddedColumn = EmbeddedEntry & { readonly name: string };
 
 export function isEmbedded<Column extends { readonly kind: string }>(
 	column: Column,
@@ -58,14 +69,13 @@ export function embeddingText({ kind, width, encoder }: EmbeddedColumn): string 
 export function cannotEmbed(user: string, { name }: { readonly name: string }): AlthingError {
 	return new AlthingError(
 		"job.model_mismatch",
-		`${user} cannot use column "${name}", which holds text or images. Choose other columns with data.features, or train a model with \`althing train\`.`,
+		`${user} cannot use column "${name}", which holds text or images. Choose other columns with --features or data.features, or train the default model.`,
 		{ column: name },
 	);
 }
 
 /**
- * Returns the embedding that the code of a text or image cell stands for. It is valid until the next call.
+ * Returns the embedding that the code of a text or image cell stands for.
  * @param column the column's name in the schema
- * @throws AlthingError `data.changed` if the cell was not there at registration
  */
 export type Embeddings = (column: string, code: number) => Float32Array;

@@ -7,7 +7,7 @@
  */
 import { z } from "zod";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "./columnFormat.ts";
-import { type EmbeddedColumn, imageColumn, isEmbedded, textColumn } from "./embeddedColumns.ts";
+import { cannotEmbed, type EmbeddedColumn, imageColumn, isEmbedded, textColumn } from "./embeddedColumns.ts";
 import { normalizedText } from "./text.ts";
 
 /** In JSON, lower bound first. */
@@ -239,6 +239,15 @@ export function columnsOf(features: Features): readonly FeatureColumn[] {
 /** Returns the text and image columns. */
 export function embeddedColumnsOf(features: Features): EmbeddedColumn[] {
 	return "columns" in features ? features.columns.filter(isEmbedded) : [];
+}
+
+/**
+ * @param user what cannot use text or images, such as `Secure MPC`
+ * @throws AlthingError `job.model_mismatch`
+ */
+export function requirePlainColumns(user: string, features: Features): void {
+	const [column] = embeddedColumnsOf(features);
+	if (column !== undefined) throw cannotEmbed(user, column);
 }
 
 /**

@@ -23,8 +23,13 @@ it("writes an embedding unscaled, and zeros for a missing cell", () => {
 });
 
 it("refuses an image column without a pinned encoder, and a name that is a path", () => {
-	const pinned = (name: string) => ({ kind: "image", width: 4, encoder: { name, sha256: "0".repeat(64) } });
+	const pinned = (name: string) => ({
+		kind: "image",
+		width: 4,
+		pixels: 8,
+		encoder: { name, sha256: "0".repeat(64) },
+	});
 	expect(() => schemaOf({ scan: pinned("acme/scans") })).not.toThrow();
 	expect(() => schemaOf({ scan: pinned("../scans") })).toThrow();
-	expect(() => schemaOf({ scan: { kind: "image", width: 4 } })).toThrow();
+	expect(() => schemaOf({ scan: { kind: "image", width: 4, pixels: 8 } })).toThrow();
 });

@@ -1,0 +1,44 @@
+/** Lets a caller choose the codes of texts and images. Otherwise a reader gives 0 to every cell that is not missing. */
+import { type EmbeddedColumn, isEmbedded } from "./embeddedColumns.ts";
+import type { Features } from "./featureColumns.ts";
+
+interface Schema {
+	readonly features: Features;
+	readonly derivation?: { readonly from: Schema } | undefined;
+}
+
+/**
+ * Returns a schema for readers only: it holds functions, and cannot be stored or sent.
+ * @param codeOf receives the normalized text of each cell that is not missing, at least once
+ */
+export function withCellCodes<Given extends Schema>(
+	schema: Given,
+	codeOf: (column: EmbeddedColumn, cell: string) => number,
+): Given {
+	const { features, derivation } = schema;
+	if (!("columns" in features)) return schema;
+	const columns = features.columns.map((column) =>
+		isEmbedded(column) ? { ...column, cellCode: (cell: string) => codeOf(column, cell) } : column,
+	);
+	return {
+		...schema,
+		features: { ...features, columns },
+		...(derivation && { derivation: { ...derivation, from: withCellCodes(derivation.from, codeOf) } }),
+	};
+}
+
+/** Keeps the texts and images that a reader meets in memory. A cell's code is its place in its column's list. */
+export class EmbeddedCells<Given extends Schema> {
+	/** The schema to read with. */
+	readonly schema: Given;
+	readonly #lists = new Map<string, string[]>();
+
+	constructor(schema: Given) {
+		this.schema = withCellCodes(schema, ({ name }, cell) => this.of(name).push(cell) - 1);
+	}
+
+	of(column: string): string[] {
+		if (!this.#lists.has(column)) this.#lists.set(column, []);
+		return this.#lists.get(column)!;
+	}
+}
