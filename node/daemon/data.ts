@@ -14,6 +14,7 @@ import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
 import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
 import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
+import { encodersFolderOf } from "../encoders/installed.ts";
 import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import { emptyFolder } from "../lifecycle/dataDirectory.ts";
@@ -163,6 +164,8 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 				authorities: node.connector.authorities,
 			},
 			copiesFolder: await emptyFolder(join(node.directory, "copies")),
+			encodersFolder: encodersFolderOf(node.directory),
+			embeddingsFolder: join(node.directory, "embeddings"),
 		},
 		() => node.later.trainers as Trainers,
 		budgets,
@@ -170,12 +173,17 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 }
 
 function createModels(
-	{ config, later }: NodeContext,
+	{ config, later, directory }: NodeContext,
 	parts: { store: Store; pool: Pool; datasets: Datasets; localStates: LocalStates },
 ): Models {
 	const { store, pool, datasets, localStates } = parts;
+	const encodersFolder = encodersFolderOf(directory);
 	return new Models({
 		store,
+		encoders: {
+			folder: encodersFolder,
+			embed: (column, contents) => datasets.streams.embedCells({ encodersFolder, column, contents }),
+		},
 		own: (jobId) => localStates.latest(jobId),
 		held: (hash) => later.jobs?.state(hash),
 		signature: async (jobId) => later.keyUses?.signatureOf({ kind: "model", jobId }),

@@ -26,6 +26,7 @@ import { type DeclaredDataset, declaredDataset, type NewDataset } from "./declar
 import { DeliveryStore, editionOf } from "./deliveries/deliveryStore.ts";
 import { extend } from "./deliveries/extension.ts";
 import { exportsOf, joinedLocation, partsOf } from "./deliveries/joined.ts";
+import { EmbeddingStore } from "./embeddingStore.ts";
 import {
 	type ReadDataset,
 	readHeld,
@@ -79,6 +80,7 @@ export class Datasets implements DataService {
 	readonly #trainers: () => Trainers;
 	readonly streams = new DataStreams((location) => this.#confirmed(location));
 	readonly #files: RegisteredFiles;
+	readonly #embeddings: EmbeddingStore;
 	readonly deliveries: DeliveryStore;
 	readonly #budgets: Budgets | undefined;
 	/** The grown datasets whose locations were handed to passes. */
@@ -109,6 +111,7 @@ export class Datasets implements DataService {
 		this.#streaming = streaming;
 		this.#trainers = trainers;
 		this.#files = new RegisteredFiles(store, (file) => this.streams.digest(file));
+		this.#embeddings = new EmbeddingStore(this.streams, streaming, (name) => this.get(name));
 		const sourceOf = (dataset: RegisteredDataset) => this.#set(dataset);
 		this.#index = new RecordIndex({
 			store,
@@ -138,6 +141,7 @@ export class Datasets implements DataService {
 		}
 		await datasets.#files.load();
 		await datasets.deliveries.load(datasets.#registered());
+		await datasets.#embeddings.pruneAll();
 		// After a failure, the next use of the dataset retries.
 		datasets.#adoptFiles().catch(() => {});
 		// Sketch older datasets before the operator can edit their files. After a failure, the next registration
@@ -210,7 +214,9 @@ export class Datasets implements DataService {
 			: this.#readTable({ ...unread, mapping }, params);
 		const registered = pass.then(async ({ summary, ...read }) => {
 			if (summary !== undefined && params.accept !== true) requireLikely(unread.description, summary);
-			const added = await this.#register(read, params, context);
+			const added = await this.#embeddings.adding(name, async () =>
+				this.#register({ ...read, dataset: await this.#embedded(read.dataset) }, params, context),
+			);
 			if (summary !== undefined) this.#summaries.set(name, summary);
 			this.#reading.delete(name);
 			return this.#detail(added, summary);
@@ -234,22 +240,25 @@ export class Datasets implements DataService {
 	/** Adds or replaces a delivery, after a pass over its files. */
 	async extend(params: Extension, context?: CallContext): Promise<Extended> {
 		const dataset = this.require(params.name);
-		if (this.#budgets === undefined)
-			throw new AlthingError("data.cannot_extend", "This node has no budgets.");
+		const budgets = this.#budgets;
+		if (budgets === undefined) throw new AlthingError("data.cannot_extend", "This node has no budgets.");
 		const registration = this.#known.get(dataset.name)!;
-		const extended = await extend(params, {
-			dataset,
-			streams: this.streams,
-			settings: this.#streaming,
-			index: this.#index,
-			registered: this.#registered,
-			budgets: this.#budgets,
-			audit: this.#audit,
-			actor: actorOf(context?.caller),
-			confirm: async (delivery) => (await this.#files.confirmDeliveries(dataset, [delivery]))[0]!,
-			isCurrent: () => this.get(dataset.name) === dataset,
-			keep: (delivery) => this.deliveries.add(registration, delivery),
-		});
+		const extended = await this.#embeddings.adding(dataset.name, () =>
+			extend(params, {
+				dataset,
+				streams: this.streams,
+				settings: this.#streaming,
+				index: this.#index,
+				registered: this.#registered,
+				budgets,
+				audit: this.#audit,
+				actor: actorOf(context?.caller),
+				confirm: async (delivery) => (await this.#files.confirmDeliveries(dataset, [delivery]))[0]!,
+				embed: (location, records) => this.#embeddings.embed(dataset, location, records),
+				isCurrent: () => this.get(dataset.name) === dataset,
+				keep: (delivery) => this.deliveries.add(registration, delivery),
+			}),
+		);
 		this.#summaries.delete(dataset.name);
 		return extended;
 	}
@@ -302,6 +311,17 @@ export class Datasets implements DataService {
 			sketchKey: await this.#index.key(),
 			withSamePersons: (sketch) => this.#index.withSamePersons(sketch),
 		});
+	}
+
+	async #embedded(dataset: RegisteredDataset): Promise<RegisteredDataset> {
+		const location = locationOf(dataset);
+		if (location === undefined) return dataset;
+		const embedded = await this.#embeddings.embed(
+			dataset,
+			location,
+			dataset.trainingRows + dataset.heldOutRows,
+		);
+		return { ...dataset, [dataset.streamed ? "streamed" : "inMemory"]: embedded };
 	}
 
 	async #readHeld(unread: UnreadDataset): Promise<ReadDataset> {
@@ -515,6 +535,7 @@ export class Datasets implements DataService {
 		]);
 		this.#known.delete(params.name);
 		this.#summaries.delete(params.name);
+		await this.#embeddings.prune(params.name);
 		for (const listener of this.#removalListeners) await listener(params.name, actor);
 	}
 

@@ -2,7 +2,9 @@
  * The columnar streaming interface. A {@link RecordSource} (node/data/sources) yields chunks, and
  * {@link RecordShaper} converts each record to model inputs with the same bounds and rounding as `prepare`.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
+import type { Embeddings } from "./features/embeddedColumns.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
 import type { TextHashes } from "./hashing/textHash.ts";
@@ -125,7 +127,9 @@ export interface RecordSource {
 	readonly allPlaces?: readonly number[];
 	/** The number of records, if it is known before a pass. */
 	readonly records?: number | undefined;
-	/** Undefined for images. */
+	/** Present if the source was opened for the inputs of a model that has text or image columns. */
+	readonly embeddings?: Embeddings | undefined;
+	/** Undefined for IDX files. */
 	readonly texts?: SourceTexts;
 	/**
 	 * Returns parts that together hold all records and can be read in any order, or undefined if the source is
@@ -175,7 +179,7 @@ export class RecordShaper {
 	 * @throws AlthingError `data.wrong_feature_count`, `data.wrong_columns`, `data.cannot_stream`
 	 */
 	constructor(
-		source: Pick<RecordSource, "name" | "columns">,
+		source: Pick<RecordSource, "name" | "columns" | "embeddings">,
 		description: DatasetSchema,
 		{ float32Codes = false } = {},
 	) {
@@ -184,7 +188,7 @@ export class RecordShaper {
 		this.#source = source;
 		this.#description = description;
 		this.#label = requireLabel(description);
-		this.#encoder = new FeatureEncoder(description.features);
+		this.#encoder = new FeatureEncoder(description.features, source.embeddings);
 		this.width = this.#encoder.width;
 	}
 

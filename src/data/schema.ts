@@ -9,7 +9,8 @@ import type { Dataset, Floats } from "./dataset.ts";
 import { categoryIndex } from "./features/categories.ts";
 import { decimalSchema, missingValuesSchema } from "./features/columnFormat.ts";
 import { derivedColumns, expressionKey } from "./features/derivationKeys.ts";
-import { boundsSchema, featuresSchema } from "./features/featureColumns.ts";
+import type { Embeddings } from "./features/embeddedColumns.ts";
+import { boundsSchema, featuresSchema, requirePlainColumns } from "./features/featureColumns.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
@@ -191,10 +192,14 @@ export function unknownLabel(row: number, description: string, classes: readonly
  * labels are scaled like features.
  * @param dataset unscaled codes (features/featureEncoder.ts)
  * @throws AlthingError `data.wrong_feature_count`, `data.not_numeric` for a missing value without a
- *   replacement, `data.unknown_label` for an unlisted class
+ *   replacement, `data.unknown_label` for an unlisted class, `job.model_mismatch` for text or images without `embeddings`
  */
-export function prepare(dataset: Dataset<Floats>, description: DatasetSchema): Dataset {
-	return prepareAs(Float32Array, dataset, description);
+export function prepare(
+	dataset: Dataset<Floats>,
+	description: DatasetSchema,
+	embeddings?: Embeddings,
+): Dataset {
+	return prepareAs(Float32Array, dataset, description, embeddings);
 }
 
 /** Like {@link prepare}, at a chosen precision. Statistics use float64. */
@@ -202,9 +207,11 @@ export function prepareAs<Values extends Floats>(
 	Numbers: new (length: number) => Values,
 	dataset: Dataset<Floats>,
 	description: DatasetSchema,
+	embeddings?: Embeddings,
 ): Dataset<Values> {
+	if (embeddings === undefined) requirePlainColumns("This computation", description.features);
 	requireFeatureCount(dataset.columns.length, description);
-	const encoder = new FeatureEncoder(description.features);
+	const encoder = new FeatureEncoder(description.features, embeddings);
 	const given = dataset.columns.length;
 	const { width } = encoder;
 	const features = new Numbers(dataset.rows * width);

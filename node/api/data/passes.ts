@@ -12,6 +12,8 @@ export const passView = z.object({
 	filesDone: count,
 	bytes: count,
 	bytesDone: count,
+	/** Present if the pass computes the embeddings of texts or images. */
+	embedding: z.object({ records: count, recordsDone: count }).optional(),
 	/** The time since the pass began. */
 	seconds: z.number(),
 });

@@ -36,6 +36,8 @@ export interface ExtensionContext {
 	registered(): readonly RegisteredDataset[];
 	/** Returns a delivery with the present versions of its files. Throws `data.changed`. */
 	confirm(delivery: Delivery): Promise<Delivery>;
+	/** Returns a location with the embeddings of its texts and images. */
+	embed(location: Delivery["location"], records: number): Promise<Delivery["location"]>;
 	/** Whether the dataset has been neither removed nor extended meanwhile. */
 	isCurrent(): boolean;
 	keep(delivery: Delivery): Promise<void>;
@@ -92,6 +94,7 @@ async function drafted(extension: Extension, context: ExtensionContext): Promise
 	const { serial, whole } = latestOf(deliveries);
 	const delivery = {
 		...records,
+		location: await context.embed(records.location, records.trainingRows + records.heldOutRows),
 		first: replaced[0]?.first ?? next,
 		last: replaced.at(-1)?.last ?? next,
 		serial: serial + 1,

@@ -129,7 +129,7 @@ export function filesOf({
 	trainingRows,
 	heldOutRows,
 }: Delivery): FolderFile[] {
-	const { texts, columns, formats, mapping, ...source } = location;
+	const { texts, columns, formats, mapping, embeddings, ...source } = location;
 	const header = source.kind === "folder" ? source.header : undefined;
 	const delivery = {
 		path: location.path,
@@ -138,6 +138,7 @@ export function filesOf({
 		columns,
 		formats,
 		mapping,
+		...(embeddings && { embeddings }),
 		numbering: repeatedRows > 0 ? serial : null,
 	};
 	const files =

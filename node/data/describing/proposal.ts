@@ -1,5 +1,7 @@
 /** Generates a schema template with placeholders for the user to fill in. */
+
 import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
+import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import type { ColumnLook } from "./fileLook.ts";
 
@@ -34,6 +36,7 @@ export interface SchemaChoice {
 		| { readonly kind: "none"; readonly column?: undefined };
 	readonly person?: string | undefined;
 	readonly columns: readonly ColumnChoice[];
+	readonly embedded?: readonly EmbeddedColumn[];
 	/** Set for a file without a header. */
 	readonly columnOrder?: readonly string[] | undefined;
 }
@@ -47,7 +50,14 @@ const ABOUT = ` Dataset schema. All participating organizations need these colum
    missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records`;
 
 /** Returns the schema template as commented YAML. */
-export function proposalText({ name, label, person, columns, columnOrder }: SchemaChoice): string {
+export function proposalText({
+	name,
+	label,
+	person,
+	columns,
+	embedded = [],
+	columnOrder,
+}: SchemaChoice): string {
 	const others = columns.filter(({ name: column }) => column !== label.column && column !== person);
 	const features = others.filter(({ kind }) => kind !== "names");
 	const ignored = others.filter(({ kind }) => kind === "names");
@@ -62,7 +72,10 @@ export function proposalText({ name, label, person, columns, columnOrder }: Sche
 		...(person === undefined ? {} : { person }),
 		features: {
 			scale: "symmetric",
-			columns: Object.fromEntries(features.map((column) => [column.name, described(column)])),
+			columns: Object.fromEntries([
+				...features.map((column) => [column.name, described(column)]),
+				...embedded.map(({ name, ...entry }) => [name, structuredClone(entry)]),
+			]),
 		},
 		...(ignored.length === 0 ? {} : { ignore: ignored.map((column) => column.name) }),
 		...(columnOrder === undefined ? {} : { columnOrder }),
@@ -71,7 +84,7 @@ export function proposalText({ name, label, person, columns, columnOrder }: Sche
 	comment(document, ["label", "column"], " the column to predict");
 	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");
 	comment(document, ["person"], " epsilon covers all rows with the same value");
-	comment(document, ["ignore"], " never used as model inputs");
+	comment(document, ["ignore"], " never used as model inputs; for free text, pass --text COLUMN");
 	comment(document, ["columnOrder"], " the file has no header: to rename a column, change it here and above");
 	visit(document, {
 		// One line for each column.

@@ -2,10 +2,12 @@
  * Reads a file that has no schema, for its header, size and exact histograms. The results are for the
  * operator only.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
@@ -207,6 +209,10 @@ function formatColumn(
 	return {
 		place,
 		name,
-		as: { ...known, name, ...(known.kind === "category" ? {} : { unreadable: "missing" }) },
+		as: {
+			...known,
+			name,
+			...(known.kind === "category" || isEmbedded(known) ? {} : { unreadable: "missing" }),
+		},
 	};
 }

@@ -138,6 +138,9 @@ export function featureOf(name: string, known: Finding | undefined): FeatureColu
 			return known.values.every(isYesOrNo)
 				? { name, kind: "yes-no", missing: "no", unreadable }
 				: { name, kind: "category", values: known.values.toSorted() };
+		case "text":
+		case "image":
+			return { name, ...known };
 		default:
 			return undefined;
 	}

@@ -7,6 +7,7 @@
  * 1 / z^2, and a share is a fraction of that sum. The plan fixes each pass's share, and only the split of the second
  * follows the survey's noisy results. So the passes compose to the plan's one Gaussian mechanism.
  */
+import type { EmbeddedEntry } from "../../../src/data/features/embeddedColumns.ts";
 import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
 import { sigmaFor } from "../../../src/privacy/integerNoise.ts";
 import { accountedDelta } from "../../../src/privacy/slack.ts";
@@ -18,6 +19,7 @@ export type Declaration =
 	| { readonly kind: "number"; readonly bounds: [number, number] }
 	| { readonly kind: "date"; readonly bounds: [string, string] }
 	| { readonly kind: "category"; readonly values: string[] }
+	| EmbeddedEntry
 	| { readonly kind: "ignored" };
 
 export interface MeasuringRequest {

@@ -11,6 +11,7 @@ import { stat } from "../files/fileCalls.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";
 import { type TextExpectation, type TextFormat, textFormat, textFormatSchema } from "../files/textFormat.ts";
+import { storedEmbeddingsSchema } from "./embeddingFile.ts";
 import { commonColumnSchema } from "./engine/alignment.ts";
 import { checkFile, digestOf, FileDigests } from "./fileDigest.ts";
 import type { RemoteSettings } from "./remoteSettings.ts";
@@ -20,6 +21,8 @@ import { isOnS3 } from "./s3/endpoint.ts";
 const formats = decidedFormatsSchema.optional();
 /** Part of the location, so that no pass can read the source without it. `formats` names the source's own columns. */
 const mapping = mappingShape.optional();
+/** Present if the schema has text or image columns. */
+const embeddings = z.array(storedEmbeddingsSchema).optional();
 /** The columns that every file is presented with. Absent if each has exactly those of the dataset. */
 const columns = z.array(commonColumnSchema).optional();
 
@@ -42,6 +45,7 @@ export const fileLocationSchema = z.strictObject({
 	columns,
 	formats,
 	mapping,
+	embeddings,
 });
 export type FileLocation = z.infer<typeof fileLocationSchema>;
 
@@ -49,7 +53,7 @@ export type FileLocation = z.infer<typeof fileLocationSchema>;
 const header = textFormatSchema.shape.columns.optional();
 
 const folderFileSchema = fileLocationSchema
-	.omit({ texts: true, columns: true, formats: true, mapping: true })
+	.omit({ texts: true, columns: true, formats: true, mapping: true, embeddings: true })
 	.required({ records: true })
 	.extend({
 		/** The file's terms in the dataset's digests of these names. They add up modulo 2^52, however the records are filed. */
@@ -59,7 +63,7 @@ const folderFileSchema = fileLocationSchema
 		credentialsFile: z.string().optional(),
 		/** In a dataset that has grown, the values of the file's own delivery. They replace the folder's. */
 		delivery: fileLocationSchema
-			.pick({ path: true, texts: true, columns: true, formats: true, mapping: true })
+			.pick({ path: true, texts: true, columns: true, formats: true, mapping: true, embeddings: true })
 			.extend({ header, numbering: z.int().nullable() })
 			.optional(),
 	});
@@ -75,6 +79,7 @@ export const folderLocationSchema = z.strictObject({
 	columns,
 	formats,
 	mapping,
+	embeddings,
 });
 export type FolderLocation = z.infer<typeof folderLocationSchema>;
 
@@ -91,6 +96,7 @@ export const locationSchema = z.discriminatedUnion("kind", [
 		credentialsFile: z.string(),
 		formats,
 		mapping,
+		embeddings,
 	}),
 	z.strictObject({
 		kind: z.literal("remote"),
@@ -98,6 +104,7 @@ export const locationSchema = z.discriminatedUnion("kind", [
 		credentialsFile: z.string().optional(),
 		formats,
 		mapping,
+		embeddings,
 	}),
 ]);
 export type StreamedLocation = z.infer<typeof locationSchema>;
@@ -158,6 +165,9 @@ export interface StreamSettings {
 	readonly remote?: RemoteSettings | undefined;
 	/** The directory for temporary copies. Defaults to the system's temporary directory. */
 	readonly copiesFolder?: string | undefined;
+	/** The node's encoders, and the embeddings of its datasets. */
+	readonly encodersFolder?: string | undefined;
+	readonly embeddingsFolder?: string | undefined;
 }
 
 /**

@@ -4,10 +4,12 @@ import { hasCode } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
 import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import type { EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
 import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
 import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import type { SchemaOfFile } from "./embeddedSource.ts";
 import { CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
 import { isFolder } from "./folders/listing.ts";
 import type { Examiner } from "./folders/manifest.ts";
@@ -23,10 +25,17 @@ import {
 import { withFormats } from "./sourceFormats.ts";
 import type { TableSourceOptions } from "./tableSource.ts";
 
+interface Opening extends TableSourceOptions {
+	readonly split?: RegisteredSplit;
+	readonly embedded?: readonly EmbeddedColumn[];
+	readonly signal?: AbortSignal | undefined;
+}
+
 /**
  * Opens a location. Readers are imported lazily, so that threads which read no records do not load them.
  * @param description with a derivation, the source yields only the cohort, with the effective columns
  * @param options.split needed for a pass over a cohort's training or test set
+ * @param options.embedded the text and image columns whose embeddings will be read
  * @param options.signal ends downloads from S3
  * @throws AlthingError `data.*`, including `data.changed` if a file differs from the registered one
  */
@@ -34,16 +43,11 @@ export async function openLocation(
 	location: StreamedLocation | UnreadFile,
 	description: DatasetSchema,
 	settings: StreamSettings,
-	{
-		split,
-		...options
-	}: TableSourceOptions & { readonly split?: RegisteredSplit; readonly signal?: AbortSignal | undefined } = {
-		raw: false,
-	},
+	{ split, embedded = [], ...options }: Opening = { raw: false },
 ): Promise<RecordSource> {
 	if (isEffective(description)) {
 		// A cohort depends on the other columns, even if only its keys are wanted.
-		const whole = { ...options, keysOnly: false };
+		const whole = { ...options, embedded, keysOnly: false };
 		return cohortSource(
 			await openLocation(location, description.derivation.from, settings, whole),
 			description,
@@ -54,7 +58,14 @@ export async function openLocation(
 		location.kind === "file" ? (await examined(location, description, settings)).location : location;
 	// Each delivery of a folder has its own mapping.
 	const mapping = found.kind === "folder" ? undefined : found.mapping;
-	return mappedSource(description, mapping, (schema) => openReader(found, schema, settings, options));
+	if (embedded.length === 0)
+		return mappedSource(description, mapping, (schema) => openReader(found, schema, settings, options));
+
+	const { embeddedSource } = await import("./embeddedSource.ts");
+	const files = { wanted: embedded, folder: settings.embeddingsFolder ?? "" };
+	return embeddedSource(found, description, files, (schemaOf) =>
+		mappedSource(schemaOf(), mapping, (schema) => openReader(found, schema, settings, options, schemaOf)),
+	);
 }
 
 async function openReader(
@@ -62,6 +73,7 @@ async function openReader(
 	description: DatasetSchema,
 	settings: StreamSettings,
 	options: TableSourceOptions,
+	schemaOf?: SchemaOfFile,
 ): Promise<RecordSource> {
 	const limits = limitsOf(settings);
 	const { copiesFolder, remote, authorities } = settings;
@@ -73,7 +85,7 @@ async function openReader(
 			return (await import("./remoteSource.ts")).openRemote(location, description, reading);
 		case "folder":
 			await requireUnchanged(location);
-			return (await import("./folders/folderSource.ts")).openFolder(location, description, reading);
+			return (await import("./folders/folderSource.ts")).openFolder(location, description, reading, schemaOf);
 		default:
 			await requireUnchanged(location);
 			return (await import("./fileSource.ts")).openFile(location, description, reading);

@@ -2,6 +2,7 @@
 
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
+import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import { neededFor } from "../../../src/data/split/split.ts";
 import type { HeldOutRecords } from "../../../src/techniques/evaluation/heldOutBlocks.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -23,7 +24,8 @@ function openWithSplit(set: RegisteredStream, signal?: AbortSignal): Promise<Rec
 		heldOutFraction: HELD_OUT_FRACTION,
 		rows: set.shardRows ?? trainingRows + heldOutRows,
 	};
-	return openLocation(location, description, settings, { ...neededFor(kind), split, signal });
+	const embedded = embeddedColumnsOf(description.features);
+	return openLocation(location, description, settings, { ...neededFor(kind), split, embedded, signal });
 }
 
 /** Runs one pass on {@link openWithSplit}'s source, and closes it. */

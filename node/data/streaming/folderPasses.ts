@@ -46,6 +46,23 @@ export class FolderPasses implements PassService {
 		}));
 	}
 
+	/** Lists a pass that embeds records, until it settles. @param done the number of records that it has finished */
+	async listEmbedding<T>(
+		pass: Promise<T>,
+		{ path, records }: { readonly path: string; readonly records: number },
+		done: Uint32Array,
+	): Promise<T> {
+		const progress = {
+			...({ path, runsOn: "node", startedMs: performance.now() } as const),
+			...{ files: 1, filesDone: 0, bytes: 0, bytesDone: 0 },
+			get embedding() {
+				return { records, recordsDone: Atomics.load(done, 0) };
+			},
+		};
+		this.#running.add(progress);
+		return pass.finally(() => this.#running.delete(progress));
+	}
+
 	executor({ parallelFiles = availableParallelism() }: StreamSettings, jobId?: string): MapExecutor {
 		const executor = this.#cluster ?? this.#pool.executor(parallelFiles);
 		const runsOn = this.#cluster === undefined ? "node" : "ray";

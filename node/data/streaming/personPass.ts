@@ -44,7 +44,8 @@ export async function* personsOfJob(
 				labels: new Float32Array(group.labels),
 			};
 			// Encoding can make a row a thousand times wider, so a group is encoded in pieces.
-			for (const block of boundedBlocks(codes, rowsPerPerson, blockRows)) yield prepare(block, description);
+			for (const block of boundedBlocks(codes, rowsPerPerson, blockRows))
+				yield prepare(block, description, source.embeddings);
 		}
 		if (rows !== trainingRows + heldOutRows) throw changed(source.name);
 	} finally {

@@ -1,6 +1,7 @@
 /** Cuts a folder into shards: runs of consecutive files, each of which one map task reads. */
 
 import type { FileCoins } from "../../../src/data/batches/fileCoins.ts";
+import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { FolderFile } from "../sources/location.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import type { MapTask, RegisteredStream, SampledShard } from "./streamTasks.ts";
@@ -113,7 +114,9 @@ export function isSeparable({
 	location,
 	description,
 }: Pick<RegisteredStream, "location" | "description">): boolean {
-	return location.kind === "folder" && description.person === undefined;
+	// Embeddings are stored on this machine, where a cluster cannot read them.
+	const hasEmbeddings = embeddedColumnsOf(description.features).length > 0;
+	return location.kind === "folder" && description.person === undefined && !hasEmbeddings;
 }
 
 /** Returns the files of a folder that a task reads. */

@@ -4,6 +4,7 @@ import type { BatchesPart, Rows } from "../../../src/data/batches/plannedBatches
 import type { Part, PlannedSteps } from "../../../src/data/batches/streamedPass.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import type { EvidenceRequest, ShardEvidence } from "../../../src/data/formats/decideFormats.ts";
 import type { PersonCounts } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -27,10 +28,12 @@ import type { SamplePart } from "../overlap/bottomK.ts";
 import type { Lookup } from "../overlap/lookup.ts";
 import type { Relation } from "../overlap/overlap.ts";
 import type { Sketch, SketchPart } from "../overlap/sketch.ts";
+import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type { Examined, FileRun } from "../sources/folders/manifest.ts";
 import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import type { EarlierReading } from "../sources/openLocation.ts";
+import type { EmbeddingRequest } from "./embeddingPass.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
 
 /** A dataset's location, schema and split, with the limits for reading it. */
@@ -181,6 +184,15 @@ export type StreamTask =
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
 	| { readonly kind: "digest"; readonly file: DataFile }
+	/** Stores the embeddings of a table's texts and images. */
+	| { readonly kind: "embedTable"; readonly request: EmbeddingRequest }
+	/** Embeds texts or image files for a prediction. */
+	| {
+			readonly kind: "embedCells";
+			readonly encodersFolder: string;
+			readonly column: EmbeddedColumn;
+			readonly contents: readonly Uint8Array[];
+	  }
 	/** Frees a job's resources before its thread exits. */
 	| { readonly kind: "close" };
 
@@ -229,4 +241,6 @@ export type StreamResult =
 	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }
 	| { readonly kind: "minimum"; readonly isMet: boolean }
 	| { readonly kind: "digest"; readonly digest: string | undefined }
+	| { readonly kind: "stored"; readonly embeddings: StoredEmbeddings[] }
+	| { readonly kind: "embedded"; readonly embeddings: Float32Array[] }
 	| { readonly kind: "closed" };

@@ -136,6 +136,15 @@ async function run(
 		}
 		case "digest":
 			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };
+		case "embedTable": {
+			const { embedTable } = await import("./embeddingPass.ts");
+			return { result: { kind: "stored", embeddings: await embedTable(task.request, signal) } };
+		}
+		case "embedCells": {
+			const { embedAll } = await import("../../encoders/encoder.ts");
+			const embeddings = await embedAll(task.encodersFolder, task.column, task.contents);
+			return { result: { kind: "embedded", embeddings } };
+		}
 		case "minimum": {
 			const sizes = await shardsOf(task.set, mapper)?.cohortSizes();
 			const isMet = sizes

@@ -17,7 +17,9 @@ import type { Known, StudyRound } from "../../../src/techniques/study/passes/que
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { Relation } from "../overlap/overlap.ts";
+import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
+import type { EmbeddingRequest } from "./embeddingPass.ts";
 import { FolderPasses } from "./folderPasses.ts";
 import { isSeparable, shardTasks } from "./shards.ts";
 import { answer, type Mapper, sumOfAnswers } from "./slots.ts";
@@ -131,6 +133,24 @@ export class DataStreams {
 	 */
 	async survey(set: SurveyedSet): Promise<Surveyed> {
 		return answer(await this.#once({ kind: "survey", set }), "surveyed").surveyed;
+	}
+
+	/**
+	 * Stores the embeddings of a surveyed table, and lists the pass meanwhile.
+	 * @throws AlthingError as `embedTable`
+	 */
+	async embed(
+		request: Omit<EmbeddingRequest, "progress">,
+		shown: { readonly path: string; readonly records: number },
+	): Promise<StoredEmbeddings[]> {
+		const progress = new Uint32Array(new SharedArrayBuffer(Uint32Array.BYTES_PER_ELEMENT));
+		const pass = this.#once({ kind: "embedTable", request: { ...request, progress } });
+		return answer(await this.folders.listEmbedding(pass, shown, progress), "stored").embeddings;
+	}
+
+	/** @throws AlthingError as `embedAll` */
+	async embedCells(task: Omit<Extract<StreamTask, { kind: "embedCells" }>, "kind">): Promise<Float32Array[]> {
+		return answer(await this.#once({ kind: "embedCells", ...task }), "embedded").embeddings;
 	}
 
 	/** The added dataset's relation to each earlier sketch. @throws AlthingError `data.*` */

@@ -36,6 +36,7 @@ export function cohortSource(
 	return {
 		name: source.name,
 		columns: deriver.columns,
+		embeddings: source.embeddings,
 		parts: async () => source.parts?.(),
 		// Never lazy: any row may be in the cohort.
 		async *chunks(parts) {

@@ -17,11 +17,15 @@ import { fileName, renamedIn, withoutValues } from "./shownPaths.ts";
 
 type Read<T> = (source: RecordSource, run: readonly FolderFile[]) => AsyncIterable<T>;
 
-/** @throws AlthingError as {@link openFile}; a pass also throws `data.changed` */
+/**
+ * @param schemaOf returns the schema to read a file with, if it differs between deliveries
+ * @throws AlthingError as {@link openFile}; a pass also throws `data.changed`
+ */
 export async function openFolder(
 	folder: FolderLocation,
 	description: DatasetSchema,
 	options: FileOptions,
+	schemaOf: (file: FolderFile) => DatasetSchema = () => description,
 ): Promise<RecordSource> {
 	const { files } = folder;
 	const name = `Data folder ${folder.path}`;
@@ -73,7 +77,7 @@ export async function openFolder(
 			const [first, ...later] = run.map((one) => ({ ...one, partition: partitionOf(path, one.path) }));
 			const footer = layout && { columns: layout, records: file.records };
 			const reading = { ...options, formats, shared, partition: first!.partition, later, footer };
-			source = await mappedSource(description, mapping, (schema) => openFile(own, schema, reading));
+			source = await mappedSource(schemaOf(file), mapping, (schema) => openFile(own, schema, reading));
 			opened.set(source, local);
 			if (signal.aborted) throw passEnded(name);
 			yield* read(source, run);

@@ -48,7 +48,7 @@ export class Site {
 			this.store,
 			budgets.openAccount.bind(budgets),
 			() => [],
-			streaming,
+			{ ...streaming, encodersFolder: this.path("encoders"), embeddingsFolder: this.path("embeddings") },
 			undefined,
 			budgets,
 		);
