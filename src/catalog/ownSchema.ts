@@ -1,7 +1,9 @@
 /** How one participant reads its dataset in a job, and whether the dataset fits. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import { effectiveSchema } from "../data/derivation/effectiveSchema.ts";
 import type { DerivationKeys } from "../data/features/derivationKeys.ts";
+import { requirePlainColumns } from "../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { unfitPersons } from "../jobs/keyedPersons.ts";
 import { choiceAt } from "../jobs/keys/columnChoices.ts";
@@ -47,6 +49,8 @@ export function unfitFor(spec: Specification, own: OwnRecords): Unfit | undefine
 	let { description } = own;
 	try {
 		if (shared === undefined) description = ownSchema(spec, own);
+		if (traitsOf(spec).choices?.use === "model" && traitsOf(spec).bringsRecords?.(own.peer ?? "") !== false)
+			requirePlainColumns("This technique", description.features);
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 		const problem = error.message.replace(/\.$/, "");

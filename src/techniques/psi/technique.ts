@@ -6,6 +6,7 @@
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { isEmbedded } from "../../data/features/embeddedColumns.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../data/features/keyColumns.ts";
 import { keysARecord } from "../../data/keys/keyForms.ts";
@@ -204,6 +205,7 @@ function canBeSummed({ features, derivation }: OwnRecords["description"], summed
 	const column = columnsOf(features).find(({ name }) => name === summed);
 	// A registered schema may match by position, and then only the file has the names.
 	if (column === undefined) return derivation === undefined;
+	if (isEmbedded(column)) return false;
 	return column.kind !== "category" || column.values.every((value, code) => value === `${code}`);
 }
 

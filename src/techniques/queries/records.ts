@@ -1,7 +1,9 @@
 /** Gives queries access to a participant's records: columns by name, filters and histogram cells. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { categoryIndex } from "../../data/features/categories.ts";
+import { isEmbedded } from "../../data/features/embeddedColumns.ts";
 import type { FeatureColumn } from "../../data/features/featureColumns.ts";
 import { numberIn } from "../../data/features/numberTexts.ts";
 import { caseless, normalText } from "../../data/features/text.ts";
@@ -27,7 +29,7 @@ interface Column {
 }
 
 /**
- * @throws AlthingError `query.unknown_column`. Errors in this file depend only on the columns, never on a
+ * @throws AlthingError `query.unknown_column`, `query.not_numeric`. Errors in this file depend only on the columns, never on a
  *   record, so they cannot bypass the noise.
  */
 function columnOf({ dataset, label, features: kinds }: QueryRecords, given: string): Column {
@@ -44,6 +46,12 @@ function columnOf({ dataset, label, features: kinds }: QueryRecords, given: stri
 			{ column: name },
 		);
 	}
+	if (kinds?.[index] && isEmbedded(kinds[index]))
+		throw new AlthingError(
+			"query.not_numeric",
+			`Column "${name}" holds text or images, which only a model can use. Choose another column.`,
+			{ column: name },
+		);
 	const { features, columns } = dataset;
 	return { name, names: namesIn(kinds?.[index]), at: (row) => features[row * columns.length + index]! };
 }

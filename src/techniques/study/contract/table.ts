@@ -31,6 +31,8 @@ export interface StudyTable {
 /** The public facts from which every participant derives the same analyses. */
 export interface StudySetting {
 	readonly columns: readonly StudyColumn[];
+	/** The names of all columns of a record, if it also has text or images, which a study cannot use. */
+	readonly recordColumns?: readonly string[];
 	/** Whether the schema names a person. */
 	readonly hasPersons: boolean;
 	/** The participants' peer ids, in the same order at every node. */

@@ -2,8 +2,8 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { readableColumns } from "../../../data/derivation/compile.ts";
-import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
-import { dayBounds, type FeatureColumn } from "../../../data/features/featureColumns.ts";
+import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
+import { dayBounds, type PlainColumn } from "../../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
@@ -120,14 +120,17 @@ function settingOf(schema: DatasetSchema, organizations: readonly string[]): Stu
 			`A trainer holds the records of "${schema.name}", so a study cannot read them. Register the table with the node.`,
 			{ key: "data.set" },
 		);
+	const all = readableColumns(schema);
+	const columns = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
 	return {
-		columns: readableColumns(schema).map(studyColumn),
+		columns,
+		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),
 		hasPersons: schema.person !== undefined,
 		organizations,
 	};
 }
 
-function studyColumn(column: FeatureColumn): StudyColumn {
+function studyColumn(column: PlainColumn): StudyColumn {
 	const { name } = column;
 	switch (column.kind) {
 		case "number":
@@ -138,7 +141,5 @@ function studyColumn(column: FeatureColumn): StudyColumn {
 			return { name, kind: "yes-no" };
 		case "category":
 			return { name, kind: "category", levels: column.values };
-		default:
-			throw cannotEmbed("A study", column);
 	}
 }

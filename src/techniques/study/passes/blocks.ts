@@ -1,10 +1,11 @@
 /** Cuts a source's records into tables of bounded size. */
+
 import { chunksUntil } from "../../../data/cancellation.ts";
 import type { RecordSource } from "../../../data/columns.ts";
 import { type GroupingOptions, type PersonBlock, personGroups } from "../../../data/persons/personGroups.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Study } from "../job/analyses.ts";
-import { codesIn, type StudyRecords, studyTable } from "../rounds/studyTable.ts";
+import { codesIn, placeInRecord, type StudyRecords, studyTable } from "../rounds/studyTable.ts";
 import { BLOCK_ROWS } from "./question.ts";
 
 export type Reading = Pick<GroupingOptions, "memoryMiB" | "folder" | "signal">;
@@ -34,7 +35,7 @@ async function* rowBlocks(
 ): AsyncIterable<StudyRecords> {
 	const held = columns.map(({ name }) => ({
 		name,
-		index: setting.columns.findIndex((column) => column.name === name),
+		index: placeInRecord(setting, name),
 		codes: new Float64Array(BLOCK_ROWS),
 	}));
 	const codesOf = (name: string) => {

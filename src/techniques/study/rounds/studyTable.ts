@@ -12,6 +12,11 @@ export interface StudyRecords {
 	codesOf(column: string): (row: number) => number;
 }
 
+/** Returns the index of a column among a record's codes. */
+export function placeInRecord({ columns, recordColumns }: StudySetting, name: string): number {
+	return recordColumns?.indexOf(name) ?? columns.findIndex((column) => column.name === name);
+}
+
 /** Reads row-major records, from the row `first` on. The setting lists the label after the features. */
 export function codesIn(
 	{ features, labels, columns: { length: width } }: Dataset<Floats>,
@@ -19,7 +24,7 @@ export function codesIn(
 	first = 0,
 ): StudyRecords["codesOf"] {
 	return (name) => {
-		const index = setting.columns.findIndex((column) => column.name === name);
+		const index = placeInRecord(setting, name);
 		return index === width
 			? (row) => labels[first + row]!
 			: (row) => features[(first + row) * width + index]!;

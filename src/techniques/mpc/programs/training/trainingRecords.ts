@@ -7,6 +7,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../../../crypto/error.ts";
 import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
 import { sha256 } from "../../../../../crypto/primitives/hash.ts";
+import { requirePlainColumns } from "../../../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../../data/schema.ts";
 import { rangeOf } from "../../../queries/localVector.ts";
@@ -95,6 +96,7 @@ export function featureNames(
 			"job.invalid",
 			`The features of ${description.name} are tokens (scale: none). List the numeric columns in program.features.`,
 		);
+	requirePlainColumns("Secure MPC", description.features);
 	return new FeatureEncoder(description.features).inputs;
 }
 
