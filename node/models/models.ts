@@ -26,6 +26,7 @@ import type {
 import type { ReleasedModel } from "../threshold/requests/statements.ts";
 import { cardFacts } from "./card.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
+import { encoderArtifacts } from "./networks/embeddedInputs.ts";
 import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";
 import { incompleteModelWarning } from "./networks/personal.ts";
 import {
@@ -65,6 +66,7 @@ export class Models implements ModelService {
 	readonly starting: StartingModels;
 	readonly evaluated: EvaluatedModels;
 	readonly #store: ModelsOptions["store"];
+	readonly #encodersFolder: string | undefined;
 	readonly #recorded: RecordedModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
 	/**
@@ -93,6 +95,7 @@ export class Models implements ModelService {
 		});
 		this.#signature = signature;
 		this.#store = store;
+		this.#encodersFolder = options.encoders?.folder;
 		this.#recorded = new RecordedModels(options, ({ spec, ...source }) =>
 			isTreeJob(spec)
 				? new JobTrees({ ...source, spec }, options)
@@ -174,6 +177,8 @@ export class Models implements ModelService {
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnFigures = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
 		const files = await source.artifacts(format, { ...cardFacts(loaded), ...signed }, asked, showsOwnFigures);
+		if (format === "onnx" && this.#encodersFolder !== undefined)
+			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
 		this.#latest = { key, isSigned: "signature" in signed, artifacts };
 		return artifacts;

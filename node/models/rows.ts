@@ -7,6 +7,7 @@ import {
 	featureCodesOf,
 	featureComputation,
 } from "../../src/data/derivation/modelInputs.ts";
+import { type Embeddings, isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
@@ -23,10 +24,19 @@ export function featuresOf(
 	rows: readonly PredictedRow[],
 	description: DatasetSchema,
 ): Float32Array<ArrayBuffer> {
-	const encoder = new FeatureEncoder(description.features);
+	return encodedCodes(codesOf(rows, description), description);
+}
+
+/** Encodes the result of {@link codesOf}. */
+export function encodedCodes(
+	codes: Float64Array,
+	description: DatasetSchema,
+	embeddings?: Embeddings,
+): Float32Array<ArrayBuffer> {
+	const encoder = new FeatureEncoder(description.features, embeddings);
 	const count = encoder.columns.length;
-	const features = new Float32Array(rows.length * encoder.width);
-	for (const [i, code] of codesOf(rows, description).entries())
+	const features = new Float32Array((codes.length / count) * encoder.width);
+	for (const [i, code] of codes.entries())
 		encoder.write(i % count, code, features, Math.floor(i / count) * encoder.width);
 	return features;
 }
@@ -71,7 +81,7 @@ export function inputCodesOf(
 		if (cells.length !== count) throw wrongLength(row, cells.length, columns, description);
 		for (const [column, cell] of cells.entries()) {
 			const code = readers[column]!(cell);
-			if (code === undefined || !encoder.write(column, code, inputs))
+			if (code === undefined || !(isEmbedded(columns[column]!) || encoder.write(column, code, inputs)))
 				throw badCell(row, column, columns[column]!, code);
 			codes[index * count + column] = code;
 		}

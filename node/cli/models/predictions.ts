@@ -2,7 +2,14 @@
 
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { cohortTest, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
+import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
+import {
+	columnsOf,
+	embeddedColumnsOf,
+	type FeatureColumn,
+	wordsOf,
+} from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { cellOf, cellWriter } from "../../models/cells.ts";
@@ -11,12 +18,16 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { jsonText, type Output } from "../common/output.ts";
 import { figure, printable } from "../common/text.ts";
 import type { InputFlags } from "../data/formatOptions.ts";
+import { rowsOfImages, withImages } from "./imageRows.ts";
 import { predictionFormats } from "./predictionFormats.ts";
 import { type CheckedRows, withRows } from "./rowsFile.ts";
 
 /** Limits on the size of one RPC call. */
 const CELLS_A_CALL = 30_000;
 const ROWS_A_CALL = 10_000;
+/** A call has at most 1 MiB, and its texts and images must be embedded before it times out. */
+const BYTES_A_CALL = 900_000;
+const EMBEDDED_ROWS_A_CALL = 64;
 /** The length of the longest number in JSON. */
 const CELL_BYTES = 25;
 /** The width of a number with seven significant digits, such as `0.000001234567`. */
@@ -34,6 +45,8 @@ interface Request {
 
 interface OpenedRows extends CheckedRows {
 	readonly modelId: string;
+	/** The name of each row, if the rows are image files. */
+	readonly files?: readonly string[];
 	readonly schema: DatasetSchema;
 }
 
@@ -41,19 +54,22 @@ interface OpenedRows extends CheckedRows {
 export function printPredictions(request: Request, personal: boolean): Promise<void> {
 	const { node, out, job } = request;
 	return withModelRows(request, async (opened) => {
-		const perCall = Math.min(ROWS_A_CALL, Math.ceil(CELLS_A_CALL / rowSizeCells(opened.schema)));
+		const hasEmbeddings = embeddedColumnsOf(opened.schema.features).length > 0;
+		const maxRows = hasEmbeddings ? EMBEDDED_ROWS_A_CALL : ROWS_A_CALL;
+		const perCall = Math.min(maxRows, Math.ceil(CELLS_A_CALL / rowSizeCells(opened.schema)));
+		const sent = await withImages(opened, request.file, opened.schema);
 		// Pin the model, so that a job that is still training does not score one file with two models.
-		const model = opened.count > perCall ? opened.modelId : job;
+		const model = hasEmbeddings || opened.count > perCall ? opened.modelId : job;
 		async function* answers(): AsyncIterable<Predictions> {
 			let isFirst = true;
-			for await (const rows of inCalls(opened, perCall)) {
+			for await (const rows of inCalls(sent, perCall, hasEmbeddings)) {
 				const answer = await node.call("model.predict", { job: model, rows, personal });
 				if (isFirst && answer.warning !== undefined) out.note(`warning: ${answer.warning}`);
 				isFirst = false;
 				yield answer;
 			}
 		}
-		await (out.json ? printJson(answers(), opened, out) : printTable(answers(), opened.count, out));
+		await (out.json ? printJson(answers(), opened, out) : printTable(answers(), opened, out));
 	});
 }
 
@@ -72,9 +88,14 @@ function rowSizeCells(schema: DatasetSchema): number {
 export function printInputs(request: Request, derived = false): Promise<void> {
 	return withModelRows(request, async ({ blocks, schema }) => {
 		const columns = derived ? columnsOf(schema.features) : featureComputation(schema).inputs;
-		const writers = columns.map((column) => textWriter(column, schema));
 		for await (const rows of blocks()) {
-			const codes = derived ? codesOf(rows, schema) : inputCodesOf(rows, schema);
+			const embedded = new EmbeddedCells(schema);
+			const writers = columns.map((column) =>
+				isEmbedded(column)
+					? (code: number) => embedded.of(column.name)[code] ?? ""
+					: textWriter(column, schema),
+			);
+			const codes = (derived ? codesOf : inputCodesOf)(rows, embedded.schema);
 			const lines = rows.map((_, row) => {
 				const cells = columns.map(({ name }, i) => [name, writers[i]!(codes[row * columns.length + i]!)]);
 				return `${jsonText(Object.fromEntries(cells))}\n`;
@@ -99,6 +120,9 @@ async function withModelRows(
 	const shown = await node.call("model.show", { job });
 	const schema = datasetSchemaShape.parse(shown.records);
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
+	const images = await rowsOfImages(file, schema);
+	if (images !== undefined) return use({ ...images, modelId: shown.id, schema });
+
 	const formats = await predictionFormats(node, { job: shown.job, schema }, file, flags, warn);
 	await withRows(file, schema, { sheet, ...formats, warn }, (rows) => {
 		const warning = cohortWarning(schema, rows);
@@ -118,13 +142,23 @@ function cohortWarning(schema: DatasetSchema, { count, outsideCohort }: CheckedR
 		: `${trained} Rows outside this cohort: ${outsideCohort} of ${count}. None is left out.`;
 }
 
-async function* inCalls({ blocks }: CheckedRows, perCall: number): AsyncIterable<PredictedRow[]> {
-	let waiting: PredictedRow[] = [];
+/** @param areLong whether cells can have any length */
+async function* inCalls(
+	{ blocks }: CheckedRows,
+	perCall: number,
+	areLong: boolean,
+): AsyncIterable<PredictedRow[]> {
+	const waiting: PredictedRow[] = [];
+	let bytes = 0;
 	for await (const block of blocks())
 		for (const row of block) {
-			if (waiting.push(row) < perCall) continue;
-			yield waiting;
-			waiting = [];
+			const rowBytes = areLong ? Buffer.byteLength(JSON.stringify(row)) : 0;
+			if (waiting.length === perCall || (bytes > 0 && bytes + rowBytes > BYTES_A_CALL)) {
+				yield waiting.splice(0);
+				bytes = 0;
+			}
+			waiting.push(row);
+			bytes += rowBytes;
 		}
 	if (waiting.length > 0) yield waiting;
 }
@@ -132,7 +166,7 @@ async function* inCalls({ blocks }: CheckedRows, perCall: number): AsyncIterable
 /** Prints one JSON document. `classes` comes after `outputs`, so the classes are buffered as indices. */
 async function printJson(
 	answers: AsyncIterable<Predictions>,
-	{ outsideCohort }: CheckedRows,
+	{ outsideCohort, files }: OpenedRows,
 	out: Output,
 ): Promise<void> {
 	const classNumbers = new Map<string | number, number>();
@@ -151,6 +185,7 @@ async function printJson(
 		await out.write(
 			`${i === 0 ? '\n\t],\n\t"classes": [' : ","}\n${itemLines(Array.from(block, (number) => names[number]))}`,
 		);
+	if (files !== undefined) await out.write(`\n\t],\n\t"files": [\n${itemLines(files)}`);
 	await out.write(`\n\t]${outsideCohort === undefined ? "" : `,\n\t"outsideCohort": ${outsideCohort}`}\n}\n`);
 }
 
@@ -159,24 +194,32 @@ function itemLines(items: readonly unknown[]): string {
 }
 
 /** Prints predictions as a table. Column widths are fixed before the first row. */
-async function printTable(answers: AsyncIterable<Predictions>, count: number, out: Output): Promise<void> {
-	const rowWidth = Math.max("ROW".length, String(count).length);
+async function printTable(
+	answers: AsyncIterable<Predictions>,
+	{ count, files }: OpenedRows,
+	out: Output,
+): Promise<void> {
+	const title = files ? "FILE" : "ROW";
+	const rowWidth = (files ?? [String(count)]).reduce(
+		(width, { length }) => Math.max(width, length),
+		title.length,
+	);
 	let row = 0;
 	for await (const { names = ["OUTPUTS"], outputs, classes } of answers) {
 		const headers = names.map(printable);
 		const classWidth = headers.reduce((width, { length }) => Math.max(width, length), "CLASS".length);
 		const line = (number: string, name: string | number | undefined, values: readonly string[]) =>
 			[
-				number.padStart(rowWidth),
+				files ? printable(number).padEnd(rowWidth) : number.padStart(rowWidth),
 				...(name === undefined ? [] : [printable(String(name)).padEnd(classWidth)]),
 				...values.map((value, i) => value.padEnd(Math.max(NUMBER_WIDTH, headers[i]?.length ?? 0))),
 			]
 				.join("  ")
 				.trimEnd();
-		if (row === 0) await out.write(`${out.colors.bold(line("ROW", classes && "CLASS", headers))}\n`);
+		if (row === 0) await out.write(`${out.colors.bold(line(title, classes && "CLASS", headers))}\n`);
 		const lines = outputs.map((values, i) =>
 			line(
-				String(row + i + 1),
+				files?.[row + i] ?? String(row + i + 1),
 				classes?.[i],
 				values.map((value) => figure(value, 7)!),
 			),

@@ -7,6 +7,8 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
@@ -191,9 +193,12 @@ async function tablePass(
 	description: DatasetSchema,
 	options: Reading,
 ): Promise<Pass> {
-	const openTable = await tableOpener(path, folder, description, options);
+	const embedded = new EmbeddedCells(description);
+	const openTable = await tableOpener(path, folder, embedded.schema, options);
 	const columns = columnsOf(description.features);
-	const writers = columns.map(cellWriter);
+	const writers = columns.map((column) =>
+		isEmbedded(column) ? (code: number) => embedded.of(column.name)[code] ?? null : cellWriter(column),
+	);
 	const rowOf = (cells: Cell[]) =>
 		options.isNamed ? Object.fromEntries(columns.map(({ name }, i) => [name, cells[i]!])) : cells;
 	return async function* () {
@@ -281,7 +286,7 @@ function asStated(rows: PredictedRow[], { features }: DatasetSchema, stated: Sta
 		const ofNumber = codeOf(column, { ...format, decimal: "point" });
 		const write = cellWriter(column);
 		return (cell: Cell): Cell => {
-			if (cell === null || typeof cell === "boolean") return cell;
+			if (cell === null || typeof cell === "boolean" || isEmbedded(column)) return cell;
 			return write(typeof cell === "number" ? ofNumber(String(cell)) : ofText(cell));
 		};
 	});

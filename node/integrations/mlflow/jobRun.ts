@@ -7,6 +7,8 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { codeOf } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { MLFLOW_ACTOR } from "../../../src/audit/actor.ts";
+import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
+import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
 import type { ModelDetail, ModelFile } from "../../api/jobs/models.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";
@@ -149,6 +151,11 @@ async function exported(
 		return files;
 	}
 	try {
+		if (embeddedColumnsOf(datasetSchemaShape.parse(model.records).features).length > 0)
+			return {
+				files: await filesIn("onnx"),
+				reason: "It takes text or images. The run has predict.py for it.",
+			};
 		if (model.architecture.kind !== "trainer") return { files: await filesIn("onnx") };
 		return {
 			files: await filesIn("safetensors"),

@@ -31,10 +31,13 @@ import {
 	noPersonalModel,
 } from "../jobModel.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
+import { type Encoders, embeddedFeatures } from "./embeddedInputs.ts";
 import type { ExplainedNetwork } from "./explanation.ts";
 import { globalModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
 
 export interface NetworkOptions extends HeaderOptions {
+	/** Needed for models of text or images. */
+	readonly encoders?: Encoders;
 	/** Computes the model's outputs for scaled features, in the worker pool. */
 	readonly predict: (
 		spec: ResolvedJobSpec,
@@ -151,7 +154,10 @@ export class JobNetwork implements JobModel {
 	async predict(rows: readonly PredictedRow[], personal: boolean): Promise<Predictions> {
 		const { spec } = this.#source;
 		const { description } = spec.data;
-		const features = featuresOf(rows, description);
+		const { encoders } = this.#options;
+		const features = encoders
+			? await embeddedFeatures(rows, description, encoders)
+			: featuresOf(rows, description);
 		const { parameters } = await this.portable(personal);
 		return predictionsOf(await this.#options.predict(spec, parameters, features), rows.length, description);
 	}

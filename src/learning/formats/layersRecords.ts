@@ -6,7 +6,7 @@
  * Everything is made of ramps, clip(factor (code - offset)) in [0, 1]: a scaled number is one, a category is the
  * difference of two steps, and a missing value is what lies below any number that there is.
  */
-import { cannotEmbed } from "../../data/features/embeddedColumns.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
 import { derivationJson, needsDerivation } from "./derivationJson.ts";
@@ -55,7 +55,11 @@ export function featureLayers(
 	const base = new Float32Array(width);
 	const ramps: Ramp[] = layout.flatMap((part, column) => {
 		const { first } = part;
-		if (part.kind === "vector") throw cannotEmbed("TensorFlow.js", columns[column]!);
+		if (part.kind === "vector")
+			throw new AlthingError(
+				"learning.unsupported_layer",
+				"A model of text or images has no TensorFlow.js format. Export it as ONNX.",
+			);
 		if (part.kind === "oneHot") {
 			base[first + part.values] = 1;
 			// Ramp k rises between indices k - 1 and k, turning its own input on and the previous one off.

@@ -9,7 +9,7 @@ import { derivationJson, needsDerivation } from "./derivationJson.ts";
 import { type DescribedRecords, outputNames, unitOf } from "./describedRecords.ts";
 import { OUTPUT_FUNCTION } from "./trainedModel.ts";
 
-/** One of the model's inputs: a scaled value, or a 0/1 indicator. */
+/** One of the model's inputs: a scaled value, a 0/1 indicator, or one number of an embedding. */
 export type InputRule = { readonly name: string; readonly column: string } & (
 	| {
 			/** Days since 1970-01-01 for a date; 0 and 1 for no and yes. */
@@ -21,6 +21,7 @@ export type InputRule = { readonly name: string; readonly column: string } & (
 			readonly texts?: { readonly yes: readonly string[]; readonly no: readonly string[] };
 	  }
 	| { readonly oneIf: "missing" | { readonly equal: string } | { readonly noneOf: readonly string[] } }
+	| { readonly placeInEmbedding: number }
 );
 
 export interface RecordsJson {
@@ -46,6 +47,8 @@ export function recordsJson(model: Model, records: DescribedRecords): RecordsJso
 				...column.values.map((equal, i) => ({ ...rule(i), oneIf: { equal } })),
 				{ ...rule(column.values.length), oneIf: { noneOf: column.values } },
 			];
+		if (part.kind === "vector")
+			return Array.from({ length: part.width }, (_, i) => ({ ...rule(i), placeInEmbedding: i }));
 		const { bounds: clampedTo, fill } = part as Extract<typeof part, { kind: "scaled" }>;
 		const scaledTo = rangeOf(clampedTo, scale);
 		const texts = column.kind === "yes-no" ? { texts: wordsOf(column) } : {};

@@ -3,6 +3,7 @@
 import type { Computation } from "../../../data/derivation/modelInputs.ts";
 import type { ReadColumn } from "../../../data/features/cellCodes.ts";
 import { MAX_DERIVED_MAGNITUDE } from "../../../data/features/derivationKeys.ts";
+import { cannotEmbed, isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
 import { mayBeMissing } from "../../../data/features/featureColumns.ts";
 import { FLOAT } from "../../engine/onnxProtobuf.ts";
@@ -18,7 +19,9 @@ export interface FeatureCodes {
 }
 
 /** Writes the derived columns. The graph's inputs are those of the computation, with numbers in float64. */
-export function writeDerivation(writer: OnnxWriter, { inputs, derived }: Computation): FeatureCodes {
+export function writeDerivation(writer: OnnxWriter, { inputs: all, derived }: Computation): FeatureCodes {
+	const inputs = all.filter((column) => !isEmbedded(column));
+	if (inputs.length === 0) throw cannotEmbed("An ONNX file with constant columns", all[0]!);
 	const codes = new Map(inputs.map((column) => [column.name, writeExactCells(writer, column)]));
 	const expressions = new ExpressionWriter(writer, inputs[0]!.name);
 	for (const [name, { steps }] of derived) codes.set(name, expressions.write(steps, codes));

@@ -2,12 +2,14 @@
  * Feature encoding (data/features/featureEncoder.ts) as an ONNX graph.
  *
  * If the schema names its columns, each column is a [batch, 1] input of that name. Numbers are floats with
- * NaN for a missing value, and all other columns are strings. Otherwise the graph has one numeric input,
+ * NaN for a missing value, and all other columns are strings. A text or an image is its embedding, [batch, width]. Otherwise the graph has one numeric input,
  * `features`. A record that training would reject yields NaN.
  *
  * A model with derived features takes the registered columns that they read, with numbers in float64.
  */
+
 import { featureComputation } from "../../../data/derivation/modelInputs.ts";
+import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import {
@@ -37,7 +39,7 @@ export function graphColumns(records: DescribedRecords): Features {
 
 /** Returns the required operator set. String inputs need operators that older runtimes lack. */
 export function operatorSetFor(records: DescribedRecords): number {
-	return columnsOf(graphColumns(records)).some(({ kind }) => kind !== "number")
+	return columnsOf(graphColumns(records)).some((column) => column.kind !== "number" && !isEmbedded(column))
 		? TEXT_OPERATOR_SET
 		: OPERATOR_SET;
 }
@@ -53,7 +55,9 @@ export function recordInputs(records: DescribedRecords, offsets: readonly number
 		return [
 			{ name: "features", shape: ["batch", features.count], type: offsets.some(Boolean) ? DOUBLE : FLOAT },
 		];
-	return columnsOf(features).map(({ name, kind }, index) => {
+	return columnsOf(features).map((column, index) => {
+		const { name, kind } = column;
+		if (isEmbedded(column)) return { name, shape: ["batch", column.width], type: FLOAT };
 		const numberType = isDerived || offsets[index] ? DOUBLE : FLOAT;
 		return { name, shape: ["batch", 1], type: kind === "number" ? numberType : TEXT };
 	});
@@ -138,8 +142,12 @@ function writeEncoding(
 		}
 	}
 	for (const [place, column] of columns.entries()) {
-		if (column.kind !== "category") continue;
 		const { first } = layout[place]!;
+		if (isEmbedded(column)) {
+			blocks.push(column.name);
+			for (let i = 0; i < column.width; i++) order[first + i] = width++;
+		}
+		if (column.kind !== "category") continue;
 		const indices = writer.floats([...column.values.keys(), column.values.length]);
 		const isThis = writer.emit("Equal", [write(column), indices]);
 		blocks.push(writer.emit("Cast", [isThis], { to: FLOAT }));

@@ -247,6 +247,7 @@ describe.each(["unit", "symmetric", "none"] as const)("with scale %s", (scale) =
 							"equal" in rule.oneIf ? rule.oneIf.equal === text : !rule.oneIf.noneOf.includes(text),
 						);
 					}
+					if ("placeInEmbedding" in rule) return Number.NaN;
 					const {
 						clampedTo: [least, largest],
 						scaledTo: [low, high],
