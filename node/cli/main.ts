@@ -18,6 +18,7 @@ import { registerCompliance } from "./commands/compliance.ts";
 import { registerDashboard } from "./commands/dashboard.ts";
 import { registerData } from "./commands/data.ts";
 import { registerDecryption } from "./commands/decryption.ts";
+import { registerEncoder } from "./commands/encoder.ts";
 import { registerFederation } from "./commands/federation.ts";
 import { registerFit } from "./commands/fit.ts";
 import { registerInbox } from "./commands/inbox.ts";
@@ -71,6 +72,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerRelay(program, bind);
 	registerKeys(program, bind);
 	registerData(program, bind);
+	registerEncoder(program, bind);
 	registerJob(program, bind);
 	registerSchedule(program, bind);
 	registerModel(program, bind);

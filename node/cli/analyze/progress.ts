@@ -9,6 +9,7 @@ export function progressOf(
 	stage: string,
 	stream: Streams["stderr"] & { readonly columns?: number },
 	nowMs: () => number = () => performance.now(),
+	units = "trials",
 ): (done: number, total: number) => void {
 	const startedMs = nowMs();
 	let toldMs = startedMs;
@@ -17,7 +18,7 @@ export function progressOf(
 		const isOver = done === total;
 		const left = done === 0 ? "" : `, ${durationText((elapsedMs / done) * (total - done))} left`;
 		const line = isOver
-			? `${stage}: ${total} trials in ${durationText(elapsedMs)}`
+			? `${stage}: ${total} ${units} in ${durationText(elapsedMs)}`
 			: `${stage}: ${done}/${total}${left}`;
 		if (stream.isTTY) {
 			const bar = "█".repeat(Math.floor((BAR_CELLS * done) / total)).padEnd(BAR_CELLS, "░");

@@ -1,16 +1,17 @@
 /** `althing data`: registers, inspects and removes datasets. */
 
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { headerLineOption, parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, table } from "../common/text.ts";
+import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
 import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
-import { withPassProgress } from "../data/passProgress.ts";
+import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
 import { type Grounds, withGroundsFlags } from "../data/statement/flags.ts";
 import { summaryText } from "../data/summaryText.ts";
@@ -77,6 +78,7 @@ export function registerData(program: Command, bind: Bind): void {
 		async ({ client, out }, [name = "", path = ""], options) => {
 			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
 			const { completeGrounds, givenGrounds } = await import("../data/statement/completion.ts");
+			const { writeImageTable } = await import("../data/imageFolder.ts");
 			const statement = givenGrounds(options);
 			const description = await namedSchema(options.description, options.person);
 			const { mappingParam } = await import("../data/mappingFile.ts");
@@ -85,7 +87,7 @@ export function registerData(program: Command, bind: Bind): void {
 			const stream = options.stream ?? false;
 			const isAddress = /^[a-z][a-z0-9]*:\/\//.test(path);
 			const where = {
-				path: isAddress ? path : resolve(path),
+				path: isAddress ? path : resolve((await writeImageTable(path, out)) ?? path),
 				...(options.table === undefined ? {} : { table: options.table }),
 				...(options.credentials === undefined ? {} : { credentials: resolve(options.credentials) }),
 				...(await statedByFlags(options)),
@@ -100,7 +102,7 @@ export function registerData(program: Command, bind: Bind): void {
 			const adding = addDataset(node, { name, ...where, ...mapped, description, stream }, () =>
 				out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
 			);
-			const added = await withPassProgress(node, out, {}, adding);
+			const added = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, adding));
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
 			if (options.publish) await publishAdded(node, name, out);
 			await printDataset(added, out);
@@ -110,20 +112,21 @@ export function registerData(program: Command, bind: Bind): void {
 
 	registerExtending(data, bind);
 
-	bind<{
-		name?: string;
-		credentials?: string;
-		label?: string;
-		person?: string;
-		output?: string;
-		decimal?: "point" | "comma";
-		encoding?: "windows-1252";
-		sheet?: string;
-		headerLine?: number;
-		force?: true;
-	}>(
-		data
-			.command("describe <file>")
+	bind<
+		EmbeddingFlags & {
+			name?: string;
+			credentials?: string;
+			label?: string;
+			person?: string;
+			output?: string;
+			decimal?: "point" | "comma";
+			encoding?: "windows-1252";
+			sheet?: string;
+			headerLine?: number;
+			force?: true;
+		}
+	>(
+		withEmbeddingFlags(data.command("describe <file>"))
 			.description("draft a schema from the columns of a file or folder, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
@@ -138,9 +141,16 @@ export function registerData(program: Command, bind: Bind): void {
 			.addOption(encodingOption())
 			.addOption(sheetOption())
 			.addOption(headerLineOption()),
-		async ({ out }, [file = ""], options) => {
+		async (session, [file = ""], options) => {
+			const { out } = session;
+			const { embeddedColumns } = await import("../data/encoders.ts");
+			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
 			const { describeFile } = await import("../data/describeFile.ts");
-			const { text, isComplete, addFlags } = await describeFile(file, options, out);
+			const table = options.image ? undefined : await writeImageTable(file, out);
+			const ofImages = table && { name: basename(resolve(file)), label: CLASS_COLUMN, image: [IMAGE_COLUMN] };
+			const flags = { ...ofImages, ...options };
+			const embedded = await embeddedColumns(session, flags);
+			const { text, isComplete, addFlags } = await describeFile(table ?? file, { ...flags, embedded }, out);
 			if (options.output === undefined)
 				out.result({ description: text }, ({ description }) => description.trimEnd());
 			else
@@ -204,7 +214,7 @@ export function registerData(program: Command, bind: Bind): void {
 		data
 			.command("rm <name>")
 			.description(
-				"unregister a dataset; keeps its file, its spent budget and the node's sample of its records",
+				"unregister a dataset; erases its embeddings, and keeps its file, its spent budget and the node's sample of its records",
 			),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("data.remove", { name }), () => `Removed ${name}.`);

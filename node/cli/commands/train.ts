@@ -6,13 +6,14 @@ import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
 import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import { headerLineOption, repeated, sheetOption } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
+import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../jobs/derivationArguments.ts";
 import { isTreeKind, MODEL_KINDS, statedModel } from "../train/models.ts";
 import type { DatasetOptions, TrainOptions } from "../train/options.ts";
 
-type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & FormatFlags;
+type FileFlags = Omit<TrainOptions, "label" | "force" | keyof FormatFlags> & FormatFlags & EmbeddingFlags;
 
 interface Options extends FileFlags, Omit<DatasetOptions, "data" | "force"> {
 	data?: string;
@@ -29,8 +30,10 @@ const OF_A_FILE = [
 
 export function registerTrain(program: Command, bind: Bind): void {
 	bind<Options>(
-		withGroundsFlags(program.command("train [file]"))
-			.description("train a differentially private model on a file or a registered dataset, and export it")
+		withGroundsFlags(withEmbeddingFlags(program.command("train [file]")))
+			.description(
+				"train a differentially private model on a file, a folder of images or a registered dataset, and export it",
+			)
 			.addOption(
 				new Option("--data <name>", "registered dataset to train on, instead of a file").conflicts(OF_A_FILE),
 			)
@@ -108,13 +111,17 @@ export function registerTrain(program: Command, bind: Bind): void {
 			),
 		async (session, [file], { force = false, ...flags }) => {
 			requireOneForm(file, flags);
-			const { data, label } = flags;
+			const { data } = flags;
 			const options = { ...flags, force, ...(await namedColumns(flags)) };
 			if (data !== undefined) return trainOnDataset(session, { ...options, data });
+			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
+			const table = flags.image ? undefined : await writeImageTable(file!, session.out);
+			const { label = table && CLASS_COLUMN, image = table && !flags.description ? [IMAGE_COLUMN] : [] } =
+				flags;
 			if (label === undefined) throw misuse("required option '--label <column>' not specified");
 			const { passphraseFile, decimal, dateFormat, missingValues, ...others } = options;
 			const formats = await statedByFlags({ decimal, dateFormat, missingValues, encoding: options.encoding });
-			return trainOnFile(session, file!, { ...others, label, ...formats }, passphraseFile);
+			return trainOnFile(session, table ?? file!, { ...others, label, image, ...formats }, passphraseFile);
 		},
 	);
 }
@@ -143,7 +150,7 @@ function requireFormat({ format, model }: Pick<Options, "format" | "model">): vo
 async function trainOnFile(
 	session: Session,
 	file: string,
-	options: TrainOptions,
+	options: TrainOptions & EmbeddingFlags,
 	passphraseFile: string | undefined,
 ): Promise<void> {
 	const { withNode } = await import("../train/commandNode.ts");
@@ -152,13 +159,17 @@ async function trainOnFile(
 	const { reportText } = await import("../train/result/reportText.ts");
 	const { withCost } = await import("../train/run.ts");
 	const { train } = await import("../train/train.ts");
+	const { embeddedColumns } = await import("../data/encoders.ts");
 	let hasStarted = false;
 	try {
 		requireFormat(options);
 		await requireOutputFolder(options);
+		if (options.format === "tfjs" && (options.text?.length || options.image?.length))
+			throw misuse("A model of text or images has no TensorFlow.js format. Omit --format.");
+		const embedded = await embeddedColumns(session, options);
 		const trained = await withNode(session, { passphraseFile }, (client) => {
 			hasStarted = true;
-			return train(session, client, file, options);
+			return train(session, client, file, { ...options, embedded });
 		});
 		session.out.result(trained, () => reportText(trained, notProtected(trained.unit)));
 	} catch (error) {

@@ -1,4 +1,5 @@
 /** Lists a dataset's columns with the bounds and categories of its public schema. */
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn, withNames } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
@@ -19,6 +20,7 @@ export function columnsText({ columns, records }: Pick<DatasetDetail, "columns" 
 }
 
 function valuesText(column: FeatureColumn | DatasetSchema["label"]): string | undefined {
+	if (isEmbedded(column)) return `${column.width} numbers from ${column.encoder?.name ?? "hashed words"}`;
 	if ("values" in column) return column.values.join(", ");
 	if ("classes" in column) return column.classes.join(", ");
 	if (!("bounds" in column)) return undefined;

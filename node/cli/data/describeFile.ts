@@ -4,6 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { parse } from "yaml";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import {
 	likelyLabel,
@@ -33,6 +34,7 @@ export interface DescribeOptions {
 	readonly headerLine?: number;
 	readonly credentials?: string;
 	readonly force?: true;
+	readonly embedded?: readonly EmbeddedColumn[];
 }
 
 /**
@@ -45,20 +47,24 @@ export async function describeFile(
 	options: DescribeOptions,
 	out: Output,
 ): Promise<{ readonly text: string; readonly isComplete: boolean; readonly addFlags: string }> {
-	const { label, person, output, force = false } = options;
-	const { columns: looks, hasHeader, warnings } = await lookAt(path, options);
+	const { label, person, output, force = false, embedded = [] } = options;
+	const { columns: all, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
-	const absent = [label, person].find(
-		(column) => column !== undefined && !looks.some(({ name }) => name === column),
+	const names = embedded.map(({ name }) => name);
+	const looks = all.filter(({ name }) => !names.includes(name));
+	const absent = [label, person, ...names].find(
+		(column) => column !== undefined && !all.some(({ name }) => name === column),
 	);
 	if (absent !== undefined)
 		throw new AlthingError(
 			"usage.no_such_column",
-			`${path} has no column "${absent}". It has: ${looks.map(({ name }) => name).join(", ")}.${hasHeader ? "" : ` ${NAME_THE_HEADER}`}`,
+			`${path} has no column "${absent}". It has: ${all.map(({ name }) => name).join(", ")}.${hasHeader ? "" : ` ${NAME_THE_HEADER}`}`,
 			{ path, column: absent },
 		);
 	if (person !== undefined && person === label)
 		throw new AlthingError("usage.invalid", "--person and --label must name different columns.");
+	if (names.some((name) => name === label || name === person))
+		throw new AlthingError("usage.invalid", "A text or image column cannot be the label or the person.");
 	const name = options.name ?? nameFrom(path);
 	const isTerminal = isInteractive(out);
 	const choice = isTerminal
@@ -68,7 +74,8 @@ export async function describeFile(
 		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
 	const text = proposalText({
 		...choice,
-		columnOrder: hasHeader ? undefined : looks.map((look) => look.name),
+		embedded,
+		columnOrder: hasHeader ? undefined : all.map((look) => look.name),
 	});
 	if (output !== undefined)
 		await writeFile(output, text, { flag: force ? "w" : "wx" }).catch((cause: NodeJS.ErrnoException) => {

@@ -8,7 +8,7 @@ import { parseInteger, sheetOption } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
 import { encodingOption, formatOption, type InputFlags, statedByFlags } from "./formatOptions.ts";
-import { LONGEST_PASS_MS, withPassProgress } from "./passProgress.ts";
+import { LONGEST_PASS_MS, withEmbeddingProgress, withPassProgress } from "./passProgress.ts";
 import { summaryText } from "./summaryText.ts";
 
 type Flags = InputFlags & Omit<Extension, keyof InputFlags | "name" | "path">;
@@ -51,14 +51,18 @@ export function registerExtending(data: Command, bind: Bind): void {
 			.option("--accept", "add the data even if its values do not seem to match the schema"),
 		async ({ client, out }, [name = "", location], options) => {
 			const { capacity, disjoint, replace, reason, stream, sheet, accept } = options;
-			const path = location && !/^[a-z][a-z0-9]*:\/\//.test(location) ? resolve(location) : location;
+			const { writeImageTable } = await import("./imageFolder.ts");
+			const path =
+				location && !/^[a-z][a-z0-9]*:\/\//.test(location)
+					? resolve((await writeImageTable(location, out)) ?? location)
+					: location;
 			const credentials = options.credentials && resolve(options.credentials);
 			const source = { path, credentials, sheet, stream, ...(await statedByFlags(options)) };
 			const node = await client();
 			const mapped = await mappingOf(node, name, options.mapping);
 			const params = { name, ...source, ...mapped, capacity, disjoint, replace, reason, accept };
 			const call = node.call("data.extend", params, { timeoutMs: LONGEST_PASS_MS });
-			const extended = await withPassProgress(node, out, {}, call);
+			const extended = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, call));
 			for (const warning of extended.warnings) out.note(`warning: ${warning}`);
 			out.result(extended, () => extendedText(name, extended, options.mapping !== undefined));
 		},

@@ -1,7 +1,7 @@
 /** Shows how far the node has read a folder. */
 import type { PassView } from "../../api/data/passes.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { durationText } from "../analyze/progress.ts";
+import { durationText, progressOf } from "../analyze/progress.ts";
 import type { Output } from "../common/output.ts";
 import { bytesText, printable } from "../common/text.ts";
 
@@ -9,6 +9,7 @@ import { bytesText, printable } from "../common/text.ts";
 export const LONGEST_PASS_MS = 86_400_000;
 /** Shorter passes are not shown. */
 const INTERVAL_SECONDS = 5;
+const BAR_INTERVAL_MS = 1000;
 
 /** Whose passes are shown: a job's, or else those that belong to no job. */
 interface Subject {
@@ -24,7 +25,37 @@ export function passText({ path, runsOn, files, filesDone, bytes, bytesDone, sec
 /** @returns none if the node cannot tell, as an earlier release cannot */
 export async function passesOf(node: RpcClient, { job }: Subject): Promise<PassView[]> {
 	const { passes } = await node.call("data.passes", {}).catch(() => ({ passes: [] }));
-	return passes.filter((pass) => pass.job === job);
+	return passes.filter((pass) => pass.job === job && pass.embedding === undefined);
+}
+
+/** Shows a progress bar on stderr while the node embeds texts or images, until `work` settles. */
+export async function withEmbeddingProgress<T>(
+	node: RpcClient,
+	out: Pick<Output, "json">,
+	work: Promise<T>,
+): Promise<T> {
+	let bar: { readonly show: ReturnType<typeof progressOf>; readonly records: number } | undefined;
+	let isOver = out.json;
+	const timer = setInterval(async () => {
+		const { passes } = await node.call("data.passes", {}).catch(() => ({ passes: [] }));
+		const [{ records, recordsDone } = { records: 0, recordsDone: 0 }] = passes.flatMap(
+			({ embedding }) => embedding ?? [],
+		);
+		if (isOver || recordsDone === records) return;
+		bar ??= { show: progressOf("Embedding", process.stderr, undefined, "records"), records };
+		bar.show(recordsDone, records);
+	}, BAR_INTERVAL_MS);
+	try {
+		const result = await work;
+		bar?.show(bar.records, bar.records);
+		return result;
+	} catch (error) {
+		if (bar && process.stderr.isTTY) process.stderr.write("\n");
+		throw error;
+	} finally {
+		isOver = true;
+		clearInterval(timer);
+	}
 }
 
 /** Prints the progress of long passes on stderr, until `work` settles. */

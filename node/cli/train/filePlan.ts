@@ -123,7 +123,7 @@ function requireFeatures(
 function noFeatures(): AlthingError {
 	return new AlthingError(
 		"train.no_features",
-		"No column is left to learn from, apart from the label, identifiers and row numbers.",
+		"No column is left to learn from, apart from the label, identifiers and row numbers. To learn from free text, pass --text COLUMN.",
 	);
 }
 

@@ -32,7 +32,7 @@ function leftOut({ plan, schema: { ignore = [] } }: Estimate): string[] {
 	const units = plan.person === undefined ? "records" : "persons";
 	if (left.length === 0) return [];
 	return [
-		`Left out as identifiers, or for too few ${units} with the same value: ${left.join(", ")}. To use one, declare it with --bounds or --categories.`,
+		`Left out as identifiers, or for too few ${units} with the same value: ${left.join(", ")}. To use one, declare it with --bounds or --categories, or with --text if it holds free text.`,
 	];
 }
 

@@ -2,7 +2,9 @@
  * Registers a file that has no schema: validates it, charges the budget, then estimates the schema with
  * differential privacy. Only the final schema reaches the node's store.
  */
+
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -168,7 +170,9 @@ function anonymous({ name, label, person, features }: DatasetSchema): DatasetSch
 		(column): FeatureColumn =>
 			column.kind === "category"
 				? { ...column, values: blank(column.values) }
-				: { name: column.name, kind: "number", bounds: [0, 1], missing: 0.5, unreadable: "missing" },
+				: isEmbedded(column)
+					? column
+					: { name: column.name, kind: "number", bounds: [0, 1], missing: 0.5, unreadable: "missing" },
 	);
 	return {
 		name,

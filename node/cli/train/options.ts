@@ -3,6 +3,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { isPositionalName } from "../../../src/data/columnOrder.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { featuresSchema } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
@@ -57,6 +58,8 @@ export interface TrainOptions extends CommonOptions, StatedFormats, Grounds {
 	/** Declarations of the form `ward=east,west`. */
 	readonly categories?: readonly string[] | undefined;
 	readonly ignore?: readonly string[] | undefined;
+	/** The columns of `--text` and `--image`, with their encoders. */
+	readonly embedded?: readonly EmbeddedColumn[] | undefined;
 	readonly sheet?: string | undefined;
 	/** The line that holds the column names, counted from 1. */
 	readonly headerLine?: number | undefined;
@@ -66,7 +69,7 @@ const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 const MAX_VALUE_LENGTH = 200;
 
 /**
- * The declarations of `--bounds`, `--categories` and `--ignore`, by column.
+ * The declarations of `--bounds`, `--categories`, `--text`, `--image` and `--ignore`, by column.
  * @throws AlthingError `train.no_column`, `train.bad_declaration`
  */
 export function declarationsOf(
@@ -74,9 +77,10 @@ export function declarationsOf(
 		bounds = [],
 		categories = [],
 		ignore = [],
+		embedded = [],
 		label,
 		person,
-	}: Pick<TrainOptions, "bounds" | "categories" | "ignore" | "label" | "person">,
+	}: Pick<TrainOptions, "bounds" | "categories" | "ignore" | "embedded" | "label" | "person">,
 	header: readonly string[],
 ): Map<string, Declaration> {
 	const declared = new Map<string, Declaration>();
@@ -101,6 +105,10 @@ export function declarationsOf(
 			if (!header.includes(column)) throw noColumn(column, header);
 			declare(column, parse(column, text.slice(column.length + 1), column === label));
 		}
+	}
+	for (const { name, ...declaration } of embedded) {
+		if (name === label) throw badDeclaration(name, "it is the label");
+		declare(name, declaration);
 	}
 	for (const column of ignore) declare(normalText(column), { kind: "ignored" });
 	return declared;

@@ -1,6 +1,6 @@
 /** Finds or registers the dataset that `althing train` uses, and has the node check the run before any charge. */
 
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { catalog } from "../../../src/data/catalog.ts";
@@ -12,10 +12,13 @@ import type { JsonObject } from "../../api/common.ts";
 import type { Dataset } from "../../api/data/datasets.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset, namedSchema } from "../data/addDataset.ts";
+import { IMAGE_TABLE } from "../data/imageFolder.ts";
 import { mappingParam } from "../data/mappingFile.ts";
+import { withEmbeddingProgress } from "../data/passProgress.ts";
 import { completeGrounds, givenGrounds } from "../data/statement/completion.ts";
 import { fileLabel, omittedLabelWarnings, reusedSchema, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
+import { requireImages } from "./imageCheck.ts";
 import { allowanceOf } from "./ledgerFit.ts";
 import { addMeasured } from "./measuredDataset.ts";
 import type { TrainOptions } from "./options.ts";
@@ -70,9 +73,24 @@ export async function prepare(asked: Run): Promise<Prepared> {
 		return reused;
 	}
 	requireSamePersons(registrations, options.person, mapped.mapping);
-	const name = freeName(run.path, new Set(datasets.map((set) => set.name)));
-	if (given === undefined) return addMeasured(run, name, () => stateGrounds(name));
-	const added = await addDescribed(run, name, { description: given, ...mapped });
+	// The table of a folder of images has the same name in every folder.
+	const name = freeName(
+		basename(run.path) === IMAGE_TABLE ? dirname(run.path) : run.path,
+		new Set(datasets.map((set) => set.name)),
+	);
+	if (given === undefined) {
+		await requireImages(run);
+		return withEmbeddingProgress(
+			client,
+			out,
+			addMeasured(run, name, () => stateGrounds(name)),
+		);
+	}
+	const added = await withEmbeddingProgress(
+		client,
+		out,
+		addDescribed(run, name, { description: given, ...mapped }),
+	);
 	await stateGrounds(name);
 	return added;
 }

@@ -1,8 +1,10 @@
 /** Finds the earlier registrations of a file, and decides whether `althing train` can reuse one. */
+
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import { labelName } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, isLenient } from "../../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
@@ -131,7 +133,8 @@ export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean
 	} catch (error) {
 		// A schema that the operator wrote is never replaced by a measured one because of a typing error.
 		const isReplaceable =
-			looksMeasured(schema) || columns.every((column) => column.kind === "category" || isLenient(column));
+			looksMeasured(schema) ||
+			columns.every((column) => column.kind === "category" || isEmbedded(column) || isLenient(column));
 		if (isCohortError(error) && isReplaceable) return false;
 		throw error;
 	}

@@ -3,10 +3,12 @@
  * a schema template. Exact counts only decide whether to stop before any charge and which column kinds to
  * suggest.
  */
+
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { isCodeName, isIdentifierName } from "../../data/describing/identifiers.ts";
 import { type ColumnChoice, FILL, proposalText, type SchemaChoice } from "../../data/describing/proposal.ts";
@@ -210,7 +212,7 @@ export async function tooFewRecords(
 			"",
 			`  ${command}`,
 			"",
-			"Or repeat your command with these flags filled in; --ignore COLUMN leaves a column out:",
+			"Or repeat your command with these flags filled in; --ignore COLUMN leaves a column out, and --text COLUMN reads free text:",
 			"",
 			`  ${flags.join(" ")}`,
 			"",
@@ -232,8 +234,13 @@ function templateOf(
 	isLabelOptional: boolean,
 ): string {
 	const kinds = new Map(undeclaredColumns(plan, tallies).map((column) => [column.name, column.kind]));
-	const columns = [...new Set(plan.header)].map((column): ColumnChoice => {
-		const { kind = kinds.get(column) ?? "ignored", ...given } = plan.declared.get(column) ?? {};
+	const embedded = [...plan.declared].flatMap(([column, entry]) =>
+		isEmbedded(entry) ? { name: column, ...entry } : [],
+	);
+	const columns = [...new Set(plan.header)].flatMap((column): ColumnChoice | [] => {
+		const declared = plan.declared.get(column);
+		if (declared && isEmbedded(declared)) return [];
+		const { kind = kinds.get(column) ?? "ignored", ...given } = declared ?? {};
 		const missing = kind === "yes-no" ? "no" : MIDDLE;
 		return {
 			name: column,
@@ -249,7 +256,7 @@ function templateOf(
 	);
 	const note =
 		"# Check each kind, and the list under `ignore`: they are suggested by what most cells of a column hold.\n";
-	return `${note}${proposalText({ name, label, person: plan.person, columns })}`;
+	return `${note}${proposalText({ name, label, person: plan.person, columns, embedded })}`;
 }
 
 function labelChoice(choice: ColumnChoice | undefined): SchemaChoice["label"] {
@@ -285,7 +292,7 @@ async function writeOnce(stem: string, text: string): Promise<string> {
 /** Returns the POSIX shell command for `args`, with a schema file instead of the column declarations. */
 export function commandWith(args: readonly string[], schemaFile: string): string {
 	const isFlag = (arg: string | undefined): boolean =>
-		/^--(?:bounds|categories|ignore|header-line)$/.test(arg ?? "");
+		/^--(?:bounds|categories|ignore|text|image|encoder|header-line)$/.test(arg ?? "");
 	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));
 	const end = kept.includes("--") ? kept.indexOf("--") : kept.length;
 	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";
