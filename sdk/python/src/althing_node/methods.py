@@ -472,6 +472,11 @@ class DataRemoveResult(TypedDict):
     pass
 
 
+class DataPassesResultPassesEmbedding(TypedDict):
+    records: int
+    recordsDone: int
+
+
 class DataPassesResultPasses(TypedDict):
     path: str
     job: NotRequired[str]
@@ -480,6 +485,7 @@ class DataPassesResultPasses(TypedDict):
     filesDone: int
     bytes: int
     bytesDone: int
+    embedding: NotRequired[DataPassesResultPassesEmbedding]
     seconds: float
 
 
