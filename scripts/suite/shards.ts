@@ -74,8 +74,8 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "python",
 		minutes: 6,
-		tests: ["daemon/{notebooks,python}", "node/data/cluster/driver"],
-		sources: ["sdk/python", "examples", "node/models", "src/audit", "src/learning/formats"],
+		tests: ["daemon/{notebooks,python,textAndImages}", "node/data/cluster/driver"],
+		sources: ["sdk/python", "examples", "node/models", "node/encoders", "src/audit", "src/learning/formats"],
 		needs: ["python"],
 	},
 	{
