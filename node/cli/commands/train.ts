@@ -99,7 +99,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			.addOption(
 				new Option(
 					"--model <kind>",
-					"kind of model (default: linear for a file; chosen from public facts for --data)",
+					"kind of model (default: additive, or linear if that would be refused)",
 				).choices(MODEL_KINDS),
 			)
 			.addOption(new Option("--format <format>", "file format").choices(modelFormats).default("onnx"))

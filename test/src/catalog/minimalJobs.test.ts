@@ -30,7 +30,7 @@ function schemaOf(count: number, isNumeric = false, bounds: unknown = [0, 255]):
 
 function minimal(kind: string, more = "", privacy = "epsilon: 2") {
 	const text = `data: {set: records}\nmodel: {kind: ${kind}}\nprivacy: {${privacy}}\n${more}`;
-	const schema = schemaOf(14 * 14, kind === "linear_regression");
+	const schema = schemaOf(kind === "additive" ? 100 : 14 * 14, kind === "linear_regression");
 	return resolveSpecification(asProposed(checkAnyJob(parseOpenJob(text, "job.yaml"))), schema);
 }
 

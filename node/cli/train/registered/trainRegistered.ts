@@ -1,6 +1,6 @@
 /** `althing train --data`: trains on a registered dataset with a single job, in the federation or at this organization alone. */
 import { setTimeout } from "node:timers/promises";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
 import { labelName } from "../../../../src/data/derivation/effectiveSchema.ts";
 import { type DatasetSchema, datasetSchemaShape, privacyUnitOf } from "../../../../src/data/schema.ts";
@@ -88,7 +88,9 @@ async function chosenJob({ client, options }: DatasetRun, schema: DatasetSchema)
 				: await checked(client, registeredJob(schema, model, options, first.cost));
 			return { ...(await fitted(client, job)), reason };
 		} catch (error) {
-			if (!(error instanceof RefusedJob)) throw error;
+			// One person's rows can decide this refusal, and the kind of model would publish it.
+			const dependsOnRows = schema.person !== undefined && hasCode(error, "policy.memory");
+			if (!(error instanceof RefusedJob) || dependsOnRows) throw error;
 			refusal = error;
 		}
 	throw refusal;

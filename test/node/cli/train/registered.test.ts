@@ -123,6 +123,7 @@ it.each<[string, Partial<DatasetOptions>, Scripted]>([
 	["federation.none", {}, { federation: null }],
 	["budget.exceeded", {}, { problemOf: () => "budget.exceeded" }],
 	["policy.memory", { model: "additive" }, { problemOf: refusesAdditive }],
+	["policy.memory", {}, { schema: { person: "patient" }, problemOf: refusesAdditive }],
 	["train.epsilon_too_small", {}, { ledgerFloor: 2 }],
 	["train.bad_output", { output: join(import.meta.filename, "below") }, {}],
 	["usage.invalid", {}, { schema: { label: { kind: "none" } } }],
