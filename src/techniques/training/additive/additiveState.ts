@@ -29,6 +29,8 @@ export const additiveStateSchema = z.strictObject({
 	/** The terms' means, and the upper triangles of their covariances within each block. */
 	means: finiteVector,
 	covariances: finiteVector,
+	/** The total variance of the terms. */
+	variance: positive,
 	/** The standard deviation of the noise on a variance. */
 	covarianceNoise: z.number().min(0),
 	/** Maps the centered terms to coordinates. It is block diagonal, and each block is upper triangular and row-major. */
@@ -104,6 +106,7 @@ export function initialAdditiveState(terms: Terms): AdditiveState {
 		label: { center: 0, scale: 1, tiedShare: 0 },
 		means: NO_VALUES,
 		covariances: NO_VALUES,
+		variance: terms.variance,
 		covarianceNoise: 0,
 		whitening: NO_VALUES,
 		bias: 1,

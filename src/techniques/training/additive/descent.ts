@@ -24,6 +24,9 @@ const RULES = {
 	number: { clipping: 1, outputNoise: 0.6, maxRate: 3.3 },
 } satisfies Record<string, Rule>;
 
+const FEW_CLASSES = 2.5;
+const MAX_CLASS_FACTOR = 4;
+
 /** A row's vector is its gradient, and ±0.1 each for a long row and a clipped gradient: 0.989² + 2 × 0.1² < 1. */
 const GRADIENT_SHARE = 0.989;
 const VOTE_UNIT = 0.1;
@@ -46,7 +49,9 @@ function learningRateOf({ terms, schedule, state, spec }: PhaseRound, noise: num
 	const { outputNoise, maxRate } = RULES[terms.task];
 	const steps = schedule.joint - schedule.screening + schedule.curves - schedule.covariances;
 	const gradientNoise = noise * clippingNormOf(terms, state, state.length);
-	const quiet = outputNoise / (gradientNoise * state.length * Math.sqrt(steps));
+	// Among many classes, the right logit must lead the best of more rivals, which takes longer steps.
+	const reach = Math.sqrt(clamp(terms.outputs / FEW_CLASSES, 1, MAX_CLASS_FACTOR));
+	const quiet = (reach * outputNoise) / (gradientNoise * state.length * Math.sqrt(steps));
 	// Tighter clipping limits each step, so a higher rate is still stable.
 	return spec.training.serverLearningRate * Math.min(quiet, maxRate / Math.sqrt(Math.min(1, state.residual)));
 }

@@ -1,16 +1,23 @@
 /** Measures the terms' means, and then their covariances. */
+
 import type { Batch } from "../../../learning/batch.ts";
+import { clamp } from "../../../statistics/clamp.ts";
 import { mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
-import { packedLength, packUpper, unpackUpper } from "../../../statistics/matrices.ts";
-import { COUNT_UNIT, intoUnitBall, STATISTICS_NORM } from "../automatic/boundedSums.ts";
+import { dot, packedLength, packUpper, unpackUpper } from "../../../statistics/matrices.ts";
+import { COUNT_UNIT, intoUnitBall } from "../automatic/boundedSums.ts";
 import { type PhaseRound, type PhaseRules, pooledNoise } from "./additiveState.ts";
-import { shapesOf, type Terms, writeTerms } from "./terms.ts";
+import { shapesOf, writeTerms } from "./terms.ts";
 import { whitened } from "./whitening.ts";
 
-/** The norms to which a row's centered terms are clipped, over their usual norm. */
+/** The norms to which a row's centered terms are clipped, over the square root of their total variance. */
 const RADIUS = { means: 1.2, covariances: 0.8 };
+/** The weights of a row's terms and of their squared norm, beside the count: 0.3² + 0.9² + 0.3² < 1. */
+const TERMS_UNIT = 0.9;
+const SQUARES_UNIT = 0.3;
+/** The measured total variance over the usual one is at least this. */
+const MIN_VARIANCE_RATIO = 0.05;
 
-function radiusOf({ variance }: Terms, phase: keyof typeof RADIUS): number {
+function radiusOf({ variance }: { readonly variance: number }, phase: keyof typeof RADIUS): number {
 	return RADIUS[phase] * Math.sqrt(variance);
 }
 
@@ -32,20 +39,27 @@ function clippedTerms(
 
 export const meansPhase: PhaseRules = {
 	counts: true,
-	length: ({ count }) => 1 + count,
+	length: ({ count }) => 2 + count,
 
 	writer(round, batch) {
 		const termsAt = clippedTerms(round, batch, radiusOf(round.terms, "means"));
 		return (row, into) => {
 			const values = termsAt(row);
 			into[0] = COUNT_UNIT;
-			for (let i = 0; i < values.length; i++) into[1 + i] = STATISTICS_NORM * values[i]!;
+			into[1] = SQUARES_UNIT * dot(values, values);
+			for (let i = 0; i < values.length; i++) into[2 + i] = TERMS_UNIT * values[i]!;
 		};
 	},
 
-	end(terms, { means, pooled }) {
-		const unit = radiusOf(terms, "means") / STATISTICS_NORM;
-		return { means: means.map((mean, i) => mean + unit * (pooled[1 + i] ?? 0)) };
+	end(terms, state) {
+		if (state.sums === 0) return {};
+
+		const radius = radiusOf(terms, "means");
+		const shift = state.pooled.slice(2).map((value) => (radius * value) / TERMS_UNIT);
+		// Embeddings and sparse columns vary much less than usual, and a smaller radius adds less noise.
+		const squares = (radius * radius * (state.pooled[1]! + 2 * pooledNoise(state))) / SQUARES_UNIT;
+		const variance = clamp(squares - dot(shift, shift), MIN_VARIANCE_RATIO * terms.variance, terms.variance);
+		return { means: state.means.map((mean, i) => mean + shift[i]!), variance };
 	},
 };
 
@@ -54,7 +68,7 @@ export const covariancesPhase: PhaseRules = {
 	length: (terms) => terms.packedLength,
 
 	writer(round, batch) {
-		const termsAt = clippedTerms(round, batch, radiusOf(round.terms, "covariances"));
+		const termsAt = clippedTerms(round, batch, radiusOf(round.state, "covariances"));
 		return (row, into) => {
 			const values = termsAt(row);
 			let at = 0;
@@ -68,7 +82,7 @@ export const covariancesPhase: PhaseRules = {
 	},
 
 	end(terms, state) {
-		const radius = radiusOf(terms, "covariances");
+		const radius = radiusOf(state, "covariances");
 		const covariances = new Float64Array(terms.packedLength);
 		covariances.set(state.pooled);
 		for (const { size, packedAt } of terms.blocks) {
