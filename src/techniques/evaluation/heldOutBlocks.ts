@@ -90,9 +90,16 @@ function shaped(block: PersonBlock, shaper: RecordShaper): HeldOutBlock {
 	return { codes, features, labels, rows, personStarts };
 }
 
-/** Returns a full block of zeros, on which a model can be timed without reading a record. */
-export function blankBlock({ source, description }: HeldOutRecords): HeldOutBlock {
-	return { ...roomFor(PREDICTED_ROWS, source.columns.length, inputCount(description)), rows: PREDICTED_ROWS };
+/**
+ * Returns a full block of zeros, on which a model and its tally can be timed without reading a record.
+ * @param isByPerson makes each row a person, which takes the longest to tally
+ */
+export function blankBlock({ source, description }: HeldOutRecords, isByPerson: boolean): HeldOutBlock {
+	return {
+		...roomFor(PREDICTED_ROWS, source.columns.length, inputCount(description)),
+		rows: PREDICTED_ROWS,
+		...(isByPerson && { personStarts: Uint32Array.from({ length: PREDICTED_ROWS + 1 }, (_, row) => row) }),
+	};
 }
 
 function roomFor(rows: number, columns: number, inputs: number) {

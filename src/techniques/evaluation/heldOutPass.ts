@@ -172,7 +172,7 @@ async function qualitySums(records: HeldOutRecords, question: QualityQuery): Pro
 		};
 		if (paddedRows === undefined) await read();
 		else {
-			const rehearse = () => add(new QualityTally(quality, STEPS), blankBlock(records));
+			const rehearse = () => add(new QualityTally(quality, STEPS), blankBlock(records, isByPerson));
 			const blockMs = await new Padding().rehearsedMs("block", rehearse);
 			await padded(blockMs * (Math.ceil(paddedRows / PREDICTED_ROWS) + 1), read, () => spentMs);
 		}

@@ -1,9 +1,10 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed } from "../../../../src/catalog/techniques.ts";
 import { collectParts } from "../../../../src/data/collect.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { splitterOf } from "../../../../src/data/split/split.ts";
+import { QualityTally } from "../../../../src/learning/measures/quality/qualityTally.ts";
 import { createTrainer } from "../../../../src/learning/trainer.ts";
 import { exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";
 import { networkEffects, whyUnexplained } from "../../../../src/techniques/evaluation/networkEffects.ts";
@@ -84,7 +85,11 @@ it.each([
 		backend: "onnx",
 		paddedRows: 500,
 	});
+	const add = vi.spyOn(QualityTally.prototype, "add");
 	expect(await exactTally({ ...records, grouping: { memoryMiB: 16 } }, question)).toEqual(inMemory);
+	// The first block is the rehearsal, which must do the work of the real ones.
+	expect(add.mock.calls[0]![0].personStarts !== undefined).toBe(unit === "person");
+	add.mockRestore();
 	const counted = inMemory.subarray(0, 4).reduce((sum, count) => sum + count);
 	expect(counted).toBeCloseTo(unit === "record" ? heldOutRows : data.heldOut.personStarts!.length - 1, 2);
 });
