@@ -1,10 +1,11 @@
 /** Judges a trained model against its baseline, using only already charged noisy metrics and the model itself. */
 import { randomInt } from "node:crypto";
 import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
+import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { verdictsOn } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { hasManyClasses, verdictsOn } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 
 const MAX_PROBES = 500;
@@ -14,7 +15,8 @@ const MIN_PROBES = 100;
 
 /**
  * Returns the warnings about a model's quality.
- * @param metrics of the final evaluation, which is the only evidence unless its metrics are basic or too noisy
+ * @param metrics of the final evaluation. The model is probed too if they are basic or too noisy, or if it has many
+ *   classes and no AUC above chance
  */
 export async function qualityWarnings(
 	client: RpcClient,
@@ -22,9 +24,12 @@ export async function qualityWarnings(
 	schema: DatasetSchema,
 ): Promise<string[]> {
 	const isJudged = metrics.testRecords !== undefined && !metrics.tooNoisy;
-	if (isJudged || schema.label.kind !== "class") return verdictsOn(metrics, schema.label);
+	const verdicts = verdictsOn(metrics, schema.label);
+	// A useful model of a rare class may never predict it.
+	const mayRank = !hasManyClasses(schema.label) || (metrics.aucInterval?.[0] ?? 0) > 0.5;
+	if (schema.label.kind !== "class" || (isJudged && mayRank)) return verdicts;
 	const constant = await constantWarning(client, metrics.job, schema);
-	return constant === undefined ? [] : [constant];
+	return constant === undefined ? verdicts : [constant, ...verdicts];
 }
 
 /**
@@ -39,7 +44,8 @@ export async function constantWarning(
 ): Promise<string | undefined> {
 	const { inputs: columns } = featureComputation(schema);
 	const probes = Math.min(MAX_PROBES, Math.floor(MAX_PROBE_CELLS / columns.length));
-	if (probes < MIN_PROBES) return undefined;
+	// Random cells cannot stand for texts or images.
+	if (probes < MIN_PROBES || columns.some(isEmbedded)) return undefined;
 	const rows = Array.from({ length: probes }, () =>
 		schema.derivation === undefined
 			? columns.map(randomCell)

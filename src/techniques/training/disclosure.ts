@@ -17,6 +17,7 @@ import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.
 import { ASSUMPTIONS } from "../../jobs/disclosure.ts";
 import type { Feature } from "../../jobs/featureStatus.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
+import { MAX_RANKED_CLASSES } from "../../learning/measures/quality/qualityTally.ts";
 import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
 import { isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
@@ -114,15 +115,21 @@ export function finalTotals(spec: Parameters<typeof qualityShapeOf>[0]): string 
 	const isExact = spec.privacy.mechanism === "none";
 	const quality = qualityShapeOf(spec);
 	if (quality !== undefined) {
-		const tally =
-			quality.classes === 0
-				? "histograms of the errors, of the labels and of the model's gain over a constant"
-				: "the count of each class, and histograms of the predicted probabilities by true class";
 		const singles = isExact ? ", in which a bin with one record reveals its label and prediction" : "";
-		return `; for the final model, also ${tally}${singles}`;
+		return `; for the final model, also ${tallyText(quality.classes)}${singles}`;
 	}
 	if (!isExact || spec.training.finalEvaluationShare === undefined) return "";
 	return "; for the final model, also the totals of each participant's coarsely rounded sums, which depend on how the sums are split among the participants";
+}
+
+/** Names the sections of a quality tally. @param classes 0 for a regression */
+function tallyText(classes: number): string {
+	if (classes === 0) return "histograms of the errors, of the labels and of the model's gain over a constant";
+	const histograms = [
+		classes <= MAX_RANKED_CLASSES && "of the predicted probabilities by true class",
+		classes > 2 && "of the model's confidence among right and among wrong predictions",
+	];
+	return `the count of each class, and histograms ${histograms.filter(Boolean).join(" and ")}`;
 }
 
 /** An item that is attributed to one organization, so that secure aggregation does not protect it. */

@@ -62,7 +62,7 @@ export function classQualityOf(tally: QualityTally, noiseVariance: number): Clas
 	const confidence = tally.parts("confidence", SCORE_KNOTS.length, noiseVariance) as [NoisySums, NoisySums];
 	const stated = isBinary ? curves[0]! : new ScoreCurves(confidence, outcomes);
 	const observedRate = isBinary ? stated.rate() : accuracy;
-	const counts = sizes.map(({ value }) => value);
+	const shares = sizes.map(({ value }) => value / (wrong.value + correct.value));
 
 	return {
 		accuracy,
@@ -71,7 +71,7 @@ export function classQualityOf(tally: QualityTally, noiseVariance: number): Clas
 		meanPredicted: stated.meanScore(),
 		observedRate,
 		calibration: stated.calibration(),
-		...baselinesOf(isBinary && observedRate ? [1 - observedRate.value, observedRate.value] : counts),
+		...baselinesOf(isBinary && observedRate ? [1 - observedRate.value, observedRate.value] : shares),
 	};
 }
 
@@ -119,11 +119,14 @@ function summedLoss(tally: QualityTally, variance: number): Estimated | undefine
 	return mapped(estimated({ yes, no, between, noiseVariance }), (share) => LOSS_BOUND * share);
 }
 
-function baselinesOf(counts: readonly number[]): Pick<ClassQuality, "majorityAccuracy" | "baselineLoss"> {
-	const present = counts.filter((count) => count > 0);
-	const shares = present.map((count) => count / sum(present));
+/** @param shares of the classes. With noise, they may be negative and need not add up to 1 */
+function baselinesOf(shares: readonly number[]): Pick<ClassQuality, "majorityAccuracy" | "baselineLoss"> {
+	const sorted = shares.toSorted((a, b) => b - a);
+	// The nearest distribution lowers all shares alike (Duchi et al. 2008). Scaling the positive ones would flatten it.
+	const excess = Math.max(...sorted.map((_, i) => (sum(sorted.slice(0, i + 1)) - 1) / (i + 1)));
+	const present = shares.filter((share) => share > excess).map((share) => share - excess);
 	return {
-		majorityAccuracy: shares.reduce((a, b) => Math.max(a, b), 1 / counts.length),
-		baselineLoss: sum(shares.map((share) => share * Math.abs(logOf(share)))),
+		majorityAccuracy: Math.min(1, Math.max(sorted[0]!, 1 / shares.length)),
+		baselineLoss: sum(present.map((share) => share * Math.abs(logOf(share)))),
 	};
 }

@@ -7,15 +7,20 @@
 export const SCORE_STEP = 0.125;
 /** e to the power of {@link SCORE_STEP}. */
 const ODDS_RATIO = 1.1331484530668263;
-const SCORE_KNOTS_A_SIDE = 64;
+const SCORE_KNOTS_A_SIDE = 96;
 
 const oddsAbove = geometric(ODDS_RATIO, SCORE_KNOTS_A_SIDE + 1).slice(1);
 
-/** Probabilities at log-odds from -8 to 8, which resolve a rare class as well as a common one. */
+/**
+ * Probabilities at log-odds from -12 to 12, which resolve a rare class as well as a common one. With 0 and 1 at the ends,
+ * the mean of still smaller risks is exact too.
+ */
 export const SCORE_KNOTS: readonly number[] = [
+	0,
 	...oddsAbove.map((odds) => 1 / (1 + odds)).reverse(),
 	0.5,
 	...oddsAbove.map((odds) => odds / (1 + odds)),
+	1,
 ];
 
 /** 0, and powers of two up to 1, in widths of the label's bounds. Loose bounds only shift the occupied knots. */

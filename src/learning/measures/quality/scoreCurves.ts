@@ -3,6 +3,7 @@
 import { inQuadrature, logOf, squared, sum } from "../arithmetic.ts";
 import { type Estimated, estimated, reachAbove, reachBelow, standsOut, withinUnit, Z_95 } from "../shares.ts";
 import { SCORE_KNOTS, SCORE_STEP } from "./knots.ts";
+import { LOSS_BOUND } from "./qualityTally.ts";
 import { type Noisy, type NoisySums, ScoreHistogram } from "./scoreHistogram.ts";
 
 export interface CalibrationPoint {
@@ -17,15 +18,22 @@ const MIN_CALIBRATION_POINTS = 3;
 /** Tails are counted with a ramp of this many knots, which needs less noise than a step. */
 const RAMP_KNOTS = 6;
 const MARGIN = 0.25;
+/** In standard deviations of the noise. A false group only adds some noise, so its test is lenient. */
+const BULK_SHOWS = 3;
+const GROUP_SHOWS = 2;
 
 /** The fewest records of the rarer outcome that a point of the calibration curve expects, plus this many deviations of noise. */
 const MIN_EXPECTED = { records: 8, deviations: 5 };
+
+type Pair = readonly [negatives: ScoreHistogram, positives: ScoreHistogram];
 
 export class ScoreCurves {
 	readonly #knots: readonly number[];
 	readonly #negatives: ScoreHistogram;
 	readonly #positives: ScoreHistogram;
 	readonly #records: number;
+	/** Both histograms over all knots. They have more noise, but also hold the small groups that do not stand out. */
+	readonly #whole: Pair;
 	/** The standard deviation of the noise in a released sum of the class's own records. */
 	readonly #deviation: number;
 
@@ -38,6 +46,9 @@ export class ScoreCurves {
 		this.#knots = SCORE_KNOTS.slice(...range);
 		this.#negatives = new ScoreHistogram(histograms[0], range, totals[0]);
 		this.#positives = new ScoreHistogram(histograms[1], range, totals[1]);
+		const whole = (side: 0 | 1) =>
+			new ScoreHistogram(histograms[side], [0, SCORE_KNOTS.length], totals[side]);
+		this.#whole = [whole(0), whole(1)];
 		this.#deviation = Math.sqrt(histograms[1].noiseVariance);
 		this.#records = this.#negatives.total.value + this.#positives.total.value;
 	}
@@ -109,20 +120,26 @@ export class ScoreCurves {
 		return estimated({ yes: yes.value, no: no.value, between: 0, noiseVariance });
 	}
 
+	/** A small group at high risk can carry much of a small mean, so the interval is that of all knots. */
 	meanScore(): Estimated {
-		const { value, reach } = this.#mean(this.#knots, this.#knots);
-		return withinUnit(value, value - reach, value + reach);
+		const occupied = meanOver([this.#negatives, this.#positives], this.#knots, this.#knots);
+		const { value, reach } = meanOver(this.#whole, SCORE_KNOTS, SCORE_KNOTS);
+		const best = Math.abs(occupied.value - value) < reach / 2 ? occupied.value : value;
+		return withinUnit(best, value - reach, value + reach);
 	}
 
-	/** The log loss. It is convex, so the knots overstate it by the Brier score times step^2 / 12 on average. */
+	/** The log loss, at most {@link LOSS_BOUND} for a record. It is convex, so the knots overstate it by the Brier score times step^2 / 12 on average. */
 	logLoss(): Estimated {
-		const excess = (own: number) => (squared(SCORE_STEP) / 12) * squared(1 - own);
+		const loss = (own: number) => (own > 0 ? Math.min(LOSS_BOUND, -logOf(own)) : LOSS_BOUND);
+		const excess = (own: number) =>
+			loss(own) < LOSS_BOUND ? (squared(SCORE_STEP) / 12) * squared(1 - own) : 0;
 		const byLabel = (term: (own: number) => number) =>
-			this.#mean(
+			meanOver(
+				[this.#negatives, this.#positives],
 				this.#knots.map((score) => term(1 - score)),
 				this.#knots.map(term),
 			);
-		const { value, reach } = byLabel((own) => -logOf(own) - excess(own));
+		const { value, reach } = byLabel((own) => loss(own) - excess(own));
 		const margin = reach + Math.abs(byLabel(excess).value);
 		return { value, interval: [Math.max(0, value - margin), Math.max(0, value) + margin] };
 	}
@@ -167,17 +184,22 @@ export class ScoreCurves {
 	#counts(): number[] {
 		return this.#positives.counts.map((count, knot) => count + this.#negatives.counts[knot]!);
 	}
+}
 
-	/** Returns the mean of a function of the knot and the label, and the half width of its 95% interval. */
-	#mean(ofNegatives: readonly number[], ofPositives: readonly number[]): { value: number; reach: number } {
-		const value = (this.#negatives.over(ofNegatives) + this.#positives.over(ofPositives)) / this.#records;
-		const variance = (own: ScoreHistogram, terms: readonly number[]) => {
-			const centred = terms.map((term) => term - value);
-			return Math.max(0, own.over(centred.map(squared))) + own.noiseIn(centred);
-		};
-		const total = variance(this.#negatives, ofNegatives) + variance(this.#positives, ofPositives);
-		return { value, reach: (Z_95 * Math.sqrt(total)) / this.#records };
-	}
+/** Returns the mean of a function of the knot and the label, and the half width of its 95% interval. */
+function meanOver(
+	[negatives, positives]: Pair,
+	ofNegatives: readonly number[],
+	ofPositives: readonly number[],
+): { value: number; reach: number } {
+	const records = negatives.total.value + positives.total.value;
+	const value = (negatives.over(ofNegatives) + positives.over(ofPositives)) / records;
+	const variance = (own: ScoreHistogram, terms: readonly number[]) => {
+		const centred = terms.map((term) => term - value);
+		return Math.max(0, own.over(centred.map(squared))) + own.noiseIn(centred);
+	};
+	const total = variance(negatives, ofNegatives) + variance(positives, ofPositives);
+	return { value, reach: (Z_95 * Math.sqrt(total)) / records };
 }
 
 /** Returns shares in [0, 1], halfway between the lowest rising curve above the given one and the highest below it. */
@@ -196,21 +218,29 @@ function weightAt(centres: readonly number[], point: number, knot: number): numb
 
 /**
  * Returns the range of knots that hold records. The others would add only noise. It reaches beyond the knots where the
- * records begin to stand out from the noise, by {@link MARGIN} of their distance.
+ * records begin to stand out from the noise, by {@link MARGIN} of their distance. It reaches to the end if the pooled count
+ * beyond that shows a small group.
  */
 function occupiedKnots(histograms: readonly [NoisySums, NoisySums]): [first: number, end: number] {
 	const { length } = SCORE_KNOTS;
 	const whole = histograms.map((released) => new ScoreHistogram(released, [0, length]));
-	const holdsRecords = (within: (other: number) => number) => {
+	const holdsRecords = (within: (other: number) => number, deviations: number) => {
 		const terms = SCORE_KNOTS.map((_, other) => Math.max(0, Math.min(1, within(other) / RAMP_KNOTS)));
-		return whole.some((one) => standsOut(one.over(terms), one.noiseIn(terms)));
+		return whole.some((one) => one.over(terms) > deviations * Math.sqrt(one.noiseIn(terms)));
 	};
-	const low = SCORE_KNOTS.findIndex((_, knot) => holdsRecords((other) => knot + 1 - other));
-	const high = SCORE_KNOTS.findLastIndex((_, knot) => holdsRecords((other) => other + 1 - knot));
+	const upTo = (knot: number, deviations: number) => holdsRecords((other) => knot + 1 - other, deviations);
+	const from = (knot: number, deviations: number) => holdsRecords((other) => other + 1 - knot, deviations);
+	const low = SCORE_KNOTS.findIndex((_, knot) => upTo(knot, BULK_SHOWS));
+	const high = SCORE_KNOTS.findLastIndex((_, knot) => from(knot, BULK_SHOWS));
 	if (low < 0 || high < 0) return [0, length];
+
 	const [least, largest] = [Math.min(low, high), Math.max(low, high)];
 	const margin = RAMP_KNOTS + Math.ceil(MARGIN * (largest - least));
-	return [Math.max(0, least - margin), Math.min(length, largest + 1 + margin)];
+	const [first, end] = [least - margin, largest + 1 + margin];
+	return [
+		first <= 0 || upTo(first - 1, GROUP_SHOWS) ? 0 : first,
+		end >= length || from(end, GROUP_SHOWS) ? length : end,
+	];
 }
 
 /** Returns Wilson's interval for a mean in [0, 1] with this variance, which stays wide near 0 and 1. */

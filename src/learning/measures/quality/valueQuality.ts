@@ -3,10 +3,14 @@
  *
  * With E the sum of squared errors and G the squared error that the model saves over the mean label, R² = G / (G + E). Noise
  * in G matters little to a strong model, and noise in E little to a weak one.
+ *
+ * The sums end where the records no longer stand out from the noise. A faint tail beyond that widens the intervals
+ * (faintTail.ts). A still fainter one is left out, and qualityText.ts says so beside each figure.
  */
 
 import { squared, sum } from "../arithmetic.ts";
 import { type Estimated, standsOut, Z_95 } from "../shares.ts";
+import { faintTail, type Tail } from "./faintTail.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import { type QualityTally, SIZE_SUMS } from "./qualityTally.ts";
 import type { Noisy, NoisySums } from "./scoreHistogram.ts";
@@ -17,7 +21,7 @@ export interface ValueQuality {
 	/** The standard error of it that is due to noise. */
 	readonly errorNoise: number;
 	readonly meanSquaredError: Estimated;
-	/** Absent if the labels show no variance. */
+	/** Absent if the labels show no variance, or if a faint tail could outweigh all other records. */
 	readonly r2: Estimated | undefined;
 	/** The mean absolute error of predicting the centre. Absent if the centre is too far from the mean to be a fair rival. */
 	readonly baselineError: number | undefined;
@@ -65,14 +69,55 @@ export function valueQualityOf(tally: QualityTally, noiseVariance: number): Valu
 	const lost = withSampling(seen.second, seen.fourth, records.value);
 	// If the centre is more than a standard deviation off, the variance is a small difference of two noisy sums.
 	const least = Math.max(NO_VARIANCE * records.value, noiseVariance > 0 ? (gained?.offCentre ?? 0) : 0);
-	const r2 = gained && gained.value + lost.value > least ? explained(gained, lost) : undefined;
+	const tails = tailsOf(sizes("errors")[0]!, sizes("gains"), sizes("deviations"));
+	const r2 =
+		gained && gained.value + lost.value > least
+			? withTails(explained(gained, lost), gained.value + lost.value, tails)
+			: undefined;
+	const raised = ({ value, interval }: Estimated, power: keyof Tail, unit: number): Estimated => {
+		const most = Math.max(tails.wild[power], tails.missed[power]);
+		return { value, interval: [interval[0], interval[1] + (unit * most) / records.value] };
+	};
+	const square = meanOf(errors.second, errors.fourth, records, squared(width));
 	return {
-		meanAbsoluteError: absolute.estimate,
+		meanAbsoluteError: raised(absolute.estimate, "sizes", width),
 		errorNoise: absolute.noise,
-		meanSquaredError: meanOf(errors.second, errors.fourth, records, squared(width)).estimate,
+		meanSquaredError: raised(square.estimate, "squares", squared(width)),
 		r2,
 		baselineError: constantError(sizes("deviations"), width / records.value),
 	};
+}
+
+/** The faint tails of wild predictions, and of extreme labels that the model missed or predicted. */
+type Tails = Record<"wild" | "missed" | "predicted", Tail>;
+
+function tailsOf(errors: NoisySums, gains: readonly NoisySums[], deviations: readonly NoisySums[]): Tails {
+	const [losses, savings] = gains as [NoisySums, NoisySums];
+	// The sums already allow for the knot above the highest.
+	const beyond = (...witnesses: NoisySums[]) =>
+		faintTail(witnesses, Math.max(...witnesses.map((one) => highestKnot([one]) ?? 0)) + 2);
+	const onEitherSide = (witness: NoisySums) =>
+		deviations.map((side) => beyond(witness, side)).reduce((a, b) => (a.squares > b.squares ? a : b));
+	return { wild: beyond(errors, losses), missed: onEitherSide(errors), predicted: onEitherSide(savings) };
+}
+
+/** An interval of R² that a tail lowers by more than this says nothing. */
+const MAX_TAIL_REACH = 10;
+
+/**
+ * Widens an interval of R² to what it would be with any one of the tails.
+ * @param total the labels' sum of squares without them
+ */
+function withTails({ value, interval }: Estimated, total: number, tails: Tails): Estimated | undefined {
+	const { wild, missed, predicted } = tails;
+	if (wild.squares > MAX_TAIL_REACH * total) return undefined;
+	const ends = interval.flatMap((r2) => [
+		r2,
+		r2 - wild.squares / total,
+		r2 / (1 + missed.squares / total),
+		r2 + ((1 - r2) * predicted.squares) / (total + predicted.squares),
+	]);
+	return { value, interval: [Math.min(...ends), Math.max(...ends)] };
 }
 
 /** @param unit converts a sum of sizes to their mean in the label's unit */

@@ -7,6 +7,8 @@ export interface ShownMetrics {
 	readonly accuracyInterval?: Interval | undefined;
 	readonly meanError?: number | undefined;
 	readonly meanErrorInterval?: Interval | undefined;
+	/** Present if the mean error has noise. */
+	readonly meanErrorMargin?: number | undefined;
 	readonly evaluationLoss?: number | undefined;
 	readonly evaluationLossInterval?: Interval | undefined;
 	readonly tooNoisy?: boolean | undefined;
@@ -54,10 +56,24 @@ export function accuracyText(metrics: ShownMetrics): string | undefined {
 
 export function percentText(share: number | undefined, bounds?: Interval): string | undefined {
 	if (share === undefined) return undefined;
-	if (bounds === undefined) return `${(100 * share).toFixed(1)} %`;
+	if (bounds === undefined) return `${barePercent(100 * share)} %`;
 	const interval = [100 * bounds[0], 100 * bounds[1]] as const;
 	return `${roundedValue({ value: 100 * share, interval })} % (${intervalText(interval)} %)`;
 }
+
+/** One decimal, or two digits of a small distance from 0 or 100: `0.014`, `99.986`. */
+function barePercent(percent: number): string {
+	const distance = Math.min(percent, 100 - percent);
+	if (distance >= 0.5 || distance < 1e-9) return percent.toFixed(1);
+	return String(Number(percent.toFixed(1 - Math.floor(Math.log10(distance)))));
+}
+
+/** Whether a regression's figures leave out any extreme records that are too few to show in the noise. */
+export function omitsExtremes({ testRecords, meanErrorMargin }: ShownMetrics): boolean {
+	return testRecords !== undefined && meanErrorMargin !== undefined;
+}
+
+export const WITHOUT_EXTREMES = "without rare extremes";
 
 /** `0.52 (0.31 to 0.73)`, or four significant digits without an interval. */
 export function estimateText(value: number | undefined, interval: Interval | undefined): string | undefined {
@@ -89,9 +105,11 @@ export function scoreText(metrics: ShownMetrics): string | undefined {
 }
 
 /** The AUC or R² of a final evaluation, to follow its score. */
-function skillText({ auc, aucInterval, r2, r2Interval }: ShownMetrics): string {
+function skillText(metrics: ShownMetrics): string {
+	const { auc, aucInterval, r2, r2Interval } = metrics;
 	if (auc !== undefined) return `  AUC ${estimateText(auc, aucInterval)}`;
-	return r2 === undefined ? "" : `  R² ${estimateText(r2, r2Interval)}`;
+	const scope = omitsExtremes(metrics) ? `, ${WITHOUT_EXTREMES}` : "";
+	return r2 === undefined ? scope : `  R² ${estimateText(r2, r2Interval)}${scope}`;
 }
 
 /** All metrics on one line; undefined where there are none. */

@@ -6,8 +6,10 @@ import {
 	estimateText,
 	informative,
 	lossText,
+	omitsExtremes,
 	percentText,
 	type ShownMetrics,
+	WITHOUT_EXTREMES,
 } from "./metricText.ts";
 
 /** The part of a schema's label that the words depend on. */
@@ -50,10 +52,11 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 		model === undefined ? [] : [{ measure, model, baseline: baseline && `${baseline}, ${source}` }];
 	const rounded = (value: number | undefined) =>
 		value === undefined ? undefined : String(Number(value.toPrecision(3)));
+	const scope = omitsExtremes(metrics) ? `, ${WITHOUT_EXTREMES}` : "";
 	if (metrics.meanError !== undefined)
 		return [
-			...row("R²", estimateText(r2, r2Interval), "0", "the mean label"),
-			...row("mean error", errorText(metrics), rounded(baselineError), "a typical label"),
+			...row(`R²${scope}`, estimateText(r2, r2Interval), "0", "the mean label"),
+			...row(`mean error${scope}`, errorText(metrics), rounded(baselineError), "a typical label"),
 		];
 	return [
 		...row(
@@ -97,17 +100,25 @@ export function intervalNote(
 	if (testRecords === undefined)
 		return "The intervals cover the noise in the metrics. The sampling error of the test set is not included.";
 	const tested = `test ${unit === "person" ? "persons" : "records"}`;
+	const cap = meanError === undefined ? " A record adds at most 8 to the log loss." : "";
 	if (!hasNoise)
-		return `The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.`;
+		return `The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
 	const count = Number(testRecords.toPrecision(2)).toLocaleString("en");
 	const tails =
-		meanError === undefined ? "" : " A few extreme labels can hide in the noise, and are then not counted.";
-	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${tails}`;
+		meanError === undefined
+			? ""
+			: " Extreme labels and wild predictions that are too rare to show in the noise are left out. With them, R² could be much lower or higher.";
+	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${tails}`;
 }
 
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";
 /** A model whose interval ends below this lead over its baseline is of no use. */
 const USEFUL_LEAD = { auc: 0.1, r2: 0.05, accuracy: 0.05 };
+/**
+ * The majority's share is uncertain too, by up to this many half widths of the accuracy's interval: a class's count has
+ * twice the noise of the correct predictions' (qualityTally.ts).
+ */
+const MAJORITY_REACH = 1.5;
 /** The mean predicted risk may be off by this factor before a warning. */
 const MAX_RISK_FACTOR = 1.15;
 
@@ -121,44 +132,51 @@ export function verdictsOn(given: ShownMetrics, label?: ShownLabel): string[] {
 }
 
 function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): string | undefined {
-	const { auc, aucInterval, r2, r2Interval, accuracyInterval, majorityAccuracy = 1 } = metrics;
-	if (metrics.meanError !== undefined) {
-		if (r2Interval === undefined)
-			return "R² is unknown: the test set is too small for the noise or for the label's extreme values, or the label is constant.";
-		return verdict(
-			r2Interval,
-			0,
-			USEFUL_LEAD.r2,
-			"predicting the mean label",
-			`R² ${estimateText(r2, r2Interval)}`,
-		);
-	}
+	if (metrics.meanError !== undefined) return regressionVerdict(metrics);
 
-	// A model may rank well and never predict a rare class. But one that beats the majority class has learned something.
-	if (accuracyInterval !== undefined && accuracyInterval[0] > majorityAccuracy) return undefined;
+	// A model may rank well and never predict a rare class. But one that clearly beats the majority class has learned something.
+	const { auc, aucInterval, accuracyInterval, majorityAccuracy = 1 } = metrics;
+	const byAccuracy =
+		accuracyInterval && standingOf(widened(accuracyInterval), majorityAccuracy, USEFUL_LEAD.accuracy);
+	if (byAccuracy === "better") return undefined;
 	if (aucInterval !== undefined)
-		return verdict(aucInterval, 0.5, USEFUL_LEAD.auc, "chance", `AUC ${estimateText(auc, aucInterval)}`);
-	if (!hasManyClasses(label) || accuracyInterval === undefined)
+		return verdict(
+			standingOf(aucInterval, 0.5, USEFUL_LEAD.auc),
+			"chance",
+			`AUC ${estimateText(auc, aucInterval)}`,
+		);
+	if (!hasManyClasses(label) || byAccuracy === undefined)
 		return "The AUC is unknown, because the test set has too few records of one class. More records or a larger epsilon would tell.";
 	const figure = `accuracy ${accuracyText(metrics)} against ${percentText(majorityAccuracy)}`;
-	return verdict(
-		accuracyInterval,
-		majorityAccuracy,
-		USEFUL_LEAD.accuracy,
-		"predicting the majority class",
-		figure,
-	);
+	return verdict(byAccuracy, "predicting the majority class", figure);
 }
 
-function verdict(
-	[low, high]: Interval,
-	baseline: number,
-	usefulLead: number,
-	rival: string,
-	figure: string,
-): string | undefined {
-	if (low > baseline) return undefined;
-	if (high < baseline + usefulLead) return `The model is no better than ${rival}: ${figure}. ${ADVICE}`;
+function widened([low, high]: Interval): Interval {
+	const reach = (MAJORITY_REACH * (high - low)) / 2;
+	return [low - reach, high + reach];
+}
+
+function regressionVerdict(metrics: ShownMetrics): string | undefined {
+	const { r2, r2Interval } = metrics;
+	if (r2Interval === undefined)
+		return "R² is unknown: the test set is too small for the noise, a few extreme labels or predictions may outweigh all others, or the label is constant.";
+	const standing = standingOf(r2Interval, 0, USEFUL_LEAD.r2);
+	const [rival, figure] = ["predicting the mean label", `R² ${estimateText(r2, r2Interval)}`];
+	if (omitsExtremes(metrics) && (standing === "no better" || standing === "barely better"))
+		return `On ordinary records, the model gains little or nothing over ${rival}: ${figure}. The noise hides whether it predicts rare extreme labels. ${ADVICE}`;
+	return verdict(standing, rival, figure);
+}
+
+type Standing = "better" | "barely better" | "no better" | "unknown";
+
+function standingOf([low, high]: Interval, baseline: number, usefulLead: number): Standing {
+	if (high < baseline + usefulLead) return low > baseline ? "barely better" : "no better";
+	return low > baseline ? "better" : "unknown";
+}
+
+function verdict(standing: Standing, rival: string, figure: string): string | undefined {
+	if (standing === "better") return undefined;
+	if (standing !== "unknown") return `The model is ${standing} than ${rival}: ${figure}. ${ADVICE}`;
 	return `The test set cannot tell whether the model beats ${rival}: ${figure}. More records or a larger epsilon would tell.`;
 }
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { constantWarning } from "../../../../node/cli/train/baseline.ts";
+import { constantWarning, qualityWarnings } from "../../../../node/cli/train/baseline.ts";
 import { countQuery } from "../../../../node/cli/train/countQuery.ts";
 import { allowanceOf } from "../../../../node/cli/train/ledgerFit.ts";
 import { declarationsOf } from "../../../../node/cli/train/options.ts";
@@ -184,6 +184,24 @@ it("warns of a model that predicts one class all over the schema", async () => {
 	};
 	expect(await warning(110)).toMatch(/predicts "no" for each of 500/);
 	expect(await warning(90)).toBeUndefined();
+});
+
+it("probes a model of many classes unless it ranks better than chance", async () => {
+	const client = { call: async () => ({ classes: ["a"] }) } as unknown as RpcClient;
+	const schema = datasetSchemaShape.parse({
+		...description,
+		label: { kind: "class", column: "y", classes: ["a", "b", "c"] },
+	});
+	const lucky = {
+		job: "job",
+		testRecords: 300,
+		accuracy: 0.9,
+		accuracyInterval: [0.88, 0.92],
+		majorityAccuracy: 0.7,
+	} as const;
+	expect(await qualityWarnings(client, lucky, schema)).toEqual([expect.stringContaining('predicts "a"')]);
+	expect(await qualityWarnings(client, { ...lucky, aucInterval: [0.7, 0.8] }, schema)).toEqual([]);
+	expect(await qualityWarnings(client, lucky, description)).toEqual([]);
 });
 
 const HEADER = ["age", "a=b", "born", "ward", "y"];

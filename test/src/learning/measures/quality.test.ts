@@ -200,9 +200,10 @@ it("keeps R² informative for a log-normal label whose bounds are 16 times too w
 	const truth = measure(prices(300_000)).r2!;
 	const runs = Array.from(
 		{ length: 200 },
-		() => valueQualityOf(...noised(tallied(prices(1000), 16 * 40, 1)))!.r2!,
-	);
+		() => valueQualityOf(...noised(tallied(prices(1000), 16 * 40, 1)))!.r2,
+	).filter((r2) => r2 !== undefined);
+	expect(runs.length).toBeGreaterThan(190);
 	expect(coverage(runs, truth)).toBeGreaterThan(0.88);
 	expect(mean(runs.map(({ value }) => Math.abs(value - truth)))).toBeLessThan(0.06);
-	expect(mean(runs.map(({ interval }) => interval[0]))).toBeGreaterThan(0.65);
+	expect(mean(runs.map(({ interval }) => Number(interval[0] > 0.55)))).toBeGreaterThan(0.85);
 });

@@ -39,6 +39,7 @@ it("names the tally in the disclosure statement", () => {
 	const stated = (job: Specification) =>
 		JSON.stringify(techniqueOf(job).disclosure(resolveSpecification(job)));
 	expect(stated(asProposed(jobOf()))).toContain("histograms of the predicted probabilities");
+	expect(stated(asProposed(jobOf()))).toContain("confidence among right and among wrong predictions");
 	expect(stated(jobOf())).not.toContain("histograms");
 });
 
@@ -48,14 +49,18 @@ it.each(Object.entries(tablesOfEachTask(3000)))(
 		const { sites, pooled } = dealt(table, 3);
 		const training = { rounds: 8, finalEvaluationShare: 1, finalMetrics: "full" };
 		const spec = treeJob(table.description, { kind: "boosted_trees" }, { training });
-		const { model, metrics } = trainTrees(spec, sites, WHO);
+		const { model, metrics } = trainTrees(spec, sites, WHO, new Uint8Array(32));
 		const { features, labels, rows } = pooled.heldOut;
 		const classes = task === "regression" ? 0 : task === "binary" ? 2 : 3;
 		const exact = measure({ classes, labels, outputs: predict(model, Float64Array.from(features)) });
 		const shown = evaluationView(metrics);
 		expect(shown.testRecords).toBe(rows);
 		if (classes === 0) expect(shown.r2).toBeCloseTo(exact.r2!, 4);
-		else expect(shown).toMatchObject({ auc: expect.closeTo(exact.auc!, 2), accuracy: exact.accuracy });
+		else {
+			expect(shown.accuracy).toBe(exact.accuracy);
+			// The scores of eight rounds lie within a few knots, which blurs their order.
+			expect(Math.abs(shown.auc! - exact.auc!)).toBeLessThan(0.015);
+		}
 	},
 );
 
