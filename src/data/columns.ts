@@ -31,6 +31,11 @@ export interface ColumnChunk {
 	 * every file format and under every schema, and the train/test split hashes them (split.ts). NaN where missing.
 	 */
 	readonly cells?: readonly Float64Array[];
+	/**
+	 * With `cells`, a digest of each text or image cell, at the index of its feature column. The split hashes it in place
+	 * of the cell's code, which differs between passes.
+	 */
+	readonly cellDigests?: readonly (Float64Array | undefined)[];
 	/** One key per record, if the schema has a key. A missing key is empty. */
 	readonly keys?: readonly string[];
 	/** May replace `keys` under {@link PassHints.hashedKeys}. */

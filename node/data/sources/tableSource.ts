@@ -13,6 +13,7 @@ import type {
 } from "../../../src/data/columns.ts";
 import type { Floats } from "../../../src/data/dataset.ts";
 import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
+import { digestColumn } from "../../../src/data/features/embeddedCells.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { noHashes } from "../../../src/data/hashing/textHash.ts";
@@ -64,6 +65,7 @@ export class TableSource implements RecordSource {
 	readonly #label: number | undefined;
 	readonly #raw: readonly number[];
 	readonly #cells: readonly number[];
+	readonly #cellDigests: readonly (number | undefined)[];
 	readonly #rooms: number;
 	readonly #key: string | undefined;
 	readonly #person: (PersonColumn & { readonly sql: string }) | undefined;
@@ -97,6 +99,10 @@ export class TableSource implements RecordSource {
 		const ownColumns = byName.filter(({ place }) => !table.columns[place]!.isRowNames);
 		this.cellColumns = ownColumns.map(({ name }) => name);
 		this.#cells = cells ? ownColumns.map(({ place }) => plan.canonical(place)) : [];
+		this.#cellDigests = features.map(({ place, as }) => {
+			const digested = cells ? digestColumn(as) : undefined;
+			return digested && plan.code(place, digested);
+		});
 		this.#rooms = plan.rooms;
 		this.#asked = plan.asked();
 	}
@@ -151,6 +157,9 @@ export class TableSource implements RecordSource {
 			reader,
 			codes: into.map((place) => room[place]!),
 		}));
+		const cellDigests = this.#cellDigests.map((place) =>
+			place === undefined ? undefined : (room[place] as Float64Array),
+		);
 		let read = first;
 		const chunks = engineChunks(this.#engine, table, wanted, (chunk, rows) => {
 			copyColumns(chunk, rows, columns);
@@ -166,6 +175,7 @@ export class TableSource implements RecordSource {
 				...(this.#cells.length === 0
 					? {}
 					: { cells: this.#cells.map((place) => room[place] as Float64Array) }),
+				...(cellDigests.some(Boolean) && { cellDigests }),
 				...(keys ? keysIn(keys, rows, hashedKeys) : {}),
 			};
 		});

@@ -1,4 +1,6 @@
 /** Lets a caller choose the codes of texts and images. Otherwise a reader gives 0 to every cell that is not missing. */
+import { hash } from "node:crypto";
+import type { ReadColumn } from "./cellCodes.ts";
 import { type EmbeddedColumn, isEmbedded } from "./embeddedColumns.ts";
 import type { Features } from "./featureColumns.ts";
 
@@ -9,7 +11,7 @@ interface Schema {
 
 /**
  * Returns a schema for readers only: it holds functions, and cannot be stored or sent.
- * @param codeOf receives the normalized text of each cell that is not missing, at least once
+ * @param codeOf receives each normalized text, or name of an image as it is written, at least once
  */
 export function withCellCodes<Given extends Schema>(
 	schema: Given,
@@ -25,6 +27,12 @@ export function withCellCodes<Given extends Schema>(
 		features: { ...features, columns },
 		...(derivation && { derivation: { ...derivation, from: withCellCodes(derivation.from, codeOf) } }),
 	};
+}
+
+/** Returns a text or image column whose codes are 48-bit digests of its cells, and undefined for any other column. */
+export function digestColumn(column: ReadColumn): ReadColumn | undefined {
+	if (!isEmbedded(column)) return undefined;
+	return { ...column, cellCode: (cell) => hash("sha256", cell, "buffer").readUIntLE(0, 6) };
 }
 
 /** Keeps the texts and images that a reader meets in memory. A cell's code is its place in its column's list. */

@@ -34,8 +34,8 @@ export class RowHashes {
 	}
 
 	/** Hashes everything that a job reads of a row, together with its content hash. */
-	reading({ columns, labels }: ColumnChunk, row: number, content: number): number {
-		return this.#reading.ofRow(columns, row, labels[row]!, content);
+	reading(chunk: ColumnChunk, row: number, content: number): number {
+		return this.#reading.ofRow(featuresOf(chunk), row, chunk.labels[row]!, content);
 	}
 
 	/**
@@ -52,8 +52,8 @@ export class RowHashes {
 	}
 
 	/** Writes {@link reading} for the first rows. */
-	readings({ columns, labels }: ColumnChunk, contents: Float64Array, into: Float64Array): void {
-		this.#reading.ofColumns([...columns, labels, contents], into);
+	readings(chunk: ColumnChunk, contents: Float64Array, into: Float64Array): void {
+		this.#reading.ofColumns([...featuresOf(chunk), chunk.labels, contents], into);
 	}
 
 	/** Writes {@link split} for the first occurrence of each content. */
@@ -71,6 +71,10 @@ export class RowHashes {
 }
 
 const NO_COLUMNS: readonly Float64Array[] = [];
+
+function featuresOf({ columns, cellDigests }: ColumnChunk): readonly Float64Array[] {
+	return cellDigests === undefined ? columns : columns.map((codes, i) => cellDigests[i] ?? codes);
+}
 
 function cellsOf({ cells }: ColumnChunk): readonly Float64Array[] {
 	if (cells === undefined) throw new AlthingError("data.bad_split", "The source has no canonical cells.");

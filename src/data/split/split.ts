@@ -6,7 +6,7 @@
  * k-th of several identical rows is therefore hashed together with k, its occurrence number. Removing any of
  * them then removes the last number, and their read order does not matter, provided that no job can
  * distinguish them. Equal canonical cells do not ensure that, because `01` and `1` may be different
- * categories. Rows therefore share a counter only if their codes are also equal.
+ * categories. Rows therefore share a counter only if their codes, texts and image names are also equal.
  *
  * If the schema names a person, only the person is hashed, so that all rows of a person are in one part.
  */

@@ -5,6 +5,7 @@ import type pg from "pg";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { ColumnChunk, RecordSource, SourceTexts } from "../../../../src/data/columns.ts";
 import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
+import { digestColumn } from "../../../../src/data/features/embeddedCells.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../../src/data/features/keyColumns.ts";
 import type { SourceColumns } from "../../../../src/data/features/sourceColumns.ts";
 import { normalText } from "../../../../src/data/features/text.ts";
@@ -118,6 +119,8 @@ class PostgresSource implements RecordSource {
 	/** One code function for each feature, and one for the label. */
 	readonly #features: readonly ((cell: Cell) => number)[];
 	readonly #label: (cell: Cell) => number;
+	/** Present for the features that are texts. */
+	readonly #digests: readonly (((cell: Cell) => number) | undefined)[];
 	/** One for each column. */
 	readonly #raw: readonly ((cell: Cell) => number)[];
 
@@ -129,6 +132,10 @@ class PostgresSource implements RecordSource {
 		const codes = columnCodes(opened.formats, NOTATION);
 		this.#features = wanted.features.map(({ place, as }) => cellCodeOf(columns[place]!, as, codes));
 		this.#label = cellCodeOf(columns[wanted.label?.place ?? 0]!, labelColumn(description), codes);
+		this.#digests = wanted.features.map(({ place, as }) => {
+			const digested = digestColumn(as);
+			return digested && cellCodeOf(columns[place]!, digested, codes);
+		});
 		this.#raw = columns.map(legacyRawCellCode);
 		this.texts = {
 			columns: columns.map(({ name, holds, isZoned, isRowNames }) => ({
@@ -198,12 +205,14 @@ class PostgresSource implements RecordSource {
 		const keyOf = (row: number) => normalText(keyCells.map((cells) => cells[row]).join(BETWEEN_KEY_COLUMNS));
 		const read = (place: number, code: (cell: Cell) => number) =>
 			Float64Array.from(rows, (row) => code(row[place] ?? null));
+		const cellDigests = this.#digests.map((digest, i) => digest && read(features[i]!.place, digest));
 		return {
 			rows: rows.length,
 			columns: features.map(({ place }, i) => read(place, this.#features[i]!)),
 			labels: label === undefined ? new Float64Array(rows.length) : read(label.place, this.#label),
 			raw: this.allPlaces.map((place) => new Float32Array(read(place, this.#raw[place]!))),
 			cells: this.#cellPlaces.map((place) => Float64Array.from(this.#textsAt(place, rows), canonicalText)),
+			...(cellDigests.some(Boolean) && { cellDigests }),
 			...(keys.length === 0 ? {} : { keys: rows.map((_, row) => keyOf(row)) }),
 			...(person && { persons: this.#personsAt(person.place, rows, first) }),
 		};
