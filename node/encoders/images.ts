@@ -13,6 +13,7 @@ export const IMAGE_FAULTS = {
 	format: "is not a PNG, JPEG, TIFF or WebP file",
 	oversized: `has more than ${MAX_MEGAPIXELS} megapixels or ${MAX_IMAGE_MIB} MiB`,
 	pages: "has several pages or frames",
+	depth: "has samples other than unsigned integers of up to 16 bits",
 	damaged: "is damaged",
 } as const;
 export type ImageFault = keyof typeof IMAGE_FAULTS;
@@ -84,10 +85,13 @@ export async function decodeImage(file: Buffer, pixels: number): Promise<Buffer>
 	const {
 		width,
 		height,
+		depth,
 		pages = 1,
 	} = await sharp(file, { limitInputPixels: false }).metadata().catch(damaged);
 	if (width * height > MAX_MEGAPIXELS * 1e6) throw new ImageError("oversized");
 	if (pages > 1) throw new ImageError("pages");
+	// Other samples have no known range, and the conversion to 8 bits would clip them.
+	if (depth !== "uchar" && depth !== "ushort") throw new ImageError("depth");
 
 	return sharp(file, { autoOrient: true })
 		.flatten({ background: "white" })
