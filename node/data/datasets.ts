@@ -525,14 +525,16 @@ export class Datasets implements DataService {
 	}
 
 	async remove(params: { name: string }, context?: CallContext): Promise<void> {
-		const dataset = this.#known.get(this.require(params.name).name)!;
+		const registration = this.#known.get(this.require(params.name).name)!;
+		const dataset = withoutEmbeddings(registration);
 		await this.#collection.put(keyName(params.name), dataset);
-		this.#removed.set(params.name, dataset);
 		const actor = actorOf(context?.caller);
 		await Promise.all([
 			this.#audit.append({ type: "data.removed", actor, dataset: params.name, facts: {} }),
 			this.#collection.delete(params.name),
 		]);
+		if (dataset !== registration) await this.deliveries.forgetEmbeddings(dataset);
+		this.#removed.set(params.name, dataset);
 		this.#known.delete(params.name);
 		this.#summaries.delete(params.name);
 		await this.#embeddings.prune(params.name);
@@ -561,6 +563,13 @@ export class Datasets implements DataService {
 /** Returns the placeholder shown during a dataset's first pass. */
 function beingRead(unread: UnreadDataset): RegisteredDataset {
 	return { ...unread, trainingRows: 0, heldOutRows: 0, columns: [] };
+}
+
+/** Returns a registration without the keys of its embeddings, or the same object if it has none. */
+function withoutEmbeddings(registration: RegisteredDataset): RegisteredDataset {
+	const { embeddings, ...location } = locationOf(registration) ?? {};
+	if (embeddings === undefined) return registration;
+	return { ...registration, [registration.streamed ? "streamed" : "inMemory"]: location };
 }
 
 /** Returns the storage key of a removed dataset. It is not a valid dataset name. */

@@ -33,18 +33,22 @@ export class DeliveryStore {
 	}
 
 	async load(registrations: Iterable<RegisteredDataset>): Promise<void> {
-		for (const registration of registrations) {
-			const stored = await Array.fromAsync(
-				this.#deliveries.entries(prefixOf(registration)),
-				([, one]) => one,
-			);
-			if (stored.length > 0)
-				this.#grow(
-					registration,
-					stored.sort((a, b) => a.serial - b.serial),
-				);
-		}
+		for (const registration of registrations) this.#grow(registration, await this.#storedFor(registration));
 		for await (const [jobId, pin] of this.#storedPins.entries()) this.#pins.set(jobId, pin);
+	}
+
+	/** Returns the deliveries in the order of their serials, with those that were replaced. */
+	async #storedFor(registration: RegisteredDataset): Promise<Delivery[]> {
+		const stored = await Array.fromAsync(this.#deliveries.entries(prefixOf(registration)), ([, one]) => one);
+		return stored.sort((a, b) => a.serial - b.serial);
+	}
+
+	/** Stores a removed dataset's deliveries again, without the keys of their embeddings. */
+	async forgetEmbeddings(removed: RegisteredDataset): Promise<void> {
+		for (const delivery of await this.#storedFor(removed)) {
+			const { embeddings: _, ...location } = delivery.location;
+			await this.add(removed, { ...delivery, location });
+		}
 	}
 
 	/** Returns a registered dataset with all its deliveries. */
@@ -59,6 +63,7 @@ export class DeliveryStore {
 	}
 
 	#grow(registration: RegisteredDataset, added: readonly Delivery[]): void {
+		if (added.length === 0) return;
 		const deliveries = added.reduce(withDelivery, deliveriesIn(this.whole(registration)));
 		this.#grown.set(registration, joined(registration, deliveries));
 	}
