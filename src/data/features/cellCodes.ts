@@ -75,7 +75,9 @@ export function codeOf(
 			const text = normalText(cell);
 			// A note may well say "none".
 			const isMissing = column.kind === "text" ? text === "" : isMissingWord(text);
-			return isMissing || isCode(text, undefined) ? Number.NaN : (column.cellCode?.(text) ?? 0);
+			if (isMissing || isCode(text, undefined)) return Number.NaN;
+			// A file system tells apart names that normalize to the same text.
+			return column.cellCode?.(column.kind === "text" ? text : cell) ?? 0;
 		};
 	const unreadable = isLenient(column) ? Number.NaN : Number.POSITIVE_INFINITY;
 	const outside = column.kind === "category" ? -1 : unreadable;

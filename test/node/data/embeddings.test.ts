@@ -1,5 +1,6 @@
 /** The embeddings of registered datasets: which record gets which, and when they are erased. */
 import { readdir, readFile, rm } from "node:fs/promises";
+import { DuckDBInstance } from "@duckdb/node-api";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -88,6 +89,31 @@ describe("a text column", { tags: "slow" }, () => {
 		expect(await storedFiles()).toEqual([]);
 	});
 
+	it("leaves no key behind when its dataset is removed", async () => {
+		await site.write("may.csv", "note,ill\npain,yes\n");
+		await add("may.csv", { note: { kind: "text" } });
+		await site.extend("set", { path: await site.write("june.csv", "note,ill\ncalm,no\n") });
+		const keys = () =>
+			site.datasets.latest("set")!.deliveries!.map(({ location }) => location.embeddings?.length);
+		expect(keys()).toEqual([1, 1]);
+
+		await site.datasets.remove({ name: "set" });
+		expect(keys()).toEqual([undefined, undefined]);
+		await site.stop();
+		await site.start();
+		expect(keys()).toEqual([undefined, undefined]);
+	});
+
+	it("may be a Boolean column of a Parquet file", async () => {
+		const engine = await DuckDBInstance.create();
+		const rows = "SELECT i AS n, true AS note, 'no' AS ill FROM range(3) t(i)";
+		await (await engine.connect()).run(`COPY (${rows}) TO '${site.path("b.parquet")}'`);
+		engine.closeSync();
+
+		await add("b.parquet", { n: id, note: { kind: "text", width: 2 } });
+		expect((await inputs()).map(([, ...note]) => Math.round(Math.hypot(...note)))).toEqual([1, 1, 1]);
+	});
+
 	it("reports lost embeddings, even for an empty cohort", async () => {
 		await addNotes();
 		await rm(site.path("embeddings"), { recursive: true });
@@ -123,6 +149,17 @@ describe("an image column", { tags: "slow" }, () => {
 		});
 		expect((await inputs()).at(-1)).toEqual([3, ...BLUE!]);
 		expect(await storedFiles()).toHaveLength(2);
+	});
+
+	it("opens each file by its exact name", async () => {
+		await writeFiles(site.root, {
+			"t.csv": 'n,scan,ill\n1,a.png,no\n2," a.png",no\n3,Mu\u0308ller.png,yes\n',
+			"a.png": await png("red"),
+			" a.png": await png("lime"),
+			"Mu\u0308ller.png": await png("blue"),
+		});
+		await add("t.csv", await columns());
+		expect(await inputs()).toEqual([RED, GREEN, BLUE].map((color, i) => [i + 1, ...color!]));
 	});
 
 	it("reports every bad image by its line, and keeps nothing", async () => {
