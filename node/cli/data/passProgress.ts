@@ -24,8 +24,12 @@ export function passText({ path, runsOn, files, filesDone, bytes, bytesDone, sec
 
 /** @returns none if the node cannot tell, as an earlier release cannot */
 export async function passesOf(node: RpcClient, { job }: Subject): Promise<PassView[]> {
-	const { passes } = await node.call("data.passes", {}).catch(() => ({ passes: [] }));
-	return passes.filter((pass) => pass.job === job && pass.embedding === undefined);
+	return (await allPasses(node)).filter((pass) => pass.job === job && pass.embedding === undefined);
+}
+
+async function allPasses(node: RpcClient): Promise<readonly PassView[]> {
+	const answer = await node.call("data.passes", {}).catch(() => undefined);
+	return answer?.passes ?? [];
 }
 
 /** Shows a progress bar on stderr while the node embeds texts or images, until `work` settles. */
@@ -37,7 +41,7 @@ export async function withEmbeddingProgress<T>(
 	let bar: { readonly show: ReturnType<typeof progressOf>; readonly records: number } | undefined;
 	let isOver = out.json;
 	const timer = setInterval(async () => {
-		const { passes } = await node.call("data.passes", {}).catch(() => ({ passes: [] }));
+		const passes = await allPasses(node);
 		const [{ records, recordsDone } = { records: 0, recordsDone: 0 }] = passes.flatMap(
 			({ embedding }) => embedding ?? [],
 		);

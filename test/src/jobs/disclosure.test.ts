@@ -305,7 +305,8 @@ it("names the coarse totals of exact 32-bit studies and exact final evaluations,
 		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
 	const named = new Set<unknown>();
 	for (const stored of ALL) {
-		const proposed = techniqueOf(stored).proposed?.(stored as never, (name) => name !== "full-metrics") ?? stored;
+		const proposed =
+			techniqueOf(stored).proposed?.(stored as never, (name) => name !== "full-metrics") ?? stored;
 		if (stored.technique === "study") expect(names(proposed)).toBe(false);
 		const spec = stored.technique === "study" ? stored : proposed;
 		const hasTotals = spec.technique === "study" || JSON.stringify(spec).includes("finalEvaluationShare");

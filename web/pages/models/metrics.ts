@@ -5,7 +5,9 @@ import {
 	estimateText,
 	informative,
 	lossText,
+	omitsExtremes,
 	TOO_NOISY,
+	WITHOUT_EXTREMES,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { formatNumber, formatPercent } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
@@ -24,7 +26,8 @@ export function scoreOf(model: Model): string {
 export function skillOf(model: Model): { readonly title: string; readonly text: string } | undefined {
 	const { auc, aucInterval, r2, r2Interval } = informative(model);
 	if (auc !== undefined) return { title: "AUC", text: estimateText(auc, aucInterval)! };
-	return r2 === undefined ? undefined : { title: "R²", text: estimateText(r2, r2Interval)! };
+	const title = omitsExtremes(model) ? `R², ${WITHOUT_EXTREMES}` : "R²";
+	return r2 === undefined ? undefined : { title, text: estimateText(r2, r2Interval)! };
 }
 
 export function lossOf(model: Model): string {
