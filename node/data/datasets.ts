@@ -37,6 +37,7 @@ import {
 import { updateStatement } from "./processingStatement.ts";
 import { publicSizes, requireCapacity } from "./publicSize.ts";
 import {
+	hasImages,
 	locationOf,
 	type RegisteredDataset,
 	registeredSchema,
@@ -275,7 +276,9 @@ export class Datasets implements DataService {
 		>,
 		context?: CallContext,
 	): Promise<RegisteredDataset> {
-		const read = await this.#readTable(this.#unread(params), params);
+		// The schema does not say yet which columns name images, and the first charge precedes the one that does.
+		const seeksImages = this.#registered().some(hasImages);
+		const read = await this.#readTable(this.#unread(params), params, { seeksImages });
 		return this.#withBudget(read, params, context, async (reserved) => {
 			await this.#collection.put(keyName(reserved.name), reserved);
 			this.#removed.set(reserved.name, reserved);
@@ -299,10 +302,12 @@ export class Datasets implements DataService {
 	async #readTable(
 		{ mapping, ...unread }: DeclaredDataset,
 		params: NewDataset,
+		{ seeksImages = false } = {},
 	): ReturnType<typeof readTable> {
 		return readTable(unread, {
 			location: { ...locate({ ...params, path: unread.path }), ...(mapping && { mapping }) },
 			stream: params.stream ?? false,
+			seeksImages,
 			streams: this.streams,
 			settings: this.#streaming,
 			registered: this.#registered,

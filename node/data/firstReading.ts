@@ -57,6 +57,8 @@ interface TableReading extends ReadingContext {
 	readonly location: StreamedSet["location"];
 	/** Stream the dataset regardless of its size. */
 	readonly stream: boolean;
+	/** See `SurveyedSet`. */
+	readonly seeksImages?: boolean;
 	/** The grown datasets, once for each set of their records that may have been copied. */
 	readonly copiable: () => readonly RegisteredDataset[];
 	/** Finds the versions of datasets that share person ids with a sketch. */
@@ -80,12 +82,22 @@ interface HeldReading extends ReadingContext {
  */
 export async function readTable(
 	unread: UnreadDataset,
-	{ registered, copiable, sketchKey, streams, settings, location, stream, withSamePersons }: TableReading,
+	{
+		registered,
+		copiable,
+		sketchKey,
+		streams,
+		settings,
+		location,
+		stream,
+		seeksImages = false,
+		withSamePersons,
+	}: TableReading,
 ): Promise<ReadDataset & { readonly summary: DataSummary }> {
 	const { name, path, description, stated } = unread;
 	const declared = { ...unread, isMapped: location.mapping !== undefined };
 	const survey = (splitKey: Uint8Array, split: SplitKind) =>
-		streams.survey({ location, description, splitKey, split, settings, sketchKey, stated });
+		streams.survey({ location, description, splitKey, split, settings, sketchKey, stated, seeksImages });
 	const splitLike = async (earlier: RegisteredDataset | undefined) => {
 		const { splitKey } = earlier ?? unread;
 		const surveyed = await survey(splitKey, nextSplit(earlier, declared));

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
+import { embeddedColumnsOf } from "../../src/data/features/featureColumns.ts";
 import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
@@ -101,6 +102,10 @@ export function splitForPasses(dataset: RegisteredDataset): SplitKind {
 export function scaledSplit(description: DatasetSchema): string {
 	const hash = hashFields("althing/description/1", encodeCanonical(description as never));
 	return `scaled/${toHex(hash).slice(0, 16)}`;
+}
+
+export function hasImages({ description }: Pick<RegisteredDataset, "description">): boolean {
+	return embeddedColumnsOf(description.features).some(({ kind }) => kind === "image");
 }
 
 /** Returns the name of the trainer that holds the records, if any. */

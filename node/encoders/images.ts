@@ -6,6 +6,8 @@ import { AlthingError } from "../../crypto/error.ts";
 export const MAX_IMAGE_MIB = 128;
 export const MAX_MEGAPIXELS = 100;
 
+export const IMAGE_NAME = /\.(?:png|jpe?g|tiff?|webp)$/i;
+
 /** Each completes "the image ...". */
 export const IMAGE_FAULTS = {
 	outside: "is outside the folder of its table",

@@ -7,13 +7,13 @@ import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { shortList } from "../../data/report.ts";
+import { IMAGE_NAME } from "../../encoders/images.ts";
 import type { Output } from "../common/output.ts";
 
 export const IMAGE_TABLE = "althing-images.csv";
 export const IMAGE_COLUMN = "image";
 export const CLASS_COLUMN = "label";
 
-const IMAGE_NAME = /\.(?:png|jpe?g|tiff?|webp)$/i;
 const PART_NAME =
 	/^(?:train(?:ing)?|test(?:ing)?|val(?:id(?:ation)?)?|dev|eval)(?:[ _-]?(?:set|data|images))?$/i;
 

@@ -1,12 +1,20 @@
-/** Finds the datasets, current or removed, whose records or persons a new one overlaps. */
+/** Finds the datasets, current or removed, whose records, persons or images a new one overlaps. */
 import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
-import type { Relation } from "../overlap/overlap.ts";
+import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
+import { MIN_OVERLAP, type Relation } from "../overlap/overlap.ts";
 import { sharesPersons } from "../overlap/personSketch.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
-import { accountOf, locationOf, personColumnOf, type RegisteredDataset, trainerOf } from "../registered.ts";
+import {
+	accountOf,
+	hasImages,
+	locationOf,
+	personColumnOf,
+	type RegisteredDataset,
+	trainerOf,
+} from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import { equalRowsIn, hasIds } from "../splitWarnings.ts";
 import type { DataStreams } from "../streaming/streams.ts";
@@ -38,10 +46,11 @@ export interface Found {
 
 /** A version or delivery of any dataset, and what new records have in common with it. */
 export interface Related extends SketchedRecords {
+	/** `same` is certain: all records are equal, or many have the same image file. */
 	readonly rows: Relation | "same";
 	/** `many` is enough for two datasets to share an account. */
 	readonly persons: "none" | "some" | "many";
-	/** For the same dataset: the estimated number of equal rows, or 0 if chance explains them. */
+	/** For the same dataset: the estimated number of equal rows or images, or 0 if chance explains them. */
 	readonly equalRows: number;
 }
 
@@ -136,7 +145,8 @@ export class RecordIndex {
 		for await (const { content, fingerprint, ...earlier } of this.#sketches.all()) {
 			const { dataset, account } = earlier;
 			if (isSettled(account)) continue;
-			if (hasSameRecords({ content, fingerprint }, added)) note(dataset, account);
+			if (hasSameRecords({ content, fingerprint }, added) || sharesImages(earlier.sketch, sketch))
+				note(dataset, account);
 			else if (batch.push(earlier) === BATCH) await compareBatch();
 		}
 		await compareBatch();
@@ -170,10 +180,17 @@ export class RecordIndex {
 				set: sourceOf(added),
 			});
 			for (const [i, { sketch: other, ...records }] of batch.splice(0).entries()) {
-				const rows = hasSameRecords(records, added) ? "same" : found[i]!;
+				const equalImages = equalImagesIn(other, sketch);
+				// A few pictures that many records use can make tables overlap, but not reach this share of the records.
+				const smaller = Math.min(rowsIn(records), rowsIn(recordsOf(added)));
+				const isSame = hasSameRecords(records, added) || equalImages >= MIN_OVERLAP * smaller;
+				const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : found[i]!;
 				const isOwn = records.dataset === added.name;
 				const equalRows = isOwn
-					? equalRowsIn(other, sketch, hasIds(added.description, added.description.ignore))
+					? Math.max(
+							equalImages,
+							equalRowsIn(other, sketch, hasIds(added.description, added.description.ignore)),
+						)
 					: 0;
 				related.push({ ...records, rows, persons: personsIn(other), equalRows });
 			}
@@ -192,7 +209,9 @@ export class RecordIndex {
 		return matches;
 	}
 
-	add(dataset: RegisteredDataset, sketch: Sketch): Promise<void> {
+	add(dataset: RegisteredDataset, { images, ...ofCells }: Sketch): Promise<void> {
+		// Images that were only sought may be no part of the records.
+		const sketch = hasImages(dataset) ? { ...ofCells, images } : ofCells;
 		return this.#write(async () =>
 			this.#sketches.put(recordsOf(dataset), await this.#withFiles(dataset, sketch)),
 		);
@@ -303,6 +322,11 @@ export class RecordIndex {
 		}
 		return false;
 	}
+}
+
+/** A content digest is `COLUMNS/ROWS/SUM`. */
+function rowsIn({ content }: SketchedRecords): number {
+	return Number(content.split("/")[1]);
 }
 
 function registrationId({ name, addedAt, deliveries }: RegisteredDataset): string {

@@ -1,5 +1,5 @@
 /**
- * Stores sketches in the node's encrypted store. Row and person digests are in the journal, so they are backed up and
+ * Stores sketches in the node's encrypted store. Row, person and image digests are in the journal, so they are backed up and
  * last as long as the budgets. A sketch's detail is a sample of records. It is stored only in the index, so
  * backups exclude it and an erasure can delete it.
  */
@@ -15,6 +15,8 @@ const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, "must
 
 const keySchema = z.strictObject({ key: bytes });
 
+const sampleSchema = z.strictObject({ threshold: z.int(), digests: bytes });
+
 const sketchSchema = z.strictObject({
 	dataset: z.string(),
 	account: z.string(),
@@ -27,7 +29,8 @@ const sketchSchema = z.strictObject({
 	threshold: z.int(),
 	digests: bytes,
 	counts: bytes,
-	persons: z.strictObject({ threshold: z.int(), digests: bytes }).optional(),
+	persons: sampleSchema.optional(),
+	images: sampleSchema.optional(),
 	person: z.string().optional(),
 	files: z
 		.array(z.tuple([z.int(), z.int()]).readonly())
@@ -86,9 +89,12 @@ export class SketchStore {
 
 	async put(records: SketchedRecords, sketch: Sketch): Promise<void> {
 		const id = await this.#idOf(records);
-		const { columns, threshold, digests, counts, detail, persons, files } = sketch;
+		const { columns, threshold, digests, counts, detail, persons, images, files } = sketch;
 		const sample = { threshold, digests: bytesOf(digests), counts: bytesOf(counts) };
-		const ids = persons && { persons: { ...persons, digests: bytesOf(persons.digests) } };
+		const ids = {
+			...(persons && { persons: storedSample(persons) }),
+			...(images && { images: storedSample(images) }),
+		};
 		// Its old detail describes other rows, and must not survive a crash.
 		if (records.union !== undefined) await this.#details.delete(id);
 		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...ids, files });
@@ -122,7 +128,7 @@ export class SketchStore {
 	}
 
 	async #decoded(id: string, stored: z.infer<typeof sketchSchema>): Promise<Sketch> {
-		const { columns, threshold, erased, persons } = stored;
+		const { columns, threshold, erased, persons, images } = stored;
 		const detail = erased ? undefined : await this.#details.get(id);
 		return {
 			columns,
@@ -131,7 +137,8 @@ export class SketchStore {
 			counts: new Float64Array(bufferOf(stored.counts)),
 			files: stored.files,
 			detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
-			...(persons && { persons: { ...persons, digests: new Float64Array(bufferOf(persons.digests)) } }),
+			...(persons && { persons: sampleOf(persons) }),
+			...(images && { images: sampleOf(images) }),
 		};
 	}
 
@@ -139,8 +146,7 @@ export class SketchStore {
 	async *persons(): AsyncGenerator<SketchedRecords & { readonly ids: PersonSketch }> {
 		for await (const [, { dataset, account, content, person, persons }] of this.#sketches.entries()) {
 			if (persons === undefined) continue;
-			const ids = { ...persons, digests: new Float64Array(bufferOf(persons.digests)) };
-			yield { dataset, account, content, person, ids };
+			yield { dataset, account, content, person, ids: sampleOf(persons) };
 		}
 	}
 
@@ -158,6 +164,14 @@ export class SketchStore {
 		const version = [union ?? content, ...(person === undefined ? [] : [person])];
 		return `${dataset}/${toHex(hashFields("althing/sketch-id/1", await this.key(), ...version)).slice(0, 32)}`;
 	}
+}
+
+function storedSample({ threshold, digests }: PersonSketch): z.infer<typeof sampleSchema> {
+	return { threshold, digests: bytesOf(digests) };
+}
+
+function sampleOf({ threshold, digests }: z.infer<typeof sampleSchema>): PersonSketch {
+	return { threshold, digests: new Float64Array(bufferOf(digests)) };
 }
 
 function bytesOf({ buffer, byteOffset, byteLength }: Float64Array | Uint32Array): Uint8Array {

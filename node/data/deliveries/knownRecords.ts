@@ -158,11 +158,14 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 			`The new files have ${rows > 0 ? `about ${rows} ` : ""}records of ${deliveriesText(range)} of dataset ${dataset.name}. Nothing was added. Deliver only new records. Use --replace only if the new files hold all records of what they replace. ${advice}`.trim(),
 			{ first: range.first, last: range.last },
 		);
-	const copied = kept.find((one) => hasSameRecords(one, added));
+	const same = new Set(related.filter(({ rows }) => rows === "same").map(({ content }) => content));
+	const isCopied = (one: Pick<Delivery, "content" | "fingerprint">) =>
+		hasSameRecords(one, added) || same.has(one.content);
+	const copied = kept.find(isCopied);
 	if (copied !== undefined) throw refusal(copied);
 	if (kept.length === 0) return;
 	const all = { first: kept[0]!.first, last: kept.at(-1)!.last, ...digestsOf(kept) };
-	if (hasSameRecords(all, added)) throw refusal(all);
+	if (isCopied(all)) throw refusal(all);
 	if (isVouched) return;
 	const files = new Set(fileDigestsOf(added));
 	const overlapped = new Set(related.filter(({ rows }) => rows === "overlaps").map(({ content }) => content));

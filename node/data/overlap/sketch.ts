@@ -41,6 +41,8 @@ export interface Sketch {
 	readonly allTokens?: Uint32Array | undefined;
 	/** Present if the schema names a person. */
 	readonly persons?: PersonSketch | undefined;
+	/** Present if the table names images. It samples their files as `persons` does ids (imageSketch.ts). */
+	readonly images?: PersonSketch | undefined;
 	/** Absent if an earlier release made the sketch. */
 	readonly files?: readonly SketchedFile[] | undefined;
 }

@@ -5,6 +5,7 @@ import {
 	type ColumnProfile,
 	DIGEST_RANGE,
 	maxSampledRows,
+	type PersonSketch,
 	PROFILE_RANGE,
 	PROFILE_VALUES,
 	type Sketch,
@@ -22,22 +23,20 @@ export function unionOf(one: Sketch, other: Sketch): Sketch {
 	const both = [one, other];
 	const width = columns.length;
 	const rows = new BottomK<Uint32Array | undefined>(maxSampledRows(width), DIGEST_RANGE);
-	const persons = new BottomK<undefined>(MAX_PERSONS, DIGEST_RANGE);
-	for (const { threshold, digests, counts, detail, persons: ids } of both) {
+	for (const { threshold, digests, counts, detail } of both) {
 		const tokensOf = (row: number) => detail?.tokens.subarray(row * width, (row + 1) * width);
 		const entries = Array.from(digests, (hash, row) => ({ hash, count: counts[row]!, item: tokensOf(row) }));
 		rows.merge({ threshold, entries });
-		if (ids) persons.merge({ ...ids, entries: Array.from(ids.digests, (hash) => entryOf(hash, 1)) });
 	}
 	const sample = rows.sample();
-	const ids = Float64Array.from(persons.sample(), ({ hash }) => hash);
 	const union = {
 		columns,
 		threshold: rows.threshold,
 		digests: Float64Array.from(sample, ({ hash }) => hash),
 		counts: Float64Array.from(sample, ({ count }) => count),
 		...(other.files && { files: [...(one.files ?? []), ...other.files].slice(-MAX_FILES) }),
-		...(one.persons && { persons: { threshold: persons.threshold, digests: ids } }),
+		...(one.persons && { persons: merged(one.persons, other.persons) }),
+		...(one.images && { images: merged(one.images, other.images) }),
 	};
 	if (both.some(({ detail }) => detail === undefined)) return union;
 	const tokens = new Uint32Array(sample.length * width);
@@ -45,6 +44,14 @@ export function unionOf(one: Sketch, other: Sketch): Sketch {
 	const share = estimatedRows(one) / (estimatedRows(one) + estimatedRows(other));
 	const profiles = one.detail!.profiles.map((own, i) => mixed(own, other.detail!.profiles[i]!, share));
 	return { ...union, detail: { tokens, profiles } };
+}
+
+function merged(...samples: (PersonSketch | undefined)[]): PersonSketch {
+	const all = new BottomK<undefined>(MAX_PERSONS, DIGEST_RANGE);
+	for (const one of samples)
+		if (one) all.merge({ ...one, entries: Array.from(one.digests, (hash) => entryOf(hash, 1)) });
+	const digests = Float64Array.from(all.sample(), ({ hash }) => hash);
+	return { threshold: all.threshold, digests };
 }
 
 /** @param share the first table's fraction of all rows */

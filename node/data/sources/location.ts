@@ -1,5 +1,6 @@
 /** The stored location of a dataset, and the check that a file has not changed since registration. */
 
+import { dirname } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { decidedFormatsSchema, type StatedFormats } from "../../../src/data/features/columnFormat.ts";
@@ -236,4 +237,10 @@ export async function stampOf(
 ): Promise<{ readonly sizeBytes: number; readonly modifiedMs: number }> {
 	const { size, mtimeMs } = await stat(path);
 	return { sizeBytes: size, modifiedMs: mtimeMs };
+}
+
+/** Returns the folder to which a table's names of images are relative, or undefined if the table is not on disk. */
+export function imageFolderOf(location: StreamedLocation): string | undefined {
+	if (!isOnDisk(location) || !("path" in location)) return undefined;
+	return location.kind === "folder" ? location.path : dirname(location.path);
 }

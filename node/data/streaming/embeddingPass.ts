@@ -1,5 +1,4 @@
 /** The pass that embeds every distinct text and image of a new dataset or delivery. */
-import { dirname } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { chunksUntil, passEnded } from "../../../src/data/cancellation.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
@@ -11,7 +10,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { openEncoder } from "../../encoders/encoder.ts";
 import { decodeImage, IMAGE_FAULTS, ImageError, type ImageFault, readImage } from "../../encoders/images.ts";
 import { CellNumbers, EmbeddingWriter, MAX_CELLS, type StoredEmbeddings } from "../sources/embeddingFile.ts";
-import { isOnDisk, type StreamedLocation, type StreamSettings } from "../sources/location.ts";
+import { imageFolderOf, type StreamedLocation, type StreamSettings } from "../sources/location.ts";
 import { openLocation } from "../sources/openLocation.ts";
 
 interface Table {
@@ -128,7 +127,7 @@ class ColumnCells {
 	) {
 		this.column = column;
 		this.#maxCells = maxCells ?? MAX_CELLS;
-		this.#imageFolder = column.kind === "image" ? imageFolderOf(location, column) : undefined;
+		this.#imageFolder = column.kind === "image" ? requireImageFolder(location, column) : undefined;
 		this.#take = take;
 	}
 
@@ -173,9 +172,9 @@ class ColumnCells {
 	}
 }
 
-function imageFolderOf(location: StreamedLocation, { name }: EmbeddedColumn): string {
-	if (isOnDisk(location) && "path" in location)
-		return location.kind === "folder" ? location.path : dirname(location.path);
+function requireImageFolder(location: StreamedLocation, { name }: EmbeddedColumn): string {
+	const folder = imageFolderOf(location);
+	if (folder !== undefined) return folder;
 	throw new AlthingError(
 		"data.bad_image",
 		`Column "${name}" names image files, so its table must be on disk. Export the table to the folder of the images.`,

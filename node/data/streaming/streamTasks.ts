@@ -53,6 +53,8 @@ export interface StreamedSet {
 export interface SurveyedSet extends StreamedSet {
 	/** The node's secret 32-byte key, to sketch the records in the same pass. */
 	readonly sketchKey?: Uint8Array;
+	/** Whether to sketch the image files that any cell names, because the schema is only a placeholder. */
+	readonly seeksImages?: boolean;
 	/** The paths of files to leave out when a folder is listed. */
 	readonly except?: readonly string[] | undefined;
 	/** The column formats declared by the operator. */

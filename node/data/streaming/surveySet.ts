@@ -32,6 +32,7 @@ import { recognized, requireUnchanged, type StreamedLocation } from "../sources/
 import { examined, openLocation } from "../sources/openLocation.ts";
 import { hasIds, repeatedFileWarnings, repeatedKeyWarning, wholeColumns } from "../splitWarnings.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
+import { withImages } from "./registration/imageSurvey.ts";
 import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
 import { SurveyTotals } from "./registration/surveyTotals.ts";
 import { rowsIn } from "./shards.ts";
@@ -148,7 +149,7 @@ async function surveyAt(
 		const digest = isNewFile && (await digestOf(location, signal));
 		// The file must not have changed while it was counted.
 		await requireUnchanged(location);
-		return {
+		const surveyed: Surveyed = {
 			location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
 			columns: source.columns,
 			...counted,
@@ -158,6 +159,7 @@ async function surveyAt(
 			summary: withWarnings({ ...summary, ...(byPerson && { persons: byPerson.summary }) }, warnings),
 			sketch: sketch && { ...sketch.finish(), ...(personSketch && { persons: personSketch.finish() }) },
 		};
+		return await withImages(surveyed, set, source, signal);
 	} finally {
 		await source.close();
 	}

@@ -1,0 +1,74 @@
+/** Identifies a table's images by their bytes. Its cells hold only their names, which can change or be reused. */
+import { hash } from "node:crypto";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { passEnded } from "../../../src/data/cancellation.ts";
+import { SmallestHashes } from "../../../src/data/hashing/smallestHashes.ts";
+import { addDigests } from "../../../src/data/split/splitSurvey.ts";
+import { ImageError, readImage } from "../../encoders/images.ts";
+import { MIN_MATCHES } from "./evidence.ts";
+import { MAX_PERSONS, sharesPersons } from "./personSketch.ts";
+import { DIGEST_RANGE, type Sketch } from "./sketch.ts";
+
+const DIGEST_BYTES = 6;
+/** A name that recurs among this many is read once. */
+const MAX_REMEMBERED = 2 ** 16;
+
+export interface SketchedImages {
+	readonly sample: NonNullable<Sketch["images"]>;
+	/** The sum, over all cells, of a hash of the name and its file's bytes. It adds up like a table's other digests. */
+	readonly digest: number;
+}
+
+/**
+ * Reads the named files. One that cannot be read is left out: its cell is a missing value, or the embedding pass reports it.
+ * @param key the node's secret 32-byte sketch key
+ * @param names the cells, in batches
+ * @throws AlthingError `data.pass_ended`, or a read error
+ */
+export async function sketchImages(
+	key: Uint8Array,
+	folder: string,
+	names: AsyncIterable<readonly string[]>,
+	signal: AbortSignal,
+): Promise<SketchedImages> {
+	const sample = new SmallestHashes(MAX_PERSONS, DIGEST_RANGE);
+	const termOf = async (name: string) => {
+		const file = await readImage(folder, name).catch((error: unknown) => {
+			if (!(error instanceof ImageError)) throw error;
+		});
+		if (file === undefined) return 0;
+		const bytes = hash("sha256", file, "buffer");
+		sample.add(numberOf(hashFields("althing/sketch-images/1", key, bytes)));
+		return numberOf(hashFields("althing/image-cell/1", name, bytes));
+	};
+
+	const terms = new Map<string, number>();
+	let digest = 0;
+	for await (const batch of names)
+		for (const name of batch) {
+			if (signal.aborted) throw passEnded(folder);
+			if (terms.size === MAX_REMEMBERED) terms.clear();
+			if (!terms.has(name)) terms.set(name, await termOf(name));
+			digest = addDigests(digest, terms.get(name)!);
+		}
+
+	const digests = sample.sample();
+	return { sample: { threshold: sample.threshold, digests }, digest };
+}
+
+function numberOf(digest: Uint8Array): number {
+	return Buffer.from(digest).readUIntLE(0, DIGEST_BYTES);
+}
+
+/** Whether two tables share enough of their distinct images to share an account, by the rule for persons. */
+export function sharesImages({ images }: Sketch, { images: others }: Sketch): boolean {
+	return images !== undefined && others !== undefined && sharesPersons(images, others);
+}
+
+/** Estimates the number of distinct images in both tables. It is 0 if the samples share too few for an estimate. */
+export function equalImagesIn({ images }: Sketch, { images: others }: Sketch): number {
+	if (images === undefined || others === undefined) return 0;
+	const shared = new Set(images.digests).intersection(new Set(others.digests)).size;
+	const rate = Math.min(images.threshold, others.threshold) / DIGEST_RANGE;
+	return rate < 1 && shared < MIN_MATCHES ? 0 : Math.round(shared / rate);
+}
