@@ -91,11 +91,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"--stream",
 				"stream the file instead of loading it into memory; required for large files of persons",
 			)
-			.option(
-				"--hidden <units>",
-				"train a neural network with one hidden layer of this size instead of a linear model",
-				positive,
-			)
+			.option("--hidden <units>", "train a neural network with one hidden layer of this size", positive)
 			.addOption(
 				new Option(
 					"--model <kind>",

@@ -16,12 +16,17 @@ import { axisOf, centred, type Explanation } from "../trees/explanation/effects.
 const POINTS = 32;
 /** Limits the memory for the probes, in inputs, and the work, in multiplications. */
 const MAX = { inputs: 2 ** 23, work: 2 ** 32 };
+/** The distance of a quantile from a whole number that it stands for, and of tied ones from each other over the bounds. */
+const NEAR_WHOLE = 0.05;
+const TIED = 1e-3;
 /** Outputs are float32, which resolves no smaller distance from a probability of 1. */
 const MIN_PROBABILITY = 1e-7;
 
 /** A column's cells, the last of which is for missing or unlisted values, and a code for each. */
 interface ProbedColumn extends ExplainedBins {
 	readonly codes: readonly number[];
+	/** Replaces a typical value that no record has. */
+	readonly usualCode?: number;
 }
 
 /** Returns why a network's columns have no effects to draw, or undefined if they have. */
@@ -53,9 +58,12 @@ export async function networkEffects(
 	const encoder = new FeatureEncoder(description.features);
 	const columns = encoder.layout.map((_, column) => probedColumn(encoder, column, typical));
 	const probes = columns.flatMap(({ codes }, column) => codes.map((code) => ({ column, code })));
+	const usual = typical.values.slice();
+	for (const [column, { usualCode }] of columns.entries())
+		if (usualCode !== undefined) encoder.write(column, usualCode, usual);
 	const features = new Float32Array(probes.length * encoder.width);
 	for (const [row, { column, code }] of probes.entries()) {
-		features.set(typical.values, row * encoder.width);
+		features.set(usual, row * encoder.width);
 		encoder.write(column, code, features, row * encoder.width);
 	}
 
@@ -114,6 +122,19 @@ function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalI
 	if (encoder.columns[column]!.kind === "yes-no")
 		return { codes: [0, 1, Number.NaN], edges: [0.5], shares: withMissing([1 - centre, centre]) };
 
+	const quantiles = typical.quantiles?.get(part.first)?.map(codeOf) ?? [];
+	const whole = wholeValues(quantiles, part.bounds);
+	if (whole !== undefined)
+		return {
+			codes: [...whole, Number.NaN],
+			usualCode: Math.round(centre),
+			edges: whole.slice(1).map((value) => value - 0.5),
+			shares: withMissing(
+				whole.map((value) => 0.5 + quantiles.filter((one) => Math.round(one) === value).length),
+			),
+			range: [whole[0]! - 0.5, whole.at(-1)! + 0.5],
+		};
+
 	const range = typical.ranges.get(part.first)!.map(codeOf) as unknown as Interval;
 	const along = (share: number) => range[0] + share * (range[1] - range[0]);
 	const codes = Array.from({ length: POINTS }, (_, point) => along((point + 0.5) / POINTS));
@@ -122,6 +143,25 @@ function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalI
 	const deviation = (range[1] - range[0]) / 5;
 	const weights = codes.map((code) => Math.exp(-(((code - centre) / deviation) ** 2) / 2));
 	return { codes: [...codes, Number.NaN], edges, shares: withMissing(weights), range };
+}
+
+/**
+ * Returns the values of a column of few whole numbers, such as 0 and 1, which shows in quantiles that gather at them. No
+ * record lies between these values, so the model's curve there is only noise.
+ */
+export function wholeValues(quantiles: readonly number[], [least, largest]: Interval): number[] | undefined {
+	const near = quantiles.filter((quantile) => Math.abs(quantile - Math.round(quantile)) < NEAR_WHOLE);
+	if (2 * near.length <= quantiles.length) return undefined;
+
+	const [first, last] = [Math.round(quantiles[0]!), Math.round(quantiles.at(-1)!)];
+	// Small fractions are all near zero too, but they do not coincide.
+	const isTied = quantiles.at(-1)! - quantiles[0]! < TIED * (largest - least);
+	if (last - first >= POINTS || (first === last && !isTied)) return undefined;
+
+	// Nearly all records have one value, so it is compared with a neighbor.
+	const start = first === last && first > 0 ? first - 1 : first;
+	const values = Array.from({ length: Math.max(2, last - first + 1) }, (_, i) => start + i);
+	return values.every((value) => value >= least && value <= largest) ? values : undefined;
 }
 
 /** Noise can make a measured share negative, or all of them. */

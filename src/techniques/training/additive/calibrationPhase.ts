@@ -7,12 +7,13 @@ import { calibrated, calibrationLength, calibrationWriter } from "../automatic/c
 import type { AdditiveState, PhaseRound, PhaseRules } from "./additiveState.ts";
 import { scoreEffect } from "./effects.ts";
 import { PAIR_VARIANCE } from "./pairs.ts";
-import { scorerOf, writeGradient } from "./scorer.ts";
+import { scorerOf } from "./scorer.ts";
 import type { Terms } from "./terms.ts";
 import { termWeights } from "./whitening.ts";
 
-/** The noise that the whole phase may add to the intercept and to the slope, in scales of the label. */
-const WANTED_NOISE = 0.02;
+/** About the noise that the whole phase adds to the intercept, in scales of the label. */
+const WANTED_NOISE = 0.025;
+const UNITS = { intercept: 0.8, slope: 0.6 };
 const CLIPPING_RANGE = [2, 200] as const;
 /** The variance of each before the first round. */
 const PRIOR_VARIANCE = 0.1;
@@ -36,12 +37,13 @@ export const calibrationPhase: PhaseRules = {
 
 		const { slope, offsets } = state.calibration;
 		const { mean, deviation } = scoreMoments(terms, state);
-		const [inputs, bound] = [Float64Array.of(1, 0), clippingNormOf(round)];
+		const bound = clippingNormOf(round);
 		return (row, into) => {
 			score(row);
-			inputs[1] = (scores[0]! - mean) / deviation;
-			residuals[0]! += (slope - 1) * scores[0]! + offsets[0]!;
-			writeGradient(inputs, residuals, bound, 1, into);
+			const residual = (residuals[0]! + (slope - 1) * scores[0]! + offsets[0]!) / bound;
+			// Clipped together, a large score would hide its row's residual from the intercept.
+			into[0] = UNITS.intercept * clamp(residual, -1, 1);
+			into[1] = UNITS.slope * clamp((residual * (scores[0]! - mean)) / deviation, -1, 1);
 		};
 	},
 
@@ -54,9 +56,10 @@ export const calibrationPhase: PhaseRules = {
 		const bound = clippingNormOf(round);
 		const noise = means.noise * bound;
 		const gain = 1 / (1 + PATIENCE * state.sums + (noise * noise) / PRIOR_VARIANCE);
-		const [shift, turn] = means.values.map((value) => -gain * bound * value);
-		const change = turn! / deviation;
-		const offset = offsets[0]! + shift! - change * mean;
+		const shift = (-gain * bound * means.values[0]!) / UNITS.intercept;
+		const turn = (-gain * bound * means.values[1]!) / UNITS.slope;
+		const change = turn / deviation;
+		const offset = offsets[0]! + shift - change * mean;
 		return { calibration: { ...state.calibration, slope: slope + change, offsets: Float64Array.of(offset) } };
 	},
 };

@@ -14,6 +14,8 @@ export interface TypicalInputs {
 	readonly values: Float32Array;
 	/** The range that holds most records, by the index of a numeric input. */
 	readonly ranges: ReadonlyMap<number, readonly [number, number]>;
+	/** Evenly spaced quantiles by the index of a numeric input, if they were measured. */
+	readonly quantiles?: ReadonlyMap<number, readonly number[]>;
 	/** A typical value of a numeric label, if it was measured. */
 	readonly label?: number | undefined;
 	/** Whether the values were measured during training. Otherwise they are the middle of the schema's bounds. */
@@ -36,14 +38,16 @@ export function typicalInputs(description: DatasetSchema, state: GlobalState): T
 function ofAdditive(description: DatasetSchema, stated: TypicalInputs, state: AdditiveState): TypicalInputs {
 	const terms = termsOf(description);
 	const [values, ranges] = [stated.values.slice(), new Map(stated.ranges)];
+	const quantiles = new Map<number, readonly number[]>();
 	for (const [curve, { knots, median }] of shapesOf(terms, state.quantiles).entries()) {
 		const { input } = terms.curves[curve]!;
 		values[input] = median;
+		quantiles.set(input, knots);
 		ranges.set(input, within(stated.ranges.get(input)!, knots[0]!, knots.at(-1)!));
 	}
 	for (const { input, firstTerm, size, factor } of terms.direct)
 		for (let i = 0; i < size; i++) values[input + i] = state.means[firstTerm + i]! / factor;
-	return { values, ranges, label: terms.label && state.label.center, isMeasured: true };
+	return { values, ranges, quantiles, label: terms.label && state.label.center, isMeasured: true };
 }
 
 function ofAutomatic(
