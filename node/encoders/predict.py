@@ -147,7 +147,10 @@ class Model:
             cells = [record[one.name] for record in records]
             texts = ["" if cell is None else unicodedata.normalize("NFC", str(cell)).strip() for cell in cells]
             if one.name in self._encoders:
-                values: list[Any] = [self._embedding(one.name, text, Path(image_folder)) for text in texts]
+                values: list[Any] = [
+                    self._embedding(one.name, text, Path(image_folder) / str(cell))
+                    for text, cell in zip(texts, cells, strict=True)
+                ]
             elif one.type in NUMBER_TYPES:
                 codes = MISSING_WORDS | {code.lower() for code in self.columns[one.name].get("missingValues", [])}
                 values = [[math.nan if text.lower() in codes else float(text)] for text in texts]
@@ -156,13 +159,13 @@ class Model:
             feeds[one.name] = np.array(values, dtype=NUMBER_TYPES.get(one.type, object))
         return self._head.run(None, feeds)[0]
 
-    def _embedding(self, name: str, cell: str, image_folder: Path) -> Any:
+    def _embedding(self, name: str, cell: str, image: Path) -> Any:
         column = self.columns[name]
         is_image = column["kind"] == "image"
         codes = {"", *(code.lower() for code in column.get("missingValues", [])), *(MISSING_WORDS if is_image else ())}
         if cell.lower() in codes:
             return np.zeros(column["width"])
-        sums = self._encoders[name](str(image_folder / cell) if is_image else cell)
+        sums = self._encoders[name](str(image) if is_image else cell)
         return sums / (np.linalg.norm(sums) or 1)
 
 

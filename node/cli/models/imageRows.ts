@@ -45,7 +45,7 @@ export async function withImages(
 		const row = structuredClone(given);
 		for (const { name, place, pixels, codeOf } of images) {
 			const key = Array.isArray(row) ? place : name;
-			const cell = String(Reflect.get(row, key) ?? "").trim();
+			const cell = String(Reflect.get(row, key) ?? "");
 			if (Number.isNaN(codeOf(cell))) continue;
 			try {
 				Reflect.set(row, key, (await shrinkImage(await readImage(folder, cell), pixels)).toString("base64"));

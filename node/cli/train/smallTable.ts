@@ -33,6 +33,8 @@ export interface OpenColumn {
  */
 const MAX_UNNAMED = { apart: 0.2, merged: 0.05, ofQuantity: 0.01 };
 const MAX_NUMERIC_CLASSES = 20;
+/** A count has at least this many values, of which the largest few are rare. */
+const COUNT = { values: 6, tail: 3, rareShare: 0.01 };
 /** A label with a larger share of numbers that are not integers is suggested as a quantity. */
 const MAX_FRACTIONS = 0.01;
 /** A column with a larger share of other values is suggested as a category, because yes-no would lose them. */
@@ -80,6 +82,8 @@ function isLabelFound(
 	const tally = columns.get(name)!;
 	const labelled = rows - tally.kinds.missing;
 	const unnamed = labelled - tally.countOf(label.classes);
+	// Merging would give the highest counts the label of the most frequent one.
+	if (isCount(tally)) return false;
 	const hasManyNumbers =
 		tally.kinds.number > tally.kinds.text && tally.values.keys.size > MAX_NUMERIC_CLASSES;
 	const limit = hasManyNumbers || isQuantity(tally) ? MAX_UNNAMED.ofQuantity : MAX_UNNAMED.apart;
@@ -114,13 +118,32 @@ function isBinary(tally: ColumnTally): boolean {
 
 /** Whether most records hold a number, and the numbers are not a small set of integers. */
 function isQuantity(tally: ColumnTally): boolean {
-	const whole = ["0", "1", ...tally.values.keys.keys()]
-		.filter((value) => /^[+-]?\d+$/.test(value))
-		.map((value) => tally.countOf([value]));
+	if (isCount(tally)) return true;
+
+	const whole = wholeNumbersOf(tally).map((value) => tally.countOf([value]));
 	const total = (counts: readonly number[]) => counts.reduce((sum, count) => sum + count, 0);
 	const inClasses = total(whole.sort((a, b) => b - a).slice(0, MAX_NUMERIC_CLASSES));
 	const { number, text } = tally.kinds;
 	return number > text && (inClasses < 0.9 * number || number - total(whole) > MAX_FRACTIONS * number);
+}
+
+function wholeNumbersOf({ values }: ColumnTally): string[] {
+	return ["0", "1", ...values.keys.keys()].filter((value) => /^[+-]?\d+$/.test(value));
+}
+
+/** Whether whole numbers begin at 0 and end in a thin tail, as counts do and class codes hardly do. */
+function isCount(tally: ColumnTally): boolean {
+	const { number, text } = tally.kinds;
+	const values = wholeNumbersOf(tally)
+		.filter((value) => tally.countOf([value]) > 0)
+		.sort((one, other) => Number(one) - Number(other));
+	const isRare = (value: string) => tally.countOf([value]) < COUNT.rareShare * number;
+	return (
+		number > text &&
+		values[0] === "0" &&
+		values.length >= COUNT.values &&
+		values.slice(-COUNT.tail).every(isRare)
+	);
 }
 
 const QUESTIONS = {

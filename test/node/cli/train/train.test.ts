@@ -336,3 +336,12 @@ it.each<[string, (row: number) => string]>([
 
 	expect(error).toMatchObject({ code: "train.too_few_records", facts: { columns: ["y"], epsilonSpent: 0 } });
 });
+
+it("asks for the bounds of a count instead of merging its tail into zero", TEST, async () => {
+	const visits = (row: number) =>
+		String(row % 50 === 0 ? 3 + ((row / 50) % 8) : [0, 0, 0, 0, 1, 1, 2][row % 7]);
+	const { error } = await attempt(wide(visits), { epsilon: 2 });
+
+	expect(error).toMatchObject({ code: "train.too_few_records", facts: { columns: ["y"], epsilonSpent: 0 } });
+	expect((error as Error).message).toContain("--bounds");
+});

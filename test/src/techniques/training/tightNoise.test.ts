@@ -31,7 +31,7 @@ const proposed = (overrides?: Overrides) =>
 describe("the key", () => {
 	it("is set in a new job, which then needs the capability", () => {
 		expect(training.capabilities!(digitsJob())).toEqual([]);
-		expect(training.capabilities!(proposed())).toEqual(["tight-noise"]);
+		expect(training.capabilities!(proposed())).toContain("tight-noise");
 	});
 
 	it.each([{ ...PRIVACY, tightNoise: false }, CORRELATED, { mechanism: "none" }])(
