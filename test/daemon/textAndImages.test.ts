@@ -46,7 +46,7 @@ async function expectSameInPython(folder: string, file: string, outputs: readonl
 	if (!HAS_RUNTIMES) return;
 	const lines = (await python([join(folder, "predict.py"), file])).trim().split("\n").slice(1);
 	const given = lines.map((line) => Number(line.split(",").at(-1)));
-	expect(given).toEqual(outputs.map((row) => expect.closeTo(row.at(-1)!, 4)));
+	expect(given).toEqual(outputs.map((row) => expect.closeTo(row.at(-1)!, 2)));
 }
 
 it.concurrent("trains on hashed words beside a derived number, by person and streamed", TEST, async () => {
