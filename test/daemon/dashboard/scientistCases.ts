@@ -34,6 +34,7 @@ function formCases(stage: Stage): void {
 		const page = await stage.open("data_scientist", "#/new-job");
 		await field(page, "Dataset").selectOption("digits-8x8");
 		await field(page, "Name").fill("from-the-form");
+		await field(page, "Model").selectOption("softmax_regression");
 		for (const [label, wrong, right] of [
 			["Rounds", "many", "2"],
 			["Epsilon", "90", "0.5"],
