@@ -37,7 +37,9 @@ export class Member implements Machine<TrainingMessage, never, never, never> {
 		this.#others = electorate.members.filter((peer) => peer !== self);
 		const membership = new Membership({ self: { peer: self }, electorate } as never);
 		const advance = (_out: Collector, _record: unknown, next: Checkpoint) => (chain.head = next);
-		this.#recovery = new Recovery({ catchUp: this.catchUp, membership, chain, rounds: { advance } } as never);
+		// No round runs here, so there is none to concede.
+		const rounds = { advance, concede: () => {} };
+		this.#recovery = new Recovery({ catchUp: this.catchUp, membership, chain, rounds } as never);
 	}
 
 	start(): Step {
