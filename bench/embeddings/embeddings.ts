@@ -8,11 +8,8 @@ import { AlthingError } from "../../crypto/error.ts";
 import { encodersFolderOf } from "../../node/encoders/installed.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
-import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../testnet/freePort.ts";
-import { createReporter } from "../../testnet/reporter.ts";
 import type { Bench, Cell } from "../bench.ts";
-import { withDaemonsOf } from "../daemons/builtDaemons.ts";
+import { withFederation } from "../daemons/federated.ts";
 
 type Options = {
 	records: string;
@@ -58,40 +55,16 @@ export const embeddings: Bench<Options> = {
 	],
 	async run(options) {
 		const rows: Record<string, Cell>[] = [];
-		const noRecords = { name: "none", rows: 0, summary: "", write: async () => undefined };
 		for (const records of options.records.split(","))
 			for (const encoder of records === "digits" ? [options.image] : options.text.split(","))
 				rows.push(
-					await withDaemonsOf("embeddings", new Array(SITES).fill(noRecords), async (daemons, signal) => {
-						await federate(daemons, signal);
-						return measure(daemons, records, encoder, options);
-					}),
+					await withFederation("embeddings", { nodes: SITES, epsilon: EPSILON }, (daemons) =>
+						measure(daemons, records, encoder, options),
+					),
 				);
 		return [{ title: "Three organizations", rows }];
 	},
 };
-
-async function federate(daemons: readonly Daemon[], signal: AbortSignal): Promise<void> {
-	for (const { organization } of daemons) {
-		const configuration = {
-			organization: { name: organization.name },
-			network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
-			policy: { autoApproveJobs: true, autoApproveMembers: true },
-			health: { port: 0 },
-		};
-		await writeFile(organization.configFile, stringify(configuration), { mode: 0o600 });
-	}
-	await Promise.all(daemons.map((daemon) => daemon.start(signal)));
-
-	const promise = { mechanism: "distributed_gaussian", epsilon: EPSILON, delta: 1e-6 } as const;
-	await foundFederation(
-		daemons,
-		{ traits: { promise } },
-		createReporter(true, { write: () => true }),
-		signal,
-	);
-	await linkedUp(daemons, signal);
-}
 
 async function measure(daemons: readonly Daemon[], records: string, encoder: string, options: Options) {
 	const folder = resolve(options.folder, records);

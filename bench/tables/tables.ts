@@ -1,16 +1,10 @@
-/** Measures what `althing train` makes of raw files at its default settings, against scikit-learn without privacy. */
-import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { stringify } from "yaml";
 import { hasCode } from "../../crypto/error.ts";
 import { MODEL_KINDS } from "../../node/cli/train/models.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
-import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../testnet/freePort.ts";
-import { createReporter } from "../../testnet/reporter.ts";
 import type { Bench, Cell } from "../bench.ts";
-import { withDaemonsOf } from "../daemons/builtDaemons.ts";
+import { withFederation } from "../daemons/federated.ts";
 import { type Journey, predict, trainAlone, trainTogether } from "./journeys.ts";
 import { type RawTable, type Scores, type Script, score, writeTables } from "./rawTables.ts";
 
@@ -92,10 +86,7 @@ function measureAll(
 	script: Script,
 	raw: readonly RawTable[],
 ): Promise<(Measurement | undefined)[]> {
-	const noRecords = { name: "none", rows: 0, summary: "", write: async () => undefined };
 	const use = async (daemons: readonly Daemon[], signal: AbortSignal) => {
-		await start(daemons, signal);
-
 		const journey = { ...command, daemons, signal };
 		const measured: (Measurement | undefined)[] = [];
 		for (const table of raw) {
@@ -115,31 +106,7 @@ function measureAll(
 		}
 		return measured;
 	};
-	return withDaemonsOf("tables", new Array(nodes).fill(noRecords), use, command.program);
-}
-
-/** Starts the daemons, and federates them if they are several. Only addresses and approvals are configured. */
-async function start(daemons: readonly Daemon[], signal: AbortSignal): Promise<void> {
-	for (const { organization } of daemons) {
-		const configuration = {
-			organization: { name: organization.name },
-			network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
-			policy: { autoApproveJobs: true, autoApproveMembers: true },
-			health: { port: 0 },
-		};
-		await writeFile(organization.configFile, stringify(configuration), { mode: 0o600 });
-	}
-	await Promise.all(daemons.map((daemon) => daemon.start(signal)));
-	if (daemons.length === 1) return;
-
-	const promise = { mechanism: "distributed_gaussian", epsilon: EPSILON, delta: 1e-6 } as const;
-	await foundFederation(
-		daemons,
-		{ traits: { promise } },
-		createReporter(true, { write: () => true }),
-		signal,
-	);
-	await linkedUp(daemons, signal);
+	return withFederation("tables", { nodes, epsilon: EPSILON, program: command.program }, use);
 }
 
 function rowOf(table: RawTable, runs: readonly (Measurement | undefined)[]): Record<string, Cell> {

@@ -1,0 +1,53 @@
+/** Daemons without datasets, as an operator would first start them. */
+import { writeFile } from "node:fs/promises";
+import { stringify } from "yaml";
+import type { Daemon } from "../../testnet/daemon.ts";
+import { foundFederation, linkedUp } from "../../testnet/founding.ts";
+import { freePort } from "../../testnet/freePort.ts";
+import { createReporter } from "../../testnet/reporter.ts";
+import { withDaemonsOf } from "./builtDaemons.ts";
+
+interface Fleet {
+	readonly nodes: number;
+	/** What the federation's charter promises for each job. */
+	readonly epsilon: number;
+	/** The `althing.mjs` of another build. */
+	readonly program?: string;
+}
+
+const NO_RECORDS = { name: "none", rows: 0, summary: "", write: async () => undefined };
+
+/** Like {@link withDaemonsOf}, but starts the daemons, and federates them if they are several. */
+export function withFederation<Result>(
+	name: string,
+	{ nodes, epsilon, program }: Fleet,
+	use: (daemons: readonly Daemon[], stopping: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+	const useStarted: typeof use = async (daemons, stopping) => {
+		await start(daemons, stopping);
+		if (nodes > 1) await federate(daemons, epsilon, stopping);
+		return use(daemons, stopping);
+	};
+	return withDaemonsOf(name, new Array(nodes).fill(NO_RECORDS), useStarted, program);
+}
+
+/** Only addresses and approvals are configured. */
+async function start(daemons: readonly Daemon[], signal: AbortSignal): Promise<void> {
+	for (const { organization } of daemons) {
+		const configuration = {
+			organization: { name: organization.name },
+			network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
+			policy: { autoApproveJobs: true, autoApproveMembers: true },
+			health: { port: 0 },
+		};
+		await writeFile(organization.configFile, stringify(configuration), { mode: 0o600 });
+	}
+	await Promise.all(daemons.map((daemon) => daemon.start(signal)));
+}
+
+async function federate(daemons: readonly Daemon[], epsilon: number, signal: AbortSignal): Promise<void> {
+	const promise = { mechanism: "distributed_gaussian", epsilon, delta: 1e-6 } as const;
+	const silent = createReporter(true, { write: () => true });
+	await foundFederation(daemons, { traits: { promise } }, silent, signal);
+	await linkedUp(daemons, signal);
+}
