@@ -1,9 +1,11 @@
 /** Detects the format of a data file from its first bytes. The file name is ignored. */
-import { open } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";
 import { encodingOf } from "../../../src/data/textEncoding.ts";
 import { bytesIfSmall } from "./fileCalls.ts";
+import { MAX_LINE_BYTES } from "./limits.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
 
 export interface FileKind {
@@ -24,9 +26,7 @@ const JSON_START =
 
 /** @throws AlthingError `data.unreadable`, `data.empty`, or `data.wrong_format` with the detected format */
 export async function fileKind(path: string): Promise<FileKind> {
-	const packed = bytesIfSmall(path)?.subarray(0, LOOKED_AT_BYTES) ?? (await firstBytes(path));
-	const gzip = packed[0] === 0x1f && packed[1] === 0x8b;
-	const first = gzip ? await unpackedStart(path, packed) : packed;
+	const { first, gzip } = await startOf(path, LOOKED_AT_BYTES);
 	if (first.length === 0) throw empty(path);
 	const text = first.toString("latin1");
 	const isZip = text.startsWith("PK\x03\x04");
@@ -38,7 +38,9 @@ export async function fileKind(path: string): Promise<FileKind> {
 		return { kind: isZip ? "zip" : "parquet", gzip };
 	}
 	if (IDX.some((start) => text.startsWith(start))) return { kind: "idx", gzip };
-	const other = otherFormatOf(text) ?? (isBinary(first) ? UNKNOWN_BINARY : undefined);
+	let other = otherFormatOf(text) ?? (isBinary(first) ? UNKNOWN_BINARY : undefined);
+	if (other?.needsWholeLine)
+		other = otherFormatOf((await startOf(path, LOOKED_AT_BYTES + MAX_LINE_BYTES)).first.toString("latin1"));
 	if (other !== undefined) throw wrongFormat(path, other);
 	return { kind: JSON_START.test(text) ? "json" : "text", gzip };
 }
@@ -50,37 +52,25 @@ function isBinary(start: Buffer): boolean {
 	return controls.length > Math.max(4, start.length / 20);
 }
 
-async function firstBytes(path: string): Promise<Buffer> {
-	const file = await open(path).catch((cause: NodeJS.ErrnoException) => {
-		throw unreadable(path, cause.code ?? "unknown reason", cause);
-	});
-	try {
-		const { buffer, bytesRead } = await file.read(Buffer.alloc(LOOKED_AT_BYTES), 0, LOOKED_AT_BYTES, 0);
-		if (bytesRead === 0) throw empty(path);
-		return buffer.subarray(0, bytesRead);
-	} catch (error) {
-		// A directory can be opened, but reading it fails.
-		if (error instanceof AlthingError) throw error;
-		throw unreadable(path, (error as NodeJS.ErrnoException).code ?? "unknown reason", error);
-	} finally {
-		await file.close();
-	}
-}
+/** Returns up to this many bytes from the start of a file, after any decompression. */
+async function startOf(path: string, bytes: number): Promise<{ first: Buffer; gzip: boolean }> {
+	const packed =
+		bytesIfSmall(path)?.subarray(0, bytes) ??
+		(await buffer(createReadStream(path, { start: 0, end: bytes - 1 })).catch(
+			(cause: NodeJS.ErrnoException) => {
+				throw unreadable(path, cause.code ?? "unknown reason", cause);
+			},
+		));
+	if (packed[0] !== 0x1f || packed[1] !== 0x8b) return { first: packed, gzip: false };
 
-/** Decompresses the start of a gzip file. */
-async function unpackedStart(path: string, packed: Buffer): Promise<Buffer> {
-	const gunzip = createGunzip();
+	const gunzip = createGunzip({ chunkSize: bytes });
 	const unpacked = Promise.withResolvers<Buffer>();
 	gunzip.once("data", unpacked.resolve);
 	// Truncated input yields its data first and then an error, which is ignored once resolved.
-	gunzip.once("error", () => unpacked.reject(brokenGzip(path)));
+	gunzip.on("error", () => unpacked.reject(brokenGzip(path)));
 	gunzip.once("end", () => unpacked.resolve(Buffer.alloc(0)));
 	gunzip.end(packed);
-	try {
-		return (await unpacked.promise).subarray(0, LOOKED_AT_BYTES);
-	} finally {
-		gunzip.destroy();
-	}
+	return { first: await unpacked.promise.finally(() => gunzip.destroy()), gzip: true };
 }
 
 export function unreadable(path: string, why: string, cause?: unknown): AlthingError {

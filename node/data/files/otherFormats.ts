@@ -5,6 +5,8 @@ export interface OtherFormat {
 	readonly what: string;
 	/** @param file the path, quoted for a shell */
 	readonly advice: (file: string) => string;
+	/** Set if a table can begin alike, so that only the end of a line tells them apart. */
+	readonly needsWholeLine?: true;
 }
 
 const unpack = () => "Unpack it and add the file inside.";
@@ -46,8 +48,9 @@ const FEATHER = {
 const JSON_START = String.raw`(?!.*[}\]][\t|;])(?:\{ *"[^\t\n]*(?:\} *\r?\n|$)|\[\s*\{)`;
 
 /** Matches JSON below lines that begin with a pattern. */
-function jsonBelow(line: string): RegExp {
-	return new RegExp(String.raw`^(?:\xef\xbb\xbf)?\s*(?:(?:${line})[^\n]*\n\s*)+${JSON_START}`);
+function jsonBelow(line: string) {
+	const has = new RegExp(String.raw`^(?:\xef\xbb\xbf)?\s*(?:(?:${line})[^\n]*\n\s*)+${JSON_START}`);
+	return { has, needsWholeLine: true } as const;
 }
 
 const SIGNATURES: readonly Signature[] = [
@@ -95,12 +98,12 @@ const SIGNATURES: readonly Signature[] = [
 	},
 	{ has: /^(?:\xef\xbb\xbf)?<\?xml/, what: "an XML document", advice: saveAsTable },
 	{
-		has: jsonBelow(String.raw`#|//|/\*`),
+		...jsonBelow(String.raw`#|//|/\*`),
 		what: "JSON with comments",
 		advice: () => "Remove the comment lines.",
 	},
 	{
-		has: jsonBelow("```|~~~"),
+		...jsonBelow("```|~~~"),
 		what: "JSON in a Markdown code block",
 		advice: () => "Remove the lines that open and close the block.",
 	},
