@@ -22,13 +22,23 @@ export function requireLikely(description: DatasetSchema, summary: DataSummary):
 
 /** Returns the exact counts and the warnings. */
 export function reportOf(found: DataSummary): { summary: Summary; warnings: string[] } {
-	const { rows, columns, persons, unseenClasses, nonRecords = [], warnings = [] } = found;
+	const { rows, columns, persons, unseenClasses, nonRecords = [], repetitions = [], warnings = [] } = found;
 	const doubts = doubtful(found).map(
 		(doubt) => `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`,
 	);
+	const rowWarnings = [
+		...nonRecords.map((one) => ({ kind: one.kind, message: nonRecordWarning(one) })),
+		...repetitions,
+	];
 	return {
-		summary: { rows, columns: [...columns], ...(persons && { persons }), unseenClasses: [...unseenClasses] },
-		warnings: [...doubts, ...manyCells(found), ...nonRecords.map(nonRecordWarning), ...warnings],
+		summary: {
+			rows,
+			columns: [...columns],
+			...(persons && { persons }),
+			unseenClasses: [...unseenClasses],
+			...(rowWarnings.length > 0 && { rowWarnings }),
+		},
+		warnings: [...doubts, ...manyCells(found), ...rowWarnings.map(({ message }) => message), ...warnings],
 	};
 }
 

@@ -2,6 +2,7 @@
 
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
+import type { RowWarning } from "../../src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";
 import { COUNTED_TWICE, type FileSamples, repetitionsAmong } from "../../src/data/survey/repeatedRecords.ts";
 import { isIdentifierName } from "./describing/identifiers.ts";
@@ -18,10 +19,11 @@ const MIN_DISTINCT_SHARE = 0.75;
 export function repeatedKeyWarning(
 	columns: readonly string[],
 	{ keys, maxRows, isPartial }: RepeatedKeys,
-): string {
+): RowWarning {
 	const atLeast = isPartial ? "at least " : "";
 	const advice = personAdvice(columns.length === 1 ? columns[0]! : "COLUMN");
-	return `The key "${columns.join(", ")}" repeats: ${atLeast}${keys} ${keys === 1 ? "key has" : "keys have"} more than one row, and the most frequent has ${atLeast}${maxRows}. Jobs that join records by key refuse repeated keys. ${advice}`;
+	const message = `The key "${columns.join(", ")}" repeats: ${atLeast}${keys} ${keys === 1 ? "key has" : "keys have"} more than one row, and the most frequent has ${atLeast}${maxRows}. Jobs that join records by key refuse repeated keys. ${advice}`;
+	return { kind: "repeatedKey", message };
 }
 
 /** Whether two different records are unlikely to have equal rows. */
@@ -46,7 +48,7 @@ export function repeatedFileWarnings(
 	folder: FolderLocation,
 	samples: FileSamples,
 	isIdentified: boolean,
-): string[] {
+): RowWarning[] {
 	const found = new Map(
 		repetitionsAmong(samples.files, samples.rate, isIdentified).map((one) => [one.part, one]),
 	);
@@ -62,9 +64,8 @@ export function repeatedFileWarnings(
 			`${nameOf(part)} has ${samples.rate < 1 ? "about " : ""}${rows} of ${nameOf(earlier)}`,
 	);
 	if (files.length === 0) return [];
-	return [
-		`Files repeat records of earlier files: ${shortList(files)}. ${COUNTED_TWICE} Export the table to an empty folder.`,
-	];
+	const message = `Files repeat records of earlier files: ${shortList(files)}. ${COUNTED_TWICE} Export the table to an empty folder.`;
+	return [{ kind: "repeatedRecords", message }];
 }
 
 /** Estimates the number of rows that two tables with the same columns have in common beyond chance. */

@@ -26,5 +26,14 @@ export const summary = z.object({
 	/** The number of persons, and the median and maximum of rows per person. */
 	persons: z.object({ count, medianRows: count, maxRows: count }).optional(),
 	unseenClasses: z.array(z.string()),
+	/** The warnings about rows that repeat or are no records, each with its kind. */
+	rowWarnings: z
+		.array(
+			z.object({
+				kind: z.enum(["totals", "notes", "repeatedKey", "repeatedId", "repeatedRecords"]),
+				message: z.string(),
+			}),
+		)
+		.optional(),
 });
 export type Summary = z.infer<typeof summary>;

@@ -1,12 +1,8 @@
 /** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { isNonRecordWarning } from "../../../src/data/survey/nonRecords.ts";
-import { COUNTED_TWICE } from "../../../src/data/survey/repeatedRecords.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
-import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import type { Output } from "../common/output.ts";
@@ -160,12 +156,8 @@ export function checkRequest({ options }: Run, prepared: Prepared): ParamsOf<"tr
 }
 
 /** Returns the warnings of a registration about columns that seem to identify persons, and rows that repeat or are no records. */
-export function rowWarnings({ records, warnings = [] }: DatasetDetail): string[] {
-	const { features, ignore = [] } = datasetSchemaShape.parse(records);
-	const possible = new Set(
-		[...columnsOf(features).map(({ name }) => name), ...ignore].map(repeatedIdWarning),
-	);
-	return warnings.filter(
-		(warning) => possible.has(warning) || isNonRecordWarning(warning) || warning.includes(COUNTED_TWICE),
-	);
+export function rowWarnings({ summary }: DatasetDetail): string[] {
+	return (summary?.rowWarnings ?? [])
+		.filter(({ kind }) => kind !== "repeatedKey")
+		.map(({ message }) => message);
 }

@@ -15,7 +15,7 @@ import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { changed, isLegacySplit, personSplitter } from "../../../src/data/split/split.ts";
 import { nonRecordRefusal } from "../../../src/data/survey/nonRecords.ts";
-import { type DataSummary, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
+import { type DataSummary, type RowWarning, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
 import { unusable } from "../../../src/data/survey/unusableRecords.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
@@ -131,13 +131,13 @@ async function surveyAt(
 		};
 		const counted = await countSplit();
 		const sampler = mapper && idSampler(set, mapper);
-		const warnings = totals.ids
+		const repetitions = totals.ids
 			? await repetitionWarnings(source, local, keys.finish(), totals.ids, signal, sampler)
 			: [];
 		const files =
 			location.kind === "folder" && location.files.map((file, i) => ({ ...file, ...totals.files[i] }));
 		if (files && totals.samples)
-			warnings.push(
+			repetitions.push(
 				...repeatedFileWarnings(
 					{ ...location, files },
 					totals.samples,
@@ -156,7 +156,11 @@ async function surveyAt(
 			content: `${allColumns}/${summary.rows}/${records.content}`,
 			fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
 			trainingRows: summary.rows - counted.heldOutRows,
-			summary: withWarnings({ ...summary, ...(byPerson && { persons: byPerson.summary }) }, warnings),
+			summary: {
+				...summary,
+				...(byPerson && { persons: byPerson.summary }),
+				...(repetitions.length > 0 && { repetitions }),
+			},
 			sketch: sketch && { ...sketch.finish(), ...(personSketch && { persons: personSketch.finish() }) },
 		};
 		return await withImages(surveyed, set, source, signal);
@@ -173,10 +177,13 @@ async function repetitionWarnings(
 	screen: IdScreen,
 	signal: AbortSignal,
 	sampler: IdSampler | undefined,
-): Promise<string[]> {
+): Promise<RowWarning[]> {
 	const key = keyColumnsOf(description);
 	const ids = await repeatedIdsIn(source, screen.suspects(), signal, sampler);
-	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ids.map(repeatedIdWarning)];
+	return [
+		...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []),
+		...ids.map((column) => ({ kind: "repeatedId", message: repeatedIdWarning(column) }) as const),
+	];
 }
 
 /** A delivery's mapping may rename the person column, and the split stays the same. */

@@ -103,11 +103,6 @@ export function nonRecordRefusal({ kind, where }: NonRecordFinding): string {
 	return `${FINDINGS[kind].what} (${where}): remove those first, and do not fill them in.`;
 }
 
-/** Recognizes a {@link nonRecordWarning} in an RPC result, whose warnings are plain texts. */
-export function isNonRecordWarning(warning: string): boolean {
-	return Object.values(FINDINGS).some(({ what }) => warning.startsWith(what));
-}
-
 /** A row with the codes of all its columns. */
 type CodedRow = Omit<KeptRow, "hasGap"> & { readonly codes: readonly number[] };
 

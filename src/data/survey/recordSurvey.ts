@@ -25,6 +25,12 @@ export interface ColumnSummary {
 	readonly where?: Partial<Record<(typeof FINDINGS)[number], string>>;
 }
 
+/** A sign that a row is not exactly one person's only record, which epsilon assumes. */
+export interface RowWarning {
+	readonly kind: NonRecordFinding["kind"] | "repeatedKey" | "repeatedId" | "repeatedRecords";
+	readonly message: string;
+}
+
 export interface DataSummary {
 	readonly rows: number;
 	readonly columns: readonly ColumnSummary[];
@@ -33,6 +39,7 @@ export interface DataSummary {
 	/** Classes of the public list that no record has. */
 	readonly unseenClasses: readonly string[];
 	readonly nonRecords?: readonly NonRecordFinding[];
+	readonly repetitions?: readonly RowWarning[];
 	/** Readings that the operator should check. */
 	readonly warnings?: readonly string[];
 }

@@ -397,11 +397,17 @@ class DatasetDetailSummaryPersons(TypedDict):
     maxRows: int
 
 
+class DatasetDetailSummaryRowWarnings(TypedDict):
+    kind: Literal["totals", "notes", "repeatedKey", "repeatedId", "repeatedRecords"]
+    message: str
+
+
 class DatasetDetailSummary(TypedDict):
     rows: int
     columns: List[DatasetDetailSummaryColumns]
     persons: NotRequired[DatasetDetailSummaryPersons]
     unseenClasses: List[str]
+    rowWarnings: NotRequired[List[DatasetDetailSummaryRowWarnings]]
 
 
 class DatasetDetail(TypedDict):

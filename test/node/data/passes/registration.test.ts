@@ -80,7 +80,9 @@ describe("registering a folder in shards", { tags: "slow" }, () => {
 		expect(alone.occurrences?.repeatedRows).toBe(30);
 		expect(alone.summary.unseenClasses).toEqual(["maybe"]);
 		expect(alone.summary.columns[0]!.where).toEqual({ outside: "line 2 of 2.csv" });
-		expect(alone.summary.warnings?.join()).toMatch(/30 keys have.*"patient_id" looks like/);
+		expect(alone.summary.repetitions?.map(({ message }) => message).join()).toMatch(
+			/30 keys have.*"patient_id" looks like/,
+		);
 		for (const digest of ["content", "fingerprint"] as const) {
 			const sum = (alone.location as FolderLocation).files.reduce(
 				(all, one) => (all + one[digest]!) % 2 ** 52,
