@@ -138,22 +138,26 @@ function uncomparedWarning(dataset: RegisteredDataset): string[] {
 	const others = dataset.uncompared.join(", ");
 	const why =
 		trainerOf(dataset) === undefined
-			? `It could not be compared with ${others} conclusively, and may have grown from those records: it has the same source or all of their rows, or they can no longer be read`
+			? `It could not be compared with ${others} conclusively, and may have grown from those records: it has the same source, all of their rows or many of them with added ids, or they can no longer be read`
 			: `The node cannot recognize a trainer's records after their preprocessing has changed, so it may have those of ${others}`;
 	return [
 		`${why}. It has a new privacy budget. If it has the same records, remove it and add it under a new name with \`--budget-of DATASET --reason TEXT\`.`,
 	];
 }
 
-function budgetWarning({ name, account, overlaps, budgetChosen, description }: RegisteredDataset): string[] {
+function budgetWarning(dataset: RegisteredDataset): string[] {
+	const { name, account, overlaps, isAlike, budgetChosen, description } = dataset;
 	if (budgetChosen)
 		return [
 			`The operator assigned it to budget ${account ?? name}. That budget does not count what other budgets spend on the same records.`,
 		];
 	const shared = description.person === undefined ? "records" : "persons";
+	const why = isAlike
+		? `It may have records of dataset ${overlaps}: it lacks their ids, and many rows are otherwise equal. So`
+		: `Its ${shared} overlap those of dataset ${overlaps}, and`;
 	if (overlaps !== undefined)
 		return [
-			`Its ${shared} overlap those of dataset ${overlaps}, and it shares its budget (${account}): a charge to either counts against both. If they are different ${shared}, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,
+			`${why} it shares its budget (${account}): a charge to either counts against both. If they are different ${shared}, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,
 		];
 	return account === undefined
 		? []

@@ -48,6 +48,8 @@ export const registeredSchema = z.strictObject({
 	deliveryAccounts: deliveryAccountsSchema.optional(),
 	/** The overlapping dataset whose account this dataset joined. Absent for an exact copy of the original. */
 	overlaps: z.string().optional(),
+	/** Set if that overlap is only possible, because this dataset lacks the ids. */
+	isAlike: z.literal(true).optional(),
 	/** The datasets that this one could not be compared with conclusively when it got a new account. */
 	uncompared: z.array(z.string()).optional(),
 	/** Set if the operator chose the account with `--budget-of`. */

@@ -58,6 +58,7 @@ export async function assignBudget(
 	});
 	const others = matches.map(({ dataset }) => dataset).filter((other) => other !== name);
 	const overlaps = original === undefined ? (before?.overlaps ?? others[0]) : original.overlaps;
+	const isAlike = matches.find(({ dataset }) => dataset === overlaps)?.isAlike ?? original?.isAlike;
 	const isChosen = budgetOf !== undefined || (before?.budgetChosen ?? false);
 	// A name keeps its budget, which is new to records that come from another account.
 	const isNewToRecords = before === undefined ? account === name : matches.length === 0;
@@ -72,7 +73,9 @@ export async function assignBudget(
 		...read.dataset,
 		...(account === name ? {} : { account }),
 		...(deliveryAccounts.length > 1 && { deliveryAccounts }),
-		...(account === name || isChosen || overlaps === undefined ? {} : { overlaps }),
+		...(account === name || isChosen || overlaps === undefined
+			? {}
+			: { overlaps, ...(isAlike && { isAlike }) }),
 		...(isChosen || unchecked.size === 0 ? {} : { uncompared: [...unchecked] }),
 		...(isChosen ? { budgetChosen: true } : {}),
 	};

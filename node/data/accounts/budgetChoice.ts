@@ -6,6 +6,8 @@ import { accountOf, type RegisteredDataset } from "../registered.ts";
 export interface Match {
 	readonly dataset: string;
 	readonly account: string;
+	/** Set if it only may have them, because the new records lack its ids. */
+	readonly isAlike?: true;
 }
 
 /** The operator's explicit choice of a budget, which overrides the one that the records suggest. */
@@ -71,9 +73,10 @@ export function chooseBudget(
 	}
 	const others = matches.map(({ dataset }) => dataset);
 	const isOwn = before !== undefined && !matches.some(({ account }) => account === accountOf(before));
+	const overlap = matches.some(({ isAlike }) => isAlike) ? "may overlap" : "overlap";
 	const conflict = isOwn
-		? `The name ${name} keeps the budget it had before, but these records overlap those of ${others.join(", ")}`
-		: `The records of ${name} overlap those of ${others.join(", ")}`;
+		? `The name ${name} keeps the budget it had before, but these records ${overlap} those of ${others.join(", ")}`
+		: `The records of ${name} ${overlap} those of ${others.join(", ")}`;
 	throw new AlthingError(
 		"data.several_budgets",
 		`${conflict}. That makes ${accounts.size} privacy budgets (${[...accounts].join(", ")}), and a dataset can be charged to only one. Nothing was registered. ${isOwn ? "Use another name" : "Register the parts separately"}, or choose one budget with \`althing data add ... --budget-of DATASET --reason TEXT\` and lower its limit by what the others spend.`,

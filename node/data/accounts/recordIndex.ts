@@ -125,6 +125,7 @@ export class RecordIndex {
 			dataset: other.name,
 			account: accountOf(other),
 		}));
+		const alike: Match[] = [];
 		const batch: (Match & { readonly sketch: Sketch })[] = [];
 		const compareBatch = async () => {
 			const compared = batch.splice(0);
@@ -139,6 +140,7 @@ export class RecordIndex {
 				if (found[i] === "distinct") continue;
 				// A source that still has all its earlier rows has grown, however common they are.
 				if (found[i] === "overlaps" || atSource.some(({ name }) => name === dataset)) note(dataset, account);
+				else if (found[i] === "lostIds") alike.push({ dataset, account, isAlike: true });
 				else doubts.push({ dataset, account });
 			}
 		};
@@ -153,6 +155,7 @@ export class RecordIndex {
 		for (const other of registered())
 			if (!matches.has(accountOf(other)) && (await this.#isResaved(other, added)))
 				note(other.name, accountOf(other));
+		for (const match of alike) if (!matches.has(match.account)) matches.set(match.account, match);
 		const uncompared = doubts.filter(({ account }) => !matches.has(account));
 		return { matches: [...matches.values()], uncompared };
 	}

@@ -35,20 +35,23 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const { dataset, related, isVouched } = compared;
 	requireNewToDataset(added, compared);
 	const hasRows = ({ rows }: Related) => rows === "same" || (rows === "overlaps" && !isVouched);
+	const mayHaveRows = (one: Related) => hasRows(one) || (isAlike(one) && !isVouched);
+	// A delivery that lacks the id column gets no new budget anyway.
+	const isSuspected = ({ rows, persons }: Related) =>
+		persons === "many" || (rows === "lostIds" && added.accounts.length === 0);
 	const isOwn = ({ account }: Related) => account === accountOf(dataset);
-	const foreign = related.filter(
-		(one) => !isOwn(one) && (hasRows(one) || (one.persons === "many" && !isVouched)),
-	);
+	const foreign = related.filter((one) => !isOwn(one) && (hasRows(one) || (isSuspected(one) && !isVouched)));
 	if (foreign.length > 0) {
 		const isExact = foreign.some(({ rows }) => rows === "same");
+		const has = foreign.every((one) => isAlike(one) && one.persons !== "many") ? "may have" : "has";
 		throw new AlthingError(
 			"data.several_budgets",
-			`The delivery has records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. Use them under that name.${isExact ? "" : ` ${VOUCH}`}`,
+			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. Use them under that name.${isExact ? "" : ` ${VOUCH}`}`,
 			{ datasets: foreign.map((one) => one.dataset) },
 		);
 	}
 	const isSingle = ({ union }: Related) => union === undefined;
-	const matches = related.filter((one) => isOwn(one) && hasRows(one));
+	const matches = related.filter((one) => isOwn(one) && mayHaveRows(one));
 	// A union matches whenever one of its deliveries does, and would bring the accounts of all.
 	const own = matches.some(isSingle) ? matches.filter(isSingle) : matches;
 	const paidBy = ({ deliveryAccounts: accounts = FIRST_DELIVERY }: Related) => ({ accounts });
@@ -62,6 +65,10 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 		mayChangeSides: own.length > 0,
 		warnings: [...(doubts.length === 0 ? [] : [doubt]), ...repetitionWarning(compared)],
 	};
+}
+
+function isAlike({ rows }: Related): boolean {
+	return rows === "lostIds" || rows === "gainedIds";
 }
 
 function equalRowsOf(delivery: Delivery, related: readonly Related[]): number {
@@ -174,6 +181,17 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 	);
 	if (repeated !== undefined) throw refusal(repeated, VOUCH, equalRowsOf(repeated, related));
 	if (overlapped.has(all.content)) throw refusal(all, VOUCH);
+
+	// A delivery that lacks the id column has the earlier accounts already, and a warning.
+	const alike = new Set(related.filter(isAlike).map(({ content }) => content));
+	const isPaid = ({ accounts }: Delivery) => accounts.every((one) => added.accounts.includes(one));
+	const doubted = kept.find((one) => alike.has(one.content) && !isPaid(one));
+	if (doubted === undefined) return;
+	throw new AlthingError(
+		"data.known_records",
+		`The new files may have records of ${deliveriesText(doubted)} of dataset ${dataset.name}: only one of the two has ids, and many rows are otherwise equal. Nothing was added. Export the records with their ids. If they are all new, repeat the command with \`--reason TEXT\`.`,
+		{ first: doubted.first, last: doubted.last },
+	);
 }
 
 /** Identifies each file by its bytes, and by its records in any format. */

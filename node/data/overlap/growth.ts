@@ -27,7 +27,7 @@ export class GrowthTest {
 
 	constructor(hash: WordsHash, earlier: Sketch, added: Sketch, pairs: readonly Pair[]) {
 		const columns = pairs.map(([, b]) => b);
-		const { tally } = new Projection(added, hash, columns, () => true);
+		const { tally } = new Projection(added, hash, columns);
 		for (const [row, digest] of earlier.digests.entries())
 			if ((tally.get(digest) ?? 0) < earlier.counts[row]!) this.#missing.set(digest, earlier.counts[row]!);
 		this.lookup = { columns, digests: [...this.#missing.keys()], sieves: sievesFor(earlier, pairs) };

@@ -8,9 +8,10 @@ import { columnPairings, informative, type Pair } from "./columnPairs.ts";
 import { containment, countsAgree, MIN_MATCHES } from "./evidence.ts";
 import { growthTest } from "./growth.ts";
 import { countMatches, type Lookup, sievesFor } from "./lookup.ts";
+import { maxSharedRows, pairsWithoutIds, type WithoutIds } from "./lostIds.ts";
 import { Projection } from "./projection.ts";
 import { overlapByFiles } from "./sharedFiles.ts";
-import { DIGEST_RANGE, rowHash, type Sketch } from "./sketch.ts";
+import { DIGEST_RANGE, estimatedRows, rowHash, type Sketch } from "./sketch.ts";
 
 /** Two tables share a budget if they overlap in at least this fraction of the smaller table's records. */
 export const MIN_OVERLAP = 0.2;
@@ -19,8 +20,11 @@ const MIN_EXPECTED_MATCHES = 100;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
 
-/** `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance. */
-export type Relation = "overlaps" | "contains" | "distinct";
+/**
+ * - `lostIds`, `gainedIds`: only one table has ids, and without them enough rows are equal for an overlap, by chance or not.
+ * - `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance.
+ */
+export type Relation = "overlaps" | WithoutIds["relation"] | "contains" | "distinct";
 
 /** Reads all rows of the added table again, and answers as `lookUp` does. */
 export type Reread = (lookups: readonly Lookup[]) => Promise<Float64Array>;
@@ -51,11 +55,19 @@ export async function overlapping(
 		return false;
 	});
 	const growth = earlier.map((sketch, index) => (found[index] ? undefined : growthTest(hash, sketch, added)));
+	const lostIds = earlier.map((sketch, index) =>
+		found[index] ? undefined : lostIdsTest(hash, sketch, added),
+	);
 	const relations = () =>
-		found.map((overlaps, index) => (overlaps ? "overlaps" : growth[index]?.passes ? "contains" : "distinct"));
+		found.map((overlaps, index): Relation => {
+			if (overlaps) return "overlaps";
+			const test = lostIds[index];
+			if (test !== undefined && test.overlap() >= MIN_OVERLAP) return test.relation;
+			return growth[index]?.passes ? "contains" : "distinct";
+		});
 	const readers = [
 		...screens.map(({ screen }) => screen),
-		...growth.flatMap((test) => (test?.needsPass ? [test] : [])),
+		...[...growth, ...lostIds].flatMap((test) => (test?.needsPass ? [test] : [])),
 	];
 	if (readers.length === 0) return relations();
 
@@ -74,6 +86,33 @@ interface Screen {
 	readonly lookup: Lookup;
 	add(digest: number, rows: number): void;
 	overlap(): number;
+}
+
+/** Bounds the overlap from above. Returns undefined unless one table has lost its ids. */
+function lostIdsTest(
+	hash: WordsHash,
+	earlier: Sketch,
+	added: Sketch,
+): (Screen & WithoutIds & { readonly needsPass: boolean }) | undefined {
+	const found = pairsWithoutIds(earlier, added);
+	if (found === undefined) return undefined;
+
+	const { pairs } = found;
+	const columns = pairs.map(([, b]) => b);
+	const { keys, tally } = new Projection(
+		earlier,
+		hash,
+		pairs.map(([a]) => a),
+	);
+	const matches = new Map(new Projection(added, hash, columns).tally);
+	const smaller = Math.min(estimatedRows(earlier), estimatedRows(added));
+	return {
+		...found,
+		needsPass: rateOf(added) < 1,
+		lookup: { columns, digests: [...tally.keys()], sieves: sievesFor(earlier, pairs) },
+		add: (digest, rows) => matches.set(digest, rows),
+		overlap: () => maxSharedRows(earlier, keys, tally, matches) / smaller,
+	};
 }
 
 /** Two tables under one pairing of their columns. */
@@ -129,7 +168,7 @@ class Comparison {
 	}
 
 	screen(): Screen {
-		const probe = this.#projected(this.#earlier, 0, () => true).probe(this.#lacking === 0);
+		const probe = this.#projected(this.#earlier, 0).probe(this.#lacking === 0);
 		const matches = new Map([...probe.keys, ...probe.decoys].map((key) => [key, 0]));
 		return {
 			lookup: {
@@ -189,7 +228,7 @@ class Comparison {
 		return this.#pairs.map((pair) => pair[side]);
 	}
 
-	#projected(sketch: Sketch, side: 0 | 1, includes: (digest: number) => boolean): Projection {
+	#projected(sketch: Sketch, side: 0 | 1, includes?: (digest: number) => boolean): Projection {
 		return new Projection(sketch, this.#hash, this.#columns(side), includes);
 	}
 }

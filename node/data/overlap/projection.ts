@@ -11,7 +11,7 @@ export class Projection {
 	readonly #hash: WordsHash;
 	readonly #columns: readonly number[];
 	/** The key of each sampled row, or NaN if it is left out. */
-	readonly #keys: Float64Array;
+	readonly keys: Float64Array;
 	#tally: Tally | undefined;
 
 	/**
@@ -22,14 +22,14 @@ export class Projection {
 		sketch: Sketch,
 		hash: WordsHash,
 		columns: readonly number[],
-		includes: (digest: number) => boolean,
+		includes: (digest: number) => boolean = () => true,
 	) {
 		const { digests, detail } = sketch;
 		const width = sketch.columns.length;
 		this.#sketch = sketch;
 		this.#hash = hash;
 		this.#columns = columns;
-		this.#keys = digests.map((digest, row) => {
+		this.keys = digests.map((digest, row) => {
 			if (!includes(digest)) return Number.NaN;
 			return detail === undefined ? digest : hash.ofWordsAt(detail.tokens, row * width, columns);
 		});
@@ -38,7 +38,7 @@ export class Projection {
 	get tally(): Tally {
 		if (this.#tally !== undefined) return this.#tally;
 		const tally = new Map<number, number>();
-		this.#keys.forEach((key, row) => {
+		this.keys.forEach((key, row) => {
 			if (!Number.isNaN(key)) tally.set(key, (tally.get(key) ?? 0) + this.#sketch.counts[row]!);
 		});
 		this.#tally = tally;
@@ -47,9 +47,9 @@ export class Projection {
 
 	/** Counts the keys that both have. Most pairs have few, so only the smaller one is tallied. */
 	sharedKeys(other: Projection): number {
-		if (other.#keys.length < this.#keys.length) return other.sharedKeys(this);
+		if (other.keys.length < this.keys.length) return other.sharedKeys(this);
 		const { tally } = this;
-		return new Set(other.#keys.filter((key) => tally.has(key))).size;
+		return new Set(other.keys.filter((key) => tally.has(key))).size;
 	}
 
 	/** @param isAlone whether one of the tables has only these columns, such as a list of identifiers */
@@ -68,7 +68,7 @@ export class Projection {
 		const isList = isAlone && bits.filter((entropy) => entropy > 0).length === 1;
 		const mostVaried = isList ? [] : [this.#columns[bits.indexOf(Math.max(...bits))]!];
 		const ids = counters.length > 0 ? counters : mostVaried;
-		const rows = new Map(Array.from(this.#keys, (key, row) => [key, row]));
+		const rows = new Map(Array.from(this.keys, (key, row) => [key, row]));
 		const decoyOf = (key: number) => {
 			const row = rows.get(key)!;
 			const tokens = detail.tokens.slice(row * width, (row + 1) * width);

@@ -161,6 +161,10 @@ export interface SketchPart {
 	readonly columns: readonly (ColumnRange & { values: SamplePart<undefined> })[];
 }
 
+export function estimatedRows({ counts, threshold }: Sketch): number {
+	return (counts.reduce((sum, count) => sum + count, 0) * DIGEST_RANGE) / threshold;
+}
+
 export function maxSampledRows(columns: number): number {
 	return Math.min(MAX_ROWS, Math.floor(MAX_CELLS / columns));
 }

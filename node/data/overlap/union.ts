@@ -4,6 +4,7 @@ import { MAX_PERSONS } from "./personSketch.ts";
 import {
 	type ColumnProfile,
 	DIGEST_RANGE,
+	estimatedRows,
 	maxSampledRows,
 	type PersonSketch,
 	PROFILE_RANGE,
@@ -68,8 +69,4 @@ function mixed(one: ColumnProfile, other: ColumnProfile, share: number): ColumnP
 
 function entryOf(hash: number, count: number) {
 	return { hash, count, item: undefined };
-}
-
-function estimatedRows({ counts, threshold }: Sketch): number {
-	return (counts.reduce((sum, count) => sum + count, 0) * DIGEST_RANGE) / threshold;
 }

@@ -77,6 +77,31 @@ describe("known records get no new budget", () => {
 		expect(await outcome(name, csv(patients.slice(300), BARE))).toBe("shared budget");
 	});
 
+	it.each([
+		["are blank", FULL, ["id"], FULL],
+		["were row names", ["", ...BARE], [], BARE],
+	])("if the ids %s, unless the operator gives a reason", async (_, before, ignore, after) => {
+		const { patients, schema } = cohort(600, ignore);
+		const name = await add(await file(csv(patients, before)), schema);
+		const blanked = patients.slice(300).map((row) => ({ ...row, id: "" }));
+		expect(await outcome(name, csv(blanked, after))).toBe("data.known_records");
+		expect(await outcome(name, csv(blanked, after), { reason: "another ward" })).toMatch(/^new budget/);
+	});
+
+	it("as a new dataset without ids, unless the operator chooses one", async () => {
+		const { patients, schema } = cohort(900);
+		const first = await add(await file(csv(patients.slice(0, 600), FULL)), schema);
+		const { ignore, ...description } = schema;
+		const name = await add(await file(csv(patients.slice(300, 600), BARE)), description);
+		expect(site.datasets.require(name).account).toBe(first);
+		expect(await warningsOf(name)).toMatch(/may have records of .* it lacks their ids/);
+
+		const path = await file(csv(patients.slice(600), BARE));
+		await site.datasets.add({ name: "own", path, description, budgetOf: "own", reason: "another ward" });
+		await vi.waitUntil(() => site.datasets.get("own"), { timeout: 100_000 });
+		expect(site.datasets.require("own").account).toBeUndefined();
+	});
+
 	it("if the earlier delivery is the one without ids", async () => {
 		const { patients, schema } = cohort(900);
 		const name = await add(await file(csv(patients.slice(0, 300), FULL)), schema);
@@ -110,6 +135,7 @@ describe("a table is no JSON", () => {
 		["names in braces", "{id},{age}\n1,41\n2,52\n"],
 		["a name in double brackets", "[[id]],age\n1,41\n2,52\n"],
 		["lists in the first column", '#codes\tage\n[{"icd": "I10"}]\t41\n[]\t52\n'],
+		["a long first cell", `#note\tage\n{"text": "${"x".repeat(5000)}"}\t41\n`],
 		["two JSON columns and pipes", '#in|age|out\n{"a": 1}|41|{"b": 2}\n'],
 	])("with %s", async (_, text) => {
 		expect((await fileKind(await file(text))).kind).toBe("text");
@@ -241,6 +267,13 @@ describe("a row that is no record gets a warning", () => {
 			caller: { role: "auditor" },
 		} as never);
 		expect([summary, warnings.filter((one) => /line/.test(one))]).toEqual([undefined, []]);
+	});
+
+	it("with its kind", async () => {
+		const { rows, total } = table();
+		const name = await add(await file(text(...rows, total)), schema);
+		const { summary, warnings } = await site.datasets.show({ name }, { caller: { role: "admin" } } as never);
+		expect(summary?.rowWarnings).toEqual([{ kind: "totals", message: warnings!.at(-1) }]);
 	});
 
 	it("a note below the header", async () => {
