@@ -121,7 +121,7 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 }, async () => {
 	const file = await patients("bounded", 600, 30);
 	const trained = await train(file, "--bounds", "age=0,110");
-	expect(trained.epsilon).toEqual({ description: 0.45, size: 0.15, training: 2.4 });
+	expect(trained.epsilon).toEqual({ description: 0.48, size: 0.04, training: 2.48 });
 	const { records } = await node.call("data.show", { name: "bounded" });
 	expect(records).toMatchObject({
 		features: { columns: [{ name: "age", bounds: [0, 110] }, { name: "diagnosis" }] },

@@ -45,7 +45,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	expect(trained).toMatchObject({
 		unit: "person",
 		rowsPerPerson: 3,
-		epsilon: { description: 0.6, size: 0.3, training: 3.1 },
+		epsilon: { description: 0.68, size: 0.14, training: 3.18 },
 		budget: { unit: "person" },
 	});
 	expect(trained.budget.spent).toBeLessThanOrEqual(4);
@@ -85,7 +85,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 		dataset: "visits",
 		unit: "person",
 		rowsPerPerson: 2,
-		epsilon: { description: 0, size: 0.2 },
+		epsilon: { description: 0, size: 0.04 },
 	});
 	// 750 patients are in the ward. The noise has a standard deviation of 7.
 	expect(Math.abs(again.cohort.size - 750)).toBeLessThan(80);

@@ -1,16 +1,23 @@
 /** Plans the measurement of a file without a schema, and rejects what would fail after its charge. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../../data/measuring/findings.ts";
 import { schemaOf, withLabelAsFeature, withNamedClassesOnly } from "../../data/measuring/measuredSchema.ts";
-import { type Declaration, type MeasuringPlan, planMeasuring } from "../../data/measuring/measuringPlan.ts";
+import {
+	type Declaration,
+	type MeasuringPlan,
+	planMeasuring,
+	undeclaredFeatures,
+} from "../../data/measuring/measuringPlan.ts";
 import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
+import { labelKindFor } from "./models.ts";
 import { badDeclaration, declarationsOf, noColumn, type TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
 import { askDeclarations, openColumns, tooFewRecords } from "./smallTable.ts";
-import { sharesOf } from "./trainingJob.ts";
+import { schemaShareOf } from "./trainingJob.ts";
 
 /**
  * With counts this many standard deviations too high, the estimated schema yields about the largest possible
@@ -56,7 +63,8 @@ export async function planned({ options, out }: Run, name: string, file: Undescr
 		label,
 		declared,
 	);
-	const request = { header, label, person, declared, publicRows, ...sharesOf(options, true).schema };
+	const columns = { header, label, labelKind: labelKindFor(options), person, declared };
+	const request = { ...columns, publicRows, ...schemaShareOf(options, undeclaredFeatures(columns).length) };
 	const undeclared = header.filter((column) => !declared.has(column));
 	const unused = undeclared.filter((column) => column !== label && !named.has(column));
 	// If anything of a large table is measured, all of it is, so that later runs can reuse it with other features.

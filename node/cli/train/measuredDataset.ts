@@ -70,7 +70,11 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 	run.warnings.push(...warnings, ...tallies.warnings);
 
 	const isMeasured = plan.columns.length > 0;
-	const shares = sharesOf(options, isMeasured, person === undefined ? 0 : publicTrainingRows);
+	const shares = sharesOf(
+		options,
+		isMeasured ? plan : undefined,
+		person === undefined ? 0 : publicTrainingRows,
+	);
 	const measurement = { noiseMultiplier: plan.noiseMultiplier, selectionDelta: plan.selectionDelta };
 	const allowance = allowanceOf(options.epsilon, filter, {
 		...shares,

@@ -38,3 +38,9 @@ export function statedModel({ model, hidden }: ModelFlags): StatedModel | undefi
 export function linearModel({ label }: Pick<DatasetSchema, "label">): StatedModel {
 	return { kind: label.kind === "class" ? "softmax_regression" : "linear_regression" };
 }
+
+/** Returns the kind of label that a model needs, if it takes only one. */
+export function labelKindFor({ model }: ModelFlags): "class" | "number" | undefined {
+	if (model === "linear_regression") return "number";
+	return model === "logistic_regression" || model === "softmax_regression" ? "class" : undefined;
+}

@@ -167,7 +167,7 @@ async function opened(
 	const { publicTrainingRows, filter } = await client.call("train.open", { dataset });
 	const schema = reusedSchema(registered, options);
 	run.warnings.push(...omittedLabelWarnings(schema, options));
-	const shares = sharesOf(options, false, schema.person === undefined ? 0 : publicTrainingRows);
+	const shares = sharesOf(options, undefined, schema.person === undefined ? 0 : publicTrainingRows);
 	countQuery(schema, shares.sizeEpsilon);
 	const allowance = allowanceOf(options.epsilon, filter, shares);
 	const prepared = { dataset, schema, publicTrainingRows, shares, allowance, stream: streamed };

@@ -41,9 +41,12 @@ export interface Size {
 	readonly maxTrainingRows: number;
 }
 
-const SCHEMA_EPSILON_SHARE = 0.15;
+/** The schema's share grows with the columns, because they divide it and each category must stand out from the noise. */
+const SCHEMA_EPSILON_SHARE = { least: 0.15, perColumn: 0.01, largest: 0.23 };
 const SCHEMA_DELTA_SHARE = 0.1;
 const SIZE_SHARE = 0.05;
+/** It gives a count an error of about 35 records, which is precise enough for any job. */
+const MAX_SIZE_EPSILON = 0.04;
 const MEDIAN_SHARE = 0.025;
 /** Below this product of persons and epsilon, the query for the median is likely to withhold its answer. */
 const MIN_MEDIAN_SIGNAL = 50;
@@ -60,27 +63,37 @@ export const NO_CURVE = { finalEvaluationShare: 1 };
 /** The minimum capacity of a tree job, in records. */
 const MIN_CAPACITY = 100_000;
 
-/** @param publicPersons the public number of persons, which decides whether their median rows are worth measuring */
+/** Returns the part of a command's epsilon and delta that estimates a schema with this many undeclared features. */
+export function schemaShareOf({ epsilon, delta }: Privacy, features: number): Privacy {
+	const { least, perColumn, largest } = SCHEMA_EPSILON_SHARE;
+	const share = Math.min(largest, least + perColumn * features);
+	return { epsilon: decimal(share * epsilon), delta: decimal(SCHEMA_DELTA_SHARE * delta) };
+}
+
+/**
+ * @param measured what the estimate of the schema costs, if there is one
+ * @param publicPersons the public number of persons, which decides whether their median rows are worth measuring
+ */
 export function sharesOf(
 	{ epsilon, delta, rowsPerPerson }: Privacy & Pick<TrainOptions, "rowsPerPerson">,
-	isMeasured: boolean,
+	measured: Privacy | undefined,
 	publicPersons = 0,
 ): Shares {
-	const share = (epsilonShare: number, deltaShare: number): Privacy => ({
-		epsilon: decimal(epsilonShare * epsilon),
-		delta: decimal(deltaShare * delta),
-	});
-	const [schemaEpsilon, schemaDelta] = isMeasured ? [SCHEMA_EPSILON_SHARE, SCHEMA_DELTA_SHARE] : [0, 0];
+	const schema = { epsilon: measured?.epsilon ?? 0, delta: measured?.delta ?? 0 };
+	const sizeEpsilon = decimal(Math.min(SIZE_SHARE * epsilon, MAX_SIZE_EPSILON));
 	const medianEpsilon = decimal(MEDIAN_SHARE * epsilon);
 	const hasMedian =
 		rowsPerPerson === undefined &&
 		medianEpsilon >= MIN_MEDIAN_EPSILON &&
 		publicPersons * medianEpsilon >= MIN_MEDIAN_SIGNAL;
 	return {
-		schema: share(schemaEpsilon, schemaDelta),
-		sizeEpsilon: decimal(SIZE_SHARE * epsilon),
+		schema,
+		sizeEpsilon,
 		...(hasMedian && { medianEpsilon }),
-		training: share(1 - schemaEpsilon - SIZE_SHARE - (hasMedian ? MEDIAN_SHARE : 0), 1 - schemaDelta),
+		training: {
+			epsilon: decimal(epsilon - schema.epsilon - sizeEpsilon - (hasMedian ? medianEpsilon : 0)),
+			delta: decimal(delta - schema.delta),
+		},
 	};
 }
 

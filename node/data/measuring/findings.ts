@@ -62,6 +62,10 @@ const WEIGHTS = { values: 1, pairs: 0.4, ranges: 0.02 };
 const QUANTITY_IN_SECOND_PASS = 0.1;
 /** Class codes rarely reach this number, and rarely fill this many range cells. */
 const QUANTITY = { largest: 64, filledCells: 4 };
+/** If a label's range cells reach this number and some values have no name, too many classes would be lost. */
+const MANY_CODES = 16;
+/** A count's last `values` named values get rarer, down to at most this share of its mode and this many sigmas. */
+const FADING = { values: 4, ofMode: 1 / 3, sigmas: 25 };
 /** Text that stays below this many standard deviations in the survey is too rare to hold a category. */
 const SOME_TEXT = 2;
 /** Noise alone leaves this many standard deviations of a label unexplained once in 30,000 runs. */
@@ -166,7 +170,7 @@ function findingsBy(plan: MeasuringPlan, tallies: FileTallies, release: Release)
 				valueSigma,
 				pairs: pairs && { count: pairs.counts[0]!, sigma: pairs.sigma },
 			};
-			return [name, name === label ? labelFinding(measured) : featureFinding(measured)];
+			return [name, name === label ? labelFinding(measured, plan.labelKind) : featureFinding(measured)];
 		}),
 	);
 }
@@ -192,13 +196,15 @@ function secondPassShares(
 
 function labelPartOf(survey: Survey | undefined): number {
 	const numbers = survey && numberBulk(numberCells(survey));
-	return numbers !== undefined && spreadsWidely(numbers) && numbers.filledCells >= QUANTITY.filledCells
+	return numbers !== undefined &&
+		reaches(numbers, QUANTITY.largest) &&
+		numbers.filledCells >= QUANTITY.filledCells
 		? QUANTITY_IN_SECOND_PASS
 		: LABEL_IN_SECOND_PASS;
 }
 
-function spreadsWidely({ span: [least, largest] }: Bulk): boolean {
-	return Math.max(-least, largest) >= QUANTITY.largest;
+function reaches({ span: [least, largest] }: Bulk, magnitude: number): boolean {
+	return Math.max(-least, largest) >= magnitude;
 }
 
 function needsOf(survey: Survey | undefined): Needs {
@@ -252,7 +258,7 @@ function featureFinding({ survey, values, pairs }: Measured): Finding {
 	return { kind: "date", bounds: dateBounds(dates), typical: typicalDate(dates) };
 }
 
-function labelFinding({ survey, values, valueSigma }: Measured): Finding {
+function labelFinding({ survey, values, valueSigma }: Measured, wanted: MeasuringPlan["labelKind"]): Finding {
 	if (survey === undefined) return classes(values, false);
 	const cells = numberCells(survey);
 	const numbers = numberBulk(cells);
@@ -266,14 +272,33 @@ function labelFinding({ survey, values, valueSigma }: Measured): Finding {
 
 	const hasRareNumbers = leaves(numeric, numbers.count, numbers.filledCells);
 	const isQuantity =
+		wanted === "number" ||
 		numeric.length > MAX_NUMERIC_CLASSES ||
 		numeric.some(([value]) => !/^[+-]?\d+$/.test(value)) ||
 		(numeric.length > 2 && hasFractions(cells.counts, cells.sigma)) ||
 		(total(numeric) < MIN_CLASS_COVERAGE * numbers.count && (numeric.length < 2 || hasRareNumbers)) ||
-		(hasRareNumbers && spreadsWidely(numbers));
+		(hasRareNumbers && reaches(numbers, wanted === "class" ? QUANTITY.largest : MANY_CODES)) ||
+		(wanted === undefined && fadesOut(numeric, valueSigma));
 	return isQuantity
 		? { kind: "number", bounds: numberBounds(numbers, cells) }
 		: classes(values, hasRareNumbers);
+}
+
+/**
+ * Whether integers run from 0 without a gap and get rarer until the noise hides them, as counts do. Taken for classes,
+ * the highest counts would get the label of the most frequent one.
+ */
+function fadesOut(integers: Counted, sigma: number): boolean {
+	const ascending = integers.toSorted(([one], [other]) => Number(one) - Number(other));
+	const gap = ascending.findIndex(([value], place) => Number(value) !== place);
+	// Near the threshold, chance decides which values are named.
+	const counts = ascending.slice(0, gap < 0 ? undefined : gap).map(([, count]) => count);
+	if (counts.length < FADING.values) return false;
+
+	const last = Math.min(FADING.ofMode * Math.max(...counts), FADING.sigmas * sigma);
+	const tail = counts.slice(-FADING.values);
+	const falls = tail.slice(1).every((count, before) => count < tail[before]! + CLEARLY_UNEXPLAINED * sigma);
+	return falls && ascending.slice(counts.length - 1).every(([, count]) => count <= last);
 }
 
 /** A label has at least two classes, so a single one that implies no other leaves some unnamed. */

@@ -27,6 +27,8 @@ export interface MeasuringRequest {
 	readonly header: readonly string[];
 	/** Undefined if the label is derived, so that every column is measured as a feature. */
 	readonly label: string | undefined;
+	/** What the model needs of a label that holds numbers. By default, the histograms decide. */
+	readonly labelKind?: "class" | "number" | undefined;
 	readonly declared: ReadonlyMap<string, Declaration>;
 	/** The person column, if the person is the unit of privacy. It is never measured. */
 	readonly person?: string | undefined;
@@ -78,15 +80,27 @@ const LABEL_IN_SURVEY = 0.2;
 /** The part of the second pass for a label that may hold classes, if features need that pass too. */
 export const LABEL_IN_SECOND_PASS = 0.4;
 
+/** Returns the features whose kind and values must be measured. */
+export function undeclaredFeatures({
+	header,
+	label,
+	person,
+	declared,
+}: Pick<MeasuringRequest, "header" | "label" | "person" | "declared">): string[] {
+	return header.filter(
+		(name) => name !== label && name !== person && !declared.has(name) && !isIdentifierName(name),
+	);
+}
+
 /**
  * Plans as much as the file's size allows: all columns, only their categories, or only the label's classes.
  */
 export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
-	const { header, label, person, publicRows, epsilon, delta } = request;
+	const { label, person, publicRows, epsilon, delta } = request;
 	const declared = new Map(request.declared);
 	if (person !== undefined) declared.set(person, { kind: "ignored" });
 	const labels = label === undefined || declared.has(label) ? [] : [label];
-	const features = header.filter((name) => name !== label && !declared.has(name) && !isIdentifierName(name));
+	const features = undeclaredFeatures(request);
 	const noiseMultiplier = gaussianNoiseMultiplier(epsilon, accountedDelta(delta));
 	const common = {
 		...request,

@@ -34,6 +34,8 @@ const DATE_RUNS = [2, 4, 8, 16, 32];
 const CLEARLY_FILLED_RUN = 5.3;
 /** A cell beside a filled one needs less evidence, because a mistake moves the bound by only one cell. */
 const PROBABLY_FILLED = 2.5;
+/** Cells this many times beyond all others need this many standard deviations, which noise reaches once in 1e9 columns. */
+const STRAY = { factor: 32, sigmas: 7 };
 /** The factor by which a bound exceeds the bulk. */
 const WIDENING = 16;
 /**
@@ -49,11 +51,34 @@ const ZERO_CELL = NUMBER_EDGES.indexOf(0);
 const DAY_MS = 86_400_000;
 
 export function numberBulk(cells: NoisyCells): Bulk | undefined {
-	return bulkOf(NUMBER_EDGES, NUMBER_RUNS, cells);
+	const isFilled = filledCellsOf(NUMBER_RUNS, cells);
+	return bulkOf(NUMBER_EDGES, withoutStrayCells(isFilled, cells), cells);
+}
+
+/**
+ * Drops cells of a much larger magnitude than all others, unless they are certainly filled. One that noise has lifted
+ * would widen the bounds until float32 rounds all values to one.
+ */
+function withoutStrayCells(isFilled: readonly boolean[], { counts, sigma }: NoisyCells): boolean[] {
+	const magnitudeOf = (cell: number) => Math.max(-NUMBER_EDGES[cell]!, NUMBER_EDGES[cell + 1]!);
+	const ascending = [...isFilled.keys()]
+		.filter((cell) => isFilled[cell] && cell !== ZERO_CELL)
+		.sort((one, other) => magnitudeOf(one) - magnitudeOf(other));
+
+	const far = ascending.findLastIndex(
+		(cell, place) => place > 0 && magnitudeOf(cell) > STRAY.factor * magnitudeOf(ascending[place - 1]!),
+	);
+	if (far < 0) return [...isFilled];
+
+	const countIn = (cells: readonly number[]) => sum(cells.map((cell) => counts[cell]!));
+	const beyond = ascending.slice(far);
+	const certain = STRAY.sigmas * sigma * Math.sqrt(beyond.length);
+	const isStray = countIn(beyond) < Math.min(certain, countIn(ascending.slice(0, far)));
+	return isFilled.map((filled, cell) => filled && !(isStray && beyond.includes(cell)));
 }
 
 export function dateBulk(cells: NoisyCells): Bulk | undefined {
-	return bulkOf(DATE_EDGES, DATE_RUNS, cells);
+	return bulkOf(DATE_EDGES, filledCellsOf(DATE_RUNS, cells), cells);
 }
 
 /** Returns bounds that are zero or powers of two. */
@@ -105,8 +130,7 @@ export function looksEstimated({
 	return [...bounds.map(Number), missing / 1.5].every(isEdge);
 }
 
-function bulkOf(edges: readonly number[], runs: readonly number[], cells: NoisyCells): Bulk | undefined {
-	const isFilled = filledCellsOf(runs, cells);
+function bulkOf(edges: readonly number[], isFilled: readonly boolean[], cells: NoisyCells): Bulk | undefined {
 	const kept = cells.counts.map((count, cell) => (isFilled[cell] ? Math.max(0, count) : 0));
 	const span = boundsFrom(edges, kept, 0);
 	if (span === undefined) return undefined;

@@ -71,10 +71,10 @@ const failing = (code: string) => () => {
 
 it.each([
 	["train.charge", "budget.exceeded", 0],
-	["train.charge", "rpc.timeout", 0.3],
-	["query.ask", "budget.exceeded", 0.3],
-	["query.ask", "data.changed", 0.4],
-	["job.submit", "policy.epsilon", 0.4],
+	["train.charge", "rpc.timeout", 0.32],
+	["query.ask", "budget.exceeded", 0.32],
+	["query.ask", "data.changed", 0.36],
+	["job.submit", "policy.epsilon", 0.36],
 	["job.submit", "rpc.timeout", 2],
 ])("states the cost when %s fails with %s", TEST, async (method, code, epsilon) => {
 	await expect(trainWith({ [method]: failing(code) })).rejects.toMatchObject({
@@ -97,8 +97,8 @@ it.each([
 	};
 	const cost =
 		state === "waiting"
-			? "This run spent epsilon 2 at most: 0.1 on counting records, 1.9 on training."
-			: "The dataset's ledger rose by epsilon 0.03 during the training. Before it, this run spent epsilon 0.1 at most: 0.1 on counting records.";
+			? "This run spent epsilon 2 at most: 0.04 on counting records, 1.96 on training."
+			: "The dataset's ledger rose by epsilon 0.03 during the training. Before it, this run spent epsilon 0.04 at most: 0.04 on counting records.";
 	const { message, facts } = await trainWith(answers, join(folder, "schema.json")).catch((error) => error);
 	const ways =
 		state === "waiting"

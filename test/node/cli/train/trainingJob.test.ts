@@ -5,7 +5,13 @@ import { countQuery } from "../../../../node/cli/train/countQuery.ts";
 import { allowanceOf } from "../../../../node/cli/train/ledgerFit.ts";
 import { declarationsOf } from "../../../../node/cli/train/options.ts";
 import { commandWith } from "../../../../node/cli/train/smallTable.ts";
-import { publicSize, sharesOf, sizeFrom, trainingJob } from "../../../../node/cli/train/trainingJob.ts";
+import {
+	publicSize,
+	schemaShareOf,
+	sharesOf,
+	sizeFrom,
+	trainingJob,
+} from "../../../../node/cli/train/trainingJob.ts";
 import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
@@ -31,6 +37,24 @@ const sizes = fc.integer({ min: 0, max: 89 }).map((tenths) => Math.round(10 ** (
 const ALONE = { participants: 1, corruption: 0, minimumSurvivors: 1 };
 const FILTER = { epsilonLimit: 10, deltaLimit: 1e-5, weights: "broad" } as const;
 
+function measuredShares(epsilon: number, features = 1) {
+	const total = { epsilon, delta: 1e-6 };
+	return sharesOf(total, schemaShareOf(total, features));
+}
+
+it.each([
+	[0, 0.3, 1.66],
+	[7, 0.44, 1.52],
+	[8, 0.46, 1.5],
+	[200, 0.46, 1.5],
+])("gives the schema of %i features epsilon %d of 2", (features, ofSchema, ofTraining) => {
+	expect(measuredShares(2, features)).toMatchObject({
+		schema: { epsilon: ofSchema },
+		sizeEpsilon: 0.04,
+		training: { epsilon: ofTraining },
+	});
+});
+
 it("sizes a job for which the ledger states at most the command's epsilon, and not far less", {
 	tags: "slow",
 	timeout: 240_000,
@@ -44,7 +68,7 @@ it("sizes a job for which the ledger states at most the command's epsilon, and n
 			filters,
 			models,
 			(rows, epsilon, filter, model) => {
-				const { schema, sizeEpsilon, training: privacy } = sharesOf({ epsilon, delta: 1e-6 }, true);
+				const { schema, sizeEpsilon, training: privacy } = measuredShares(epsilon);
 				const request = {
 					header: ["age", "y"],
 					label: "y",
@@ -102,7 +126,7 @@ it("plans a job of epsilon 30, and refuses one whose delta cannot be guaranteed"
 });
 
 it("refuses an epsilon that the ledger cannot state, whatever the noise", () => {
-	const { training: privacy } = sharesOf({ epsilon: 0.05, delta: 1e-6 }, true);
+	const { training: privacy } = measuredShares(0.05);
 	const allowance = allowanceOf(0.05, FILTER, { sizeEpsilon: 0.06 });
 	expect(() => trainingJob("table", description, {}, { privacy, size: publicSize(1000), allowance })).toThrow(
 		expect.objectContaining({ code: "train.epsilon_too_small" }),
@@ -123,7 +147,7 @@ it("sizes a job that the node accepts, for any size, split and likely noise, wit
 			noises,
 			models,
 			(rows, share, epsilon, noise, model) => {
-				const { sizeEpsilon, training: privacy } = sharesOf({ epsilon, delta: 1e-6 }, true);
+				const { sizeEpsilon, training: privacy } = measuredShares(epsilon);
 				const size = sizeFrom(
 					[rows / 2 + noise / sizeEpsilon, rows / 2 + noise / sizeEpsilon],
 					sizeEpsilon,
@@ -150,7 +174,7 @@ it("sizes a job that the node accepts, for any size, split and likely noise, wit
 it("gives the final model the whole held-out budget", {
 	timeout: 60_000,
 }, () => {
-	const shares = sharesOf({ epsilon: 2, delta: 1e-6 }, true);
+	const shares = measuredShares(2);
 	const terms = {
 		privacy: shares.training,
 		size: publicSize(400),
@@ -166,8 +190,9 @@ it("gives the final model the whole held-out budget", {
 
 it("divides epsilon and delta without a remainder", () => {
 	fc.assert(
-		fc.property(epsilons, fc.boolean(), (epsilon, isMeasured) => {
-			const { schema, sizeEpsilon, training } = sharesOf({ epsilon, delta: 1e-6 }, isMeasured);
+		fc.property(epsilons, fc.option(fc.nat(30)), (epsilon, features) => {
+			const { schema, sizeEpsilon, training } =
+				features === null ? sharesOf({ epsilon, delta: 1e-6 }, undefined) : measuredShares(epsilon, features);
 			expect(schema.epsilon + sizeEpsilon + training.epsilon).toBeCloseTo(epsilon, 9);
 			expect(schema.delta + training.delta).toBeCloseTo(1e-6, 15);
 		}),

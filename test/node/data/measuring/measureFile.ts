@@ -13,7 +13,7 @@ import type { DatasetSchema } from "../../../../src/data/schema.ts";
 export function measureFile(
 	path: string,
 	request: Pick<MeasuringRequest, "label" | "epsilon" | "delta"> &
-		Partial<Pick<MeasuringRequest, "declared" | "publicRows">>,
+		Partial<Pick<MeasuringRequest, "declared" | "publicRows" | "labelKind">>,
 ): Promise<{ readonly plan: MeasuringPlan; readonly measure: () => Promise<DatasetSchema | undefined> }> {
 	return withUndescribedFile({ path }, {}, async ({ header, publicRows, tally }) => {
 		const plan = planMeasuring({ header, publicRows, declared: new Map(), ...request });

@@ -133,6 +133,33 @@ describe("the measured schema", () => {
 	});
 });
 
+describe("a label of integers", () => {
+	const visits = Array.from({ length: 30 }, (_, count) => Math.round(1500 * 0.7 ** count));
+
+	it.each([
+		["is a quantity if it fades out like a count", visits, undefined, "number"],
+		["holds classes if the model needs them", [2500, 1200, 700, 400, 200], "class", "class"],
+		["is a quantity if the model needs one", [2500, 2500], "number", "number"],
+		["holds classes if they are equally common", new Array(10).fill(500), undefined, "class"],
+		["holds classes if they get rarer but stay common", [1700, 1400, 1100, 800], undefined, "class"],
+		[
+			"is a quantity if rare values lie beside a large one",
+			[...new Array(15).fill(60), 4100],
+			undefined,
+			"number",
+		],
+	] as const)("%s", async (_, counts, labelKind, kind) => {
+		const labels = counts.flatMap((count, value) => new Array(count).fill(`${value % 3},${value}`));
+		const path = join(folder, "integers.csv");
+		await writeFile(path, `x,y\n${labels.join("\n")}\n`);
+		const { measure } = await measureFile(path, { label: "y", labelKind, epsilon: 0.46, delta: 1e-7 });
+
+		const kinds = await Promise.all(Array.from({ length: 9 }, async () => (await measure())?.label.kind));
+
+		expect(kinds.filter((one) => one === kind).length).toBeGreaterThan(6);
+	});
+});
+
 it("moves each release by one count at most when a record is added", () => {
 	const cell = fc.oneof(
 		fc.integer({ min: -5, max: 40 }).map(String),

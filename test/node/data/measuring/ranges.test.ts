@@ -53,6 +53,16 @@ describe("bounds of numbers", () => {
 		expect(numberBulk(cellsOf({ 5: 481 }).numbers)).toMatchObject({ span: [4, 8] });
 	});
 
+	it.each([
+		["ignore a far cell that noise may have filled", { 12: 5000, "2e9": 699 }, [8, 16]],
+		["ignore such a cell below zero", { 12: 5000, "-2e9": 699 }, [8, 16]],
+		["hold a far cell that is certainly filled", { 12: 5000, "2e9": 700 }, [8, 2 ** 31]],
+		["hold a doubtful cell near the others", { 12: 5000, 500: 500 }, [8, 512]],
+		["hold a doubtful cell beside zeros", { 0: 5000, "2e9": 500 }, [0, 2 ** 31]],
+	])("%s", (_, records, span) => {
+		expect(numberBulk(cellsOf(records).numbers)).toMatchObject({ span });
+	});
+
 	it("are told from written ones", () => {
 		expect(looksEstimated({ bounds: [0, 110], missing: 48 })).toBe(false);
 		expect(looksEstimated({ bounds: [0, 128], missing: 50 })).toBe(false);
