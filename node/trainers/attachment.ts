@@ -20,11 +20,8 @@ export interface Attached {
 	readonly layout: readonly (readonly [string, readonly number[]])[];
 	/** The hash of the frozen parameters and buffers. */
 	readonly base: string;
-	/**
-	 * The same hash without non-persistent buffers, as jobs from earlier releases state it. New jobs never use
-	 * it.
-	 */
-	readonly formerBase?: string | undefined;
+	/** The same hash as jobs from earlier releases state it. New jobs never use it. */
+	readonly formerBase?: string | readonly string[] | undefined;
 	readonly records: HeldRecords;
 	/** The jobs that the process has worked on, possibly before the node restarted. */
 	readonly jobs?: readonly string[];

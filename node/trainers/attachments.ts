@@ -37,7 +37,7 @@ const attachSchema = z.strictObject({
 	),
 	layout: tensorsSchema,
 	base: hashSchema,
-	formerBase: hashSchema.optional(),
+	formerBase: z.union([hashSchema, z.array(hashSchema).max(8)]).optional(),
 	/** What each digest stands for. Earlier SDKs state no unit. */
 	unit: z.enum(["record", "person"]).default("record"),
 	/** The jobs that the process has worked on. */

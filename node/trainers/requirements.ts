@@ -54,7 +54,7 @@ export function requireSame(spec: ResolvedJobSpec, attached: Attached): void {
 			`the job exchanges ${text(wanted)}, but this node's trainer has ${text(here)}`,
 		);
 	}
-	if (model.base !== base && model.base !== formerBase)
+	if (![base, formerBase].flat().includes(model.base))
 		throw new AlthingError(
 			"trainer.other_base",
 			"the frozen parameters and buffers differ from the submitter's; load the same base model",

@@ -118,8 +118,49 @@ class TestTraining(unittest.TestCase):
         without = TorchModel(model, data(), losses)
         model.register_buffer("positions", torch.arange(3), persistent=False)
         held = TorchModel(model, data(), losses)
-        self.assertEqual([without.former_base, held.former_base], [without.base] * 2)
-        self.assertNotEqual(held.base, without.base)
+        self.assertEqual([without.former_bases, held.former_bases], [[], [without.base]])
+
+    def assert_clips_each_record(self, trained, model, records):
+        """Compares with one backward pass for each record."""
+        parameters, expected = [one for one in model.parameters() if one.requires_grad], 0
+        for record in ALL:
+            gradient = torch.cat([one.flatten() for one in torch.autograd.grad(losses(model, records[record : record + 1]), parameters)])
+            expected += gradient * min(1, 0.5 / gradient.norm().item())
+        numpy.testing.assert_allclose(trained.clipped_sum(ALL, 0.5)[0], expected, atol=1e-5)
+
+    def test_tied_weights_are_trained_and_not_part_of_the_base(self):
+        records = torch.utils.data.TensorDataset(torch.arange(12), torch.arange(12).flip(0))
+
+        def tied(is_trained):
+            twice = nn.Linear(4, 4)
+            model = nn.Sequential(nn.Embedding(12, 4), twice, nn.Tanh(), twice, nn.Linear(4, 12))
+            model[4].weight = model[0].weight.requires_grad_(is_trained)
+            return TorchModel(model, records, losses), model
+
+        (one, model), (other, _) = tied(True), tied(True)
+        self.assertEqual(one.base, other.base)
+        self.assertNotEqual(one.former_bases, other.former_bases)
+        self.assertNotEqual(tied(False)[0].base, tied(False)[0].base)
+        self.assert_clips_each_record(one, model, records)
+
+    def test_normalization_in_evaluation_mode_keeps_its_statistics(self):
+        for is_affine_trained in (False, True):
+            norm = nn.BatchNorm1d(4).requires_grad_(is_affine_trained)
+            model = nn.Sequential(nn.Linear(6, 4), norm, nn.Dropout(0), nn.Linear(4, 2))
+            model(3 * torch.randn(50, 6) + 1)
+            statistics = norm.running_mean.clone()
+            trained = TorchModel(model.eval(), data(), losses)
+            self.assert_clips_each_record(trained, model, data())
+            trained.update(ALL, 1, 4, 0.1)
+            self.assertEqual([norm.training, model[2].training], [False, True])
+            numpy.testing.assert_array_equal(norm.running_mean, statistics)
+
+    def test_refuses_normalization_that_uses_the_batch(self):
+        without_statistics = nn.Sequential(nn.BatchNorm1d(6, track_running_stats=False), nn.Linear(6, 2)).eval()
+        training = nn.Sequential(nn.BatchNorm1d(6), nn.BatchNorm1d(6), nn.Linear(6, 2))
+        for model, advice in ((without_statistics, r"batch\. Use GroupNorm"), (training, r"1 more.*`model\.eval\(\)`")):
+            with self.assertWarns(UserWarning):
+                self.assertRegex(TorchModel(model, data(), losses).unclipped, advice)
 
     def test_warns_of_a_tensor_that_is_not_compared(self):
         model = nn.Sequential(nn.Linear(6, 2))

@@ -137,8 +137,8 @@ def serve(
     # Nodes of earlier releases refuse this key, and accept trainers without it.
     if persons is not None:
         said["unit"] = "person"
-    if getattr(model, "former_base", model.base) != model.base:
-        said["formerBase"] = model.former_base
+    if former := getattr(model, "former_bases", []):
+        said["formerBase"] = former[0] if len(former) == 1 else former
     # Jobs may start from these, and not from any that were trained on the records since.
     brought = {"digests": records, "parameters": numpy.array(model.read())}
     if shapes is not None:

@@ -64,13 +64,7 @@ class ClippedSum:
         self._most = MOST_RECORDS
         self.written: list[Tensor] = [one.weight for one in model.modules() if getattr(one, "max_norm", None) is not None and hasattr(one, "weight")]
         """Parameters that a forward pass changes."""
-        for name, layer in model.named_modules():
-            tracks = getattr(layer, "track_running_stats", False) and isinstance(layer, nn.modules.instancenorm._InstanceNorm)
-            if layer.training and (tracks or isinstance(layer, nn.modules.batchnorm._BatchNorm)):
-                raise RecordsMix(
-                    f"{name} ({type(layer).__name__}) mixes the records of a batch. Use GroupNorm or LayerNorm, or freeze its "
-                    f"statistics: model.train(), then model.{name}.eval()."
-                )
+        _refuse_batch_statistics(model)
         if records > 0:
             self._state = ModelState(model, [one for one in model.parameters() if one.requires_grad or one.numel() <= MAX_WATCHED] + self.written)
             tried = self._try_alone(records)
@@ -409,6 +403,26 @@ def judged(both_norms: Tensor, limits: Sequence[float]) -> tuple[numpy.ndarray, 
     # makes the batch fall apart.
     is_floored = norms > torch.maximum(allowed, without_floor * (1 + NEGLIGIBLE))
     return (norms <= allowed).all(0).numpy(), (is_floored | ~(norms <= MAX_NORM)).any(0).numpy()
+
+
+def _refuse_batch_statistics(model: nn.Module) -> None:
+    """Raises `RecordsMix` if a normalization layer uses or remembers the statistics of its batch."""
+    learning = []
+    for name, layer in model.named_modules():
+        is_batch_norm = isinstance(layer, nn.modules.batchnorm._BatchNorm)
+        # Such a layer uses the batch's statistics in evaluation mode too.
+        if is_batch_norm and layer.running_mean is None:
+            raise RecordsMix(f"{name} ({type(layer).__name__}) mixes the records of a batch. Use GroupNorm or LayerNorm.")
+        tracks = isinstance(layer, nn.modules.instancenorm._InstanceNorm) and layer.track_running_stats
+        if layer.training and (tracks or is_batch_norm):
+            learning.append(f"{name} ({type(layer).__name__})")
+
+    if learning:
+        others = f", as do {len(learning) - 1} more" if len(learning) > 1 else ""
+        raise RecordsMix(
+            f"{learning[0]} mixes the records of a batch{others}. To keep pretrained statistics, call `model.eval()` before "
+            "`train`: all other layers still train as usual. In a new model, use GroupNorm or LayerNorm."
+        )
 
 
 def _refuse_by_majority(reasons: Iterator[str | None]) -> None:

@@ -56,7 +56,8 @@ def train(
 
     Args:
         name: the trainer's name, as given to `althing trainer add`.
-        model: the model, already on its training device. Batches are moved there.
+        model: the model, already on its training device. Batches are moved there. Batch normalization that is in
+            evaluation mode stays in it, and keeps its statistics.
         records: a sized dataset. Without `persons`, epsilon protects one item.
         losses: `losses(model, batch)` returns one loss per record. Batches are collated as by a `DataLoader`.
         persons: the ID of each item's person, or the name of the column that holds it. Epsilon then protects all items
@@ -135,7 +136,7 @@ class TorchModel:
         named = [(name, one) for name, one in model.named_parameters() if one.requires_grad]
         self._names, self._parameters = [name for name, _ in named], [one for _, one in named]
         self.layout: Sequence[tuple[str, Sequence[int]]] = [(name, list(one.shape)) for name, one in named]
-        self.base, self.former_base = _hashes_of_rest(model)
+        self.base, *self.former_bases = _hashes_of_rest(model)
         _warn_of_unregistered_tensors(model)
         self._device = self._parameters[0].device
         self._sums = _Sums(self._parameters)
@@ -145,7 +146,7 @@ class TorchModel:
         self._person_batches = None if persons is None else PersonBatches(self._batches_of, persons)
         self.failed = self._batches_of.failed
         # Of a model that trains, layers that do not: normalization with what it has learned before.
-        self._still = [layer for layer in model.modules() if model.training and not layer.training]
+        self._still = [layer for layer in model.modules() if not layer.training and (model.training or _has_statistics(layer))]
         self._is_steady = False
         self._set_mode(training=True)
         # Whether it can be trained in private is said before anybody waits; and PyTorch has loaded what it needs.
@@ -295,13 +296,17 @@ class TorchModel:
 
     def _tell_of_buffers(self) -> None:
         """What a site has learned beside the parameters is its own."""
-        own = [name for name, layer in self._model.named_modules() if layer.training and getattr(layer, "running_mean", None) is not None]
+        own = [name for name, layer in self._model.named_modules() if layer.training and _has_statistics(layer)]
         if own:
             warnings.warn(
                 f"{', '.join(own)}: running means and variances are not exchanged. The model that `train` returns has this "
                 "organization's local statistics, and the job's global model has none.",
                 stacklevel=3,
             )
+
+
+def _has_statistics(layer: nn.Module) -> bool:
+    return getattr(layer, "running_mean", None) is not None
 
 
 def _parts_of(values: numpy.ndarray, parameters: Iterable[torch.Tensor]) -> Iterator[numpy.ndarray]:
@@ -345,24 +350,27 @@ class _Sums:
         return values
 
 
-def _hashes_of_rest(model: nn.Module) -> tuple[str, str]:
+def _hashes_of_rest(model: nn.Module) -> list[str]:
     """Hashes the frozen parameters and buffers, which must be the same at every organization.
 
     Returns:
-        The hash of all of them, and the hash without non-persistent buffers, which jobs of earlier releases state.
+        The hash, followed by any others that jobs of earlier releases state for the same model. Those count a tied
+        parameter's second name as frozen, and the oldest leave out non-persistent buffers.
     """
-    whole, former = hashlib.sha256(), hashlib.sha256()
+    current, with_ties, persistent = hashlib.sha256(), hashlib.sha256(), hashlib.sha256()
     state = model.state_dict()
     trained = {name for name, one in model.named_parameters() if one.requires_grad}
+    tied = {name for name, one in model.state_dict(keep_vars=True).items() if isinstance(one, nn.Parameter) and one.requires_grad}
     # The state leaves out buffers with persistent=False, which shape the model's answers like any other.
     for name, value in sorted({**dict(model.named_buffers()), **state}.items()):
         # PEFT keeps an unused copy of a layer that is trained, random at every start.
         if name not in trained and ".original_module." not in name:
             content = state_bytes_of(value)
-            for digest in (whole, former) if name in state else (whole,):
-                digest.update(f"{name}\0".encode())
-                digest.update(content)
-    return whole.hexdigest(), former.hexdigest()
+            for digest, is_counted in ((current, name not in tied), (with_ties, True), (persistent, name in state)):
+                if is_counted:
+                    digest.update(f"{name}\0".encode())
+                    digest.update(content)
+    return list(dict.fromkeys(digest.hexdigest() for digest in (current, with_ties, persistent)))
 
 
 def _warn_of_unregistered_tensors(model: nn.Module) -> None:
