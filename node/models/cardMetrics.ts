@@ -40,6 +40,7 @@ export function cardMetrics(
 	add("held-out R squared", shown.r2, shown.r2Interval);
 	add("held-out mean prediction", shown.meanPredicted, shown.meanPredictedInterval);
 	add("held-out true rate", shown.observedRate, shown.observedRateInterval);
+	for (const { name, value, interval } of shown.namedMetrics ?? []) add(`trainer's ${name}`, value, interval);
 	if (shown.evaluatedRounds !== undefined) metrics["rounds of the evaluated model"] = shown.evaluatedRounds;
 
 	const rows = shown.testRecords === undefined ? [] : qualityRows(shown, label);

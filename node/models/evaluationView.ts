@@ -1,5 +1,6 @@
 /** Converts a round's metrics to their RPC field names. */
 import { MAX_CALIBRATION_POINTS, ROC_RATES } from "../../src/learning/measures/quality/scoreCurves.ts";
+import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 
 /** `RoundMetrics`, as they are certified and stored. */
@@ -9,6 +10,7 @@ type Metrics = Readonly<Record<string, number | undefined>>;
 export const CURVE_POINT = /^(roc|bin)\d/;
 
 export function evaluationView(metrics: Metrics): HeldOutMetrics {
+	const named = namedMetricsIn(metrics);
 	const view: HeldOutMetrics = {
 		evaluationLoss: metrics.loss,
 		evaluationLossInterval: intervalOf(metrics.lossLow, metrics.lossHigh),
@@ -33,6 +35,7 @@ export function evaluationView(metrics: Metrics): HeldOutMetrics {
 		r2: metrics.r2,
 		r2Interval: intervalOf(metrics.r2Low, metrics.r2High),
 		baselineError: metrics.baselineError,
+		namedMetrics: named.length === 0 ? undefined : named,
 	};
 	return Object.fromEntries(Object.entries(view).filter(([, value]) => value !== undefined));
 }

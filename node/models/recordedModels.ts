@@ -10,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { isFinalEvaluation } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
+import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
 import type { JobModel, ModelSource, ModelSpec } from "./jobModel.ts";
 import {
@@ -232,7 +233,7 @@ function evaluationAfter({ spec, round, metrics }: FinishedRound, known: ModelFa
 	const { training } = spec;
 	const counts = training.finalEvaluationShare === undefined || isFinalEvaluation(training, round);
 	const isEvaluated = counts && Object.keys(metrics).length > 0;
-	const full = metrics.records !== undefined && { full: metrics };
+	const full = (metrics.records !== undefined || namedMetricsIn(metrics).length > 0) && { full: metrics };
 	return evaluationFactsSchema.parse(
 		isEvaluated ? { ...metrics, ...full, evaluatedRounds: round } : (known ?? {}),
 	);

@@ -26,7 +26,7 @@ export const evaluationFactsSchema = z.object({
 	tooNoisy: metric,
 	lossTooNoisy: metric,
 	evaluatedRounds: count.optional(),
-	/** All metrics of a final evaluation with `training.finalMetrics: full`. */
+	/** All metrics of a final evaluation with `training.finalMetrics: full` or `training.metrics`. */
 	full: z.record(z.string(), z.number()).optional(),
 });
 

@@ -7,6 +7,7 @@ import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
+import { withFineTuning } from "../../src/techniques/training/job/untunedJob.ts";
 import { hidesFailures, NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
@@ -14,10 +15,11 @@ import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import type { Attachments, RoundOfJob } from "./attachments.ts";
+import { withStrategy } from "./flowerApp.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
-import { otherUnitError, requiredUnit, requireSame } from "./requirements.ts";
+import { otherKindError, otherUnitError, requireSame } from "./requirements.ts";
 
 /** The number of consecutive failures after which an operator must intervene. */
 const MAX_FAILURES = 3;
@@ -119,9 +121,17 @@ export class AttachedJobs {
 		const { code } = this.#approvals.require(name);
 		const brought = this.#attachments.brought(name);
 		if (brought === undefined) return undefined;
-		const { layout, base } = brought.attached;
+		const { layout, base, flower } = brought.attached;
 		const tensors = layout.map(([tensor, shape]): [string, number[]] => [tensor, [...shape]]);
-		return { kind: "trainer", name, code, base, start: brought.start, layout: tensors };
+		return {
+			kind: "trainer",
+			name,
+			code,
+			base,
+			start: brought.start,
+			layout: tensors,
+			...(flower && { flower: flower.configs }),
+		};
 	}
 
 	/**
@@ -132,8 +142,10 @@ export class AttachedJobs {
 		const trainer = namedTrainerSchema.safeParse(job.model);
 		if (!trainer.success) return job;
 		const { name } = trainer.data;
-		await this.#attachments.require(name);
-		return { ...job, model: this.modelOf(name) };
+		const attached = await this.#attachments.require(name);
+		const named = { ...job, model: this.modelOf(name) };
+		const { flower, learningRateFactors } = attached;
+		return flower === undefined ? withFineTuning(named, learningRateFactors) : withStrategy(named, flower);
 	}
 
 	/** Returns the reason why this node cannot train the job, if there is one. */
@@ -155,7 +167,7 @@ export class AttachedJobs {
 			);
 		if (this.#approvals.get(name)?.code === model.code) {
 			const attached = this.#attachments.of(name).attached;
-			return attached && otherUnitError(requiredUnit(spec), attached.records);
+			return attached && otherKindError(spec, attached);
 		}
 		const message = `trainer ${name} was approved on this node with different code than the job's (${model.code.slice(0, 12)}); review the code that the submitter published, then run \`althing trainer add\``;
 		return new AlthingError("trainer.not_approved", message, { code: model.code });

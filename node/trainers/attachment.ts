@@ -4,7 +4,9 @@
  * request again.
  */
 import { AlthingError } from "../../crypto/error.ts";
+import type { LearningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
+import type { FlowerApp } from "./flowerApp.ts";
 import type { HeldRecords } from "./heldRecords.ts";
 
 /** A process that is silent for this long counts as gone. The SDK reports progress every ten seconds. */
@@ -29,6 +31,11 @@ export interface Attached {
 	readonly clipsLayers: boolean;
 	/** The reason why its layers do not support per-record clipping, which rules out record-level privacy. */
 	readonly unclipped?: string | undefined;
+	/** The factors that untuned jobs get for its adapters and pretrained layers. */
+	readonly learningRateFactors?: LearningRateFactors | undefined;
+	/** The names of the metrics that it defines. */
+	readonly metrics?: readonly string[] | undefined;
+	readonly flower?: FlowerApp | undefined;
 }
 
 export interface Question {

@@ -15,10 +15,13 @@ import {
 	parseModel,
 	tensorsSchema,
 } from "../../src/learning/model.ts";
+import { metricName } from "../../src/techniques/training/evaluation/namedMetrics.ts";
+import { learningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { Logger } from "../logging/logger.ts";
 import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
 import { type Attached, Attachment, type Question } from "./attachment.ts";
+import { flowerAppSchema } from "./flowerApp.ts";
 import { badAttachment, HeldRecords } from "./heldRecords.ts";
 import { TrainerProcess } from "./trainerProcess.ts";
 import type { TrainerRequests } from "./trainerServer.ts";
@@ -46,6 +49,11 @@ const attachSchema = z.strictObject({
 	layers: z.boolean().default(false),
 	/** The reason why it does not support per-record clipping. */
 	unclipped: z.string().max(2000).optional(),
+	learningRateFactors,
+	/** The names of the metrics that it defines. */
+	metrics: z.array(metricName).max(1000).optional(),
+	/** Present for a Flower app, which sends no digests. */
+	flower: flowerAppSchema.optional(),
 });
 
 export interface RoundOfJob {
@@ -237,14 +245,14 @@ export class Attachments implements TrainerRequests {
 		const said = attachSchema.safeParse(facts);
 		const { digests, shapes, parameters } = arrays;
 		if (!said.success) throw badAttachment(said.error.issues[0]?.message ?? "unknown shape");
-		const { layout, base, formerBase, jobs, layers: clipsLayers, unclipped } = said.data;
-		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf({ layout })))
+		const { protocol: _, unit, layers: clipsLayers, ...stated } = said.data;
+		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf(stated)))
 			throw badAttachment("its parameters do not match its layout");
 		const session = toHex(randomBytes(16));
-		const records = await HeldRecords.of(digests, shapes, said.data.unit);
+		const records = stated.flower ? HeldRecords.unknown(name) : await HeldRecords.of(digests, shapes, unit);
 		// The trainer may have been removed meanwhile.
 		this.#approvals.require(name);
-		const attached = { session, layout, base, formerBase, records, jobs, clipsLayers, unclipped };
+		const attached = { ...stated, session, records, clipsLayers };
 		// A job takes over the parameters, and must not share their buffer with digests that were not copied.
 		this.#parameters.set(
 			attached,

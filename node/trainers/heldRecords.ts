@@ -126,6 +126,12 @@ export class HeldRecords {
 		return records;
 	}
 
+	/** Stands for the records of a trainer that reads and splits them itself. The node knows only the trainer's name. */
+	static unknown(trainer: string): HeldRecords {
+		const content = toHex(hashFields("althing/unknown-records/1", Buffer.from(trainer)));
+		return new HeldRecords(new Uint32Array(), undefined, "record", content);
+	}
+
 	equals({ content, unit }: HeldRecords): boolean {
 		return this.content === content && this.unit === unit;
 	}

@@ -2,13 +2,14 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import { privacyUnitOf } from "../../src/data/schema.ts";
+import { flowerOf, OWNS_ITS_LOOP } from "../../src/techniques/training/job/flowerChoice.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../../src/techniques/training/job/privacyChoice.ts";
 import type { Attached } from "./attachment.ts";
 import type { HeldRecords, HeldUnit } from "./heldRecords.ts";
 
 /** Returns the unit that a job requires of a trainer. */
-export function requiredUnit({ data, privacy }: ResolvedJobSpec): HeldUnit {
+function requiredUnit({ data, privacy }: ResolvedJobSpec): HeldUnit {
 	return personBounds(privacy) === undefined ? privacyUnitOf(data.description) : "person";
 }
 
@@ -23,11 +24,38 @@ export function otherUnitError(required: HeldUnit, { unit }: HeldRecords): Althi
 	);
 }
 
+/** Returns the reason why a process of this kind cannot work on a job, if there is one. */
+export function otherKindError(spec: ResolvedJobSpec, attached: Attached): AlthingError | undefined {
+	const isForFlower = flowerOf(spec) !== undefined;
+	if (isForFlower && attached.flower !== undefined) return undefined;
+	if (isForFlower)
+		return new AlthingError(
+			"trainer.other_trainer",
+			"the job is for a Flower app; start the trainer with `python -m althing_node.flower`",
+		);
+	if (attached.flower !== undefined)
+		return new AlthingError("trainer.other_trainer", `the job lacks model.flower, but ${OWNS_ITS_LOOP}`);
+	return otherUnitError(requiredUnit(spec), attached.records) ?? otherMetricsError(spec, attached);
+}
+
+function otherMetricsError(
+	{ training }: ResolvedJobSpec,
+	{ metrics = [] }: Attached,
+): AlthingError | undefined {
+	const missing = Object.keys(training.metrics ?? {}).find((name) => !metrics.includes(name));
+	if (missing === undefined) return undefined;
+	return new AlthingError(
+		"trainer.no_metric",
+		`training.metrics names ${missing}, which the trainer does not define; pass it in \`metrics=\`, or remove it from the job`,
+	);
+}
+
 /**
  * Checks the process's own report on whether its layers support per-record clipping.
  * @throws AlthingError `trainer.not_clipped`
  */
-export function requireClipping({ unclipped }: Pick<Attached, "unclipped">): void {
+export function requireClipping(attached: Pick<Attached, "unclipped" | "flower">): void {
+	const unclipped = attached.flower === undefined ? attached.unclipped : OWNS_ITS_LOOP;
 	if (unclipped === undefined) return;
 	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${unclipped}`;
 	throw new AlthingError("trainer.not_clipped", message);
@@ -35,10 +63,10 @@ export function requireClipping({ unclipped }: Pick<Attached, "unclipped">): voi
 
 /**
  * @throws AlthingError `trainer.other_layout` with the first difference, `trainer.other_base`, `trainer.no_layers`,
- *   `trainer.other_unit`, `trainer.not_clipped`
+ *   `trainer.other_unit`, `trainer.not_clipped`, `trainer.no_metric`, `trainer.other_trainer`
  */
 export function requireSame(spec: ResolvedJobSpec, attached: Attached): void {
-	const mismatch = otherUnitError(requiredUnit(spec), attached.records);
+	const mismatch = otherKindError(spec, attached);
 	if (mismatch !== undefined) throw mismatch;
 	const { model, privacy } = spec;
 	const { layout, base, formerBase, clipsLayers } = attached;

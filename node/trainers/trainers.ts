@@ -108,9 +108,16 @@ export class Trainers implements TrainerService {
 
 	#view(trainer: ApprovedTrainer): TrainerView {
 		const { name } = trainer;
-		const records = this.#attachments.brought(name)?.attached.records;
+		const { records, learningRateFactors } = this.#attachments.brought(name)?.attached ?? {};
 		if (records === undefined) return { ...trainer, attached: false };
 		const model = JSON.parse(JSON.stringify(this.jobs.modelOf(name))) as JsonObject;
-		return { ...trainer, attached: true, records: records.count, unit: records.unit, model };
+		return {
+			...trainer,
+			attached: true,
+			records: records.count,
+			unit: records.unit,
+			model,
+			...(learningRateFactors && { learningRateFactors }),
+		};
 	}
 }

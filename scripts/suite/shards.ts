@@ -10,6 +10,7 @@ export const INSTALL_MINUTES = {
 	mlflow: 1,
 	namespaces: 0.3,
 	ray: 0.7,
+	flower: 0.5,
 	rclone: 0.3,
 	containers: 0.8,
 } as const;
@@ -81,9 +82,14 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "trainers",
 		minutes: 6,
-		tests: ["daemon/trainer{Modes,Restart}", "node/trainers/**", "replay/trainers"],
-		sources: ["sdk/python", "node/trainers", "src/techniques/training/local", "test/replay/trainers"],
-		needs: ["python"],
+		tests: ["daemon/trainer{Modes,Restart}", "daemon/flower/**", "node/trainers/**", "replay/trainers"],
+		sources: [
+			"sdk/python",
+			"node/trainers",
+			"src/techniques/training/{local,flower}",
+			"test/replay/trainers",
+		],
+		needs: ["python", "namespaces", "flower"],
 	},
 	{
 		name: "r",

@@ -10,6 +10,7 @@ import type { Participation } from "../jobs/participation.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { readSpecification } from "../jobs/specification.ts";
 import { namedTrainerSchema } from "../techniques/training/job/modelChoice.ts";
+import { isMapping } from "../yaml/schemaForms.ts";
 import { withOpenPrivacy } from "./openPrivacy.ts";
 import {
 	checkSignedJob,
@@ -109,10 +110,14 @@ export function parseOpenJob(text: string, file: string): OpenJob {
 	const technique = techniqueOf(written as unknown as Specification);
 	const trainer = namedTrainerSchema.safeParse(written.model);
 	if (trainer.success) {
-		const model = { ...trainer.data, ...ANY_TRAINER };
+		const model = { ...trainer.data, ...ANY_TRAINER, layout: layoutNamedBy(written) };
 		const schema = z.preprocess((value) => ({ ...(value as object), model }), technique.schema);
 		const spec = technique.validated(readSpecification(text, file, schema), file);
-		return { ...withOpenPrivacy(spec, written), model: trainer.data };
+		return {
+			...withOpenPrivacy(spec, written),
+			model: trainer.data,
+			training: statedTraining(spec, written),
+		};
 	}
 	if (protocolOf(written) !== AUTOMATIC)
 		return withOpenPrivacy(
@@ -209,4 +214,17 @@ export async function quickestProtocol(job: OpenJob, circumstances: Circumstance
 
 function secondsFor(estimate: ProtocolEstimate): number {
 	return "seconds" in estimate ? estimate.seconds : Number.MAX_VALUE;
+}
+
+/** Returns the keys of `training` that a file states. The node chooses the others when it knows the trainer's model. */
+function statedTraining(spec: Specification, { training: written }: OpenJob): OpenJob {
+	const training = "training" in spec && isMapping(spec.training) ? spec.training : {};
+	return Object.fromEntries(Object.entries(training).filter(([key]) => isMapping(written) && key in written));
+}
+
+/** Returns a placeholder layout that has every tensor that a file names. */
+function layoutNamedBy({ training }: OpenJob): unknown[] {
+	const factors = isMapping(training) ? training.learningRateFactors : undefined;
+	const names = isMapping(factors) ? Object.keys(factors) : [];
+	return names.length === 0 ? ANY_TRAINER.layout : names.map((name) => [name, [1, 1]]);
 }

@@ -28,6 +28,12 @@ export const JOB_CAPABILITIES = {
 	"additive-model": { what: "an additive model", avoid: "choose another model.kind" },
 	calibration: { what: "training.calibration", avoid: "set training.calibration to false" },
 	"tight-noise": { what: "privacy.tightNoise", avoid: "set privacy.tightNoise to false" },
+	"learning-rate-factors": {
+		what: "smaller learning rates for pretrained layers",
+		avoid: "set training.serverLearningRate, and leave out training.learningRateFactors",
+	},
+	"named-metrics": { what: "a trainer's own metrics", avoid: "leave out training.metrics" },
+	"flower-apps": { what: "a Flower app" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

@@ -18,6 +18,14 @@ export interface OptimizerSettings {
 	readonly momentum: number;
 	/** Scales each coordinate by the root of its accumulated squared gradients. Absent for gradient descent. */
 	readonly adaptive?: AdaptiveRule;
+	/** Multiplies the step size for consecutive runs of parameters. The list repeats if it is too short. */
+	readonly factors?: readonly RateFactor[] | undefined;
+}
+
+export interface RateFactor {
+	/** The number of parameters, at least 1. */
+	readonly length: number;
+	readonly factor: number;
 }
 
 /** The rule for accumulating each coordinate's squared gradients. */
@@ -90,8 +98,10 @@ export function applyGradient(
 	const moments = inPlace ? before : sameLengths(before);
 	const next = inPlace ? parameters : new Float32Array(parameters.length);
 	const move = settings.adaptive === undefined ? heavyBall : scaled;
+	const applyFactors = settings.factors && inRuns(settings.factors);
 	forEachBlock(gradient instanceof Float64Array ? valuesOf(gradient) : gradient, (block, from) => {
 		move(settings, state, block, from, moments);
+		applyFactors?.(block);
 		for (let i = 0; i < block.length; i++) {
 			const parameter = Math.fround(parameters[from + i]! - settings.learningRate * block[i]!);
 			if (!Number.isFinite(parameter))
@@ -102,6 +112,20 @@ export function applyGradient(
 	if (moments.squares !== undefined && !allFinite(moments.squares))
 		throw diverges("A squared gradient is no longer finite", step);
 	return { parameters: next, state: { step: step + 1, ...moments } };
+}
+
+/** Returns a function that multiplies consecutive blocks of a vector by their factors. */
+function inRuns(factors: readonly RateFactor[]): (block: Float64Array) => void {
+	let [run, left] = [-1, 0];
+	return (block) => {
+		for (let i = 0; i < block.length; i++, left--) {
+			if (left === 0) {
+				run = (run + 1) % factors.length;
+				left = factors[run]!.length;
+			}
+			block[i]! *= factors[run]!.factor;
+		}
+	};
 }
 
 type Moments = Omit<OptimizerState, "step">;
@@ -165,7 +189,7 @@ function diverges(what: string, step: number): AlthingError {
 }
 
 /** Uses repeated multiplication, because Math.pow is not exactly rounded and differs between engines. */
-function integerPower(base: number, exponent: number): number {
+export function integerPower(base: number, exponent: number): number {
 	let power = 1;
 	for (let i = 0; i < exponent && power > 0; i++) power *= base;
 	return power;

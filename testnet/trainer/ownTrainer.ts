@@ -8,13 +8,12 @@ import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../daemon.ts";
 import { type RecordFile, recordFiles, sliceDataset } from "../dataSlices.ts";
 import { until } from "../deadline.ts";
-import type { TestnetJob } from "../job.ts";
 import { DEFAULT_DATA, type TestnetOptions, type TrainerOptions } from "../options.ts";
 import type { Reporter } from "../reporter.ts";
 import { dealOwnRecords, type OwnRecords } from "./ownRecords.ts";
 import { Script } from "./script.ts";
 import { readTrainerFolder, type TrainerFolder } from "./trainerFolder.ts";
-import { trainerJob } from "./trainerJob.ts";
+import { type TrainerJob, trainerJob } from "./trainerJob.ts";
 
 /** The subfolder of each organization that holds its records and in which its script runs. */
 const WORK_FOLDER = "work";
@@ -22,16 +21,12 @@ const APPROVAL_TIMEOUT_MS = 60_000;
 
 export class OwnTrainer {
 	readonly #folder: TrainerFolder;
-	readonly job: TestnetJob & { readonly training: JobSpec };
+	readonly job: TrainerJob;
 	/** One file per organization. */
 	readonly records: readonly RecordFile[];
 	#scripts: readonly Script[] = [];
 
-	private constructor(
-		folder: TrainerFolder,
-		job: TestnetJob & { readonly training: JobSpec },
-		records: readonly RecordFile[],
-	) {
+	private constructor(folder: TrainerFolder, job: TrainerJob, records: readonly RecordFile[]) {
 		this.#folder = folder;
 		this.job = job;
 		this.records = records;
@@ -90,7 +85,9 @@ export class OwnTrainer {
 				client.call("data.add", { name: set, path: `trainer://${name}`, description }),
 			),
 		);
-		return checkJobSpec({ ...this.job.training, model });
+		const learningRateFactors = this.job.hasDefaultRate ? views[0]?.learningRateFactors : undefined;
+		const training = { ...(learningRateFactors && { learningRateFactors }), ...this.job.training.training };
+		return checkJobSpec({ ...this.job.training, training, model });
 	}
 
 	/**

@@ -44,6 +44,12 @@ const CONTRIBUTION_TIMEOUT_MS = 600_000;
 /** A placeholder for hashes that are known only after a process has attached. */
 const NO_HASH = "0".repeat(64);
 
+export interface TrainerJob extends TestnetJob {
+	readonly training: JobSpec;
+	/** Whether the job gets the trainer's factors for pretrained layers. */
+	readonly hasDefaultRate: boolean;
+}
+
 export interface TrainerJobRequest {
 	readonly trainer: string;
 	/** The total number of records at all organizations. */
@@ -57,7 +63,7 @@ export interface TrainerJobRequest {
  * Returns the job, with placeholders for its model's hashes and layout.
  * @throws AlthingError `job.invalid` naming the key and what is allowed
  */
-export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob & { training: JobSpec }> {
+export async function trainerJob(request: TrainerJobRequest): Promise<TrainerJob> {
 	const { trainer, records, description, file, options } = request;
 	const written = file === undefined ? {} : await keysOf(file);
 	const stated = keysAt(written, "privacy") ?? {};
@@ -90,7 +96,9 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TestnetJob
 		privacy,
 		aggregation: { contributionTimeoutMs: CONTRIBUTION_TIMEOUT_MS, ...keysAt(written, "aggregation") },
 	});
-	return { spec, training: spec, traits: traitsOf(resolveJobSpec(spec)) };
+	const hasDefaultRate =
+		spec.training.optimizer === "adam" && leavesRateOpen(keysAt(written, "training") ?? {});
+	return { spec, training: spec, traits: traitsOf(resolveJobSpec(spec)), hasDefaultRate };
 }
 
 /**
@@ -104,12 +112,15 @@ function trainingOf(given: Keys, privacy: Keys, records: number, { rounds, steps
 	const { mechanism, unit = "record", samplingRate = 1 } = privacy;
 	const isPrivate = mechanism === "distributed_gaussian" && unit === "record";
 	const expectedBatch = Math.ceil(Number(samplingRate) * (1 - HELD_OUT_FRACTION) * records);
-	const isOpen = given.optimizer === undefined && given.serverLearningRate === undefined;
 	const usual: Keys = isPrivate
-		? { algorithm: "fedsgd", rounds, ...(isOpen && steps), expectedBatch }
+		? { algorithm: "fedsgd", rounds, ...(leavesRateOpen(given) && steps), expectedBatch }
 		: PLAIN_TRAINING;
 	const { algorithm = usual.algorithm } = given;
 	return algorithm === usual.algorithm ? { ...usual, ...given } : given;
+}
+
+function leavesRateOpen({ optimizer, serverLearningRate }: Keys): boolean {
+	return optimizer === undefined && serverLearningRate === undefined;
 }
 
 function withEpsilon(privacy: Keys, epsilon: number | undefined): Keys {

@@ -46,6 +46,8 @@ export const heldOutMetrics = z.object({
 	r2Interval: interval,
 	/** The mean error of predicting a typical label for every record. */
 	baselineError: z.number().nonnegative().optional(),
+	/** The means of `training.metrics`, which the trainer defines. */
+	namedMetrics: z.array(z.object({ name: z.string(), value: z.number(), interval })).optional(),
 });
 
 export type HeldOutMetrics = z.infer<typeof heldOutMetrics>;

@@ -18,6 +18,8 @@ export const trainerView = z.object({
 	unit: z.enum(["record", "person"]).optional(),
 	/** The `model` section for a job file. */
 	model: jsonObject.optional(),
+	/** The `training.learningRateFactors` of jobs that leave the learning rate open. */
+	learningRateFactors: z.record(z.string(), z.number()).optional(),
 });
 
 export type TrainerView = z.infer<typeof trainerView>;

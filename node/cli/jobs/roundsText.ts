@@ -29,14 +29,24 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 	const { finalEvaluation } = job;
 	const history = smoothed(job.history);
 	const isRegression = [...history, finalEvaluation].some((one) => one?.meanError !== undefined);
-	const quality = isRegression ? ["MEAN ERROR"] : ["LOSS", "ACCURACY"];
+	// Only a Flower app has named metrics in its rounds, and it has no others.
+	const named = [
+		...new Set(history.flatMap(({ namedMetrics = [] }) => namedMetrics.map(({ name }) => name))),
+	].sort();
+	const quality =
+		named.length > 0 ? named.map(printable) : isRegression ? ["MEAN ERROR"] : ["LOSS", "ACCURACY"];
+	const qualityOf = (one: RoundView) => {
+		if (named.length > 0)
+			return named.map((name) => figure(one.namedMetrics?.find((metric) => metric.name === name)?.value));
+		return isRegression ? [errorText(one)] : [lossText(one) ?? figure(one.trainingLoss), accuracyText(one)];
+	};
 	const rounds = table(
 		["ROUND", "COORDINATOR", "IN THE SUM", ...quality, "EPSILON", "SENT", "SECONDS"],
 		history.map((one) => [
 			peoplesRound(one),
 			one.coordinator === undefined ? undefined : (names.get(one.coordinator) ?? shortPeer(one.coordinator)),
 			`${one.survivors.length} of ${one.cohort.length}`,
-			...(isRegression ? [errorText(one)] : [lossText(one) ?? figure(one.trainingLoss), accuracyText(one)]),
+			...qualityOf(one),
 			one.epsilonSpent === 0 && revealsExactly(job) ? EXACT_TEXT : figure(one.epsilonSpent),
 			bytesText(one.bytesSent),
 			figure(one.seconds),

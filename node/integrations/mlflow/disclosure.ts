@@ -116,10 +116,17 @@ function heldOutValues(view: RoundView): Record<string, number | undefined> {
 		mean_error: view.meanError,
 		...ends("mean_error", view.meanErrorInterval),
 		mean_error_margin: view.meanErrorMargin,
+		...Object.assign(
+			{},
+			...(view.namedMetrics ?? []).map(({ name, value, interval }) => ({
+				[`trainer_${name}`]: value,
+				...ends(`trainer_${name}`, interval),
+			})),
+		),
 	};
 }
 
-/** Returns at most eleven metrics per round. Steps start at 1. */
+/** Returns at most eleven metrics per round, and a trainer's own. Steps start at 1. */
 export function metricsOf(
 	{ localMetrics }: Pick<JobDetail, "localMetrics">,
 	rounds: readonly RoundView[],

@@ -30,7 +30,8 @@ const DATASET = `name path description ~rows ~heldOutRows ~rowsUnit ~persons ~he
 	safeHarbor addedAt`;
 const FORMAT = "decimal dateFormat missingValues";
 const DIFFERENCES = "differences{ part expected found }";
-const TRAINER = "name folder code addedAt start{ command directory } attached ~records unit *model";
+const TRAINER =
+	"name folder code addedAt start{ command directory } attached ~records unit *model *learningRateFactors";
 const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerPerson requiredUnit
 	byUnit{ unit epsilon } epsilonSpent method epsilonDelegated epsilonRemaining epsilonLifetime exactResults
 	period{ number startedAt endsAt } delegated frozen expiresAt analysts{ analyst name epsilon epsilonSpent }
@@ -48,7 +49,7 @@ const FORECAST =
 const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval meanError meanErrorInterval
 	meanErrorMargin tooNoisy lossTooNoisy testRecords auc aucInterval majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
-	baselineError`;
+	baselineError namedMetrics{ name value interval }`;
 const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;

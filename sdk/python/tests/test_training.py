@@ -128,6 +128,34 @@ class TestTraining(unittest.TestCase):
             expected += gradient * min(1, 0.5 / gradient.norm().item())
         numpy.testing.assert_allclose(trained.clipped_sum(ALL, 0.5)[0], expected, atol=1e-5)
 
+    def test_bounds_each_records_metric_and_measures_it_alone(self):
+        records = data()
+        values = records.tensors[0][:, 0]
+        values[:4] = torch.tensor([numpy.nan, numpy.inf, -9, 7])
+
+        def first_input(model, batch):
+            if (batch[0][:, 0] == 7).any():
+                raise ValueError
+            return batch[0][:, 0].sum()
+
+        def summed(persons, asked):
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore")
+                trained = TorchModel(nn.Linear(6, 2), records, losses, persons=persons, metrics={"first": first_input})
+            facts = {"kind": "evaluate", "bound": 1, "metrics": [{"name": "first", "low": -4, "high": 4}]}
+            with self.assertLogs("althing_node"):
+                return Answers(trained, persons).answer(facts, {"parameters": trained.read(), "records": asked})[0]["sum:first"]
+
+        self.assertAlmostEqual(summed(None, ALL), 1 + ((values[4:] + 4) / 8).sum().item(), 5)
+        self.assertAlmostEqual(summed(Persons(ALL // 4, 12), ALL[:3]), ((values[4:].view(2, 4).mean(1) + 4) / 8).sum().item(), 5)
+
+    def test_takes_smaller_steps_in_pretrained_layers(self):
+        model = nn.Sequential(nn.Linear(6, 4), nn.Linear(4, 2))
+        nn.init.constant_(model[0].weight, -0.04)
+        nn.init.zeros_(model[0].bias)
+        self.assertEqual(TorchModel(model, data(), losses).learning_rate_factors, {})
+        self.assertEqual(TorchModel(model, data(), losses, pretrained=[model[0]]).learning_rate_factors, {"0.weight": 0.02, "0.bias": 0.1})
+
     def test_tied_weights_are_trained_and_not_part_of_the_base(self):
         records = torch.utils.data.TensorDataset(torch.arange(12), torch.arange(12).flip(0))
 

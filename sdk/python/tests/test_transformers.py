@@ -65,6 +65,20 @@ class TestTransformers(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, 'no column "ward"'):
             self.served(trainer, work, persons="ward")
 
+    def test_takes_smaller_steps_in_adapters_and_pretrained_layers(self):
+        from althing_node.torch.fine_tuning import learning_rate_factors
+        from peft import LoraConfig, get_peft_model
+
+        model = BertForSequenceClassification(BertConfig(**SMALL))
+        self.assertEqual(learning_rate_factors(model), {})
+        model.name_or_path = "pretrained"
+        self.assertEqual({name.split(".")[0] for name in learning_rate_factors(model)}, {"bert"})
+        for one in model.parameters():
+            torch.nn.init.constant_(one, 0.072)
+        factors = learning_rate_factors(get_peft_model(model, LoraConfig(task_type="SEQ_CLS", r=4)))
+        # Query and value, with two matrices each: sqrt(0.2 x 0.072 / (2 x sqrt(4))) / 0.2.
+        self.assertEqual(list(factors.values()), [0.3] * 4)
+
     def test_finds_the_loss_of_each_record(self):
         torch.manual_seed(1)
         models = [

@@ -19,8 +19,10 @@ import type { Feature } from "../../jobs/featureStatus.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import { MAX_RANKED_CLASSES } from "../../learning/measures/quality/qualityTally.ts";
 import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
+import { namedMetricsOf } from "./evaluation/namedMetrics.ts";
 import { isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
+import { flowerOf, OWNS_ITS_LOOP } from "./job/flowerChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
@@ -111,15 +113,28 @@ export function lossReports(privacy: StatedPrivacy, selection: SelectionChoice |
  * Names what a final evaluation reveals beyond loss and accuracy (evaluation/finalEvaluation.ts): its quality tally or,
  * without noise, its coarse totals.
  */
-export function finalTotals(spec: Parameters<typeof qualityShapeOf>[0]): string {
+export function finalTotals(spec: Parameters<typeof qualityShapeOf>[0], hasNamedMetrics = false): string {
 	const isExact = spec.privacy.mechanism === "none";
 	const quality = qualityShapeOf(spec);
 	if (quality !== undefined) {
 		const singles = isExact ? ", in which a bin with one record reveals its label and prediction" : "";
 		return `; for the final model, also ${tallyText(quality.classes)}${singles}`;
 	}
-	if (!isExact || spec.training.finalEvaluationShare === undefined) return "";
+	const hasCoarseSums = spec.training.finalEvaluationShare !== undefined && !hasNamedMetrics;
+	if (!isExact || !hasCoarseSums) return "";
 	return "; for the final model, also the totals of each participant's coarsely rounded sums, which depend on how the sums are split among the participants";
+}
+
+function namedText({ training }: ResolvedJobSpec): string {
+	if (namedMetricsOf(training).length === 0) return "";
+	return `; for the final model, also the sums of the trainer's own metrics ${metricList(training)}`;
+}
+
+function metricList(training: ResolvedJobSpec["training"]): string {
+	const text = (bound: number) => (Math.abs(bound) < 1e6 ? bound : bound.toExponential());
+	return namedMetricsOf(training)
+		.map(({ name, low, high }) => `${name} (${text(low)} to ${text(high)})`)
+		.join(", ");
 }
 
 /** Names the sections of a quality tally. @param classes 0 for a regression */
@@ -176,7 +191,20 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 	}
 }
 
+function flowerItems({ privacy, aggregation, training }: ResolvedJobSpec): DisclosedItem[] {
+	const summed = summedOver(aggregation);
+	const update = `the global model and the update of each round, ${summed}; a participant can subtract its own part; ${OWNS_ITS_LOOP}`;
+	const metrics = `the app's metrics ${metricList(training)} in each round, weighted by num-examples and ${summed}`;
+	const counts = `the num-examples that the app reports for training and for each metric, ${summed}${OWN_COUNT}`;
+	return [
+		aggregated("aggregate", update, privacy),
+		...(metricList(training) === "" ? [] : [aggregated("held_out_metrics", metrics, privacy)]),
+		aggregated("record_count", counts, privacy),
+	];
+}
+
 function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
+	if (flowerOf(spec) !== undefined) return flowerItems(spec);
 	const { privacy, robustness, aggregation, compression, personalization, training } = spec;
 	const isExact = privacy.mechanism === "none";
 	const summed = summedOver(aggregation);
@@ -198,7 +226,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 			: [
 					aggregated(
 						"held_out_metrics",
-						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec)}${carries}`,
+						`the loss, accuracy and number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec, namedText(spec) !== "")}${namedText(spec)}${carries}`,
 						privacy,
 					),
 				]),
@@ -264,6 +292,9 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 			"no participant that steers the model so that later sums expose records: a corrupt coordinator can add a vector of its choice to a sum",
 		isTrainer && "trainer code that sends nothing elsewhere",
 		isTrainer && clips && "trainer code that computes and clips each record's gradient separately",
+		clips &&
+			namedText(spec) !== "" &&
+			"trainer code that computes and bounds each record's metrics separately",
 		isTrainer &&
 			!isExact &&
 			"no record that crashes or stalls a trainer, because participants see which rounds you miss",

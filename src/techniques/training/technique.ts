@@ -25,10 +25,12 @@ import {
 	withFinalEvaluation,
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
+import { flowerRing } from "./flower/flowerRound.ts";
 import type { GossipPlan } from "./gossip/gossipPlan.ts";
 import { isAdditive, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
+import { flowerOf, OWNS_ITS_LOOP } from "./job/flowerChoice.ts";
 import { gossipDegree } from "./job/gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
@@ -80,9 +82,12 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			"automatic-optimizer": isAutomatic(spec),
 			calibration: spec.training.calibration !== undefined,
 			"declared-batch": followsDeclaredSizes(spec),
+			"flower-apps": flowerOf(spec) !== undefined,
 			"full-metrics": spec.training.finalMetrics !== undefined,
 			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
 			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
+			"learning-rate-factors": spec.training.learningRateFactors !== undefined,
+			"named-metrics": spec.training.metrics !== undefined,
 			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
 			"tight-noise": "tightNoise" in spec.privacy,
 		}),
@@ -95,10 +100,12 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 			...shapeSettings(spec),
 			...automaticSettings(spec),
 			...personSettings(spec),
+			...(flowerOf(spec) ? [{ label: "guarantee", value: OWNS_ITS_LOOP }] : []),
 		],
 	}),
 	plan: planTraining,
 	jobPlan: (spec, who, plan) => {
+		if (flowerOf(spec) !== undefined) return flowerPlan(spec, who, plan);
 		if (plan.onShares !== undefined) return sharedPlan(spec, who, plan, plan.onShares);
 		return spec.training.schedule === "gossip" ? gossipPlan(spec, who, plan) : sumPlan(spec, who, plan);
 	},
@@ -254,6 +261,22 @@ function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan):
 		...(validatesInputs(spec)
 			? { screening: (state: Uint8Array) => inputValidationRules(spec, plan, stateOf(state)) }
 			: {}),
+	};
+}
+
+function flowerPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): SumPlan {
+	const usual = sumPlan(spec, who, plan);
+	const ring = flowerRing(spec, plan.parameterCount);
+	const bytes = (ring.length * ring.modulusBits) / 8;
+	return {
+		...usual,
+		...ring,
+		wrapProbability: 0,
+		evaluationRing: plan.final && flowerRing(spec, 0),
+		messageBytes: bytes,
+		// The vector and its sum are twice as long as usual, and each is also held as doubles.
+		footprintBytes: (facts) => usual.footprintBytes(facts) + 4 * bytes,
+		mechanism: () => ({ noiseMultiplier: 0 }),
 	};
 }
 

@@ -33,8 +33,10 @@ import {
 	releasedMetrics,
 	tallyContribution,
 } from "./evaluation/finalEvaluation.ts";
+import { flowerContribution, flowerMetrics, flowerStateAfter } from "./flower/flowerRound.ts";
 import { type Exchange, type Exchanged, exchange } from "./gossip/exchange.ts";
 import type { GossipTasks, OwnModel, TrainOwnTask } from "./gossip/gossipPlan.ts";
+import { flowerOf } from "./job/flowerChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
@@ -90,6 +92,7 @@ export function trainingWorkerTasks(
 		contribute: (job: Job, task: ContributeTask) =>
 			sites.use(job, open(job), async (site) => {
 				const { round, state } = task;
+				if (attached && flowerOf(job.spec)) return await contributeFlower(attached, job, task);
 				if (isTallyRound(job, round)) return await contributeTally(site, job, task);
 
 				// One rehearsal times full and fast rounds, so it draws the most noise.
@@ -141,6 +144,7 @@ export function trainingWorkerTasks(
 			{ state: before, ownsState: inPlace = false, ...released }: ApplyTask,
 		): Promise<LocalOutcome<AppliedSum>> {
 			const { spec, plan } = job;
+			if (flowerOf(spec)) return appliedFlower(job, before, released);
 			if (isFinalEvaluation(spec.training, released.round)) return evaluated(job, before, released);
 			const state = decodeGlobalState(before, globalParameterCount(plan));
 			const { metrics, leftOut, ...applied } = applyRelease({ spec, plan, state, ...released, inPlace });
@@ -317,6 +321,28 @@ async function contributeTally(
 	const noise = new Noise();
 	const vector = tallyContribution(spec.privacy, plan.final!, sums, noise);
 	return { result: { output: seal({ vector }, noise.draws) } };
+}
+
+async function contributeFlower(
+	attached: AttachedTrainer,
+	job: Job,
+	{ round, state }: ContributeTask,
+): Promise<LocalOutcome<LocalContribution>> {
+	const { parameters } = decodeGlobalState(state, job.plan.parameterCount);
+	const vector = await flowerContribution(job, round, parameters, attached.askFlower.bind(attached));
+	attached.releaseAnswers();
+	return { result: { output: seal({ vector }, []) }, transfer: [vector.buffer as ArrayBuffer] };
+}
+
+function appliedFlower(
+	{ spec, plan }: Job,
+	before: Uint8Array,
+	{ round, sum }: Pick<OpenedSum, "round" | "sum">,
+): LocalOutcome<AppliedSum> {
+	const metrics = flowerMetrics(spec, sum);
+	if (isFinalEvaluation(spec.training, round)) return { result: { state: before, metrics } };
+	const state = flowerStateAfter(spec, decodeGlobalState(before, plan.parameterCount), sum);
+	return { result: { state: encodeGlobalState(state), metrics } };
 }
 
 /** Returns the outcome of the final evaluation, which leaves the state unchanged. */

@@ -25,7 +25,8 @@ export const MODEL = { job: "a1".repeat(32), hash: "b2".repeat(32) };
 export const COUNTRIES = ["de", "fr"];
 
 /** Never generated: the node fills in the schema, and the others need an imported model or an attached trainer. */
-export const LEFT_OUT = /^(data\.description|model\.(start|code|base|layout))$/;
+export const LEFT_OUT =
+	/^(data\.description|model\.(start|code|base|layout|flower)|training\.(metrics|learningRateFactors))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
 	/^(training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;

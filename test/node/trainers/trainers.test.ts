@@ -311,6 +311,17 @@ describe("an organization's trainers", () => {
 		});
 	});
 
+	it("are given no records of a job with a metric that they lack, or that a Flower app cannot protect", async () => {
+		await attachments.attach("ward", { facts: { ...facts, metrics: ["brier"] }, arrays: arrays() });
+		await expect(contribute(jobOf({ training: { metrics: { f1: [0, 1] } } }))).rejects.toMatchObject({
+			code: "trainer.no_metric",
+		});
+
+		const flower = { configs: { runConfig: {}, trainConfig: {} }, job: { training: {}, aggregation: {} } };
+		await attachments.attach("ward", { facts: { ...facts, flower }, arrays: arrays() });
+		await expect(contribute(jobOf())).rejects.toThrow("no record-level privacy");
+	});
+
 	it("are given no records of a job that is for another model, or for other records", async () => {
 		await attachments.attach("ward", { facts: { ...facts, base: "cd".repeat(32) }, arrays: arrays() });
 		await expect(contribute(jobOf())).rejects.toMatchObject({ code: "trainer.other_base" });

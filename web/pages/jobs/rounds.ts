@@ -99,7 +99,22 @@ export function valueText({ of, format, noisy }: Measure, round: Round): string 
 
 /** Returns the measures that at least one round has. */
 export function measuresIn(rounds: readonly Round[]): Measure[] {
-	return [...QUALITY, EPSILON, TRAFFIC].filter(({ of }) => rounds.some((round) => of(round) !== undefined));
+	const names = new Set(rounds.flatMap(({ namedMetrics = [] }) => namedMetrics.map(({ name }) => name)));
+	const measures = [...QUALITY, ...[...names].map(namedMeasure), EPSILON, TRAFFIC];
+	return measures.filter(({ of }) => rounds.some((round) => of(round) !== undefined));
+}
+
+function namedMeasure(title: string): Measure {
+	const metricIn = (round: Round) => informative(round).namedMetrics?.find(({ name }) => name === title);
+	return {
+		title,
+		of: (round) => metricIn(round)?.value,
+		format: formatNumber,
+		noisy: {
+			interval: (round) => metricIn(round)?.interval,
+			text: (round) => estimateText(metricIn(round)?.value, metricIn(round)?.interval),
+		},
+	};
 }
 
 /** Returns the total for traffic, and otherwise the latest value, since not every round evaluates. */

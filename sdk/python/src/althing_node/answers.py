@@ -41,10 +41,12 @@ class Answers:
         """Tests the model before attaching. Returns the reason, if any, why it is unfit for record-level privacy.
 
         Raises:
-            Exception: the error from `evaluate`, if it fails for every tested record.
+            Exception: the error from `evaluate` or a metric, if it fails for every tested record.
         """
         model = self._model
         unclipped: str | None = getattr(model, "unclipped", None)
+        for measure in getattr(model, "metrics", {}).values():
+            computable(records, 1, lambda part: float(measure(int(part[0]))))
         if self._isolates:
             return unclipped
         if hasattr(model, "evaluate"):
@@ -102,7 +104,18 @@ class Answers:
             case "evaluate":
                 parts = list(self._failed.bisect(records, lambda part: _finite(model.evaluate(part, facts["bound"]))))
                 said = {"lossSum": sum(float(loss) for loss, _ in parts), "correct": sum(float(right) for _, right in parts)}
+                said |= {f"sum:{metric['name']}": self._metric_sum(records, **metric) for metric in facts.get("metrics", [])}
         return said, values
+
+    def _metric_sum(self, records: numpy.ndarray, name: str, low: float, high: float) -> float:
+        """Adds up each record's place between the bounds, from 0 to 1. Records are measured alone, so they cannot mix."""
+        measure = getattr(self._model, "metrics")[name]
+
+        def place(record: numpy.ndarray) -> float:
+            value = float(measure(int(record[0])))
+            return 0.0 if math.isnan(value) else min(1.0, max(0.0, (value - low) / (high - low)))
+
+        return math.fsum(found for record in records[:, None] for found in self._failed.bisect(record, place))
 
     def _clipped_sum(self, records: numpy.ndarray, norm: float, norms: dict[str, float]) -> tuple[numpy.ndarray, int]:
         def compute(part: numpy.ndarray) -> tuple[numpy.ndarray, int]:

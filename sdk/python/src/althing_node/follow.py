@@ -94,6 +94,8 @@ def _metrics_text(one: Mapping[str, Any]) -> str:
     for name, title in SKILLS.items():
         if _shows(one, name):
             figures.append(f"{title} {_estimate_text(one[name], one.get(f'{name}Interval'))}")
+    if _shows(one, "namedMetrics"):
+        figures += [f"{own['name']} {_estimate_text(own['value'], own.get('interval'))}" for own in one["namedMetrics"]]
     if one.get("tooNoisy"):
         figures.insert(0, "metrics too noisy to show")
     if "epsilonSpent" not in one:

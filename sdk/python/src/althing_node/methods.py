@@ -789,6 +789,12 @@ class RoundViewCalibration(TypedDict):
     interval: List[float]
 
 
+class RoundViewNamedMetrics(TypedDict):
+    name: str
+    value: float
+    interval: NotRequired[List[float]]
+
+
 class RoundView(TypedDict):
     round: int
     attempt: int
@@ -823,6 +829,7 @@ class RoundView(TypedDict):
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
+    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
     epsilonSpent: float
     bytesSent: int
     bytesReceived: int
@@ -1096,6 +1103,7 @@ class ModelSummary(TypedDict):
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
+    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
     evaluatedRounds: NotRequired[int]
     epsilon: NotRequired[float]
     delta: NotRequired[float]
@@ -1152,6 +1160,7 @@ class ModelDetail(TypedDict):
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
+    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
     evaluatedRounds: NotRequired[int]
     epsilon: NotRequired[float]
     delta: NotRequired[float]
@@ -1296,6 +1305,7 @@ class TrainerView(TypedDict):
     records: NotRequired[int]
     unit: NotRequired[Literal["record", "person"]]
     model: NotRequired[dict[str, Any]]
+    learningRateFactors: NotRequired[dict[str, float]]
 
 
 class TrainerListResult(TypedDict):

@@ -54,11 +54,14 @@ class Model(Protocol):
     If `serve` is given `Persons`, each record is a person, whose gradient, loss and accuracy are the means over
     `persons.rows_of(...)`. The mean gradient is clipped once.
 
-    Two more attributes are optional:
+    More attributes are optional:
     - `clipped_sum_by_layer(records, norms)`, for jobs with `clipping: per_layer`, returns only the sum, with each
     layer of a record's gradient clipped to its own norm. `norms` is keyed by tensor name up to the last dot.
     - `unclipped` is a sentence that explains why the model's layers mix records. The node then accepts the model
     only for jobs without record-level privacy. The text must not depend on the records.
+    - `learning_rate_factors` maps the names of pretrained tensors to factors up to 1 on the node's default rate.
+    - `metrics` maps names to functions from one record's index to a number, for jobs with `training.metrics`. Each
+    value is clamped to the job's bounds. NaN and a failure count as the lower bound.
     """
 
     layout: Sequence[tuple[str, Sequence[int]]]
@@ -139,6 +142,12 @@ def serve(
         said["unit"] = "person"
     if former := getattr(model, "former_bases", []):
         said["formerBase"] = former[0] if len(former) == 1 else former
+    if factors := getattr(model, "learning_rate_factors", {}):
+        said["learningRateFactors"] = factors
+    if metrics := getattr(model, "metrics", {}):
+        said["metrics"] = list(metrics)
+    if flower := getattr(model, "flower", None):
+        said["flower"] = flower
     # Jobs may start from these, and not from any that were trained on the records since.
     brought = {"digests": records, "parameters": numpy.array(model.read())}
     if shapes is not None:

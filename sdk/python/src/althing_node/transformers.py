@@ -48,6 +48,7 @@ def train(
     persons: Any = None,
     losses: Measure | None = None,
     correct: Measure | None = None,
+    metrics: Mapping[str, Measure] | None = None,
     directory: str | os.PathLike[str] | None = None,
 ) -> TrainOutput:
     """Waits for a job that names this trainer, trains its rounds, and leaves the trained model in `trainer`.
@@ -64,6 +65,7 @@ def train(
             and token classification, regression and language modeling.
         correct: `correct(model, batch)` returns each record's accuracy. Defaults to the accuracy of the predicted
             classes or tokens.
+        metrics: more metrics by name, as for :func:`althing_node.torch.train`.
         directory: the node's data directory, if it is not the default.
 
     Returns:
@@ -82,14 +84,14 @@ def train(
             )
         started = time.monotonic()
         grouped = persons_in(trainer.train_dataset, persons)
-        model = _TrainerModel(trainer, losses, correct, grouped)
+        model = _TrainerModel(trainer, losses, correct, grouped, metrics)
         digests, shapes = record_hashes(model.records) if grouped is None else (grouped, None)
         serve(name, model, digests, directory, shapes=shapes)
     return model.finish(time.monotonic() - started)
 
 
 class _TrainerModel(TorchModel):
-    def __init__(self, trainer: Any, losses: Measure | None, correct: Measure | None, persons: Persons | None):
+    def __init__(self, trainer: Any, losses: Measure | None, correct: Measure | None, persons: Persons | None, metrics: Mapping[str, Measure] | None = None):
         # As the trainer reads its own data: columns that the model does not take are gone, texts are padded.
         loader = trainer.get_train_dataloader()
         self.records: Any = loader.dataset
@@ -115,6 +117,7 @@ class _TrainerModel(TorchModel):
             losses or heads.losses,
             persons=persons,
             correct=correct,
+            metrics=metrics,
             batch=trainer.args.train_batch_size,
             collate=collate,
         )

@@ -13,6 +13,9 @@
  * With {@link MAXIMUM_ROOM}, only the three fine sums are sent, modulo 2^64, where they cannot wrap.
  *
  * With `training.finalMetrics: full`, a quality tally takes the place of the three sums, also modulo 2^64.
+ *
+ * Each of k `training.metrics` appends one sum modulo 2^64. A record adds its value's place between the bounds, from -1/2
+ * to 1/2, so the L2 sensitivity is sqrt(2 + k / 4). The noise grows with it, and the charge stays the same.
  */
 
 import { AlthingError } from "../../../../crypto/error.ts";
@@ -30,7 +33,8 @@ import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../priv
 import { slackEpsilon } from "../../../privacy/slack.ts";
 import { type EvaluationKeys, hasFullMetrics, isFinalEvaluation, MAXIMUM_ROOM } from "./evaluationBudget.ts";
 import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";
-import { LOSS_BOUND, metricsOf, type RoundMetrics } from "./metrics.ts";
+import { LOSS_BOUND, metricsOf, namedMean, type RoundMetrics } from "./metrics.ts";
+import type { NamedMetric } from "./namedMetrics.ts";
 import { qualityMetrics } from "./qualityMetrics.ts";
 
 const SUMS = 3;
@@ -41,6 +45,8 @@ const MODULUS = 2 ** FINAL_RING.modulusBits;
 const FINEST_SCALE = 2 ** 10;
 /** The same for a quality tally without noise. */
 const EXACT_SCALE = STEPS;
+/** The same for named metrics without noise, whose bounds may be wide. A trainer holds fewer than 2^27 records. */
+const NAMED_EXACT_SCALE = 2 ** 24;
 /** Fine units per coarse unit. */
 const COARSE_STEP = 2 ** 8;
 /**
@@ -71,6 +77,14 @@ export interface FinalEvaluationPlan {
 	readonly isWide?: true;
 	/** Present if the sums are a quality tally. */
 	readonly quality?: QualityShape;
+	/** Present if sums of the trainer's own metrics follow the three sums. */
+	readonly named?: readonly NamedMetric[];
+}
+
+/** An evaluation that may include `training.metrics`. */
+export interface NamedEvaluation extends Evaluation {
+	/** For each metric, the sum of the records' places between its bounds, each from 0 to 1. */
+	readonly namedSums?: readonly number[];
 }
 
 /** The value of `training.testRecordsPerSite`. */
@@ -104,9 +118,12 @@ export function isTallyRound(
 }
 
 /** Returns the ring of a plan's sum. */
-export function finalRing({ isWide, quality }: FinalEvaluationPlan): { length: number; modulusBits: number } {
+export function finalRing({ isWide, quality, named = [] }: FinalEvaluationPlan): {
+	length: number;
+	modulusBits: number;
+} {
 	if (quality) return { length: new QualityTally(quality).sums.length, modulusBits: WIDE_BITS };
-	return isWide ? { length: SUMS, modulusBits: WIDE_BITS } : FINAL_RING;
+	return isWide ? { length: SUMS + named.length, modulusBits: WIDE_BITS } : FINAL_RING;
 }
 
 /** Returns the size of a participant's quality tally on the wire, or 0 if there is none. */
@@ -153,7 +170,12 @@ export function planFinalEvaluation(
 	noiseMultiplier: number,
 	testRecordsPerSite: Room = 0,
 	quality?: QualityShape,
+	named: readonly NamedMetric[] = [],
 ): FinalEvaluationPlan {
+	if (named.length > 0 && noiseMultiplier === 0) {
+		const sensitivity = reachAt(NAMED_EXACT_SCALE, named.length);
+		return { scale: NAMED_EXACT_SCALE, sensitivity, noiseMultiplier, sigmaLocal: 0, isWide: true, named };
+	}
 	if (quality && noiseMultiplier === 0)
 		return {
 			scale: EXACT_SCALE,
@@ -164,8 +186,8 @@ export function planFinalEvaluation(
 			quality,
 		};
 	const largest = roomAt(1, who);
-	const isWide = quality !== undefined || testRecordsPerSite === MAXIMUM_ROOM;
-	const width = isWide && { isWide, ...(quality && { quality }) };
+	const isWide = quality !== undefined || named.length > 0 || testRecordsPerSite === MAXIMUM_ROOM;
+	const width = isWide && { isWide, ...(quality && { quality }), ...(named.length > 0 && { named }) };
 	const units = isWide || protectsOrganizations(privacy) ? 1 : (testRecordsPerSite as number);
 	if (units > largest)
 		throw new AlthingError(
@@ -180,7 +202,7 @@ export function planFinalEvaluation(
 	for (let scale = FINEST_SCALE; scale >= 1; scale /= 2) {
 		if (units > roomAt(scale, who)) continue;
 		const [fine, coarse] = [
-			quality ? tallyReachAt(quality, scale) : reachAt(scale),
+			quality ? tallyReachAt(quality, scale) : reachAt(scale, named.length),
 			reachAt(scale / COARSE_STEP),
 		];
 		const reach = isWide ? fine : Math.sqrt(fine * fine + coarse * coarse);
@@ -197,9 +219,9 @@ export function planFinalEvaluation(
 	);
 }
 
-/** Returns the L2 sensitivity of the three rounded sums on a grid. */
-function reachAt(scale: number): number {
-	return Math.SQRT2 * scale + Math.sqrt(SUMS) * ROUNDING;
+/** Returns the L2 sensitivity of the three rounded sums, and those of `named` metrics, on a grid. */
+function reachAt(scale: number, named = 0): number {
+	return Math.sqrt(2 + named / 4) * scale + Math.sqrt(SUMS + named) * ROUNDING;
 }
 
 function tallyReachAt(quality: QualityShape, scale: number): number {
@@ -230,12 +252,13 @@ export function tallyContribution(
 export function finalContribution(
 	privacy: Privacy,
 	plan: FinalEvaluationPlan,
-	{ lossSum, correct, examples }: Evaluation,
+	{ lossSum, correct, examples, namedSums = [] }: NamedEvaluation,
 	noise: Noise,
 ): Uint32Array {
-	const { scale, isWide } = plan;
+	const { scale, isWide, named = [] } = plan;
 	const unit = protectsOrganizations(privacy) ? scale / Math.max(1, examples) : scale;
-	const sums = [lossSum / LOSS_BOUND, correct, examples - correct].map((sum) => sum * unit);
+	const centered = named.map((_, i) => (namedSums[i] ?? 0) - examples / 2);
+	const sums = [lossSum / LOSS_BOUND, correct, examples - correct, ...centered].map((sum) => sum * unit);
 	const coarse = isWide ? [] : sums.map((sum) => sum / COARSE_STEP);
 	return noised(privacy, plan, Float64Array.from([...sums, ...coarse], Math.round), noise);
 }
@@ -282,7 +305,7 @@ export function releasedMetrics(
  * @param largestError as for {@link metricsOf}
  */
 export function finalMetrics(
-	{ sigmaLocal, isWide }: FinalEvaluationPlan,
+	{ sigmaLocal, isWide, named = [] }: FinalEvaluationPlan,
 	{ sum, survivors }: Opened,
 	largestError: number | undefined,
 ): RoundMetrics {
@@ -291,13 +314,12 @@ export function finalMetrics(
 		const [fine, coarse] = [signed[index]!, signed[SUMS + index]! * COARSE_STEP];
 		return fine + MODULUS * Math.round((coarse - fine) / MODULUS);
 	};
-	const [loss = 0, score = 0, rest = 0] = isWide ? fromWide(sum) : [0, 1, 2].map(unwrapped);
+	const [loss = 0, score = 0, rest = 0, ...centered] = isWide ? fromWide(sum) : [0, 1, 2].map(unwrapped);
 	const noiseVariance = survivors * sigmaLocal * sigmaLocal;
 	const margin = isWide ? WIDE_MARGIN : 0;
-	return metricsOf(
-		{ loss, score, count: score + rest, noiseVariance, isCountDerived: true, margin },
-		largestError,
-	);
+	const sums = { loss, score, count: score + rest, noiseVariance, isCountDerived: true, margin };
+	const entries = named.flatMap((metric, i) => namedMean(metric, centered[i]!, sums));
+	return { ...metricsOf(sums, largestError), ...Object.fromEntries(entries) };
 }
 
 /**
@@ -329,6 +351,7 @@ export function finalMechanism({
 	scale: _,
 	isWide: _isWide,
 	quality: _quality,
+	named: _named,
 	...mechanism
 }: FinalEvaluationPlan): object {
 	return { ...mechanism, finalEvaluation: true };

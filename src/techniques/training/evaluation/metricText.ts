@@ -30,11 +30,14 @@ export interface ShownMetrics {
 	readonly r2?: number | undefined;
 	readonly r2Interval?: Interval | undefined;
 	readonly baselineError?: number | undefined;
+	readonly namedMetrics?:
+		| readonly { readonly name: string; readonly value: number; readonly interval?: Interval | undefined }[]
+		| undefined;
 }
 
 const LOSS_FIELDS = ["evaluationLoss", "evaluationLossInterval"];
 const SCORE_FIELDS =
-	/^(accuracy|meanError|auc|majorityAccuracy|baseline|meanPredicted|observedRate|roc|calibration|r2)/;
+	/^(accuracy|meanError|auc|majorityAccuracy|baseline|meanPredicted|observedRate|roc|calibration|r2|namedMetrics)/;
 
 /** Removes the metrics that are marked as mostly noise. The RPC returns them, because programs rely on the fields. */
 export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Metrics {
@@ -115,6 +118,17 @@ function skillText(metrics: ShownMetrics): string {
 /** All metrics on one line; undefined where there are none. */
 export function metricsText(metrics: ShownMetrics): string | undefined {
 	if (metrics.tooNoisy) return `metrics ${TOO_NOISY}`;
+	return [lossAndScoreText(metrics), namedText(metrics)].filter(Boolean).join("  ") || undefined;
+}
+
+/** A trainer's own metrics on one line; undefined where there are none. */
+export function namedText(metrics: ShownMetrics): string | undefined {
+	return informative(metrics)
+		.namedMetrics?.map(({ name, value, interval }) => `${name} ${estimateText(value, interval)}`)
+		.join("  ");
+}
+
+function lossAndScoreText(metrics: ShownMetrics): string | undefined {
 	if (metrics.meanError !== undefined) return scoreText(metrics);
 	if (metrics.accuracy === undefined) return undefined;
 	const loss = lossText(metrics);

@@ -5,6 +5,7 @@
  */
 import { LOSS_BOUND } from "../../../learning/measures/quality/qualityTally.ts";
 import { Z_95 } from "../../../learning/measures/shares.ts";
+import { metricEntries, type NamedMetric } from "./namedMetrics.ts";
 
 /**
  * The evaluation metrics in a round's result. Interval bounds are absent without noise. A final evaluation with
@@ -86,6 +87,22 @@ export function metricsOf(sums: EvaluationSums, largestError: number | undefined
 			: noisyError(score, largestError)),
 		...(widestWidth > MAX_SCORE_WIDTH * count && { tooNoisy: 1 }),
 	};
+}
+
+/**
+ * Returns the entries of a trainer's own metric; none without a positive count.
+ * @param centered the sum of the records' places between the bounds, each from -1/2 to 1/2
+ * @param sums whose count is derived, so that it has the noise of two sums
+ */
+export function namedMean(
+	{ name, low, high }: NamedMetric,
+	centered: number,
+	{ count, noiseVariance: variance, margin = 0 }: EvaluationSums,
+): [string, number][] {
+	if (count <= 0) return [];
+	const places = ratio(centered + count / 2, count, [1.5 * variance, variance, 2 * variance], margin);
+	const [value, from, to] = places.map((place) => low + place * (high - low)) as unknown as Estimate;
+	return metricEntries(name, value, variance === 0 ? undefined : [from, to]);
 }
 
 function exactMetrics(

@@ -11,13 +11,16 @@ import type { DatasetSchema } from "../../../data/schema.ts";
 import { described } from "../../../jobs/keys/describedRecords.ts";
 import { selectionContradiction } from "../../../jobs/keys/selectionChoice.ts";
 import { checkSpecification, readSpecification } from "../../../jobs/specification.ts";
+import { metricsContradiction } from "../evaluation/namedMetrics.ts";
 import { clientMomentumOf, robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
 import { automaticContradiction } from "./automaticChoice.ts";
 import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
 import { compressionContradiction } from "./compressionChoice.ts";
 import { robustnessGap, robustnessOf, sharedContradiction, withRobustness } from "./defaultRobustness.ts";
+import { flowerContradiction } from "./flowerChoice.ts";
 import { gossipContradiction } from "./gossipChoice.ts";
 import { type JobSpec, jobFileSchema } from "./jobSchema.ts";
+import { factorsContradiction } from "./learningRateFactors.ts";
 import { personalizationContradiction } from "./personalizationChoice.ts";
 import { contradiction } from "./privacyChoice.ts";
 import { withoutRetiredOptions } from "./retiredOptions.ts";
@@ -68,9 +71,12 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 	const robustness = robustnessOf(spec);
 	const alike = privacy.mechanism !== "none" || weighsAlike({ robustness });
 	const contradicts =
+		flowerContradiction(spec) ??
 		gossipContradiction(spec) ??
 		trainingContradiction(training) ??
 		statisticsContradiction(spec) ??
+		factorsContradiction(spec) ??
+		metricsContradiction(spec) ??
 		automaticContradiction(spec, privacy.mechanism === "none" ? clientMomentumOf({ robustness }) : 0) ??
 		scheduleContradiction(spec) ??
 		contributionTimeContradiction(spec) ??

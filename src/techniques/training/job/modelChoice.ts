@@ -21,6 +21,7 @@ import {
 } from "../../../learning/model.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
 import { additiveLayers, curveCount, MAX_CURVES } from "./additiveChoice.ts";
+import { flowerSchema } from "./flowerConfig.ts";
 import { impliedImage, impliedSequence } from "./inputShape.ts";
 
 const activation = z.enum(["relu", "tanh", "sigmoid"]);
@@ -142,6 +143,11 @@ const networks = [
 		),
 		base: hash.describe("The hash of the frozen parameters and buffers, which are not exchanged."),
 		start: hash.describe("The hash of the initial parameters."),
+		flower: flowerSchema
+			.optional()
+			.describe(
+				"Present if the trainer is a Flower app, which gets secure aggregation and no record-level privacy.",
+			),
 	}),
 ] as const;
 

@@ -4,7 +4,9 @@ import { z } from "zod";
 import type { LocalTrainingPlan } from "../../../learning/localTraining.ts";
 import type { OptimizerSettings } from "../../../learning/optimizer.ts";
 import { finalEvaluationShare, finalMetrics, testRecordsPerSite } from "../evaluation/evaluationBudget.ts";
+import { namedMetrics } from "../evaluation/namedMetrics.ts";
 import { gossipSchema } from "./gossipChoice.ts";
+import { learningRateFactors } from "./learningRateFactors.ts";
 
 export const trainingSchema = z.strictObject({
 	algorithm: z
@@ -33,6 +35,7 @@ export const trainingSchema = z.strictObject({
 		.max(1000)
 		.default(1)
 		.describe("The learning rate of the server optimizer, which updates the global model."),
+	learningRateFactors,
 	optimizer: z
 		.enum(["sgd", "adam", "yogi", "adagrad", "append", "automatic"])
 		.default("sgd")
@@ -116,6 +119,7 @@ export const trainingSchema = z.strictObject({
 		),
 	finalEvaluationShare,
 	finalMetrics,
+	metrics: namedMetrics,
 	testRecordsPerSite,
 	schedule: z
 		.enum(["synchronous", "buffered", "gossip"])
@@ -165,6 +169,10 @@ export function trainingContradiction(training: TrainingChoice): string | undefi
 	return undefined;
 }
 
+export function proximalWeightOf({ proximalWeight = 0.1 }: TrainingChoice): number {
+	return proximalWeight;
+}
+
 /** Returns the settings of a round's local steps. */
 export function localStepsOf(
 	training: TrainingChoice,
@@ -178,9 +186,7 @@ export function localStepsOf(
 		batchSize,
 		learningRate,
 		momentum,
-		...(algorithm === "fedprox"
-			? { proximal: { weight: training.proximalWeight ?? 0.1, anchor: common } }
-			: {}),
+		...(algorithm === "fedprox" ? { proximal: { weight: proximalWeightOf(training), anchor: common } } : {}),
 	};
 }
 

@@ -7,6 +7,7 @@ import { z } from "zod";
 import { isMapping } from "../../../yaml/schemaForms.ts";
 import { ADDITIVE_MOMENTUM, isAdditive } from "./additiveChoice.ts";
 import { automaticNeeds, isAutomatic, type JobKeys, type Keys, USUAL_MOMENTUM } from "./automaticChoice.ts";
+import type { LearningRateFactors } from "./learningRateFactors.ts";
 import { DEFAULT_SAMPLING_RATE } from "./privacyChoice.ts";
 import { TRAINER_ROUNDS, TRAINER_SAMPLING_RATE, trainerSteps } from "./trainerDefaults.ts";
 
@@ -62,7 +63,20 @@ function clipsSharedExamples({ mechanism, unit }: Keys): boolean {
 	return mechanism === "distributed_gaussian" && unit !== "client";
 }
 
-function choosesOptimizer({ training }: JobKeys): boolean {
+/**
+ * Adds a trainer's factors to a job as it was written, if the job gets Adam and its rate by default. A rate that the job
+ * states applies to every tensor.
+ */
+export function withFineTuning(job: Keys, factors: LearningRateFactors | undefined): Keys {
+	const { training = {} } = job;
+	if (factors === undefined || !isMapping(training) || choosesOptimizer({ training })) return job;
+
+	const { training: chosen } = completed(job) as Keys;
+	if (!isMapping(chosen) || chosen.optimizer !== "adam") return job;
+	return { ...job, training: { learningRateFactors: factors, ...training } };
+}
+
+function choosesOptimizer({ training }: Pick<JobKeys, "training">): boolean {
 	return OPTIMIZER_KEYS.some((key) => training[key] !== undefined);
 }
 

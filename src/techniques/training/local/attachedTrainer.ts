@@ -18,8 +18,11 @@ import type { Batch } from "../../../learning/batch.ts";
 import { type Clipping, contributionBound } from "../../../learning/clipping.ts";
 import { diverged, type LocalTrainingPlan, type LocalUpdate } from "../../../learning/localTraining.ts";
 import { layerNameOf, type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
-import type { ClippedGradientSum, Evaluation, GradientSum, Trainer } from "../../../learning/trainer.ts";
+import type { ClippedGradientSum, GradientSum, Trainer } from "../../../learning/trainer.ts";
 import { normOf, valuesOf } from "../../../privacy/values.ts";
+import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
+import { type NamedMetric, namedMetricsOf } from "../evaluation/namedMetrics.ts";
+import type { FlowerReply, FlowerRequest } from "../flower/flowerRound.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
@@ -39,7 +42,7 @@ export interface Questioning {
 	readonly onFailure: (error: AlthingError) => void;
 }
 
-/** Local epochs that the model's own training loop runs in place of the node's steps. */
+/** What a model's own code adds: local epochs in place of the node's steps, and named metrics. */
 export interface OwnLoop {
 	/** @throws AlthingError `learning.not_finite` when training diverges */
 	trainEpochs(
@@ -47,6 +50,13 @@ export interface OwnLoop {
 		data: Batch,
 		plan: Pick<LocalTrainingPlan, "epochs" | "batchSize" | "learningRate">,
 	): Promise<LocalUpdate>;
+	/** Like `Trainer.evaluate`, and also sums the metrics that the model defines. */
+	evaluate(
+		parameters: Float32Array,
+		batch: Batch,
+		lossBound: number,
+		named: readonly NamedMetric[],
+	): Promise<NamedEvaluation>;
 }
 
 /**
@@ -79,6 +89,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly #maxSumNorm: number | undefined;
 	/** The indices of the records that the clipping is tested with. */
 	readonly #records: Uint32Array;
+	readonly #named: readonly NamedMetric[];
 	#questioning: Questioning | undefined;
 	/** Whether the process has received records since {@link begin}. */
 	#hasAsked = false;
@@ -92,6 +103,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		trainingRecords: Batch,
 	) {
 		this.#model = model;
+		this.#named = namedMetricsOf(training);
 		this.parameterCount = parameterCount(model);
 		this.#records = indicesOf({ features: trainingRecords.features.subarray(0, TESTED_RECORDS) });
 		this.#protectsRecords = clipsExamples(privacy);
@@ -191,18 +203,43 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	 * If the trainer fails in a job that protects organizations, every prediction counts as wrong.
 	 * @throws AlthingError as {@link clippedGradientSum}
 	 */
-	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
+	async evaluate(
+		parameters: Float32Array,
+		batch: Batch,
+		lossBound: number,
+		named: readonly NamedMetric[] = [],
+	): Promise<NamedEvaluation> {
 		const examples = batch.rows;
 		if (examples === 0) return { lossSum: 0, correct: 0, examples };
-		return await this.#guarded(
+		const asked = named.length > 0 && { metrics: named };
+		return await this.#guarded<NamedEvaluation>(
 			async () => {
 				const arrays = { parameters, records: indicesOf(batch) };
-				const answer = await this.#ask({ facts: { kind: "evaluate", bound: lossBound }, arrays });
+				const answer = await this.#ask({ facts: { kind: "evaluate", bound: lossBound, ...asked }, arrays });
 				const lossSum = countIn(answer, "lossSum", examples * lossBound);
-				return { lossSum, correct: countIn(answer, "correct", examples), examples };
+				const sums = asked && {
+					namedSums: named.map(({ name }) => countIn(answer, `sum:${name}`, examples)),
+				};
+				return { lossSum, correct: countIn(answer, "correct", examples), examples, ...sums };
 			},
 			() => ({ lossSum: examples * lossBound, correct: 0, examples }),
 		);
+	}
+
+	/** Sends one message to a Flower app. @throws AlthingError as {@link gradientSum} */
+	async askFlower(request: FlowerRequest, parameters: Float32Array): Promise<FlowerReply> {
+		const reply = async (): Promise<FlowerReply> => {
+			const answer = await this.#ask({ facts: { ...request, metrics: this.#named }, arrays: { parameters } });
+			const metrics = new Map<string, number>();
+			for (const { name } of this.#named) {
+				const value = answer.facts[`metric:${name}`];
+				if (typeof value === "number") metrics.set(name, value);
+				else if (value !== undefined) throw badAnswer(`metric ${name} must be a number`);
+			}
+			const trained = request.kind === "train" && { delta: this.#vectorIn(answer) };
+			return { weight: countIn(answer, "weight"), metrics, ...trained };
+		};
+		return await this.#guarded(reply, () => ({ weight: 0, metrics: new Map() }));
 	}
 
 	async predict(): Promise<never> {

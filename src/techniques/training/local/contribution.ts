@@ -22,6 +22,8 @@ import { type FillWords, systemWords } from "../../../privacy/samplers/randomWor
 import { roundStochastically } from "../../../privacy/stochasticRounding.ts";
 import { forEachBlock, type Values, type Vector, valuesOf, whole } from "../../../privacy/values.ts";
 import { isMeasuring } from "../automatic/automaticState.ts";
+import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
+import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { isClientLevel, recordRate } from "../job/privacyChoice.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
@@ -222,12 +224,16 @@ export class LocalTrainer {
 		state: GlobalState,
 		own: LocalState = INITIAL_LOCAL_STATE,
 		streamed?: StreamedRound,
-	): Promise<Evaluation> {
+	): Promise<NamedEvaluation> {
 		if (streamed?.evaluation !== undefined) return streamed.evaluation;
 
+		const { ownLoop, trainer } = this.#site;
+		const { lossBound, final } = this.#plan;
+		const named = isFinalEvaluation(this.#spec.training, round) ? final?.named : undefined;
 		const evaluate = async () => {
 			const { parameters } = await modelHere(this.#site, round, state, own);
-			return await this.#site.trainer.evaluate(parameters, this.#data.heldOut, this.#plan.lossBound);
+			if (named && ownLoop) return await ownLoop.evaluate(parameters, this.#data.heldOut, lossBound, named);
+			return await trainer.evaluate(parameters, this.#data.heldOut, lossBound);
 		};
 		// Only then can records make the model unusable, through personal layers that are trained without noise.
 		if (!isClientLevel(this.#spec)) return await evaluate();

@@ -14,6 +14,7 @@ import {
 	planFinalEvaluation,
 	qualityShapeOf,
 } from "../evaluation/finalEvaluation.ts";
+import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
@@ -186,6 +187,7 @@ export function plannedEvaluations(
 		finalMultiplier,
 		training.testRecordsPerSite,
 		qualityShapeOf(spec),
+		namedMetricsOf(training),
 	);
 	return { evaluations: hasCurve ? evaluations : 0, final };
 }

@@ -13,6 +13,7 @@ import { afterAdditiveRound } from "../additive/additiveRound.ts";
 import { afterAutomaticRound } from "../automatic/automaticRound.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
 import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { placeShared } from "../job/sharedParameters.ts";
@@ -219,7 +220,8 @@ function stateAfter(
 		return { ...state, clusterLosses: Array.from(losses, (value) => value / LOSS_UNIT) };
 	}
 	const gradient = gradientOf(plan, phase, means);
-	const next = applyGradient(optimizerOf(spec), state.optimizer, state.parameters, gradient, inPlace);
+	const settings = { ...optimizerOf(spec), factors: rateFactorsOf(spec) };
+	const next = applyGradient(settings, state.optimizer, state.parameters, gradient, inPlace);
 	const { clusterLosses } = state;
 	return {
 		parameters: next.parameters,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable
+from typing import Any, Callable, Iterable
 
 import numpy
 import torch
@@ -15,6 +15,7 @@ from .independence import ROUNDING, differing, is_independent, is_independent_in
 from .state import ModelState
 
 Correct = Callable[[nn.Module, Any], Tensor]
+Metric = Callable[[nn.Module, Any], Tensor]
 
 
 class Evaluation:
@@ -81,6 +82,18 @@ class Evaluation:
             parts = [sums for sums, in batches.map(persons, size if self._is_batched else 1, weighted) if sums is not None]
         loss, correct = sum(parts, torch.zeros(2, dtype=torch.float64)).tolist()
         return loss, correct
+
+    def mean_of(self, metric: Metric, batches: Iterable[Any]) -> float:
+        """The mean of a metric over the rows of one record or person, each in a batch of its own."""
+        state = ModelState(self._model, self._written)
+        values = []
+        for batch in batches:
+            try:
+                with torch.no_grad():
+                    values.append(torch.as_tensor(metric(self._model, batch)).cpu().double().mean().item())
+            finally:
+                state.restore()
+        return sum(values) / len(values)
 
     def _figures(self, batch: Any, records: int, state: ModelState) -> Tensor:
         """Losses and shares of correct answers, [2, records].

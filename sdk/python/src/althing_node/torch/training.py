@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import os
 import warnings
 import weakref
-from typing import Any, Callable, Iterable, Iterator, Sequence
+from typing import Any, Callable, Iterable, Iterator, Mapping, Sequence
 
 import numpy
 import torch
@@ -21,7 +22,8 @@ from .agreement import require_plain, require_same
 from .batches import Batches, Collate, PersonBatches, in_parts
 from .clipping import ClippedSum, Losses, one_loss_each, totals_for
 from .digests import record_hashes, state_bytes_of
-from .evaluation import Evaluation
+from .evaluation import Evaluation, Metric
+from .fine_tuning import learning_rate_factors
 from .independence import RecordsMix
 from .persons import ClippedMeans
 from .ranks import Ranks
@@ -45,8 +47,10 @@ def train(
     persons: Any = None,
     epoch: Callable[[nn.Module, Iterable[Any]], None] | None = None,
     correct: Callable[[nn.Module, Any], torch.Tensor] | None = None,
+    metrics: Mapping[str, Metric] | None = None,
     batch: int = RECORDS_AT_ONCE,
     collate: Collate | None = None,
+    pretrained: Iterable[nn.Module] | None = None,
     directory: str | os.PathLike[str] | None = None,
     distributed: bool | None = None,
 ) -> nn.Module:
@@ -67,9 +71,13 @@ def train(
         correct: `correct(model, batch)` returns each record's accuracy from 0 to 1. Several values for one record
             are averaged. It is optional if a batch is inputs and class indices and the model returns one score per
             class. Otherwise, accuracy is reported as 0 without it.
+        metrics: more metrics by name, for jobs that list them in `training.metrics`. `metric(model, batch)` is given a
+            batch of one item and returns its value. Several values, or those of a person's items, are averaged.
         batch: the number of records to process together, unless the job sets it. Larger batches use more memory.
             With 1, records cannot influence each other through the batch, whatever the model does.
         collate: turns a list of items into a batch, like a `DataLoader`'s `collate_fn`.
+        pretrained: the modules with pretrained weights, such as `[model.layer4]`. Jobs that leave the learning rate
+            open take smaller steps in them. LoRA adapters and Hugging Face models are recognized without it.
         directory: the node's data directory, if it is not the default.
         distributed: whether all ranks of the launcher call `train`. By default, a rank trains alone if no other joins it
             within 30 seconds. True waits for 30 minutes, and False does not wait.
@@ -84,7 +92,10 @@ def train(
 
     def adapt() -> tuple[TorchModel, Persons | None]:
         grouped = persons_in(records, persons)
-        return TorchModel(model, records, losses, persons=grouped, epoch=epoch, correct=correct, batch=batch, collate=collate), grouped
+        trained = TorchModel(
+            model, records, losses, persons=grouped, epoch=epoch, correct=correct, metrics=metrics, batch=batch, collate=collate, pretrained=pretrained
+        )
+        return trained, grouped
 
     with rendezvous(name, directory, distributed) as meeting:
         if meeting is None:
@@ -128,8 +139,10 @@ class TorchModel:
         persons: Persons | None = None,
         epoch: Callable[[nn.Module, Iterable[Any]], None] | None = None,
         correct: Callable[[nn.Module, Any], torch.Tensor] | None = None,
+        metrics: Mapping[str, Metric] | None = None,
         batch: int = RECORDS_AT_ONCE,
         collate: Collate | None = None,
+        pretrained: Iterable[nn.Module] | None = None,
     ):
         self._model, self._records, self._losses = model, records, losses
         self._epoch, self._batch, self._collate = epoch, batch, collate
@@ -137,6 +150,8 @@ class TorchModel:
         self._names, self._parameters = [name for name, _ in named], [one for _, one in named]
         self.layout: Sequence[tuple[str, Sequence[int]]] = [(name, list(one.shape)) for name, one in named]
         self.base, *self.former_bases = _hashes_of_rest(model)
+        self.learning_rate_factors = learning_rate_factors(model, pretrained)
+        self.metrics = {name: functools.partial(self._measure, metric) for name, metric in (metrics or {}).items()}
         _warn_of_unregistered_tensors(model)
         self._device = self._parameters[0].device
         self._sums = _Sums(self._parameters)
@@ -252,6 +267,10 @@ class TorchModel:
         if self._person_batches is None:
             return self._evaluation.sums(records, bound, self._batch)
         return self._evaluation.means(self._person_batches, records, bound, self._batch)
+
+    def _measure(self, metric: Metric, record: int) -> float:
+        self._set_mode(training=False)
+        return self._evaluation.mean_of(metric, map(self._batches_of.of, self._items_of(numpy.array([record]))[:, None]))
 
     def _items_of(self, records: numpy.ndarray) -> numpy.ndarray:
         """The dataset's indices for the node's records, which may be persons."""

@@ -1,0 +1,57 @@
+"""Converts between Flower's `ArrayRecord` and the node's float32 vector."""
+
+from __future__ import annotations
+
+import math
+
+import numpy
+from flwr.app import Array, ArrayRecord
+
+from .strategies import unsupported
+
+# float32 holds every integer up to this one.
+MAX_INTEGER = 2**24
+
+
+class ArrayLayout:
+    """The names, shapes and types of an app's initial arrays.
+
+    Raises:
+        AlthingError: `trainer.flower_unsupported` for an array that float32 cannot hold.
+    """
+
+    def __init__(self, initial: ArrayRecord):
+        arrays = {name: one.numpy() for name, one in initial.items()}
+        if not arrays:
+            raise unsupported("An empty initial_arrays", "A job needs the model's shapes before its first round.")
+        for name, one in arrays.items():
+            if one.dtype.kind not in "biuf" or one.size == 0 or not numpy.isfinite(one).all():
+                raise unsupported(f"The array {name}", "Every array must hold one or more finite real numbers.")
+            if one.dtype.kind != "f" and numpy.abs(one.astype(float)).max() > MAX_INTEGER:
+                raise unsupported(
+                    f"The array {name}", f"The model is held in float32, so integers may be at most {MAX_INTEGER}."
+                )
+        self.shapes = {name: one.shape for name, one in arrays.items()}
+        self.types = {name: one.dtype for name, one in arrays.items()}
+
+    def flatten(self, record: ArrayRecord) -> numpy.ndarray:
+        """Returns the arrays as one float64 vector."""
+        arrays = {name: one.numpy() for name, one in record.items()}
+        for name in {*arrays, *self.shapes}:
+            if name not in arrays or arrays[name].shape != self.shapes.get(name):
+                raise unsupported(
+                    f"A reply that adds, omits or reshapes the array {name}", "Return the arrays of initial_arrays."
+                )
+        return numpy.concatenate([arrays[name].ravel() for name in self.shapes], dtype=numpy.float64)
+
+    def unflatten(self, values: numpy.ndarray) -> ArrayRecord:
+        """Returns the arrays in their initial types. As in Flower, a mean of integers may be a fraction."""
+        record, at = ArrayRecord(), 0
+        for name, shape in self.shapes.items():
+            part = values[at : at + math.prod(shape)].reshape(shape)
+            at += part.size
+            typed = part.astype(self.types[name])
+            record[name] = Array(
+                typed if typed.dtype.kind == "f" or numpy.array_equal(typed, part) else part.astype(numpy.float64)
+            )
+        return record

@@ -1,0 +1,127 @@
+"""The Flower adapter without a node. flower.test.ts runs it in a network namespace."""
+
+import importlib
+import os
+import sys
+import tempfile
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+import althing_node.flower
+import numpy
+from althing_node.errors import AlthingError
+from althing_node.flower import server
+
+PROJECT = """
+[tool.flwr.app]
+components = { serverapp = "app:server", clientapp = "app:client" }
+config = { share = 1.0, nested = { epochs = 2 } }
+"""
+APP = """
+import numpy
+from flwr.app import *
+from flwr.clientapp import ClientApp
+from flwr.serverapp import ServerApp
+from flwr.serverapp.strategy import *
+
+client, server, seen = ClientApp(), ServerApp(), []
+initial = ArrayRecord([numpy.zeros(2), numpy.array(3)])
+
+@client.train()
+def train(message, context):
+    seen.append((dict(message.content["config"]), context.run_config, "calls" in context.state))
+    context.state["calls"] = ConfigRecord()
+    arrays = [numpy.array(one + 1) for one in message.content["arrays"].to_numpy_ndarrays()]
+    metrics = {"loss": 7.0, "secret": 1.0, "num-examples": 5}
+    %s
+    return Message(RecordDict({"a": ArrayRecord(arrays), "m": MetricRecord(metrics)}), reply_to=message)
+
+@server.main()
+def main(grid, context):
+    %s
+"""
+START = "FedAvg().start(grid, initial, train_config=ConfigRecord({'lr': 1.0}))"
+
+
+def train(model: Any, job: str = "first") -> Any:
+    config = {"config": {"lr": 1, "server-round": 2}, "runConfig": {"share": 2, "nested.epochs": 4}}
+    facts = {"kind": "train", "job": job, "metrics": [{"name": "loss", "low": 0, "high": 9}], **config}
+    return model.answer(facts, {"parameters": numpy.array([1, 2, 3.5], numpy.float32)})
+
+
+class TestAdapter(unittest.TestCase):
+    def run_app(
+        self, main: str = START, work: Callable[[Any], object] = train, client: str = "", **overrides: Any
+    ) -> None:
+        with (
+            tempfile.TemporaryDirectory() as folder,
+            mock.patch.object(server, "serve", lambda _, model, *__, **___: work(model)),
+        ):
+            Path(folder, "pyproject.toml").write_text(PROJECT)
+            Path(folder, "app.py").write_text(APP % (client, main))
+            sys.modules.pop("app", None)
+            server.run_app("app", Path(folder), {}, overrides)
+
+    def test_passes_the_jobs_configuration_and_keeps_state_for_each_job(self) -> None:
+        self.run_app(work=lambda model: [train(model, job) for job in ("first", "first", "second")])
+        seen = sys.modules["app"].seen
+        self.assertEqual(repr(seen[0][:2]), repr(({"lr": 1.0, "server-round": 2}, {"share": 2.0, "nested.epochs": 4})))
+        self.assertEqual([has_state for _, _, has_state in seen], [False, True, False])
+
+    def test_answers_with_the_update_the_weight_and_only_the_named_metrics(self) -> None:
+        answers = []
+        with self.assertLogs("althing_node", "WARNING") as logs:
+            self.run_app(work=lambda model: answers.append(train(model)))
+        self.assertEqual(answers[0][0], {"weight": 5, "metric:loss": 7})
+        self.assertEqual(answers[0][1]["values"].tolist(), [1, 1, 1])
+        self.assertIn("secret stays here", logs.output[0])
+
+    def test_proposes_the_strategy_and_the_metrics_in_the_source(self) -> None:
+        stated: dict[str, Any] = {}
+        self.run_app(
+            "FedAvg(fraction_train=0.5).start(grid, initial, 7)", lambda model: stated.update(model.flower), share=0.5
+        )
+        self.assertEqual(stated["configs"], {"runConfig": {"share": 0.5, "nested.epochs": 2}, "trainConfig": {}})
+        self.assertEqual(list(stated["job"]["training"]["metrics"]), ["loss", "secret"])
+        self.assertEqual(stated["job"]["selection"], {"strategy": "poisson", "probability": 0.5})
+
+    def test_refuses_by_name(self) -> None:
+        for name, main, client in [
+            ("FedMedian", "FedMedian().start(grid, initial)", ""),
+            (
+                "DifferentialPrivacyServerSideFixedClipping",
+                "DifferentialPrivacyServerSideFixedClipping(FedAvg(), 1, 1, 3).start(grid, initial)",
+                "",
+            ),
+            ("Mine", "type('Mine', (FedAvg,), {})().start(grid, initial)", ""),
+            ("Own", "type('Own', (FedAvg,), {'start': lambda self: grid.get_node_ids()})().start()", ""),
+            ("aggregate_train", "one = FedAvg(); one.aggregate_train = print; one.start(grid, initial)", ""),
+            ("train_metrics_aggr_fn", "FedAvg(train_metrics_aggr_fn=print).start(grid, initial)", ""),
+            ("fraction_train=0", "FedAvg(fraction_train=0).start(grid, initial)", ""),
+            ("grid.get_node_ids", "grid.get_node_ids()", ""),
+            ("no strategy", "pass", ""),
+            ("value of key", "FedAvg().start(grid, initial, train_config=ConfigRecord({'key': b'1'}))", ""),
+            ("array 0", "FedAvg().start(grid, ArrayRecord([numpy.array(2**24 + 1)]))", ""),
+            ("array 1", START, "arrays.pop()"),
+            ("num-examples", START, "del metrics['num-examples']"),
+        ]:
+            with self.subTest(name), self.assertRaisesRegex(AlthingError, f"{name}.* is not supported"):
+                self.run_app(main, client=client)
+        with self.assertRaisesRegex(AlthingError, "--run-config other"):
+            self.run_app(other=1)
+
+    def test_refuses_another_version_and_turns_telemetry_off(self) -> None:
+        with (
+            mock.patch.dict(os.environ, FLWR_TELEMETRY_ENABLED="1"),
+            mock.patch("importlib.metadata.version", lambda _: "1.43.0"),
+        ):
+            with self.assertRaisesRegex(ImportError, r"supports flwr 1\.42\.x, but 1\.43\.0"):
+                importlib.reload(althing_node.flower)
+            self.assertEqual(os.environ["FLWR_TELEMETRY_ENABLED"], "0")
+
+
+if __name__ == "__main__":
+    unittest.main()

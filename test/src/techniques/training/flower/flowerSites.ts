@@ -1,0 +1,66 @@
+/** The rounds of a Flower job at three sites, without a network. */
+import { addWide } from "../../../../../crypto/masking/wideRing.ts";
+import {
+	type FlowerReply,
+	type FlowerRequest,
+	flowerContribution,
+	flowerMetrics,
+	flowerStateAfter,
+} from "../../../../../src/techniques/training/flower/flowerRound.ts";
+import {
+	checkJobSpec,
+	type ResolvedJobSpec,
+	resolveJobSpec,
+} from "../../../../../src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
+
+const HASH = "ab".repeat(32);
+
+/** A job for three parameters. */
+export function flowerJob(sections: object = {}): ResolvedJobSpec {
+	const label = { kind: "class", column: "outcome", classes: ["home", "stays"] };
+	const description = { name: "app-v1", label, features: { heldBy: "trainer" } };
+	const flower = { runConfig: {}, trainConfig: { lr: 0.5 }, evaluateConfig: {} };
+	return resolveJobSpec(
+		checkJobSpec({
+			name: "app",
+			data: { set: "app", description },
+			model: {
+				kind: "trainer",
+				name: "app",
+				code: HASH,
+				base: HASH,
+				start: HASH,
+				layout: [["w", [3]]],
+				flower,
+			},
+			training: { algorithm: "fedavg", rounds: 2 },
+			privacy: { mechanism: "none" },
+			robustness: { mode: "none" },
+			...sections,
+		}),
+	);
+}
+
+export async function runFlowerJob(
+	spec: ResolvedJobSpec,
+	reply: (site: number, request: FlowerRequest, parameters: Float32Array) => FlowerReply,
+) {
+	const plan = planTraining(spec, { participants: 3, corruption: 0, minimumSurvivors: 3 });
+	let state = initialState(spec, plan, "job", new Uint8Array(32), new Float32Array(3));
+	const metrics = [];
+	for (let round = 0; round < spec.training.rounds; round++) {
+		const [sum, ...others] = await Promise.all(
+			[0, 1, 2].map((site) =>
+				flowerContribution({ spec, plan }, round, state.parameters, async (...asked) =>
+					reply(site, ...asked),
+				),
+			),
+		);
+		for (const vector of others) addWide(sum!, vector);
+		metrics.push(flowerMetrics(spec, sum!));
+		state = flowerStateAfter(spec, state, sum!);
+	}
+	return { parameters: state.parameters, metrics };
+}
