@@ -7,8 +7,7 @@ import { join } from "node:path";
 import { openStore } from "../../node/store/index.ts";
 import { Approvals } from "../../node/trainers/approvals.ts";
 import { Attachments } from "../../node/trainers/attachments.ts";
-import { TrainerServer } from "../../node/trainers/trainerServer.ts";
-import { TRAINER_SOCKET } from "../../node/trainers/trainers.ts";
+import { TRAINER_SOCKET, TrainerServer } from "../../node/trainers/trainerServer.ts";
 
 const NAME = "transfer";
 const ATTACH_MS = 120_000;

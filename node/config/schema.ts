@@ -11,6 +11,7 @@ import { LOG_LEVELS } from "../logging/logger.ts";
 import { isRelayAddress, RELAY_ADDRESS_RULE } from "../network/libp2p/relays/relayAddress.ts";
 import { isLoopback } from "../outbound/loopback.ts";
 import { alertsConfig } from "./alerts.ts";
+import { bundlesConfig } from "./bundles.ts";
 import { dashboardSettings } from "./dashboard.ts";
 import { mlflowConfig } from "./mlflow.ts";
 import { outboundConfig, webSocketTls } from "./outbound.ts";
@@ -376,6 +377,9 @@ export const nodeConfigSchema = z.strictObject({
 	data: data.prefault({}),
 	training: training.prefault({}),
 	jobs: jobs.prefault({}),
+	bundles: bundlesConfig
+		.optional()
+		.describe("Run code that comes with jobs, in isolation and after a person's approval. Off if absent."),
 	alerts: alertsConfig.prefault({}),
 	mlflow: mlflowConfig
 		.optional()

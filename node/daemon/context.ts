@@ -28,6 +28,8 @@ interface NodeSettings {
 	readonly certificate: ServerCertificate | undefined;
 	/** Whether unfinished jobs are halted instead of resumed. */
 	readonly haltsJobs?: boolean | undefined;
+	/** An absolute path, which isolated code must not see. */
+	readonly passphraseFile?: string | undefined;
 	readonly secrets: { readonly identitySeed: Uint8Array; readonly storeKey: Uint8Array };
 }
 

@@ -31,6 +31,8 @@ export interface DaemonOptions {
 	/** Defaults to `node.yaml` in the data directory. */
 	readonly configFile?: string;
 	readonly passphrase: string;
+	/** Where the passphrase came from, as an absolute path. Isolated code must not see it. */
+	readonly passphraseFile?: string | undefined;
 	/** Runs a temporary node for one command. It listens on free loopback ports and logs only errors. */
 	readonly forCommand?: boolean;
 	/** Halts every unfinished job instead of resuming it. */
@@ -66,9 +68,9 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 		lock = await acquireInstanceLock(directory);
 		lifecycle.handleSignals();
 		const secrets = await openKeystore({ directory, passphrase: options.passphrase });
-		const { haltsJobs } = options;
+		const { haltsJobs, passphraseFile } = options;
 		const node = createContext(
-			{ directory, config, log, connector, certificate, secrets, haltsJobs },
+			{ directory, config, log, connector, certificate, secrets, haltsJobs, passphraseFile },
 			lifecycle,
 		);
 		const status = await lifecycle.start(async (start) => {

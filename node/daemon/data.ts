@@ -131,12 +131,25 @@ export async function openData(
 export async function openTrainers(node: NodeContext, store: Store): Promise<Trainers> {
 	node.later.trainers = await Trainers.open({
 		store,
+		self: node.self.peer,
+		config: node.config.bundles,
+		secretFiles: [node.passphraseFile ?? [], secretFilesIn(node.config)]
+			.flat()
+			.map((path) => resolve(node.directory, path)),
 		directory: node.directory,
 		maximumParameters: node.config.policy.maximumParameters,
 		maximumMemoryMiB: threadMemoryMiB(node),
 		log: node.log.child({ component: "trainers" }),
 	});
 	return node.later.trainers;
+}
+
+/** Returns the paths of the sockets, keys, passwords and tokens that a part of the configuration names. */
+function secretFilesIn(settings: object): string[] {
+	return Object.entries(settings).flatMap(([key, value]: [string, unknown]) => {
+		if (typeof value === "string") return /^(key|socket|\w+File)$/.test(key) ? [value] : [];
+		return typeof value === "object" && value !== null ? secretFilesIn(value) : [];
+	});
 }
 
 async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): Promise<Datasets> {

@@ -86,7 +86,16 @@ export function servicesOf(
 			members: () => federation.chain?.head.members ?? [],
 		}),
 		forecasts,
-		inbox: new Inbox({ self: self.peer, jobs, federation, openings, datasets, registers, forecasts }),
+		inbox: new Inbox({
+			self: self.peer,
+			jobs,
+			federation,
+			openings,
+			datasets,
+			registers,
+			forecasts,
+			trainers,
+		}),
 		queries: new Queries({ store, pool: () => pool, datasets, budgets, policy: config.policy }),
 		train: new TrainAccounts({ self, config, store, pool, datasets, budgets }),
 		budgets: new NamedBudgets(

@@ -9,20 +9,23 @@ import type { CallContext } from "../api/call.ts";
 import type { RegisterService } from "../api/compliance/registers.ts";
 import type { OpeningService } from "../api/federation/decryption.ts";
 import type { ForecastService } from "../api/jobs/jobService.ts";
+import type { CodeRequest, TrainerService } from "../api/jobs/trainers.ts";
 import type { InboxDetail, InboxForecast, InboxItem, InboxService } from "../api/operations/inbox.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
+import { codeItem, codeRequest, withCode } from "./codeRequests.ts";
 import { jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
 import { charterRequests, openingRequest } from "./memberRequests.ts";
 
 export interface InboxParts {
 	readonly self: PeerId;
-	readonly jobs: Pick<AllJobs, "show"> & { waitingForPerson(): WaitingJob[] };
+	readonly jobs: Pick<AllJobs, "show" | "code"> & { waitingForPerson(): WaitingJob[] };
 	readonly federation: Pick<Federation, "chain" | "show" | "organizations">;
 	readonly openings: Pick<OpeningService, "list">;
 	readonly datasets: Pick<Datasets, "get">;
 	readonly registers: Pick<RegisterService, "statement">;
+	readonly trainers: Pick<TrainerService, "requests">;
 	readonly forecasts: Pick<ForecastService, "make">;
 }
 
@@ -39,7 +42,8 @@ export class Inbox implements InboxService {
 	async list(context: CallContext): Promise<InboxItem[]> {
 		const nameOf = this.#names();
 		const jobs = this.#parts.jobs.waitingForPerson().map((job) => jobItem(job, nameOf));
-		const items = [...jobs, ...(await this.#ofMembers(context))];
+		const code = this.#parts.trainers.requests().map((request) => codeItem(request, nameOf));
+		const items = [...code, ...jobs, ...(await this.#ofMembers(context))];
 		return items.sort((a, b) => (a.askedAt ?? "").localeCompare(b.askedAt ?? ""));
 	}
 
@@ -49,10 +53,11 @@ export class Inbox implements InboxService {
 	 */
 	async show(prefix: string, context: CallContext): Promise<InboxDetail> {
 		const found = await this.#find(prefix, context);
+		if ("review" in found) return codeRequest(found, this.#names());
 		if (!("jobId" in found)) return found;
 		const { self, jobs, datasets, registers } = this.#parts;
 		const own = datasets.get(found.spec.data.set);
-		return jobRequest(found, {
+		const request = jobRequest(found, {
 			detail: await jobs.show({ job: found.jobId }),
 			self,
 			nameOf: this.#names(),
@@ -60,6 +65,12 @@ export class Inbox implements InboxService {
 			statement: own === undefined ? {} : await registers.statement(own.name),
 			today: new Date().toISOString().slice(0, 10),
 		});
+		if (request.kind !== "job") return request;
+		return withCode(
+			request,
+			jobs.code({ job: found.jobId }),
+			own === undefined ? found.spec.data.set : undefined,
+		);
 	}
 
 	/**
@@ -76,9 +87,10 @@ export class Inbox implements InboxService {
 		return made;
 	}
 
-	async #find(prefix: string, context: CallContext): Promise<WaitingJob | InboxDetail> {
+	async #find(prefix: string, context: CallContext): Promise<WaitingJob | CodeRequest | InboxDetail> {
 		const [found, another] = [
 			...this.#parts.jobs.waitingForPerson().filter(({ jobId }) => jobId.startsWith(prefix)),
+			...this.#parts.trainers.requests().filter(({ id }) => id.startsWith(prefix)),
 			...(await this.#ofMembers(context)).filter(({ id }) => id.startsWith(prefix)),
 		];
 		if (found !== undefined && another === undefined) return found;

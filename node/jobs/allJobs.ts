@@ -67,6 +67,10 @@ export class AllJobs implements JobService {
 		return this.#with(params).show(params, context);
 	}
 
+	async code(params: { job: string }): ReturnType<Jobs["code"]> {
+		return this.#with(params).code(params);
+	}
+
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {
 		return this.#with(params).status(params, context);
 	}

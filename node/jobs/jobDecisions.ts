@@ -28,6 +28,7 @@ import { keysPerYearOf } from "./admission/keyQuota.ts";
 import { refusalByExactResults } from "./admission/policyChecks.ts";
 import { refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
+import type { TravelingCode } from "./admission/travelingCode.ts";
 import { jobErrorOf } from "./runs/failures.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { Decision, JobEntries } from "./state/auditEntries.ts";
@@ -50,6 +51,7 @@ interface JobDecisionsOptions {
 interface DecisionParts {
 	readonly work: LocalWork;
 	readonly starting: StartingParameters;
+	readonly code: TravelingCode;
 	readonly keyChecks: KeyChecks;
 	readonly progress: {
 		setState(job: JobRuntime, state: "rejected", reason: string, cause: Decision): Promise<void>;
@@ -104,7 +106,7 @@ export class JobDecisions {
 	}
 
 	async #applyPolicy(job: JobRuntime): Promise<Verdict> {
-		const found = await this.judge(job);
+		const found = await this.#parts.code.verdictOn(job, await this.judge(job));
 		await this.#pin(job, found);
 
 		const judged = await this.#withinKeyQuota(job, found);
@@ -178,12 +180,14 @@ export class JobDecisions {
 
 	/**
 	 * Records a person's approval, if the policy allows the job.
-	 * @throws AlthingError `job.decided`, `job.ended`, `job.refused_by_policy`, `job.no_starting_model`
+	 * @throws AlthingError `job.decided`, `job.ended`, `job.refused_by_policy`, `job.no_starting_model`, or as
+	 *   {@link TravelingCode.requireReady}
 	 */
 	async approve(job: JobRuntime, caller?: Caller): Promise<void> {
 		requireUndecided(job);
 		const verdict = await this.judge(job);
 		requireAllowed(job, verdict);
+		await this.#parts.code.requireReady(job);
 		await this.#parts.starting.of(job);
 		await this.#pin(job, verdict);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
@@ -339,6 +343,8 @@ export class JobDecisions {
 		const { submitter } = proposal;
 		const { policy, budgets, datasets, self, limits } = this.#options;
 		if (budgets.rollback !== undefined) return refuse(budgets.rollback.code, budgets.rollback.message);
+		const byCode = this.#parts.code.refusal(spec);
+		if (byCode !== undefined) return byCode;
 		if (job.hasOldNoise && traitsOf(spec).promise?.mechanism === "distributed_gaussian") {
 			return {
 				decision: "refuse",

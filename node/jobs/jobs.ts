@@ -22,6 +22,7 @@ import type { JsonObject } from "../api/common.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
+import type { CodeReview } from "../api/jobs/trainers.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { isExcused } from "../network/excuses.ts";
 import { messageIn } from "../network/longMessages.ts";
@@ -32,6 +33,7 @@ import { KeyChecks } from "./admission/keyChecks.ts";
 import { requireCohortSize } from "./admission/minimumCohort.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
+import { TravelingCode } from "./admission/travelingCode.ts";
 import { JobDecisions } from "./jobDecisions.ts";
 import { JobDrafts } from "./jobDrafts.ts";
 import { JobProgress, ROUNDS_TOPIC } from "./jobProgress.ts";
@@ -94,6 +96,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #decisions: JobDecisions;
 	readonly #unsubscribe: (() => void)[] = [];
 	readonly #starting: StartingParameters;
+	readonly #code: TravelingCode;
 	readonly #startBeacons: StartBeacons;
 	readonly #waits: CoordinatorWaits;
 	readonly #recovery: JournalRecovery;
@@ -119,6 +122,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#runs = new Runs(this.#work, options.of);
 		this.#slots = new JobSlots(running, SLOT_PATIENCE);
 		this.#starting = new StartingParameters({ ...options, models: options.startingModels });
+		this.#code = new TravelingCode(options);
 		this.#startBeacons = new StartBeacons(options.store, options.beacons);
 		this.#waits = new CoordinatorWaits(options);
 		this.#keeping = new RecordKeeping(options.store, options.budgets);
@@ -143,6 +147,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#decisions = new JobDecisions(options, {
 			work: this.#work,
 			starting: this.#starting,
+			code: this.#code,
 			keyChecks: this.#keyChecks,
 			progress: this.#progress,
 			entries: this.#entries,
@@ -231,6 +236,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				}),
 			),
 			this.#starting.serve((jobId) => this.#jobs.get(jobId)),
+			this.#code.serve((jobId) => this.#jobs.get(jobId)),
 			this.#waits.serve((jobId) => this.#jobs.get(jobId)),
 			this.#absences.serve((jobId, asker) => this.#ownAbsence(jobId, asker)),
 			network.onAnnouncement(ROUNDS_TOPIC, (from, body) => this.#heardOfRound(from, body)),
@@ -499,6 +505,11 @@ export class Jobs implements Omit<JobService, "check"> {
 	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {
 		const job = this.find(params.job);
 		return this.#withLostFiles(await this.#reports.show(job), job, context);
+	}
+
+	/** See {@link TravelingCode.review}. */
+	async code(params: { job: string }): Promise<CodeReview | undefined> {
+		return this.#code.review(this.find(params.job));
 	}
 
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {

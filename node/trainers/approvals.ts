@@ -1,6 +1,6 @@
 /**
- * The trainer code that the organization has approved, and the tokens that authenticate its processes. Code
- * is never sent between nodes: a job refers to it by hash, and each organization adds it locally.
+ * The trainer code that the operator has added from a folder, and the tokens that authenticate its processes. A job
+ * refers to it by hash. For code that comes with a job, see bundles.ts.
  */
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -27,6 +27,12 @@ const approvedSchema = z.strictObject({
 	start: z.strictObject({ command: z.array(z.string()).min(1), directory: z.string() }).optional(),
 });
 export type ApprovedTrainer = z.infer<typeof approvedSchema>;
+
+/** The approvals that a process must have to attach. */
+export interface ApprovedCode extends Pick<Approvals, "authenticate" | "requireSameCode"> {
+	get(name: string): Pick<ApprovedTrainer, "start"> | undefined;
+	require(name: string): Pick<ApprovedTrainer, "start">;
+}
 
 export interface ApprovalOptions {
 	readonly store: Pick<Store, "collection">;

@@ -4,7 +4,10 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
+import type { JobCode } from "../../src/jobs/traits.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { type ModelChoice, namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 import { withFineTuning } from "../../src/techniques/training/job/untunedJob.ts";
@@ -15,6 +18,7 @@ import type { Logger } from "../logging/logger.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import type { Attachments, RoundOfJob } from "./attachments.ts";
+import type { Bundles } from "./bundles.ts";
 import { withStrategy } from "./flowerApp.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
@@ -46,6 +50,21 @@ export interface HeldDataset {
 	readonly content?: string | undefined;
 }
 
+type TrainerModel = Extract<ModelChoice, { kind: "trainer" }>;
+
+/** What a bundle's process stated when it attached. */
+interface Submitted {
+	readonly attached: Attached;
+	readonly model: TrainerModel;
+	readonly parameters: Float32Array;
+}
+
+interface JobWithCode {
+	readonly jobId: string;
+	/** Needed if the job may bring its code. */
+	readonly spec?: ResolvedSpecification;
+}
+
 export interface AttachedJobsOptions {
 	readonly log: Pick<Logger, "warn">;
 	/** The memory limit of a job's thread. */
@@ -68,6 +87,7 @@ export function refusalOfTrainer({
 }
 
 export class AttachedJobs {
+	readonly bundles: Bundles;
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
 	readonly #options: AttachedJobsOptions;
@@ -83,7 +103,16 @@ export class AttachedJobs {
 	/** Jobs whose failing records have already been logged. */
 	readonly #withFailedRecords = new Set<string>();
 
-	constructor(approvals: Approvals, attachments: Attachments, options: AttachedJobsOptions) {
+	/** By trainer: the model of the bundle that was last submitted here, whose process has ended since. */
+	readonly #submitted = new Map<string, Submitted>();
+
+	constructor(
+		approvals: Approvals,
+		attachments: Attachments,
+		bundles: Bundles,
+		options: AttachedJobsOptions,
+	) {
+		this.bundles = bundles;
 		this.#approvals = approvals;
 		this.#attachments = attachments;
 		this.#options = options;
@@ -104,7 +133,7 @@ export class AttachedJobs {
 	 * @throws AlthingError `trainer.away`, `trainer.not_found`, `trainer.other_unit`
 	 */
 	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
-		const { records } = await this.#attachments.require(name);
+		const { records } = await this.withProcess(name, (attached) => attached);
 		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
 		const { train, heldOut } = await records.dealt(split);
@@ -117,9 +146,12 @@ export class AttachedJobs {
 	}
 
 	/** Returns the job file's `model` section for the attached process, or undefined if none is attached. */
-	modelOf(name: string): Extract<ModelChoice, { kind: "trainer" }> | undefined {
-		const { code } = this.#approvals.require(name);
-		const brought = this.#attachments.brought(name);
+	modelOf(
+		name: string,
+		code = this.#approvals.require(name).code,
+		attachments = this.#attachments,
+	): TrainerModel | undefined {
+		const brought = attachments.brought(name);
 		if (brought === undefined) return undefined;
 		const { layout, base, flower } = brought.attached;
 		const tensors = layout.map(([tensor, shape]): [string, number[]] => [tensor, [...shape]]);
@@ -135,16 +167,78 @@ export class AttachedJobs {
 	}
 
 	/**
-	 * Completes a job that only names a trainer, using the model of the attached process.
+	 * Calls `read` with a trainer's process outside any job. For code that came with jobs, that is a process of the last
+	 * approved version, which ends afterward.
 	 * @throws AlthingError `trainer.not_found`, `trainer.away`, `trainer.cannot_start`
 	 */
-	async named(job: OpenJob): Promise<OpenJob> {
+	async withProcess<T>(
+		name: string,
+		read: (attached: Attached, attachments: Attachments) => T | Promise<T>,
+	): Promise<T> {
+		const version = this.bundles.latest(name);
+		if (version !== undefined) return this.bundles.inspect(version, read);
+		return read(await this.#attachments.require(name), this.#attachments);
+	}
+
+	/**
+	 * Runs an approved version once, for the `model` section of the jobs that bring it.
+	 * @throws AlthingError `trainer.not_approved`, `trainer.away`, `trainer.cannot_start`
+	 */
+	async #bundled(version: JobCode): Promise<Submitted> {
+		const { name, code } = version;
+		const known = this.#submitted.get(name);
+		if (known?.model.code === code) return known;
+
+		return this.bundles.inspect(version, (attached, sandbox) => {
+			const model = { ...this.modelOf(name, code, sandbox)!, bundle: true as const };
+			const submitted = { attached, model, parameters: sandbox.parametersOf(name, attached) };
+			this.#submitted.set(name, submitted);
+			return submitted;
+		});
+	}
+
+	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */
+	startWith(hash: string): Float32Array | undefined {
+		const submitted = [...this.#submitted.values()].find(({ model }) => model.start === hash);
+		return submitted?.parameters ?? this.#attachments.startWith(hash);
+	}
+
+	/**
+	 * Runs a job's approved code once, so that a mismatch shows before the job is accepted.
+	 * @param content the hash of the dataset's records at registration
+	 * @throws AlthingError `data.changed`, or as {@link withProcess} and {@link requireSame}
+	 */
+	async requireFit(
+		version: JobCode,
+		spec: ResolvedSpecification,
+		content: string | undefined,
+	): Promise<void> {
+		const attached = await this.bundles.inspect(version, (found) => found);
+		requireSame(spec as ResolvedJobSpec, attached);
+		if (attached.records.content === content) return;
+		const { set } = spec.data;
+		throw new AlthingError(
+			"data.changed",
+			`this version of trainer ${version.name} reads other records than dataset ${set} has, or preprocesses them differently. The operator runs \`althing data rm ${set}\` and adds it again, which keeps its budget. Then approve the job`,
+		);
+	}
+
+	/**
+	 * Completes a job that only names a trainer, using the model of the attached process.
+	 * @param brought the approved version that the job brings; by default the last one, if the trainer has any
+	 * @throws AlthingError `trainer.not_found`, `trainer.away`, `trainer.cannot_start`
+	 */
+	async named(job: OpenJob, brought?: JobCode): Promise<OpenJob> {
 		const trainer = namedTrainerSchema.safeParse(job.model);
 		if (!trainer.success) return job;
 		const { name } = trainer.data;
-		const attached = await this.#attachments.require(name);
-		const named = { ...job, model: this.modelOf(name) };
-		const { flower, learningRateFactors } = attached;
+		const version = brought ?? this.bundles.latest(name);
+		const stated =
+			version === undefined
+				? { attached: await this.#attachments.require(name), model: this.modelOf(name) }
+				: await this.#bundled(version);
+		const named = { ...job, model: stated.model };
+		const { flower, learningRateFactors } = stated.attached;
 		return flower === undefined ? withFineTuning(named, learningRateFactors) : withStrategy(named, flower);
 	}
 
@@ -165,6 +259,8 @@ export class AttachedJobs {
 				"trainer.other_trainer",
 				`dataset ${spec.data.set} is held by trainer ${name} on this node, but the job requires a different trainer`,
 			);
+		// Admission asks a person about code that comes with the job.
+		if (model.bundle) return undefined;
 		if (this.#approvals.get(name)?.code === model.code) {
 			const attached = this.#attachments.of(name).attached;
 			return attached && otherKindError(spec, attached);
@@ -178,15 +274,22 @@ export class AttachedJobs {
 	 * @param onAway called if no process is available yet
 	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`, `trainer.not_found`; `trainer.keeps_failing`
 	 */
-	async untilAttached(name: string, job: RoundOfJob, onAway?: () => void): Promise<void> {
+	async untilAttached(name: string, job: RoundOfJob & JobWithCode, onAway?: () => void): Promise<void> {
 		if ((this.#failures.get(job.jobId) ?? 0) >= MAX_FAILURES) throw keepsFailing(name);
-		this.#attachments.of(name).beginRound(job.jobId, job.round);
-		await this.#attachments.forRound(name, job, onAway);
+		const attachments = this.#attachmentsOf(job);
+		attachments.of(name).beginRound(job.jobId, job.round);
+		await attachments.forRound(name, job, onAway);
 	}
 
 	/** See {@link Attachments.nextAttachment}. */
-	nextAttachment(name: string): Promise<void> {
-		return this.#attachments.nextAttachment(name);
+	nextAttachment(name: string, job: JobWithCode): Promise<void> {
+		return this.#attachmentsOf(job).nextAttachment(name);
+	}
+
+	/** A job that brings its code has a process of its own. */
+	#attachmentsOf({ jobId, spec }: JobWithCode): Attachments {
+		const code = spec && traitsOf(spec).code;
+		return code === undefined ? this.#attachments : this.bundles.sandboxFor(jobId, code);
 	}
 
 	/**
@@ -208,10 +311,11 @@ export class AttachedJobs {
 		const { jobId, spec, plan } = job;
 		const split = heldSplitOf(dataset);
 		const round = "round" in task.task ? task.task.round : task.task.rounds;
-		const ask = this.#attachments.of(name).beginRound(jobId, round);
+		const attachments = this.#attachmentsOf(siteJob);
+		const ask = attachments.of(name).beginRound(jobId, round);
 		const { participants } = plan;
-		const attached = await this.#attachments.forRound(name, { jobId, round, participants });
-		await this.#approvals.requireSameCode(name);
+		const attached = await attachments.forRound(name, { jobId, round, participants });
+		if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);
 		requireSame(spec, attached);
 		const { records } = attached;
 		if (records.content !== dataset.content)
@@ -219,7 +323,7 @@ export class AttachedJobs {
 				"data.changed",
 				`the records of trainer ${name} have changed since dataset ${dataset.name} was registered; remove the dataset and add it again`,
 			);
-		this.#attachments.release(attached);
+		attachments.release(attached);
 		const { correlation } = plan;
 		// Taken before the split, which may be slow: a job that is forgotten meanwhile must not get a new thread.
 		const thread = this.#threadOf(jobId);
@@ -228,7 +332,7 @@ export class AttachedJobs {
 		const checked = this.#checked.get(attached) ?? new Set();
 		this.#checked.set(attached, checked);
 		let hasFailed = false;
-		const patient = this.#attachments.patient(name, { jobId, round, participants }, attached, ask);
+		const patient = attachments.patient(name, { jobId, round, participants }, attached, ask);
 		const questioning: Answering = {
 			ask: async (message) => {
 				const requested = message.arrays.records?.length ?? 0;
@@ -261,12 +365,14 @@ export class AttachedJobs {
 	 * @param isReady false if a personal model is still training; {@link finishOwn} then delivers it
 	 */
 	finish(name: string, jobId: string, parameters: () => Promise<Float32Array>, isReady = true): void {
-		if (this.#approvals.get(name) === undefined) return;
+		const sandbox = this.bundles.running(jobId);
+		if (sandbox === undefined && this.#approvals.get(name) === undefined) return;
 		if (!isReady) {
 			this.#models.set(jobId, () => this.finish(name, jobId, parameters));
 			return;
 		}
-		this.#attachments
+		sandbox?.expectEnd();
+		(sandbox ?? this.#attachments)
 			.of(name)
 			.finish(jobId, parameters)
 			.catch((error: unknown) =>
@@ -289,7 +395,7 @@ export class AttachedJobs {
 		this.#threads.delete(jobId);
 		this.#failures.delete(jobId);
 		this.#withFailedRecords.delete(jobId);
-		await thread?.stop();
+		await Promise.all([thread?.stop(), this.bundles.forget(jobId)]);
 	}
 
 	async stop(): Promise<void> {
@@ -331,8 +437,9 @@ export class AttachedJobs {
 				: "the trainer's answer is replaced by zeros, and the privacy budget is still charged",
 		);
 		// A hung or exiting process would look alive, so stop it. The next round restarts it.
-		if (error.code === "trainer.silent") this.#attachments.stopProcess(name);
-		if (error.code === "trainer.failed") this.#attachments.stopProcess(name, LAST_WORDS_MS);
+		const attachments = this.bundles.running(jobId) ?? this.#attachments;
+		if (error.code === "trainer.silent") attachments.stopProcess(name);
+		if (error.code === "trainer.failed") attachments.stopProcess(name, LAST_WORDS_MS);
 	}
 }
 

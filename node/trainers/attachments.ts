@@ -19,7 +19,7 @@ import { metricName } from "../../src/techniques/training/evaluation/namedMetric
 import { learningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { Logger } from "../logging/logger.ts";
-import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
+import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
 import { type Attached, Attachment, type Question } from "./attachment.ts";
 import { flowerAppSchema } from "./flowerApp.ts";
 import { badAttachment, HeldRecords } from "./heldRecords.ts";
@@ -65,7 +65,7 @@ export interface RoundOfJob {
 type AskOfRound = ReturnType<Attachment["beginRound"]>;
 
 export class Attachments implements TrainerRequests {
-	readonly #approvals: Approvals;
+	readonly #approvals: ApprovedCode;
 	readonly #directory: string;
 	readonly #log: Pick<Logger, "warn">;
 	readonly #onAttached: () => void;
@@ -78,7 +78,7 @@ export class Attachments implements TrainerRequests {
 
 	/** @param directory the node's data directory */
 	constructor(
-		approvals: Approvals,
+		approvals: ApprovedCode,
 		directory: string,
 		log: Pick<Logger, "warn">,
 		onAttached: () => void = () => {},

@@ -18,8 +18,15 @@ const MAX_FILES = 10_000;
 export async function hashCode(folder: string): Promise<string> {
 	const files = (await filesIn(folder, "")).sort();
 	if (files.length === 0) throw unreadable(folder, "it has no files");
+	const hashes: [string, string][] = [];
+	for (const path of files) hashes.push([path, await hashFile(join(folder, path))]);
+	return codeHashOf(hashes);
+}
+
+/** @param files each path with its file's SHA-256 in hex, sorted by path */
+export function codeHashOf(files: readonly (readonly [string, string])[]): string {
 	const total = createHash("sha256");
-	for (const path of files) total.update(`${path}\0${await hashFile(join(folder, path))}\n`);
+	for (const [path, hash] of files) total.update(`${path}\0${hash}\n`);
 	return total.digest("hex");
 }
 

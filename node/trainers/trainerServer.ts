@@ -12,6 +12,8 @@ import { checkSocketPath } from "../api/paths.ts";
 import type { Question } from "./attachment.ts";
 import { packMessage, unpackMessage } from "./trainerMessage.ts";
 
+/** The socket's name in the data directory. */
+export const TRAINER_SOCKET = "trainer.sock";
 /** The long poll timeout. */
 const WAIT_MS = 25_000;
 
@@ -34,13 +36,20 @@ export class TrainerServer {
 	readonly #path: string;
 	readonly #requests: TrainerRequests;
 	readonly #largestBytes: number;
+	readonly #maxConnections: number;
 	#server: Promise<Server> | undefined;
 
 	/** @param largestBytes the maximum size of a request body */
-	constructor(path: string, requests: TrainerRequests, largestBytes: number) {
+	constructor(
+		path: string,
+		requests: TrainerRequests,
+		largestBytes: number,
+		maxConnections = Number.POSITIVE_INFINITY,
+	) {
 		this.#path = path;
 		this.#requests = requests;
 		this.#largestBytes = largestBytes;
+		this.#maxConnections = maxConnections;
 	}
 
 	/**
@@ -63,6 +72,7 @@ export class TrainerServer {
 		await rm(this.#path, { force: true });
 		// Uploads have no time limit.
 		const server = createServer({ requestTimeout: 0 }, (request, response) => this.#serve(request, response));
+		server.maxConnections = this.#maxConnections;
 		await new Promise<void>((listening, failed) =>
 			server.once("error", failed).listen(this.#path, listening),
 		);

@@ -1,5 +1,9 @@
 /** The trainer service, which combines code approvals, attached processes, and their work for jobs. */
 import { join } from "node:path";
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { JobCode } from "../../src/jobs/traits.ts";
+import { namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 import {
 	type Influence,
 	measureInfluence,
@@ -8,22 +12,27 @@ import {
 	TESTED_RECORDS,
 } from "../../src/techniques/training/local/influence.ts";
 import type { Ask } from "../../src/techniques/training/local/trainerMessage.ts";
+import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
-import type { TrainerService, TrainerView } from "../api/jobs/trainers.ts";
-import { type ApprovalOptions, Approvals, type ApprovedTrainer } from "./approvals.ts";
+import type { BundleFile, CodeRequest, TrainerService, TrainerView } from "../api/jobs/trainers.ts";
+import { Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions } from "./attachedJobs.ts";
+import type { Attached } from "./attachment.ts";
 import { Attachments } from "./attachments.ts";
+import { bundleOf } from "./bundle.ts";
+import { Bundles, type BundlesOptions, notApproved } from "./bundles.ts";
 import { MAX_HELD_BYTES } from "./heldRecords.ts";
 import { requireClipping } from "./requirements.ts";
-import { TrainerServer } from "./trainerServer.ts";
+import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
 
-/** The socket's name in the data directory. */
-export const TRAINER_SOCKET = "trainer.sock";
 /** The clipping norm and loss bound that a manual check uses. */
 const CHECKED_NORM = 1;
 const CHECKED_LOSS_BOUND = 1;
 
-interface TrainersOptions extends ApprovalOptions, AttachedJobsOptions {
+interface TrainersOptions
+	extends AttachedJobsOptions,
+		Pick<BundlesOptions, "config" | "directory" | "secretFiles" | "store"> {
+	readonly self: PeerId;
 	/** The maximum number of parameters in a model. */
 	readonly maximumParameters: number;
 }
@@ -32,26 +41,38 @@ export class Trainers implements TrainerService {
 	readonly jobs: AttachedJobs;
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
+	readonly #bundles: Bundles;
 	readonly #server: TrainerServer;
+	readonly #self: PeerId;
 
-	private constructor(approvals: Approvals, options: TrainersOptions) {
-		const { directory, log, maximumParameters } = options;
+	private constructor(
+		approvals: Approvals,
+		bundles: Bundles,
+		largestBytes: number,
+		options: TrainersOptions,
+	) {
+		const { directory, log } = options;
+		this.#self = options.self;
+		this.#bundles = bundles;
 		this.#approvals = approvals;
 		this.#attachments = new Attachments(approvals, directory, log, () => this.jobs.prepare());
-		this.jobs = new AttachedJobs(approvals, this.#attachments, options);
-		const largestBytes = 4 * maximumParameters + MAX_HELD_BYTES + 2 ** 28;
+		this.jobs = new AttachedJobs(approvals, this.#attachments, bundles, options);
 		this.#server = new TrainerServer(join(directory, TRAINER_SOCKET), this.#attachments, largestBytes);
 	}
 
 	static async open(options: TrainersOptions): Promise<Trainers> {
-		const trainers = new Trainers(await Approvals.open(options), options);
+		const added = await Approvals.open(options);
+		const largestBytes = 4 * options.maximumParameters + MAX_HELD_BYTES + 2 ** 28;
+		const onAttached = () => trainers.jobs.prepare();
+		const bundles = await Bundles.open({ ...options, added, largestBytes, onAttached });
+		const trainers: Trainers = new Trainers(added, bundles, largestBytes, options);
 		if (trainers.#approvals.all().length > 0) await trainers.#server.start();
 		return trainers;
 	}
 
 	async stop(): Promise<void> {
 		this.#attachments.close();
-		await Promise.all([this.jobs.stop(), this.#server.stop()]);
+		await Promise.all([this.jobs.stop(), this.#server.stop(), this.#bundles.stop()]);
 	}
 
 	/**
@@ -59,22 +80,30 @@ export class Trainers implements TrainerService {
 	 * @throws AlthingError `trainer.exists`, `trainer.unreadable_code`
 	 */
 	async add(trainer: Parameters<TrainerService["add"]>[0]): Promise<TrainerView> {
+		if (this.#bundledView(trainer.name) !== undefined)
+			throw new AlthingError(
+				"trainer.exists",
+				`trainer ${trainer.name} gets its code from jobs; remove it before you add a folder`,
+				{ name: trainer.name },
+			);
 		await this.#server.start();
 		await this.#approvals.add(trainer);
 		return this.show(trainer);
 	}
 
 	async list(): Promise<TrainerView[]> {
-		return this.#approvals.all().map((trainer) => this.#view(trainer));
+		const bundled = this.#bundles.versions.names().map((name) => this.#bundledView(name)!);
+		return [...this.#approvals.all().map((trainer) => this.#view(trainer)), ...bundled];
 	}
 
 	/** @throws AlthingError `trainer.not_found` */
 	async show({ name }: { name: string }): Promise<TrainerView> {
-		return this.#view(this.#approvals.require(name));
+		return this.#bundledView(name) ?? this.#view(this.#approvals.require(name));
 	}
 
 	/** @throws AlthingError `trainer.not_found` */
-	async remove({ name }: { name: string }): Promise<void> {
+	async remove({ name }: { name: string }, context?: CallContext): Promise<void> {
+		if (this.#bundledView(name) !== undefined) return this.#bundles.revoke(name, context?.caller);
 		await this.#approvals.remove(name);
 		this.#attachments.remove(name);
 	}
@@ -86,15 +115,18 @@ export class Trainers implements TrainerService {
 	 *   `trainer.bad_answer`, `trainer.failed`, `trainer.silent`
 	 */
 	async check({ name }: { name: string }): Promise<Influence> {
-		const attached = await this.#attachments.require(name);
-		await this.#approvals.requireSameCode(name);
+		return this.jobs.withProcess(name, (attached, attachments) => this.#check(name, attached, attachments));
+	}
+
+	async #check(name: string, attached: Attached, attachments: Attachments): Promise<Influence> {
+		if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);
 		requireClipping(attached);
-		const parameters = this.#attachments.parametersOf(name, attached);
+		const parameters = attachments.parametersOf(name, attached);
 		const numbers = Uint32Array.from(
 			{ length: Math.min(TESTED_RECORDS, attached.records.count) },
 			(_, record) => record,
 		);
-		const ask: Ask = (message) => this.#attachments.of(name).ask(message);
+		const ask: Ask = (message) => attachments.of(name).ask(message);
 		const found = await measureInfluence(ask, parameters, numbers, { norm: CHECKED_NORM });
 		await requireSameSums(ask, parameters, numbers);
 		await requireBoundedMetrics(ask, parameters, numbers, CHECKED_LOSS_BOUND);
@@ -103,7 +135,60 @@ export class Trainers implements TrainerService {
 
 	/** Looks up an attached process's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
-		return this.#attachments.startWith(hash);
+		return this.jobs.startWith(hash);
+	}
+
+	async withCode(spec: JsonObject, files: readonly BundleFile[]): Promise<JsonObject> {
+		const model = namedTrainerSchema.safeParse(spec.model);
+		if (!model.success)
+			throw new AlthingError(
+				"job.invalid",
+				"model: a job that brings its code needs `{ kind: trainer, name: NAME }`, and no other key of `model`",
+			);
+		const { name } = model.data;
+		const refusal = this.#bundles.refusal(name);
+		if (refusal !== undefined) throw refusal;
+
+		const bundle = bundleOf(files);
+		const version = { name, code: bundle.code };
+		if ((await this.#bundles.versions.approved(version)) !== undefined)
+			return (await this.jobs.named(spec, version)) as JsonObject;
+
+		const waiting = await this.#bundles.receive(name, bundle, this.#self);
+		waiting.isListed = true;
+		const { code, message, facts } = notApproved(version, waiting.id);
+		throw new AlthingError(code, `${message}. Then submit the job again`, facts);
+	}
+
+	requests(): CodeRequest[] {
+		return this.#bundles.versions.listed().map(({ id, name, bundle, submitter, askedAt }) => ({
+			id,
+			name,
+			code: bundle.code,
+			submitter,
+			askedAt,
+			review: () => this.#bundles.review(name, bundle),
+		}));
+	}
+
+	approve({ request }: { request: string }, { caller }: CallContext): Promise<JobCode> {
+		return this.#bundles.versions.approve(request, caller);
+	}
+
+	reject({ request }: { request: string }, { caller }: CallContext): Promise<JobCode> {
+		return this.#bundles.versions.reject(request, caller);
+	}
+
+	async log(params: { name: string }): Promise<{ text: string }> {
+		const { name } = await this.show(params);
+		return { text: await this.#bundles.logOf(name).read() };
+	}
+
+	#bundledView(name: string): TrainerView | undefined {
+		const latest = this.#bundles.versions.latest(name);
+		if (latest === undefined) return undefined;
+		const { code, approvedAt: addedAt } = latest;
+		return { name, folder: "", bundle: true, code, addedAt, attached: this.#bundles.isAttached(name) };
 	}
 
 	#view(trainer: ApprovedTrainer): TrainerView {

@@ -9,6 +9,7 @@ export const INSTALL_MINUTES = {
 	monitoring: 0.5,
 	mlflow: 1,
 	namespaces: 0.3,
+	bubblewrap: 0.1,
 	ray: 0.7,
 	flower: 0.5,
 	rclone: 0.3,
@@ -82,14 +83,19 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "trainers",
 		minutes: 6,
-		tests: ["daemon/trainer{Modes,Restart}", "daemon/flower/**", "node/trainers/**", "replay/trainers"],
+		tests: [
+			"daemon/trainer{Bundles,Modes,Restart}",
+			"daemon/flower/**",
+			"node/trainers/**",
+			"replay/trainers",
+		],
 		sources: [
 			"sdk/python",
 			"node/trainers",
 			"src/techniques/training/{local,flower}",
 			"test/replay/trainers",
 		],
-		needs: ["python", "namespaces", "flower"],
+		needs: ["python", "namespaces", "flower", "bubblewrap"],
 	},
 	{
 		name: "r",

@@ -34,6 +34,7 @@ export const JOB_CAPABILITIES = {
 	},
 	"named-metrics": { what: "a trainer's own metrics", avoid: "leave out training.metrics" },
 	"flower-apps": { what: "a Flower app" },
+	bundles: { what: "code that travels with it", avoid: "have each organization run `althing trainer add`" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

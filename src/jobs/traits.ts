@@ -8,6 +8,8 @@ import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
 
 export interface JobTraits {
+	/** Present if the job brings the code of its trainer. */
+	readonly code?: JobCode | undefined;
 	/** The number of rounds if none fails. */
 	readonly rounds: number;
 	/** Whether {@link rounds} is a maximum, because a round can finish the job (`AppliedSum.finished`). */
@@ -206,3 +208,11 @@ export interface Alignment {
  * each time, so every exchange counts toward the key quota.
  */
 export const MAX_EXCHANGES = 8;
+
+/** One version of a trainer's code. */
+export interface JobCode {
+	/** The trainer's name. */
+	readonly name: string;
+	/** The hash of the files. */
+	readonly code: string;
+}

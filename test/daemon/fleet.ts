@@ -62,6 +62,7 @@ export interface NodeSettings {
 	readonly budgets?: Json;
 	readonly jobs?: Json;
 	readonly data?: Json;
+	readonly bundles?: Json | undefined;
 	readonly network?: Json;
 	readonly health?: Json;
 	readonly dashboard?: Json | undefined;
@@ -128,6 +129,7 @@ export class FleetNode {
 			...(settings.budgets === undefined ? {} : { budgets: settings.budgets }),
 			...(settings.jobs === undefined ? {} : { jobs: settings.jobs }),
 			data: settings.data,
+			bundles: settings.bundles,
 			dashboard: settings.dashboard,
 			log: { level: "info" },
 		};

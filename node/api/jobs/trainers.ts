@@ -1,11 +1,17 @@
 /** Custom trainers: the organization's own training code, run as a separate process. */
 
 import { z } from "zod";
-import { count, jsonObject, shortName, time } from "../common.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { JobCode } from "../../../src/jobs/traits.ts";
+import type { CallContext } from "../call.ts";
+import { count, type JsonObject, jsonObject, shortName, time } from "../common.ts";
 
 export const trainerView = z.object({
 	name: shortName,
+	/** Empty if the code came with a job. */
 	folder: z.string(),
+	/** Present if the code came with a job. `code` is then the last approved version. */
+	bundle: z.literal(true).optional(),
 	/** The SHA-256 of the folder's code when the trainer was added, in hex. */
 	code: z.string(),
 	addedAt: time,
@@ -22,6 +28,37 @@ export const trainerView = z.object({
 	learningRateFactors: z.record(z.string(), z.number()).optional(),
 });
 
+/** One file of the code that travels with a job. */
+export const bundleFile = z.strictObject({ path: z.string(), text: z.string() });
+
+/** A version of a trainer's code, for its approver. In all text, invisible and control characters read like `<U+202E>`. */
+export const codeReview = z.object({
+	trainer: shortName,
+	code: z.string(),
+	request: z.string().optional().describe("The ID for trainer.approve. Absent if this version is approved"),
+	previous: z.string().optional().describe("The last version that this organization approved"),
+	files: z.array(
+		z.object({
+			path: z.string(),
+			change: z.enum(["added", "changed", "removed", "same"]),
+			sizeBytes: count,
+			text: z.string(),
+			difference: z.string().describe("The lines of a unified diff from the previous version"),
+		}),
+	),
+});
+
+export type BundleFile = z.infer<typeof bundleFile>;
+export type CodeReview = z.infer<typeof codeReview>;
+
+/** A version that waits for approval apart from any job. */
+export interface CodeRequest extends JobCode {
+	readonly id: string;
+	readonly submitter: PeerId;
+	readonly askedAt: string;
+	review(): Promise<CodeReview>;
+}
+
 export type TrainerView = z.infer<typeof trainerView>;
 
 export interface TrainerService {
@@ -36,5 +73,16 @@ export interface TrainerService {
 	check(params: { name: string }): Promise<{ readonly norm: number; readonly largest: number }>;
 	/** Throws `trainer.not_found`, as `remove` does. */
 	show(params: { name: string }): Promise<TrainerView>;
-	remove(params: { name: string }): Promise<void>;
+	remove(params: { name: string }, context?: CallContext): Promise<void>;
+	/** Returns the output of the processes that the node started. Throws `trainer.not_found`. */
+	log(params: { name: string }): Promise<{ text: string }>;
+	/**
+	 * Completes the `model` of a job that brings these files. The code must run to state its model, so a new version
+	 * becomes a request in the inbox, and this throws `trainer.needs_approval`.
+	 */
+	withCode(spec: JsonObject, files: readonly BundleFile[]): Promise<JsonObject>;
+	requests(): CodeRequest[];
+	/** Throws `inbox.not_found`, as `reject` does. */
+	approve(params: { request: string }, context: CallContext): Promise<JobCode>;
+	reject(params: { request: string }, context: CallContext): Promise<JobCode>;
 }

@@ -8,14 +8,15 @@ import type { CallContext } from "../call.ts";
 import { jsonObject, time } from "../common.ts";
 import { ruleChange } from "../federation/membership.ts";
 import { jobDetail, jobPlan } from "../jobs/jobs.ts";
+import { codeReview } from "../jobs/trainers.ts";
 
 export const inboxItem = z.object({
 	/** The ID of the job, charter change or decryption request, as the approving method expects it. */
 	id: z.string(),
 	kind: z
-		.enum(["job", "continuation", "charter", "opening"])
+		.enum(["job", "continuation", "charter", "opening", "code"])
 		.describe(
-			"Approve these kinds with job.approve, job.continue, federation.approve and opening.approve, respectively",
+			"Approve these kinds with job.approve, job.continue, federation.approve, opening.approve and trainer.approve, respectively",
 		),
 	title: z.string(),
 	/** The requesting organization. */
@@ -44,6 +45,8 @@ export const inboxDetail = inboxItem.extend({
 			.pick({ peer: true, organization: true, decision: true, reason: true })
 			.extend({ self: z.boolean() }),
 	),
+	/** Present if code comes with the request. A new version needs `trainer.approve` before `job.approve`. */
+	code: codeReview.optional(),
 	/** For a job, the signed spec. */
 	spec: jsonObject.optional(),
 });

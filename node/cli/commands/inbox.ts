@@ -7,6 +7,7 @@ import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, shortId, table, timeText } from "../common/text.ts";
 import { fetchKeyReport, keyReportText } from "../data/keyReport.ts";
+import { codeText } from "../jobs/codeText.ts";
 import { costText, disclosureBlocks } from "../jobs/disclosureText.ts";
 import { forecastText } from "../jobs/forecastText.ts";
 import { differencesText } from "../operations/reviewText.ts";
@@ -17,13 +18,15 @@ const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> =
 	continuation: ["job continue", "job abort"],
 	charter: ["federation approve", "federation reject"],
 	opening: ["decryption approve", "decryption reject"],
+	code: ["trainer approve", "trainer reject"],
 };
 
 export function registerInbox(program: Command, bind: Bind): void {
-	bind<{ forecast?: boolean }>(
+	bind<{ forecast?: boolean; files?: boolean }>(
 		program
 			.command("inbox [request]")
 			.description("list requests that need this organization's decision, or show one in detail")
+			.option("--files", "show the request's code in full, instead of its difference")
 			.option("--forecast", "include a training job's expected accuracy, simulated without your records"),
 		async (session, [request], options) => {
 			const { client, out } = session;
@@ -35,7 +38,7 @@ export function registerInbox(program: Command, bind: Bind): void {
 			const detail = await rpc.call("inbox.show", { request });
 			const expected = options.forecast ? await rpc.call("inbox.forecast", { request }) : {};
 			const keys = detail.kind === "job" ? await fetchKeyReport(session, { job: detail.id }) : undefined;
-			out.result({ ...detail, ...expected, keys }, (shown) => requestText(shown, out));
+			out.result({ ...detail, ...expected, keys }, (shown) => requestText(shown, out, options.files));
 		},
 	);
 }
@@ -59,9 +62,11 @@ function listText(requests: readonly InboxItem[], out: Output): string {
 function requestText(
 	request: InboxDetail & InboxForecast & { readonly keys: KeyReport | undefined },
 	out: Output,
+	showsFiles = false,
 ): string {
 	const { id, kind, askedBy, askedAt, budget, stated, refusal, forecast, noForecast } = request;
 	const [approve, refuse] = COMMANDS[kind];
+	const newCode = kind === "job" && request.code?.request ? ` --code ${shortId(request.code.request)}` : "";
 	const lines = (facts: InboxDetail["facts"]) => facts.map(({ name, text }) => [name, text] as const);
 	const decisions = request.decisions.map(({ organization, self, decision, reason }) => [
 		self ? `${organization} (you)` : organization,
@@ -71,6 +76,7 @@ function requestText(
 	return [
 		out.colors.bold(printable(request.title)),
 		...disclosureBlocks(request.disclosure, out),
+		request.code && codeText(request.code, out, showsFiles),
 		request.differences && differencesText(request.differences, out),
 		fields([
 			["Requested by", askedAt === undefined ? askedBy : `${askedBy}, ${timeText(askedAt)}`],
@@ -85,9 +91,9 @@ function requestText(
 		table(["ORGANIZATION", "DECISION", "REASON"], decisions, "", out.colors.bold),
 		fields([
 			refusal === undefined
-				? ["Approve", `althing ${approve} ${shortId(id)}`]
+				? ["Approve", `althing ${approve} ${shortId(id)}${newCode}`]
 				: ["Cannot be approved", refusal],
-			["Refuse", `althing ${refuse} ${shortId(id)} --reason TEXT`],
+			["Refuse", `althing ${refuse} ${shortId(id)}${kind === "code" ? "" : " --reason TEXT"}`],
 		]),
 	]
 		.filter(Boolean)

@@ -2,8 +2,10 @@
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
+import type { BundleFile } from "../../api/jobs/trainers.ts";
 import { parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
+import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { shortId, table, timeText } from "../common/text.ts";
 import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
@@ -17,21 +19,26 @@ import { registerJobReport } from "../jobs/reportFile.ts";
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
 
-	bind<{ acceptKeys?: boolean }>(
+	bind<{ acceptKeys?: boolean; code?: string }>(
 		job
 			.command("submit <file>")
 			.description(
 				"propose a job file (YAML) to the federation; exit code 6 if this node refuses a job that needs it",
 			)
+			.option(
+				"--code <folder>",
+				"send the trainer's code with the job; each organization approves a new version",
+			)
 			.option(...ACCEPT_KEYS),
-		async (session, [file = ""], { acceptKeys }) => {
+		async (session, [file = ""], { acceptKeys, code }) => {
 			const { client, out } = session;
 			const { jobFileWarning, readOpenJobFile } = await import("../jobs/jobFile.ts");
 			const spec = await readOpenJobFile(file, client);
 			const warning = jobFileWarning(spec);
 			if (warning !== undefined) out.note(`warning: ${warning}`);
-			await reviewKeys(session, { spec }, acceptKeys);
-			const submitted = await (await client()).call("job.submit", { spec });
+			if (code === undefined) await reviewKeys(session, { spec }, acceptKeys);
+			const files = code === undefined ? undefined : await listedCode(code, out);
+			const submitted = await (await client()).call("job.submit", { spec, code: files });
 			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
 			out.result(submitted, (job) => [jobLine(job), ...disclosureBlocks(job.disclosure, out)].join("\n\n"));
 			if (submitted.cannotRun === undefined) return exitCodes.ok;
@@ -173,14 +180,16 @@ export function registerJob(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ acceptKeys?: boolean }>(
+	bind<{ acceptKeys?: boolean; code?: string }>(
 		job
 			.command("approve <job>")
 			.description("approve a job on behalf of this organization")
+			.option("--code <request>", "also approve the job's new code, by the ID that `althing inbox JOB` shows")
 			.option(...ACCEPT_KEYS),
-		async (session, [id = ""], { acceptKeys }) => {
+		async (session, [id = ""], { acceptKeys, code }) => {
 			const { client, out } = session;
 			await reviewKeys(session, { job: id }, acceptKeys);
+			if (code !== undefined) await (await client()).call("trainer.approve", { request: code });
 			out.result(await (await client()).call("job.approve", { job: id }), jobLine);
 		},
 	);
@@ -215,4 +224,12 @@ export function registerJob(program: Command, bind: Bind): void {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);
 		},
 	);
+}
+
+/** Reads a folder of code, and shows the submitter which files it has. */
+async function listedCode(folder: string, out: Output): Promise<BundleFile[]> {
+	const { codeFolderText, readCodeFolder } = await import("../jobs/codeFolder.ts");
+	const code = await readCodeFolder(folder);
+	out.note(codeFolderText(code));
+	return [...code.files];
 }

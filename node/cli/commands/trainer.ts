@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import type { TrainerView } from "../../api/jobs/trainers.ts";
 import type { Bind } from "../common/session.ts";
-import { fields, figure, table } from "../common/text.ts";
+import { fields, figure, printable, shortId, table } from "../common/text.ts";
 
 export function registerTrainer(program: Command, bind: Bind): void {
 	const trainer = program
@@ -33,7 +33,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 					one.attached ? "yes" : "no",
 					one.unit === "person" ? `${one.records} persons` : one.records,
 					one.code.slice(0, 12),
-					one.folder,
+					one.bundle ? "(came with a job)" : one.folder,
 				]),
 				"No trainers. Add one with althing trainer add.",
 				out.colors.bold,
@@ -67,6 +67,38 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		},
 	);
 
+	for (const [verb, done] of [
+		["approve", "Approved"],
+		["reject", "Rejected"],
+	] as const) {
+		bind(
+			trainer
+				.command(`${verb} <request>`)
+				.description(`${verb} a version of the code that came with a job, as \`althing inbox\` lists it`),
+			async ({ client, out }, [request = ""]) => {
+				out.result(
+					await (await client()).call(`trainer.${verb}`, { request }),
+					({ name, code }) => `${done} version ${shortId(code)} of trainer ${name}.`,
+				);
+			},
+		);
+	}
+
+	bind(
+		trainer
+			.command("log <name>")
+			.description("show the output of the processes that the node started for a trainer"),
+		async ({ client, out }, [name = ""]) => {
+			out.result(await (await client()).call("trainer.log", { name }), ({ text }) =>
+				text
+					.trimEnd()
+					.split("\n")
+					.map((line) => line.split("\t").map(printable).join("\t"))
+					.join("\n"),
+			);
+		},
+	);
+
 	bind(
 		trainer
 			.command("rm <name>")
@@ -89,9 +121,11 @@ async function trainerText(trainer: TrainerView): Promise<string> {
 			"process",
 			attached
 				? "attached"
-				: start === undefined
-					? "none; start your training script"
-					: `started when needed: ${start.command.join(" ")}`,
+				: trainer.bundle
+					? "started in isolation for each job"
+					: start === undefined
+						? "none; start your training script"
+						: `started when needed: ${start.command.join(" ")}`,
 		],
 		[unit === "person" ? "persons" : "records", records],
 	]);

@@ -67,6 +67,8 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"query.invalid": exitCodes.usage,
 	"query.needs_delta": exitCodes.usage,
 	"privacy.bad_plan": exitCodes.usage,
+	"trainer.bad_bundle": exitCodes.usage,
+	"trainer.needs_approval": exitCodes.refused,
 	"train.interrupted": exitCodes.interrupted,
 	"train.rejected": exitCodes.refused,
 	"federation.refused": exitCodes.refused,

@@ -1,5 +1,6 @@
 /** `althing start`: unlocks the keys and runs the daemon. */
 
+import { resolve } from "node:path";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
@@ -46,6 +47,7 @@ export async function start(
 		const { stopped, status } = await startDaemon({
 			dataDirectory,
 			passphrase,
+			passphraseFile: options.passphraseFile && resolve(options.passphraseFile),
 			haltsJobs: options.haltJobs,
 			...(options.config === undefined ? {} : { configFile: options.config }),
 		});

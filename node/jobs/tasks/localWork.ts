@@ -299,7 +299,7 @@ export class LocalWork {
 			const held = this.#held({ spec });
 			if (held !== undefined) {
 				const { participants } = passes.plan;
-				await datasets.attachedJobs.untilAttached(held.trainer, { jobId, round, participants }, onAway);
+				await datasets.attachedJobs.untilAttached(held.trainer, { jobId, spec, round, participants }, onAway);
 				return undefined;
 			}
 		}
@@ -342,9 +342,9 @@ export class LocalWork {
 	 * Resolves when the job's trainer next attaches. Undefined if no trainer holds its records.
 	 * @throws AlthingError `job.no_data`
 	 */
-	nextAttachment(job: Pick<ChargedJob, "spec">): Promise<void> | undefined {
+	nextAttachment(job: Pick<ChargedJob, "jobId" | "spec">): Promise<void> | undefined {
 		const held = this.#held(job);
-		return held && this.#options.datasets.attachedJobs.nextAttachment(held.trainer);
+		return held && this.#options.datasets.attachedJobs.nextAttachment(held.trainer, job);
 	}
 
 	/** Returns the directory for a job's working files, which are deleted when it ends. */

@@ -15,6 +15,7 @@ import {
 	roundView,
 	submittedJob,
 } from "../../api/jobs/jobs.ts";
+import { bundleFile } from "../../api/jobs/trainers.ts";
 import type { Services } from "../../api/services.ts";
 import { defineMethod } from "../registry.ts";
 import { withDisclosedMetrics } from "../visibility/localMetrics.ts";
@@ -37,17 +38,32 @@ export const jobMethods = [
 		name: "job.submit",
 		summary: "Sign a job spec and propose it to the federation",
 		roles: ["data_scientist"],
-		params: z.strictObject({ spec: jsonObject }),
+		params: z.strictObject({
+			spec: jsonObject,
+			code: z
+				.array(bundleFile)
+				.optional()
+				.describe("The files of the trainer's code, which then travel with the job"),
+		}),
 		result: submittedJob,
 		errors: [
 			"job.invalid",
 			"job.no_starting_model",
 			"trainer.away",
 			"trainer.not_found",
+			"trainer.bad_bundle",
+			"trainer.needs_approval",
+			"trainer.no_isolation",
+			"trainer.unmet_requirements",
+			"policy.bundles",
 			"federation.none",
 			"federation.ambiguous_member",
 		],
-		handler: (context, params) => context.services.jobs.submit(params, context),
+		timeoutMs: 120_000,
+		handler: async (context, { spec, code }) => {
+			const { jobs, trainers } = context.services;
+			return jobs.submit({ spec: code === undefined ? spec : await trainers.withCode(spec, code) }, context);
+		},
 	}),
 	defineMethod({
 		name: "job.check",
@@ -172,7 +188,15 @@ export const jobMethods = [
 		roles: ["privacy_officer"],
 		params: one,
 		result: jobSummary,
-		errors: ["job.not_found", "job.decided", "job.ended", "job.refused_by_policy", "job.member_gone"],
+		errors: [
+			"job.not_found",
+			"job.decided",
+			"job.ended",
+			"job.refused_by_policy",
+			"job.member_gone",
+			"trainer.needs_approval",
+		],
+		timeoutMs: 120_000,
 		handler: (context, params) => context.services.jobs.approve(params, context),
 	}),
 	defineMethod({

@@ -6,6 +6,8 @@ import { defineMethod, type MethodContext } from "../registry.ts";
 import { withPublicRecords, withPublicValues } from "../visibility/publicValues.ts";
 
 const named = z.strictObject({ name: shortName });
+const requested = z.strictObject({ request: z.string().min(8).max(128) });
+const version = z.object({ name: shortName, code: z.string() });
 
 /** Only a data scientist gets the public sizes of the trainers' datasets. */
 async function datasetsFor(context: MethodContext) {
@@ -82,6 +84,34 @@ export const trainerMethods = [
 		},
 	}),
 	defineMethod({
+		name: "trainer.approve",
+		summary: "Approve a version of the code that came with a job, by the ID that the inbox gives it",
+		roles: ["privacy_officer"],
+		params: requested,
+		result: version,
+		errors: ["inbox.not_found"],
+		handler: (context, params) => context.services.trainers.approve(params, context),
+	}),
+	defineMethod({
+		name: "trainer.reject",
+		summary: "Discard a version of the code that came with a job",
+		roles: ["privacy_officer"],
+		params: requested,
+		result: version,
+		errors: ["inbox.not_found"],
+		handler: (context, params) => context.services.trainers.reject(params, context),
+	}),
+	defineMethod({
+		name: "trainer.log",
+		summary: "Show the output of the processes that the node started for a trainer",
+		// Admin only, because the output may reveal records.
+		roles: [],
+		params: named,
+		result: z.object({ text: z.string() }),
+		errors: ["trainer.not_found"],
+		handler: (context, params) => context.services.trainers.log(params),
+	}),
+	defineMethod({
 		name: "trainer.remove",
 		summary: "Remove a trainer and revoke the approval of its code",
 		roles: [],
@@ -89,7 +119,7 @@ export const trainerMethods = [
 		result: z.object({}),
 		errors: ["trainer.not_found"],
 		handler: async (context, params) => {
-			await context.services.trainers.remove(params);
+			await context.services.trainers.remove(params, context);
 			return {};
 		},
 	}),

@@ -29,6 +29,21 @@ class TestJobs(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "job.yaml"):
             self.read("- a list\n")
 
+    def test_reads_code_as_the_command_line_does(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "net").mkdir()
+            for path in ("train.py", "net/a.py", ".env", "job.yaml"):
+                Path(folder, path).write_bytes("é\r\n".encode())
+            expected = [{"path": path, "text": "é\r\n"} for path in ("net/a.py", "train.py")]
+            self.assertEqual(althing.read_code(folder), expected)
+
+            Path(folder, "weights.bin").write_bytes(b"\xff")
+            with self.assertRaisesRegex(ValueError, "weights.bin is not UTF-8"):
+                althing.read_code(folder)
+            Path(folder, "b.py").symlink_to("train.py")
+            with self.assertRaisesRegex(ValueError, "b.py is a link"):
+                althing.read_code(folder)
+
 
 class TestExtras(unittest.TestCase):
     def test_says_what_to_install(self):

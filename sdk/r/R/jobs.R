@@ -16,3 +16,35 @@ read_job <- function(path) {
   if (is.null(names(job))) stop(path, " is not a job file. It must be a YAML mapping.")
   job
 }
+
+#' Read the code that travels with a job
+#'
+#' Lists the files in a message. Leaves out hidden files, `__pycache__`, `venv` and `job.yaml`.
+#'
+#' @param folder A Python trainer's folder, as for `althing job submit --code`.
+#' @return A list to pass to `node$job$submit(spec = ..., code = ...)`.
+#' @export
+read_code <- function(folder) {
+  if (!dir.exists(folder)) stop(folder, " is not a folder.")
+  paths <- code_paths(folder, "")
+  sizes <- file.size(file.path(folder, paths))
+  if (sum(sizes) > 512 * 1024) stop("The code is larger than 512 KiB. Keep data out of its folder.")
+  files <- Map(function(path, size) {
+    # An empty file is not opened, because a pipe has that size too.
+    bytes <- if (size == 0) raw() else readBin(file.path(folder, path), "raw", size)
+    if (any(bytes == 0) || !validUTF8(text <- rawToChar(bytes))) stop(path, " is not UTF-8 text, so nobody can review it. Remove it from the folder.")
+    Encoding(text) <- "UTF-8"
+    list(path = path, text = text)
+  }, paths, sizes)
+  message("Every member can read these files: ", paste(paths, collapse = ", "))
+  unname(files)
+}
+
+code_paths <- function(folder, below) {
+  paths <- paste0(below, list.files(file.path(folder, below)), recycle0 = TRUE)
+  paths <- paths[!grepl("(^|/)(__pycache__|venv)$|^job\\.yaml$", paths)]
+  as.character(unlist(lapply(paths, function(path) {
+    if (nzchar(Sys.readlink(file.path(folder, path)))) stop(path, " is a link. Replace it with a copy.")
+    if (dir.exists(file.path(folder, path))) code_paths(folder, paste0(path, "/")) else path
+  })))
+}

@@ -47,7 +47,7 @@ methods_of <- function(call) {
       offers = function(name = NULL) call("data.offers", list(name = name))
     ),
     job = list(
-      submit = function(spec) call("job.submit", list(spec = as_object(spec))),
+      submit = function(spec, code = NULL) call("job.submit", list(spec = as_object(spec), code = as_array(code))),
       check = function(file) call("job.check", list(file = file)),
       keys = function(job = NULL, spec = NULL) call("job.keys", list(job = job, spec = as_object(spec))),
       plan = function(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL) call("job.plan", list(spec = as_object(spec), records = records, roundTripMs = roundTripMs, megabitsPerSecond = megabitsPerSecond, standIn = standIn, ceiling = ceiling)),
@@ -87,6 +87,9 @@ methods_of <- function(call) {
       list = function() call("trainer.list", list()),
       show = function(name) call("trainer.show", list(name = name)),
       check = function(name) call("trainer.check", list(name = name)),
+      approve = function(request) call("trainer.approve", list(request = request)),
+      reject = function(request) call("trainer.reject", list(request = request)),
+      log = function(name) call("trainer.log", list(name = name)),
       remove = function(name) call("trainer.remove", list(name = name))
     ),
     opening = list(

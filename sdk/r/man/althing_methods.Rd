@@ -180,10 +180,11 @@ error of the class that is named here.
 }}
 \section{job}{
 \describe{
-  \item{\code{node$job$submit(spec)}}{Sign a job spec and propose it to the federation.
+  \item{\code{node$job$submit(spec, code = NULL)}}{Sign a job spec and propose it to the federation.
     \code{spec}: named list.
+    \code{code}: several: named list.
     Roles: admin, data_scientist.
-    Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{trainer.away}, \code{trainer.not_found}, \code{federation.none}, \code{federation.ambiguous_member}.}
+    Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{trainer.away}, \code{trainer.not_found}, \code{trainer.bad_bundle}, \code{trainer.needs_approval}, \code{trainer.no_isolation}, \code{trainer.unmet_requirements}, \code{policy.bundles}, \code{federation.none}, \code{federation.ambiguous_member}.}
   \item{\code{node$job$check(file)}}{Check a job file against the charter, policy and budget, and report its cost; nothing is proposed or spent.
     \code{file}: text.
     Roles: admin, data_scientist.}
@@ -228,7 +229,7 @@ error of the class that is named here.
   \item{\code{node$job$approve(job)}}{Accept a job on behalf of this organization.
     \code{job}: text.
     Roles: admin, privacy_officer.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.ended}, \code{job.refused_by_policy}, \code{job.member_gone}, \code{trainer.needs_approval}.}
   \item{\code{node$job$reject(job, reason = NULL)}}{Reject a job on behalf of this organization.
     \code{job}: text.
     \code{reason}: text.
@@ -346,6 +347,18 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer.
     Errors: \code{trainer.not_found}, \code{trainer.away}, \code{trainer.busy}, \code{trainer.not_clipped}, \code{trainer.other_sum}, \code{trainer.bad_answer}, \code{trainer.failed}, \code{trainer.silent}, \code{trainer.changed}.}
+  \item{\code{node$trainer$approve(request)}}{Approve a version of the code that came with a job, by the ID that the inbox gives it.
+    \code{request}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{inbox.not_found}.}
+  \item{\code{node$trainer$reject(request)}}{Discard a version of the code that came with a job.
+    \code{request}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{inbox.not_found}.}
+  \item{\code{node$trainer$log(name)}}{Show the output of the processes that the node started for a trainer.
+    \code{name}: text.
+    Roles: admin.
+    Errors: \code{trainer.not_found}.}
   \item{\code{node$trainer$remove(name)}}{Remove a trainer and revoke the approval of its code.
     \code{name}: text.
     Roles: admin.

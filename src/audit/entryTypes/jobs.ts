@@ -11,7 +11,17 @@ const organization = z.object({ peer: label, organization: label });
 /** If a person made the decision, the entry's actor is that person's token. */
 const decision = { specificationHash: digest, by: z.enum(["policy", "person"]), role: label.optional() };
 
+/** A version of a trainer's code, the member that sent it, and the role of the person who decided. */
+const codeDecision = { trainer: label, hash: digest, submitter: label, role: label };
+
 export const jobEntries = {
+	"code.approved": z
+		.object({ ...codeDecision, previous: digest.optional() })
+		.describe("A person approved a version of the code that comes with jobs."),
+	"code.refused": z
+		.object(codeDecision)
+		.describe("A person refused a version of the code that comes with jobs."),
+	"code.revoked": z.object({ trainer: label }).describe("All approvals of a trainer's code were withdrawn."),
 	"schedule.added": z
 		.object({ name: label, every: label, start: label, epsilon: z.number(), delta: z.number() })
 		.describe("A job was scheduled to repeat, within this yearly budget."),

@@ -80,6 +80,7 @@ export const training: Technique<JobSpec, ResolvedJobSpec, TrainingPlan> = {
 		capabilitiesWhere({
 			"additive-model": isAdditive(spec),
 			"automatic-optimizer": isAutomatic(spec),
+			bundles: "bundle" in spec.model,
 			calibration: spec.training.calibration !== undefined,
 			"declared-batch": followsDeclaredSizes(spec),
 			"flower-apps": flowerOf(spec) !== undefined,
@@ -167,6 +168,8 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		cohortSize: spec.aggregation.cohortSize,
 		model: networkModel(spec, () => parameterCount(modelOf(spec))),
 		start: startingModelOf(spec),
+		...(spec.model.kind === "trainer" &&
+			spec.model.bundle && { code: { name: spec.model.name, code: spec.model.code } }),
 		requireSafe: () => {
 			requireNoRetiredOptions(spec);
 			requireTokens(spec);

@@ -2,6 +2,9 @@
 import { createHash } from "node:crypto";
 import type { Locator, Page } from "playwright-core";
 import { expect, it } from "vitest";
+import { codeRequest } from "../../../node/inbox/codeRequests.ts";
+import { bundleOf } from "../../../node/trainers/bundle.ts";
+import { reviewedFiles } from "../../../node/trainers/bundleReview.ts";
 import { formatNumber } from "../../../web/format.ts";
 import { digitsJob } from "../fleet.ts";
 import { settled, violations, visit } from "./browser.ts";
@@ -42,6 +45,7 @@ async function proposeQuery({ fleet }: Stage, name: string): Promise<string> {
 export function officerCases(stage: Stage): void {
 	it("approves a job as it arrives, watches it finish, and finds the foretold cost", () => approves(stage));
 	it("refuses a query with a reason, which lesser roles cannot decide", () => refuses(stage));
+	it("reads a request's code as text, and approves that version", () => reviewsCode(stage));
 	it("cannot approve against a budget that was frozen, nor limit one below what is spent", () =>
 		freezes(stage));
 	it("is told that a forecast is still to come", () => awaitsForecast(stage));
@@ -138,6 +142,40 @@ async function freezes(stage: Stage): Promise<void> {
 	} finally {
 		await stage.fleet.node(0).call("budget.unfreeze", { account: "digits-8x8" });
 	}
+}
+
+async function reviewsCode(stage: Stage): Promise<void> {
+	const [before, after] = ["a = 1\n", `a = "${MARKUP}\u202e"\n`].map((text) =>
+		bundleOf([{ path: "train.py", text }]),
+	);
+	const id = "0123456789abcdef";
+	const review = async () => ({
+		trainer: "ward",
+		code: after!.code,
+		request: id,
+		previous: before!.code,
+		files: await reviewedFiles(after!, before),
+	});
+	const asked = {
+		id,
+		name: "ward",
+		code: after!.code,
+		submitter: "a",
+		askedAt: new Date().toISOString(),
+		review,
+	};
+	const json = await codeRequest(asked, () => "Clinic");
+
+	const page = await stage.open("privacy_officer");
+	await page.route("**/inbox.show", (route) => route.fulfill({ json }));
+	await page.route("**/trainer.approve", (route) => route.fulfill({ json: {} }));
+	await visit(page, `#/requests/${id}`);
+	expect(await page.locator(".code-file .added").textContent()).toBe(`+a = "${MARKUP}<U+202E>"\n`);
+	expect(await page.locator("main").textContent()).toContain("Isolation does not make hostile code private");
+	expect(await violations(page)).toEqual([]);
+
+	const [approval] = await Promise.all([page.waitForRequest("**/trainer.approve"), confirm(page, "Approve")]);
+	expect(approval.postDataJSON()).toEqual({ request: id });
 }
 
 async function awaitsForecast(stage: Stage): Promise<void> {

@@ -42,6 +42,7 @@ function inboxOf(standing: string | undefined): Inbox {
 			show: async () => ({ standing, members, pending }),
 			organizations: () => new Map(),
 		},
+		trainers: { requests: () => [] },
 		openings: { list: () => ({ waiting }) },
 	} as unknown as InboxParts);
 }

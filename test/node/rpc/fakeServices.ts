@@ -461,6 +461,11 @@ export function fakeServices(): Fakes {
 			add: async ({ name, folder }) => ({ ...trainer, name, folder }),
 			list: async () => [trainer],
 			check: async () => ({ norm: 1, largest: 0.9 }),
+			log: async () => ({ text: "" }),
+			withCode: async (spec) => spec,
+			requests: () => [],
+			approve: async () => ({ name: trainer.name, code: trainer.code }),
+			reject: async () => ({ name: trainer.name, code: trainer.code }),
 			show: async ({ name }) => {
 				if (name !== trainer.name) throw notFound("trainer", name);
 				return trainer;

@@ -12,6 +12,7 @@ import { openStore, type Store } from "../../../node/store/index.ts";
 import { Approvals } from "../../../node/trainers/approvals.ts";
 import { AttachedJobs, refusalOfTrainer } from "../../../node/trainers/attachedJobs.ts";
 import { Attachments } from "../../../node/trainers/attachments.ts";
+import { Bundles } from "../../../node/trainers/bundles.ts";
 import { hashCode, removeCompiled } from "../../../node/trainers/codeFolder.ts";
 import { HeldRecords } from "../../../node/trainers/heldRecords.ts";
 import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
@@ -81,7 +82,9 @@ describe("an organization's trainers", () => {
 		const log = { warn: (about: never) => warnings.push(about) } as never;
 		approvals = await Approvals.open({ store, directory, log });
 		attachments = new Attachments(approvals, directory, log);
-		jobs = new AttachedJobs(approvals, attachments, { log, maximumMemoryMiB: 1024 });
+		const off = { config: undefined, secretFiles: [], largestBytes: 0, onAttached: () => {} };
+		const bundles = await Bundles.open({ ...off, store, directory, log, added: approvals });
+		jobs = new AttachedJobs(approvals, attachments, bundles, { log, maximumMemoryMiB: 1024 });
 	}
 
 	beforeEach(async () => {

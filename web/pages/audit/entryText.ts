@@ -15,6 +15,7 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"job.proposed": ({ submitter, technique, disclosure }) =>
 		`${submitter.organization} proposes ${words(technique)}${disclosure?.items[0]?.protection === "exact" ? ", with exact disclosures" : ""}`,
 	"job.accepted": ({ by }) => `Approved by ${by === "person" ? "a person" : by}`,
+	"code.approved": ({ trainer, hash }) => `Version ${hash.slice(0, 12)} of trainer ${trainer}`,
 	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
 	"job.restarted": ({ participant, afterInputs }) =>
 		`${participant.organization} restarted ${afterInputs ? "after" : "before"} inputs were shared`,

@@ -12,8 +12,8 @@ interface Kind {
 	readonly name: string;
 	/** A description of the effect of approving. */
 	readonly effect: string;
-	/** A hint that says who will see the reason for a refusal. */
-	readonly reasonHint: string;
+	/** A hint that says who will see the reason for a refusal. Absent if no reason is asked for. */
+	readonly reasonHint?: string;
 	readonly approve: (id: string) => Promise<unknown>;
 	readonly refuse: (id: string, reason: string | undefined) => Promise<unknown>;
 }
@@ -49,6 +49,12 @@ export const KINDS: Readonly<Record<Request["kind"], Kind>> = {
 		approve: (request) => call("opening.approve", { request }),
 		refuse: (request, reason) => call("opening.reject", { request, reason }),
 	},
+	code: {
+		name: "Code",
+		effect: "This version may run in isolation on the trainer's records, in this job and in later ones.",
+		approve: (request) => call("trainer.approve", { request }),
+		refuse: (request) => call("trainer.reject", { request }),
+	},
 };
 
 /** The confirmation shown on the list, from which the decided request has disappeared. */
@@ -57,12 +63,14 @@ export const lastDecision = signal<string | undefined>(undefined);
 export function Decision({ request }: { readonly request: Request }) {
 	const { id, title, askedBy, summary, refusal, spec } = request;
 	const kind = KINDS[request.kind];
+	const newCode = request.kind === "job" ? request.code?.request : undefined;
 	if (!may("job.approve")) return <span class="muted">Only a privacy officer or admin can decide.</span>;
 	function backToList(verb: string): void {
 		lastDecision.value = `${verb}: ${title}`;
 		navigate(href(["requests"]));
 	}
 	async function approve(): Promise<void> {
+		if (newCode !== undefined) await KINDS.code.approve(newCode);
 		await kind.approve(id);
 		if (spec === undefined) backToList("Approved");
 		else navigate(href(["jobs", id]));
@@ -75,9 +83,11 @@ export function Decision({ request }: { readonly request: Request }) {
 				title={`Refuse “${title}”?`}
 				onConfirm={({ reason }) => kind.refuse(id, reason).then(() => backToList("Refused"))}
 			>
-				<Field label="Reason" hint={`${kind.reasonHint} Do not name individuals.`}>
-					<input name="reason" maxLength={500} required />
-				</Field>
+				{kind.reasonHint && (
+					<Field label="Reason" hint={`${kind.reasonHint} Do not name individuals.`}>
+						<input name="reason" maxLength={500} required />
+					</Field>
+				)}
 			</Confirm>
 			<Confirm
 				label="Approve"
@@ -90,6 +100,7 @@ export function Decision({ request }: { readonly request: Request }) {
 					<strong>{askedBy}</strong>: {summary}.
 				</p>
 				<p>{kind.effect}</p>
+				{newCode && <p>You also approve its code. {KINDS.code.effect}</p>}
 			</Confirm>
 		</>
 	);

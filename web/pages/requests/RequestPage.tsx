@@ -20,6 +20,7 @@ import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Disclosure } from "../jobs/Disclosure.tsx";
 import { RuleChanges } from "../rules/RuleChanges.tsx";
+import { CodeReview } from "./CodeReview.tsx";
 import { Decision, KINDS, type Request } from "./Decision.tsx";
 import { KeyReport } from "./KeyReport.tsx";
 
@@ -77,6 +78,7 @@ function Grounds({ request }: { readonly request: Request }) {
 					<RuleChanges differences={request.differences} label="Differences" />
 				</Section>
 			)}
+			{request.code && <CodeReview {...request.code} />}
 			<div class="columns">
 				<div class="stack">
 					{disclosure && <Disclosure disclosure={disclosure} />}

@@ -4,7 +4,7 @@ from .connection import Node, connect
 from .errors import AlthingError, AnswerWarning, RefusedError
 from .follow import follow
 from .frames import frame
-from .jobs import read_job
+from .jobs import read_code, read_job
 from .models import fetch_weights
 
-__all__ = ["AlthingError", "AnswerWarning", "Node", "RefusedError", "connect", "fetch_weights", "follow", "frame", "read_job"]
+__all__ = ["AlthingError", "AnswerWarning", "Node", "RefusedError", "connect", "fetch_weights", "follow", "frame", "read_code", "read_job"]

@@ -552,6 +552,11 @@ class DataOffersResult(TypedDict):
     datasets: List[DataOffersResultDatasets]
 
 
+class BundleFile(TypedDict):
+    path: str
+    text: str
+
+
 class SubmittedJobDisclosureItems(TypedDict):
     id: str
     what: str
@@ -1298,6 +1303,7 @@ class TrainerViewStart(TypedDict):
 class TrainerView(TypedDict):
     name: str
     folder: str
+    bundle: NotRequired[Literal[True]]
     code: str
     addedAt: str
     start: NotRequired[TrainerViewStart]
@@ -1315,6 +1321,15 @@ class TrainerListResult(TypedDict):
 class TrainerCheckResult(TypedDict):
     norm: float
     largest: float
+
+
+class TrainerApproveResult(TypedDict):
+    name: str
+    code: str
+
+
+class TrainerLogResult(TypedDict):
+    text: str
 
 
 class OpeningRequestCapsule(TypedDict):
@@ -1383,7 +1398,7 @@ class OpeningLogResult(TypedDict):
 
 class InboxListResultRequests(TypedDict):
     id: str
-    kind: Literal["job", "continuation", "charter", "opening"]
+    kind: Literal["job", "continuation", "charter", "opening", "code"]
     title: str
     askedBy: str
     askedAt: NotRequired[str]
@@ -1407,9 +1422,25 @@ class InboxShowResultDecisions(TypedDict):
     self: bool
 
 
+class CodeReviewFiles(TypedDict):
+    path: str
+    change: Literal["added", "changed", "removed", "same"]
+    sizeBytes: int
+    text: str
+    difference: str
+
+
+class CodeReview(TypedDict):
+    trainer: str
+    code: str
+    request: NotRequired[str]
+    previous: NotRequired[str]
+    files: List[CodeReviewFiles]
+
+
 class InboxShowResult(TypedDict):
     id: str
-    kind: Literal["job", "continuation", "charter", "opening"]
+    kind: Literal["job", "continuation", "charter", "opening", "code"]
     title: str
     askedBy: str
     askedAt: NotRequired[str]
@@ -1422,6 +1453,7 @@ class InboxShowResult(TypedDict):
     refusal: NotRequired[str]
     budget: NotRequired[JobCheckResultCostBudget]
     decisions: List[InboxShowResultDecisions]
+    code: NotRequired[CodeReview]
     spec: NotRequired[dict[str, Any]]
 
 
@@ -2503,13 +2535,13 @@ class DataMethods(Group):
 
 
 class JobMethods(Group):
-    def submit(self, *, spec: dict[str, Any]) -> SubmittedJob:
+    def submit(self, *, spec: dict[str, Any], code: List[BundleFile] | None = None) -> SubmittedJob:
         """Sign a job spec and propose it to the federation.
 
         Roles: admin, data_scientist.
-        Errors: job.invalid, job.no_starting_model, trainer.away, trainer.not_found, federation.none, federation.ambiguous_member.
+        Errors: job.invalid, job.no_starting_model, trainer.away, trainer.not_found, trainer.bad_bundle, trainer.needs_approval, trainer.no_isolation, trainer.unmet_requirements, policy.bundles, federation.none, federation.ambiguous_member.
         """
-        return self._call("job.submit", {"spec": spec})
+        return self._call("job.submit", {"spec": spec, "code": code})
 
     def check(self, *, file: str) -> JobCheckResult:
         """Check a job file against the charter, policy and budget, and report its cost; nothing is proposed or spent.
@@ -2585,7 +2617,7 @@ class JobMethods(Group):
         """Accept a job on behalf of this organization.
 
         Roles: admin, privacy_officer.
-        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone.
+        Errors: job.not_found, job.decided, job.ended, job.refused_by_policy, job.member_gone, trainer.needs_approval.
         """
         return self._call("job.approve", {"job": job})
 
@@ -2761,6 +2793,30 @@ class TrainerMethods(Group):
         Errors: trainer.not_found, trainer.away, trainer.busy, trainer.not_clipped, trainer.other_sum, trainer.bad_answer, trainer.failed, trainer.silent, trainer.changed.
         """
         return self._call("trainer.check", {"name": name})
+
+    def approve(self, *, request: str) -> TrainerApproveResult:
+        """Approve a version of the code that came with a job, by the ID that the inbox gives it.
+
+        Roles: admin, privacy_officer.
+        Errors: inbox.not_found.
+        """
+        return self._call("trainer.approve", {"request": request})
+
+    def reject(self, *, request: str) -> TrainerApproveResult:
+        """Discard a version of the code that came with a job.
+
+        Roles: admin, privacy_officer.
+        Errors: inbox.not_found.
+        """
+        return self._call("trainer.reject", {"request": request})
+
+    def log(self, *, name: str) -> TrainerLogResult:
+        """Show the output of the processes that the node started for a trainer.
+
+        Roles: admin.
+        Errors: trainer.not_found.
+        """
+        return self._call("trainer.log", {"name": name})
 
     def remove(self, *, name: str) -> DataRemoveResult:
         """Remove a trainer and revoke the approval of its code.

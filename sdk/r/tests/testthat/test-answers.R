@@ -41,6 +41,20 @@ test_that("job files are read as the node reads them", {
   expect_error(read_job(file), "not a job file")
 })
 
+test_that("code is read as the command line reads it", {
+  folder <- tempfile()
+  on.exit(unlink(folder, recursive = TRUE))
+  dir.create(file.path(folder, "net"), recursive = TRUE)
+  for (path in c("train.py", ".env", "job.yaml")) writeBin(charToRaw("a\r\n"), file.path(folder, path))
+  file.create(file.path(folder, "net/__init__.py"))
+  expect_message(code <- read_code(folder), "net/__init__.py, train.py")
+  expect_identical(json_of(code), '[{"path":"net/__init__.py","text":""},{"path":"train.py","text":"a\\r\\n"}]')
+  writeBin(as.raw(255), file.path(folder, "weights.bin"))
+  expect_error(read_code(folder), "weights.bin is not UTF-8")
+  file.symlink("train.py", file.path(folder, "b.py"))
+  expect_error(read_code(folder), "b.py is a link")
+})
+
 test_that("warnings in an answer are conditions of their code", {
   job <- answer_of('{"answer":{"curve":[{"time":0}],"warnings":[{"code":"fit.not_converged","message":"Raise steps."}]}}')
   expect_warning(same <- warn_about(job), "Raise steps", class = "fit.not_converged")

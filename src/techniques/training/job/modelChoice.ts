@@ -138,6 +138,10 @@ const networks = [
 				"The name under which every organization added the trainer. If you omit the other keys of `model`, the submitting node fills them in.",
 			),
 		code: hash.describe("The hash of the trainer's code folder, as printed by `althing trainer show`."),
+		bundle: z
+			.literal(true)
+			.optional()
+			.describe("Present if the code travels with the job. `althing job submit --code` sets it."),
 		layout: tensorsSchema.describe(
 			"The names and shapes of the trainable parameters, in order. These are exchanged.",
 		),

@@ -1,6 +1,7 @@
 /** Which jobs count against the exact results that a data set may give. */
 import { expect, it } from "vitest";
 import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
+import { TravelingCode } from "../../../../node/jobs/admission/travelingCode.ts";
 import { JobDecisions } from "../../../../node/jobs/jobDecisions.ts";
 import { exactResultsBefore } from "../../../../node/jobs/runtime/exactResults.ts";
 import type { JobRuntime } from "../../../../node/jobs/runtime/jobRuntime.ts";
@@ -106,6 +107,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 		{
 			work: { plan: async (planned: never, who: never) => planJob(planned, who) },
 			starting: { of: async () => undefined },
+			code: new TravelingCode({} as never),
 			keyChecks: { holds: async () => false, decided: () => {} },
 			progress: { setState: async () => {} },
 			entries: { decided: async () => {} },

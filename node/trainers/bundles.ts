@@ -1,0 +1,220 @@
+/** Code that travels with jobs: which of it this node takes, its review, and the sandboxes that run it. */
+import { mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { JobCode } from "../../src/jobs/traits.ts";
+import type { Caller } from "../api/call.ts";
+import type { CodeReview } from "../api/jobs/trainers.ts";
+import type { BundlesConfig } from "../config/bundles.ts";
+import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
+import type { Attached } from "./attachment.ts";
+import type { Bundle } from "./bundle.ts";
+import { reviewedFiles } from "./bundleReview.ts";
+import { BundleVersions, type VersionStore, type WaitingVersion } from "./bundleVersions.ts";
+import { type IsolationOptions, testedPython } from "./isolation.ts";
+import { SANDBOXES_FOLDER, Sandbox, unpack } from "./sandbox.ts";
+import { TrainerLog } from "./trainerLog.ts";
+
+export interface BundlesOptions extends Omit<IsolationOptions, "config"> {
+	/** Undefined unless the operator has enabled bundles. */
+	readonly config: BundlesConfig | undefined;
+	readonly store: VersionStore;
+	/** The trainers that the operator added by hand, whose names no bundle can take. */
+	readonly added: Pick<Approvals, "get">;
+	readonly largestBytes: number;
+	readonly onAttached: () => void;
+}
+
+export class Bundles {
+	readonly versions: BundleVersions;
+	readonly #options: BundlesOptions;
+	readonly #sandboxes = new Set<Sandbox>();
+	readonly #byJob = new Map<string, Sandbox>();
+	readonly #logs = new Map<string, TrainerLog>();
+	#turn: Promise<unknown> = Promise.resolve();
+	#isStopped = false;
+
+	private constructor(options: BundlesOptions, versions: BundleVersions) {
+		this.#options = options;
+		this.versions = versions;
+	}
+
+	static async open(options: BundlesOptions): Promise<Bundles> {
+		// A node that was killed leaves its sandboxes' files behind.
+		await rm(join(options.directory, SANDBOXES_FOLDER), { recursive: true, force: true });
+		if (options.config !== undefined)
+			await mkdir(join(options.directory, TRAINERS_FOLDER), { recursive: true, mode: 0o700 });
+		return new Bundles(options, await BundleVersions.open(options.store));
+	}
+
+	async stop(): Promise<void> {
+		this.#isStopped = true;
+		await Promise.all([...this.#sandboxes].map((sandbox) => this.#end(sandbox)));
+	}
+
+	/** Returns why this node takes no code for a trainer, if it takes none. */
+	refusal(name: string): AlthingError | undefined {
+		const { config, added } = this.#options;
+		const refuse = (why: string) => new AlthingError("policy.bundles", `our policy ${why}`);
+		if (config === undefined || !Object.hasOwn(config.records, name))
+			return refuse(
+				`takes no code with a job for trainer ${name}. To allow it, add the trainer to bundles.records in node.yaml and restart the node`,
+			);
+		if (added.get(name) === undefined) return undefined;
+		return refuse(
+			`keeps trainer ${name} as its operator added it. To take its code from jobs, run \`althing trainer rm ${name}\``,
+		);
+	}
+
+	/** Returns a trainer's last approved version, or undefined if it has none or its code does not come with jobs. */
+	latest(name: string): JobCode | undefined {
+		const code = this.refusal(name) === undefined ? this.versions.latest(name)?.code : undefined;
+		return code === undefined ? undefined : { name, code };
+	}
+
+	/**
+	 * Keeps a new version for review, if this node could run it. Runs none of its code.
+	 * @throws AlthingError `policy.bundles`, `trainer.no_isolation`, `trainer.unmet_requirements`
+	 */
+	async receive(name: string, bundle: Bundle, submitter: PeerId): Promise<WaitingVersion> {
+		await this.requireRunnable(name, bundle);
+		return this.versions.keep(name, bundle, submitter);
+	}
+
+	/** @throws AlthingError as {@link receive} */
+	async requireRunnable(name: string, bundle: Bundle): Promise<void> {
+		const isolation = this.#isolationFor(name);
+		await this.#inTurn(async () => {
+			const folder = await unpack(isolation.directory, bundle);
+			await testedPython(isolation, name, folder).finally(() => rm(folder, { recursive: true, force: true }));
+		});
+	}
+
+	/** Describes a version that waits or is approved. */
+	async review(name: string, bundle: Bundle): Promise<CodeReview> {
+		const { code } = bundle;
+		const request = this.versions.waiting({ name, code })?.id;
+		const latest = this.latest(name);
+		const previous = latest && (await this.versions.approved(latest));
+		return {
+			trainer: name,
+			code,
+			...(request && { request }),
+			...(previous && { previous: previous.code }),
+			files: await reviewedFiles(bundle, previous),
+		};
+	}
+
+	/**
+	 * Runs an approved version outside any job, until `read` is done.
+	 * @throws AlthingError as {@link Sandbox.require}
+	 */
+	inspect<T>(version: JobCode, read: (attached: Attached, sandbox: Sandbox) => T | Promise<T>): Promise<T> {
+		return this.#inTurn(async () => {
+			const sandbox = this.#sandbox(version, "outside a job");
+			try {
+				return await read(await sandbox.require(version.name), sandbox);
+			} finally {
+				await this.#end(sandbox);
+			}
+		});
+	}
+
+	/** Returns a job's sandbox, whose process starts when it is first required. */
+	sandboxFor(jobId: string, version: JobCode): Sandbox {
+		const sandbox = this.#byJob.get(jobId) ?? this.#sandbox(version, `in job ${jobId.slice(0, 12)}`);
+		this.#byJob.set(jobId, sandbox);
+		return sandbox;
+	}
+
+	running(jobId: string): Sandbox | undefined {
+		return this.#byJob.get(jobId);
+	}
+
+	isAttached(name: string): boolean {
+		return [...this.#byJob.values()].some(
+			(one) => one.version.name === name && one.of(name).attached !== undefined,
+		);
+	}
+
+	/** Stops a job's process, whose scratch folder ends with it. */
+	async forget(jobId: string): Promise<void> {
+		const sandbox = this.#byJob.get(jobId);
+		this.#byJob.delete(jobId);
+		if (sandbox !== undefined) await this.#end(sandbox, true);
+	}
+
+	/** Withdraws all approvals of a trainer's code, and stops its processes. */
+	async revoke(name: string, caller: Caller | undefined): Promise<void> {
+		await this.versions.revoke(name, caller);
+		for (const [jobId, { version }] of this.#byJob) if (version.name === name) this.#byJob.delete(jobId);
+		const own = [...this.#sandboxes].filter(({ version }) => version.name === name);
+		await Promise.all(own.map((sandbox) => this.#end(sandbox)));
+	}
+
+	logOf(name: string): TrainerLog {
+		const path = join(this.#options.directory, TRAINERS_FOLDER, `${name}.log`);
+		const log = this.#logs.get(name) ?? new TrainerLog(path);
+		this.#logs.set(name, log);
+		return log;
+	}
+
+	/** @throws AlthingError `policy.bundles`, `rpc.stopping` */
+	#isolationFor(name: string): IsolationOptions {
+		if (this.#isStopped)
+			throw new AlthingError("rpc.stopping", "The node is shutting down and cannot start code.");
+		const refusal = this.refusal(name);
+		if (refusal !== undefined) throw refusal;
+		return { ...this.#options, config: this.#options.config! };
+	}
+
+	#sandbox(version: JobCode, purpose: string): Sandbox {
+		const approved = async () => {
+			const bundle = await this.versions.approved(version);
+			if (bundle === undefined) throw notApproved(version);
+			return bundle;
+		};
+		const output = this.logOf(version.name);
+		const sandbox = new Sandbox({
+			...this.#options,
+			...this.#isolationFor(version.name),
+			version,
+			purpose,
+			approved,
+			output,
+		});
+		this.#sandboxes.add(sandbox);
+		return sandbox;
+	}
+
+	async #end(sandbox: Sandbox, mayFinish = false): Promise<void> {
+		await sandbox.end(mayFinish);
+		this.#sandboxes.delete(sandbox);
+	}
+
+	/** Any member can propose jobs, so the processes that examine them run one at a time. */
+	#inTurn<T>(work: () => Promise<T>): Promise<T> {
+		const done = this.#turn.then(work);
+		this.#turn = done.catch(() => {});
+		return done;
+	}
+}
+
+/** @param request the id under which the version waits, if it does */
+export function notApproved({ name, code }: JobCode, request?: string): AlthingError {
+	const what = `version ${code.slice(0, 12)} of trainer ${name} needs a person's approval at this organization`;
+	if (request === undefined)
+		return new AlthingError(
+			"trainer.not_approved",
+			`${what}. Review it in \`althing inbox\`, or submit it with --code`,
+			{
+				code,
+			},
+		);
+	return new AlthingError(
+		"trainer.needs_approval",
+		`${what}. A privacy officer reviews it in \`althing inbox\`, and approves it with \`althing trainer approve ${request.slice(0, 12)}\``,
+		{ code, request },
+	);
+}

@@ -1,0 +1,239 @@
+/**
+ * One isolated process of an approved bundle, which the node starts, restarts and stops. It has its own socket and
+ * token, so it receives the requests of one job and can answer no other.
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../crypto/error.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
+import { randomBytes } from "../../crypto/primitives/random.ts";
+import type { JobCode } from "../../src/jobs/traits.ts";
+import { TRAINERS_FOLDER } from "./approvals.ts";
+import type { Attached } from "./attachment.ts";
+import { Attachments } from "./attachments.ts";
+import type { Bundle } from "./bundle.ts";
+import {
+	BUNDLE_INSIDE,
+	CODE_FOLDER,
+	entryOf,
+	type IsolationOptions,
+	testedPython,
+	toolEnvironment,
+} from "./isolation.ts";
+import type { TrainerLog } from "./trainerLog.ts";
+import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
+
+/** The folder in the data directory with one folder for each process. */
+export const SANDBOXES_FOLDER = "sandboxes";
+/** How long the code may take to load its libraries and records. */
+const START_MS = 90_000;
+/** The wait before a restart doubles from the first to the longest, and starts over after a run of that length. */
+const RESTART_MS = { first: 1000, longest: 300_000 };
+/** How long a process gets to end by itself. */
+const GRACE_MS = 10_000;
+/** The SDK uses two at a time. */
+const MAX_CONNECTIONS = 8;
+
+export interface SandboxOptions extends IsolationOptions {
+	readonly version: JobCode;
+	/** What the process is for, as the log states it. */
+	readonly purpose: string;
+	/** @throws AlthingError `trainer.not_approved` */
+	readonly approved: () => Promise<Bundle>;
+	readonly output: TrainerLog;
+	/** The maximum size of a message from the process. */
+	readonly largestBytes: number;
+	readonly onAttached: () => void;
+}
+
+interface Running {
+	readonly child: ChildProcess;
+	/** Resolves once the process has ended, its output is in the log, and its socket and files are gone. */
+	readonly ended: Promise<void>;
+}
+
+/** Writes a bundle's files into a new folder, which the caller removes. */
+export async function unpack(directory: string, { files }: Bundle): Promise<string> {
+	await mkdir(join(directory, SANDBOXES_FOLDER), { recursive: true, mode: 0o700 });
+	const folder = await mkdtemp(join(directory, SANDBOXES_FOLDER, "/"));
+	for (const { path, text } of files) {
+		const target = join(folder, CODE_FOLDER, path);
+		await mkdir(dirname(target), { recursive: true });
+		await writeFile(target, text, { flag: "wx" });
+	}
+	return folder;
+}
+
+export class Sandbox extends Attachments {
+	readonly #options: SandboxOptions;
+	readonly #token: string;
+	readonly #closed: AbortController;
+	/** The process, from the moment that its start begins. */
+	#running: Promise<Running> | undefined;
+	#restart: NodeJS.Timeout | undefined;
+	#restartMs = RESTART_MS.first;
+	#isFinishing = false;
+
+	constructor(options: SandboxOptions) {
+		const [token, closed] = [toHex(randomBytes(32)), new AbortController()];
+		const approval = {
+			get: () => (closed.signal.aborted ? undefined : {}),
+			require: () => {
+				closed.signal.throwIfAborted();
+				return {};
+			},
+			authenticate: (name: string, given: string) => {
+				const isOwn = equalBytes(sha256(Buffer.from(token)), sha256(Buffer.from(given)));
+				if (isOwn && name === options.version.name) return;
+				const message = `This socket serves only trainer ${options.version.name}, with the token in ${BUNDLE_INSIDE}.`;
+				throw new AlthingError("trainer.bad_token", message);
+			},
+			// The process cannot write its copy, which was checked against the hash.
+			requireSameCode: async () => {},
+		};
+		super(approval, options.directory, options.log, options.onAttached);
+		this.#options = options;
+		this.#token = token;
+		this.#closed = closed;
+	}
+
+	get version(): JobCode {
+		return this.#options.version;
+	}
+
+	/**
+	 * Returns the attached process, starting it first if necessary.
+	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`, `trainer.not_approved`
+	 */
+	override async require(name: string): Promise<Attached> {
+		this.#closed.signal.throwIfAborted();
+		const attachment = this.of(name);
+		if (attachment.attached !== undefined) return attachment.attached;
+
+		const { ended } = await this.#start();
+		const attached = await Promise.race([attachment.within(START_MS), ended]);
+		if (attached !== undefined) return attached;
+
+		this.stopProcess();
+		const message = `the code of trainer ${name} ended, or did not attach within ${START_MS / 1000} s; the operator sees why with \`althing trainer log ${name}\``;
+		throw new AlthingError("trainer.away", message, { name });
+	}
+
+	/** Ends the process, which is restarted unless the sandbox is closed. */
+	override stopProcess(_name?: string, graceMs = 0): void {
+		const stop = ({ child, ended }: Running) => {
+			// A container's client passes SIGTERM on, but cannot pass on SIGKILL.
+			const timers = [
+				setTimeout(() => child.kill(), graceMs),
+				setTimeout(() => child.kill("SIGKILL"), graceMs + GRACE_MS),
+			];
+			return ended.then(() => timers.forEach(clearTimeout));
+		};
+		this.#running?.then(stop, () => {});
+	}
+
+	/** Notes that the process is about to get the trained model, after which it ends by itself. */
+	expectEnd(): void {
+		this.#isFinishing = true;
+	}
+
+	/**
+	 * Stops the process for good, and resolves when it has ended.
+	 * @param mayFinish whether a process that gets the trained model has time to end by itself
+	 */
+	async end(mayFinish = false): Promise<void> {
+		const { name } = this.version;
+		this.#closed.abort(
+			new AlthingError("trainer.away", `the process of trainer ${name} was stopped`, { name }),
+		);
+		clearTimeout(this.#restart);
+
+		const isFinishing = mayFinish && this.#isFinishing;
+		if (!isFinishing) this.close();
+		this.stopProcess(name, isFinishing ? GRACE_MS : 0);
+		await this.#running?.then(
+			({ ended }) => ended,
+			() => {},
+		);
+		this.close();
+	}
+
+	#start(): Promise<Running> {
+		if (this.#running !== undefined) return this.#running;
+
+		clearTimeout(this.#restart);
+		const startedMs = performance.now();
+		const running = this.#launch();
+		this.#running = running;
+		const onEnded = () => {
+			this.#running = undefined;
+			if (this.#closed.signal.aborted || this.#isFinishing) return;
+			if (performance.now() - startedMs > RESTART_MS.longest) this.#restartMs = RESTART_MS.first;
+			this.#restart = setTimeout(() => void this.#start(), this.#restartMs);
+			this.#restartMs = Math.min(2 * this.#restartMs, RESTART_MS.longest);
+		};
+		void running.then(({ ended }) => ended).then(onEnded, onEnded);
+		return running;
+	}
+
+	async #launch(): Promise<Running> {
+		const { config, version, approved, directory, largestBytes, log } = this.#options;
+		const bundle = await approved();
+		const folder = await unpack(directory, bundle);
+		const server = new TrainerServer(join(folder, TRAINER_SOCKET), this, largestBytes, MAX_CONNECTIONS);
+		const remove = async () => {
+			await server.stop();
+			await rm(folder, { recursive: true, force: true });
+		};
+
+		try {
+			const python = await testedPython(this.#options, version.name, folder);
+			await mkdir(join(folder, TRAINERS_FOLDER));
+			await writeFile(join(folder, TRAINERS_FOLDER, `${version.name}.token`), this.#token, { mode: 0o600 });
+			await server.start();
+			this.#closed.signal.throwIfAborted();
+
+			const [program = "", ...given] = [...python, ...entryOf(config, version.name, bundle)];
+			const env = toolEnvironment(config);
+			const child = spawn(program, given, { cwd: "/", env, stdio: ["ignore", "pipe", "pipe"] });
+			const ended = this.#watch(child)
+				.finally(remove)
+				.catch((err: unknown) =>
+					log.warn({ err, trainer: version.name }, "could not clean up after a trainer"),
+				);
+			return { child, ended };
+		} catch (cause) {
+			await remove();
+			if (!(cause instanceof AlthingError)) throw cause;
+			// A job waits after this code, and the operator can remove the cause.
+			throw new AlthingError("trainer.cannot_start", cause.message, { because: cause.code }, { cause });
+		}
+	}
+
+	/** Logs a process's start, output and end. A log that cannot be written does not stop the supervision. */
+	async #watch(child: ChildProcess): Promise<void> {
+		const { version, purpose, output } = this.#options;
+		const note = (what: string) =>
+			output.write(
+				`--- ${new Date().toISOString()} version ${version.code.slice(0, 12)} ${purpose}: ${what}\n`,
+			);
+		const exited = new Promise<string>((resolve) => {
+			child.once("exit", (code, signal) => resolve(signal === null ? `exit code ${code}` : "stopped"));
+			child.on("error", ({ message }) => resolve(message));
+		});
+		const copied = Promise.allSettled([
+			note("started"),
+			output.follow(child.stdout!),
+			output.follow(child.stderr!),
+		]);
+		const how = await exited;
+
+		// A container that outlives its client would keep the pipes open.
+		const cut = setTimeout(() => child.stdio.map((stream) => stream?.destroy()), GRACE_MS);
+		await copied;
+		clearTimeout(cut);
+		await note(how);
+	}
+}

@@ -1,0 +1,48 @@
+/** The output of a trainer's isolated processes. It may reveal records, so only the operator reads it. */
+import { appendFile, readFile, rename, stat } from "node:fs/promises";
+import type { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { visibleText } from "./bundle.ts";
+
+/** A full log replaces the one before it, so about twice this is kept. */
+const MAX_LOG_BYTES = 2 ** 20;
+/** A process that writes faster has to wait, so that it cannot occupy the node. */
+const CHARACTERS_PER_MS = 1000;
+
+export class TrainerLog {
+	readonly #path: string;
+	#written: Promise<unknown> = Promise.resolve();
+
+	constructor(path: string) {
+		this.#path = path;
+	}
+
+	/** Copies a process's output until it ends. */
+	async follow(output: Readable): Promise<void> {
+		for await (const text of output.setEncoding("utf8") as AsyncIterable<string>) {
+			await this.write(visibleText(text.replace(/\r\n?/g, "\n")));
+			await sleep(text.length / CHARACTERS_PER_MS);
+		}
+	}
+
+	write(text: string): Promise<void> {
+		const written = this.#written.then(async () => {
+			await appendFile(this.#path, text, { mode: 0o600 });
+			if ((await stat(this.#path)).size >= MAX_LOG_BYTES) await rename(this.#path, `${this.#path}.1`);
+		});
+		this.#written = written.catch(() => {});
+		return written;
+	}
+
+	/** Returns all that is kept, oldest first. */
+	async read(): Promise<string> {
+		await this.#written;
+		const parts = [`${this.#path}.1`, this.#path].map((path) =>
+			readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
+				if (error.code === "ENOENT") return "";
+				throw error;
+			}),
+		);
+		return (await Promise.all(parts)).join("");
+	}
+}

@@ -1,0 +1,296 @@
+/** Approved code runs in real processes under bubblewrap. */
+import { once } from "node:events";
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import type { Caller } from "../../../node/api/call.ts";
+import { bundlesConfig } from "../../../node/config/bundles.ts";
+import { openStore, type Store } from "../../../node/store/index.ts";
+import { bundleOf } from "../../../node/trainers/bundle.ts";
+import { Bundles } from "../../../node/trainers/bundles.ts";
+import { MAX_WAITING_PER_MEMBER } from "../../../node/trainers/bundleVersions.ts";
+import { TrainerLog } from "../../../node/trainers/trainerLog.ts";
+
+const SDK = join(import.meta.dirname, "../../../sdk/python/src");
+const OFFICER = { tokenId: "1", tokenName: "ann", role: "privacy_officer" } as Caller;
+/** Attaches, and answers each request with what its `run` evaluates to, or with the error. */
+const OBEDIENT = `
+import errno, os, socket, subprocess, numpy
+from althing_node.trainer import _Node
+def attach(token=None, name="ward"):
+    node = _Node("ward", None)
+    node._token, node._path = token or node._token, f"/trainers/{name}/"
+    arrays = {"digests": numpy.zeros(8, "u4"), "parameters": numpy.zeros(1, "f4")}
+    return node, node.say("attach", {"protocol": 1, "layout": [["w", [1]]], "base": "0" * 64}, arrays)
+node, question = attach()
+while True:
+    if question is None:
+        question = node.say("next", {}, {})
+        continue
+    try:
+        result = eval(question[1]["run"])
+    except Exception as error:
+        result = getattr(error, "code", None) or errno.errorcode.get(getattr(error, "errno", 0), repr(error))
+    question = node.say(f"answer/{question[0]}", {"result": result}, {})
+`;
+
+let base: string;
+let directory: string;
+let store: Store;
+let bundles: Bundles;
+
+async function open(settings: object = {}): Promise<Bundles> {
+	const config = bundlesConfig.parse({
+		records: { ward: join(base, "records/ward.csv"), lab: join(base, "records/lab.csv") },
+		readOnly: [SDK],
+		environment: { PYTHONPATH: SDK },
+		scratchMiB: 2,
+		...settings,
+	});
+	bundles = await Bundles.open({
+		config,
+		store,
+		directory,
+		secretFiles: [join(base, "secrets/passphrase")],
+		log: { warn: () => {} },
+		added: { get: () => undefined },
+		largestBytes: 2 ** 20,
+		onAttached: () => {},
+	});
+	return bundles;
+}
+
+const bundleWith = (files: Record<string, string> = {}) =>
+	bundleOf(Object.entries({ "train.py": OBEDIENT, ...files }).map(([path, text]) => ({ path, text })));
+const receive = async (settings: object, files?: Record<string, string>) =>
+	(await open(settings)).receive("ward", bundleWith(files), "a");
+
+function approve(files?: Record<string, string>) {
+	return bundles.versions.approve(bundles.versions.keep("ward", bundleWith(files), "a").id, OFFICER);
+}
+
+/** Starts a job's process, and returns a function that evaluates Python in it. */
+async function started(jobId: string) {
+	const sandbox = bundles.sandboxFor(jobId, bundles.latest("ward")!);
+	await sandbox.require("ward");
+	return async (run: string) => (await sandbox.of("ward").ask({ facts: { run }, arrays: {} })).facts.result;
+}
+
+/** A container command with the given faults. Bubblewrap stands in for the engine. */
+function container({
+	unshare = ["--unshare-all"],
+	mounts = [] as string[],
+	records = "--ro-bind",
+	scratch = 2 ** 20,
+}) {
+	const system = ["/usr", "/bin", "/lib", "/lib64", "/etc/alternatives", SDK].flatMap((path) => [
+		"--ro-bind-try",
+		path,
+		path,
+	]);
+	return {
+		container: [
+			["bwrap", ...unshare, "--die-with-parent", "--cap-drop", "ALL", "--proc", "/proc", "--dev", "/dev"],
+			["--size", `${scratch}`, "--tmpfs", "/tmp", ...system, ...mounts],
+			["--ro-bind", "{bundle}", "/althing", records, "{records}", "{recordsInside}"],
+		].flat(),
+	};
+}
+
+beforeEach(async () => {
+	base = await mkdtemp(join(tmpdir(), "althing-sandbox-"));
+	directory = join(base, "node");
+	for (const folder of ["node/python", "records", "secrets"])
+		await mkdir(join(base, folder), { recursive: true });
+	for (const file of ["node/admin.token", "secrets/passphrase", "records/ward.csv", "records/lab.csv"])
+		await writeFile(join(base, file), file);
+	store = await openStore({ directory: join(directory, "store"), key: new Uint8Array(32) });
+});
+afterEach(async () => {
+	vi.unstubAllEnvs();
+	await bundles?.stop();
+	await store.close();
+	await rm(base, { recursive: true });
+});
+
+describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
+	it("reads its records, and nothing else of this machine", async () => {
+		const server = createServer().listen(0, "127.0.0.1");
+		await once(server, "listening");
+		vi.stubEnv("ALTHING_TEST_SECRET", "hidden");
+		await open();
+		await approve();
+		const run = await started("one");
+
+		expect(await run("open(os.environ['ALTHING_RECORDS']).read()")).toBe("records/ward.csv");
+		expect(await run("[name for name in os.listdir() if os.path.isfile(name)]")).toEqual(["ward.csv"]);
+		for (const path of ["node", "node/admin.token", "secrets/passphrase", "records/lab.csv"])
+			expect(await run(`os.stat("${join(base, path)}").st_size`)).toBe("ENOENT");
+		expect(await run("os.path.exists('/althing/../../admin.token')")).toBe(false);
+		for (const path of ["ward.csv", "/althing/code/train.py", "/a", "/dev/a", "/usr/a"])
+			expect(await run(`open("${path}", "a").close()`)).toBe("EROFS");
+
+		const { port } = server.address() as AddressInfo;
+		expect(await run(`socket.create_connection(("127.0.0.1", ${port})).close()`)).toBe("ECONNREFUSED");
+		server.close();
+		expect(await run("sorted(filter(str.isdigit, os.listdir('/proc')))")).toEqual(["1", "2"]);
+		expect(await run("[open(f'/proc/{pid}/environ').read() for pid in (1, 2)]")).not.toEqual(
+			expect.arrayContaining([expect.stringContaining("hidden")]),
+		);
+	});
+
+	it("shares neither its scratch folder nor its credential with another job", async () => {
+		await open();
+		await approve();
+		const [one, other] = await Promise.all([started("one"), started("other")]);
+
+		expect(await one("open('/tmp/kept', 'wb', 0).write(bytes(2**20))")).toBe(2 ** 20);
+		expect(await one("[open(f'/dev/shm/{n}', 'wb', 0).write(bytes(2**20)) for n in (1, 2)]")).toBe("ENOSPC");
+		expect(await other("os.path.exists('/tmp/kept')")).toBe(false);
+
+		expect(await other(`attach("${await one("node._token")}")`)).toBe("trainer.bad_token");
+		expect(await other("attach(name='lab')")).toBe("trainer.bad_token");
+		expect(await other("sorted(os.listdir('/althing'))")).toEqual(["code", "trainer.sock", "trainers"]);
+
+		await Promise.all([bundles.forget("one"), bundles.forget("other")]);
+		expect(await readdir(join(directory, "sandboxes"))).toEqual([]);
+	});
+
+	it("is restarted after a crash, and stopped when its approval is withdrawn", async () => {
+		await open();
+		const version = await approve();
+		const run = await started("one");
+		const [first, restarted] = [
+			await run("node._token and node._session"),
+			bundles.running("one")!.nextAttachment("ward"),
+		];
+
+		// The second process gets the same request, and has another session.
+		const answer = run(`node._session != "${first}" or print("last words\\x1b[2J") or os._exit(3)`);
+		await restarted;
+		expect(await answer).toBe(true);
+
+		await bundles.revoke("ward", OFFICER);
+		expect(await bundles.logOf("ward").read()).toMatch(
+			/started\nlast words<U\+001B>\[2J\n.*exit code 3\n.*started\n.*stopped\n$/,
+		);
+		await expect(bundles.inspect(version, () => {})).rejects.toMatchObject({ code: "trainer.not_approved" });
+	});
+
+	it("reports a script that ends before it attaches, without its output", async () => {
+		await open();
+		const version = await approve({ "train.py": "raise ValueError(open('ward.csv').read())" });
+		const error = await bundles.inspect(version, () => {}).catch((thrown) => thrown);
+		expect(error).toMatchObject({ code: "trainer.away", message: expect.not.stringContaining("ward.csv") });
+		expect(await bundles.logOf("ward").read()).toContain("ValueError: records/ward.csv");
+	});
+
+	it("runs under the operator's container command", async () => {
+		await open(container({}));
+		await approve();
+		expect(await (await started("one"))("open('ward.csv').read()")).toBe("records/ward.csv");
+	});
+
+	it("is refused under a container command that does not isolate it", async () => {
+		const faults = container({
+			unshare: ["--unshare-user"],
+			mounts: ["--ro-bind", base, "/host"],
+			records: "--bind",
+			scratch: 2 ** 22,
+		});
+		await expect(receive(faults)).rejects.toThrow(
+			/network.*processes.*sees the node's files.*read-only.*scratchMiB/,
+		);
+		expect(bundles.versions.waiting({ name: "ward", code: bundleWith().code })).toBeUndefined();
+	});
+
+	it("is refused without bubblewrap, or without the SDK", async () => {
+		await expect(receive({ environment: {} })).rejects.toThrow("lacks althing-node");
+		vi.stubEnv("PATH", base);
+		await expect(receive({})).rejects.toThrow(/bubblewrap does not start.*bundles.container/);
+	});
+
+	it("is refused if it could read the data directory, a secret or other records", async () => {
+		await symlink(directory, join(base, "link"));
+		for (const path of [base, join(base, "link/python"), join(base, "secrets")]) {
+			await expect(receive({ records: { ward: path } })).rejects.toThrow(
+				/bundles.records lies in the data dir/,
+			);
+			await expect(receive({ readOnly: [path] })).rejects.toThrow(/bundles.readOnly lies in the data dir/);
+		}
+		await expect(receive({ readOnly: [join(base, "records")] })).rejects.toThrow("contains the records");
+
+		// An environment whose root is above the data directory.
+		await mkdir(join(base, "bin"));
+		await symlink("/usr/bin/python3", join(base, "bin/python"));
+		await writeFile(join(base, "pyvenv.cfg"), "home = /usr/bin\n");
+		await expect(receive({ python: join(base, "bin/python") })).rejects.toThrow(
+			/environment.*lies in the data dir/,
+		);
+	});
+
+	it("has its requirements checked without being run", async () => {
+		const files = {
+			"requirements.txt": "numpy>=1.0  # met\nnumpy<1\nabsent; sys_platform == 'win32'\n-r more.txt\n",
+			"pyproject.toml": '[project]\ndependencies = ["absent-package"]\n',
+			"sitecustomize.py": "raise SystemExit(1)",
+			"json.py": "raise SystemExit(1)",
+		};
+		await expect(receive({}, files)).rejects.toMatchObject({
+			code: "trainer.unmet_requirements",
+			message: expect.stringContaining(
+				": numpy<1; -r more.txt (only names and versions can be checked); absent-package.",
+			),
+		});
+		await expect(receive({}, { "requirements.txt": "NumPy>=1.0\n" })).resolves.toMatchObject({
+			name: "ward",
+		});
+	});
+});
+
+describe("versions of code", () => {
+	it("are approved for one trainer, in the audit log, and for good", async () => {
+		await open();
+		const first = await approve();
+		const second = await approve({ "a.py": "" });
+		const [entry] = await store.audit.latest(1, { types: ["code.approved"] });
+		expect(entry).toMatchObject({
+			actor: expect.stringContaining("ann"),
+			facts: { hash: second.code, previous: first.code },
+		});
+
+		await open();
+		expect(bundles.latest("ward")).toEqual(second);
+		expect(await bundles.versions.approved(first)).toEqual(bundleWith());
+		expect(bundles.versions.isApproved({ ...first, name: "lab" })).toBe(false);
+	});
+
+	it("wait in limited numbers, so that one member cannot displace another's", async () => {
+		const { versions } = await open();
+		const keep = (place: number, member: string) =>
+			versions.keep("ward", bundleWith({ "a.py": `${place}` }), member);
+		const other = keep(-1, "b");
+		const [oldest, next] = Array.from({ length: MAX_WAITING_PER_MEMBER + 1 }, (_, place) => keep(place, "a"));
+		await expect(versions.approve(oldest!.id, OFFICER)).rejects.toMatchObject({ code: "inbox.not_found" });
+		await versions.approve(next!.id, OFFICER);
+		await versions.reject(other.id, OFFICER);
+		await expect(versions.approve(other.id, OFFICER)).rejects.toMatchObject({ code: "inbox.not_found" });
+	});
+
+	it.each(["other", "constructor"])("are refused for the unlisted trainer %s", async (name) => {
+		await expect((await open()).receive(name, bundleWith(), "a")).rejects.toMatchObject({
+			code: "policy.bundles",
+		});
+	});
+});
+
+it("keeps only the end of a trainer's output", async () => {
+	const log = new TrainerLog(join(base, "ward.log"));
+	for (const letter of "abc") await log.write(letter.repeat(2 ** 20));
+	await log.follow(Readable.from([Buffer.from("end\r")], { objectMode: false }));
+	expect((await log.read()) === `${"c".repeat(2 ** 20)}end\n`).toBe(true);
+	expect(await readFile(join(base, "ward.log"), "utf8")).toBe("end\n");
+});
