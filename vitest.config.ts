@@ -17,6 +17,7 @@ const DAEMON_TESTS = [
 	"test/released/store*.test.ts",
 	"test/journeys/**/*.test.ts",
 	"test/testnet/testnet.test.ts",
+	"test/testnet/rehearsal/commands.test.ts",
 ];
 
 /** Tests that open sockets or start processes, daemons included. All others only compute. */

@@ -83,7 +83,7 @@ export async function startTestnet(script, args) {
  * In a checkout, rebuilds the package if a source has changed. That is faster than starting five daemons from
  * source.
  */
-async function launchTestnet(args) {
+async function launchTestnet(args, mock) {
 	let root = dirname(import.meta.dirname);
 	if (isCheckout) {
 		const built = await import("../scripts/builtPackage.ts");
@@ -92,7 +92,7 @@ async function launchTestnet(args) {
 	}
 	useCompileCache(root);
 	const { launch } = await import(pathToFileURL(join(root, "dist/testnet.js")).href);
-	return launch(args);
+	return launch(args, mock);
 }
 
 /**

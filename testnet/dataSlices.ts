@@ -37,6 +37,8 @@ export interface DataSlices {
 export interface RecordFile {
 	/** The path, relative to the organization's folder. */
 	readonly name: string;
+	/** The organization's name. By default, it is a fictional one. */
+	readonly organization?: string;
 	readonly rows: number;
 	/** A human-readable summary of the records. */
 	readonly summary: string;

@@ -17,13 +17,13 @@ export async function foundFederation(
 	signal: AbortSignal,
 ): Promise<void> {
 	const [founder, ...others] = daemons as [Daemon, ...Daemon[]];
-	const { id } = await founder.client.call("federation.create", {
-		name: FEDERATION,
+	const { id, name } = await founder.client.call("federation.create", {
+		name: job.charter?.name ?? FEDERATION,
 		rules: rulesFor(daemons.length, job),
 	});
 	reporter.say(
 		"federation.founded",
-		`${founder.name} created federation ${FEDERATION} (${id.slice(0, 12)}) and is inviting the others`,
+		`${founder.name} created federation ${name} (${id.slice(0, 12)}) and is inviting the others`,
 		{
 			organization: founder.name,
 			federation: id,

@@ -4,12 +4,15 @@
  * the real daemon and admin RPC.
  */
 
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { once } from "node:events";
+import { readdirSync, rmSync } from "node:fs";
+import { mkdir, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { AlthingError } from "../crypto/error.ts";
+import { join, resolve } from "node:path";
+import { AlthingError, hasCode } from "../crypto/error.ts";
+import { exitCodeOf } from "../node/cli/common/exitCodes.ts";
 import { addDataset } from "../node/cli/data/addDataset.ts";
+import type { MockRun } from "../node/cli/jobs/mockRun.ts";
 import { resolveSpecification } from "../src/catalog/specification.ts";
 import { FeatureEncoder } from "../src/data/features/featureEncoder.ts";
 import { isTreeJob } from "../src/techniques/trees/job/treeKinds.ts";
@@ -25,6 +28,9 @@ import { parseOptions, type TestnetOptions, USAGE } from "./options.ts";
 import { foundOrganizations, writeConfiguration } from "./organizations.ts";
 import { PATIENTS, patientFiles } from "./patients.ts";
 import { Progress } from "./progress.ts";
+import { mockRehearsal } from "./rehearsal/mock.ts";
+import { ownDataRehearsal } from "./rehearsal/ownData.ts";
+import { charterOf, type Rehearsal, registerSites, siteFiles } from "./rehearsal/rehearsal.ts";
 import { createReporter, type Reporter } from "./reporter.ts";
 import { Rounds } from "./rounds.ts";
 import {
@@ -35,7 +41,7 @@ import {
 	scriptedScenario,
 } from "./scenario.ts";
 import { shellWord } from "./shellWord.ts";
-import { mayBeDown } from "./sizing.ts";
+import { type FoundedFor, mayBeDown } from "./sizing.ts";
 import { concluded, saySummary } from "./summary.ts";
 import { OwnTrainer } from "./trainer/ownTrainer.ts";
 
@@ -43,8 +49,12 @@ const EXIT = { held: 0, failed: 1, usage: 2, interrupted: 130 } as const;
 const FREE_PORT = "/ip4/127.0.0.1/tcp/0";
 const COMPLETION_TIMEOUT_MS = 60_000;
 
-/** Runs the testnet. @returns the process's exit code */
-export async function launch(args: readonly string[]): Promise<number> {
+/**
+ * Runs the testnet.
+ * @param mock a job to run on mock rows, whose errors are thrown and not printed
+ * @returns the process's exit code
+ */
+export async function launch(args: readonly string[], mock?: MockRun): Promise<number> {
 	let options: TestnetOptions;
 	try {
 		options = parseOptions(args);
@@ -56,29 +66,38 @@ export async function launch(args: readonly string[]): Promise<number> {
 		process.stdout.write(`${USAGE}\n`);
 		return EXIT.held;
 	}
-	const reporter = createReporter(options.json, process.stdout);
+	const reporter = createReporter(
+		options.json,
+		mock ? { write: (line) => mock.note(line.trimEnd()) } : process.stdout,
+	);
 	const stopping = new AbortController();
 	const interrupt = () => stopping.abort(new Interrupted());
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, interrupt);
+	if (options.stopsWithInput) process.stdin.on("close", interrupt).on("end", interrupt).resume();
 	const net = new Testnet(options, reporter, stopping);
 	// A last resort, in case this process exits without running `finally`.
 	process.on("exit", () => net.killNow());
 	try {
-		return (await net.run()) ? EXIT.held : EXIT.failed;
+		return (await net.run(mock)) ? EXIT.held : EXIT.failed;
 	} catch (error) {
 		const cause: unknown = stopping.signal.aborted ? stopping.signal.reason : error;
 		if (cause instanceof Interrupted) {
 			reporter.say("interrupted", "Interrupted.", {}, "bad");
 			return EXIT.interrupted;
 		}
+		if (mock !== undefined) throw cause;
 		const { code = "testnet.failed", message } =
 			cause instanceof AlthingError ? cause : { message: String(cause) };
 		net.keepDirectories();
 		reporter.say("failed", `The testnet failed: ${message}`, { code, message }, "bad");
 		if (net.directory !== undefined)
-			reporter.text(`The nodes' directories and logs were kept in ${net.directory}.`);
-		return code === "usage.invalid" ? EXIT.usage : EXIT.failed;
+			reporter.text(
+				`The nodes' ${(options.own ?? options.trainer) ? "" : "directories and "}logs were kept in ${net.directory}.`,
+			);
+		const isUsage = options.own ? exitCodeOf(cause) === EXIT.usage : code === "usage.invalid";
+		return isUsage ? EXIT.usage : EXIT.failed;
 	} finally {
+		if (options.stopsWithInput) process.stdin.destroy();
 		await net.close();
 	}
 }
@@ -108,12 +127,18 @@ class Testnet {
 	#trainer: OwnTrainer | undefined;
 	#root: string | undefined;
 	#keepsDirectories: boolean;
+	/** The organizations' folders that this testnet has created. */
+	readonly #homes: string[] = [];
+	/** Whether the user's own records may stay on disk after the nodes have stopped. */
+	readonly #keepsRecords: boolean;
 
 	constructor(options: TestnetOptions, reporter: Reporter, stopping: AbortController) {
 		this.#options = options;
 		this.#reporter = reporter;
 		this.#stopping = stopping;
-		this.#keepsDirectories = options.keep;
+		const { own, trainer, keep, directory } = options;
+		this.#keepsRecords = own === undefined ? keep || trainer === undefined : keep && directory !== undefined;
+		this.#keepsDirectories = keep && this.#keepsRecords;
 	}
 
 	get directory(): string | undefined {
@@ -130,14 +155,26 @@ class Testnet {
 	}
 
 	/** @returns whether all checks passed */
-	async run(): Promise<boolean> {
-		const { trainer, keep } = this.#options;
-		const held =
-			trainer === undefined
-				? await this.#runShipped()
-				: await this.#runTrainer(await OwnTrainer.open(trainer, this.#options));
-		if (keep) await this.#keepRunning();
+	async run(mock: MockRun | undefined): Promise<boolean> {
+		const held = await this.#runChosen(mock);
+		if (this.#options.keep) await this.#keepRunning();
 		return held;
+	}
+
+	async #runChosen(mock: MockRun | undefined): Promise<boolean> {
+		const options = this.#options;
+		const { own, trainer } = options;
+		if (mock !== undefined) return await this.#rehearse(mockRehearsal(mock));
+		if (own !== undefined) return await this.#rehearse(await ownDataRehearsal(own, options, this.#reporter));
+		if (trainer !== undefined) return await this.#runTrainer(await OwnTrainer.open(trainer, options));
+		return await this.#runShipped();
+	}
+
+	async #rehearse(rehearsal: Rehearsal): Promise<boolean> {
+		await this.#startNodes(undefined, siteFiles(rehearsal), rehearsal.set);
+		await this.#link(undefined, charterOf(rehearsal));
+		await registerSites(rehearsal, this.#daemons);
+		return await rehearsal.run(this.#daemons, this.#reporter, this.#signal);
 	}
 
 	/** Runs a job on a bundled dataset. */
@@ -188,42 +225,61 @@ class Testnet {
 		this.#feeding.abort();
 		await this.#trainer?.stop();
 		await Promise.all(this.#daemons.map((daemon) => daemon.stop()));
-		if (this.#root === undefined || this.#keepsDirectories) return;
-		// A directory that the user named is kept. Only the testnet's files in it are removed.
-		if (this.#options.directory === undefined) await rm(this.#root, { recursive: true, force: true });
-		else {
-			for (const { organization } of this.#daemons) {
-				await rm(join(this.#root, organization.slug), { recursive: true, force: true });
-			}
-			await rm(join(this.#root, "attackers"), { recursive: true, force: true });
-		}
+		this.#removeFiles();
 	}
 
 	killNow(): void {
 		this.#trainer?.killNow();
 		for (const daemon of this.#daemons) daemon.killNow();
+		this.#removeFiles();
 	}
 
-	/** Creates the federation, waits for its connections and pins the nodes' addresses. */
+	/** Removes the testnet's files unless they are kept. Of the nodes with the user's records, only logs can be kept. */
+	#removeFiles(): void {
+		const root = this.#root;
+		if (root === undefined || (this.#keepsDirectories && this.#keepsRecords)) return;
+		const remove = (path: string) => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
+		for (const home of this.#homes.splice(0)) {
+			if (!this.#keepsDirectories) remove(home);
+			else for (const name of readdirSync(home)) if (!name.endsWith(".log")) remove(join(home, name));
+		}
+		// A directory that the user named is kept. Only the testnet's files in it are removed.
+		if (this.#options.attack !== undefined) remove(join(root, "attackers"));
+		if (this.#options.directory === undefined && !this.#keepsDirectories) remove(root);
+	}
+
 	async #federate(job: TestnetJob): Promise<EventFeed> {
 		const feed = new EventFeed(this.#daemons, AbortSignal.any([this.#signal, this.#feeding.signal]));
-		await foundFederation(this.#daemons, job, this.#reporter, this.#signal);
-		await linkedUp(this.#daemons, this.#signal);
-		await this.#pinAddresses(job);
+		await this.#link(job, job);
 		return feed;
 	}
 
-	/** @param records one file per organization */
-	async #startNodes(job: TestnetJob, records: readonly RecordFile[]): Promise<void> {
+	/** Creates the federation, waits for its connections and pins the nodes' addresses. */
+	async #link(job: TestnetJob | undefined, founded: FoundedFor): Promise<void> {
+		await foundFederation(this.#daemons, founded, this.#reporter, this.#signal);
+		await linkedUp(this.#daemons, this.#signal);
+		await this.#pinAddresses(job);
+	}
+
+	/**
+	 * @param job undefined if the nodes accept every job
+	 * @param records one file per organization
+	 */
+	async #startNodes(
+		job: TestnetJob | undefined,
+		records: readonly RecordFile[],
+		set = job?.spec.data.set,
+	): Promise<void> {
+		this.#signal.throwIfAborted();
 		const { directory } = this.#options;
 		if (directory !== undefined) await mkdir(directory, { recursive: true });
 		this.#root = directory === undefined ? await mkdtemp(join(tmpdir(), "althing-")) : resolve(directory);
 		this.#reporter.say(
 			"testnet.starting",
-			`Starting ${records.length} organizations with dataset ${job.spec.data.set}, in ${this.#root}`,
-			{ nodes: records.length, data: job.spec.data.set, directory: this.#root },
+			`Starting ${records.length} organizations with dataset ${set}, in ${this.#root}`,
+			{ nodes: records.length, data: set, directory: this.#root },
 		);
-		const organizations = await foundOrganizations(this.#root, records);
+		const organizations = await foundOrganizations(this.#root, records, (home) => this.#homes.push(home));
 		const died = (error: AlthingError) => this.#stopping.abort(error);
 		const { attack, attackers } = this.#options;
 		const first = organizations.length - attackers;
@@ -260,7 +316,7 @@ class Testnet {
 	 * Writes each node's port and the founder's bootstrap address to its configuration, so that they survive a
 	 * restart.
 	 */
-	async #pinAddresses(job: TestnetJob): Promise<void> {
+	async #pinAddresses(job: TestnetJob | undefined): Promise<void> {
 		const addresses = await Promise.all(
 			this.#daemons.map(async (daemon) => {
 				const { addresses: own } = await daemon.client.call("node.status", {});
@@ -401,20 +457,31 @@ class Testnet {
 		);
 	}
 
-	/** Prints how to use each node, and waits for Ctrl-C. */
+	/** Prints how to use the nodes, and waits for Ctrl-C or for `althing stop` at one of them. */
 	async #keepRunning(): Promise<void> {
-		const executable = relative(process.cwd(), fileURLToPath(new URL("../bin/althing.mjs", import.meta.url)));
-		this.#reporter.text("\nThe nodes keep running until you press Ctrl-C. To use one, run for example:");
-		for (const { name, organization } of this.#daemons) {
-			this.#reporter.say(
-				"node.kept",
-				`  ${name.padEnd(30)} npx node ${shellWord(executable)} --data-dir ${shellWord(organization.dataDirectory)} status`,
-				{ organization: name, dataDirectory: organization.dataDirectory },
-			);
-		}
-		if (this.#signal.aborted) return;
-		await new Promise<void>((done) => this.#signal.addEventListener("abort", () => done(), { once: true }));
+		const reporter = this.#reporter;
+		const nodes = this.#daemons.map(({ name, organization: { dataDirectory } }) => ({
+			organization: name,
+			dataDirectory,
+		}));
+		const [first] = nodes;
+		reporter.text("\nThe nodes keep running. Their data directories are:");
+		for (const node of nodes)
+			reporter.say("node.kept", `  ${node.organization.padEnd(30)} ${node.dataDirectory}`, node);
+		reporter.say(
+			"testnet.kept",
+			[
+				`\nTo act as ${first!.organization} with the CLI, althing dashboard, Python or R, run this in another terminal:`,
+				`\n  export ALTHING_DATA_DIR=${shellWord(first!.dataDirectory)}\n`,
+				`To stop all nodes, press Ctrl-C here or run althing stop there. The files in ${this.#root} ${this.#keepsDirectories ? "stay" : "are then removed"}.`,
+			].join("\n"),
+			{ nodes },
+		);
+
+		if (!this.#signal.aborted) await once(this.#signal, "abort");
 		const { reason } = this.#signal;
-		if (!(reason instanceof Interrupted)) throw reason;
+		const isStopped =
+			hasCode(reason, "testnet.node_died") && (reason as AlthingError).facts.how === "exit code 0";
+		if (!(reason instanceof Interrupted || isStopped)) throw reason;
 	}
 }

@@ -1,13 +1,39 @@
 /** Parses the options of `npm run testnet`. */
+import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { AlthingError } from "../crypto/error.ts";
+import { shortName } from "../node/api/common.ts";
+import type { FormatFlags } from "../node/cli/data/formatOptions.ts";
 import { catalog } from "../src/data/catalog.ts";
+import { normalText } from "../src/data/features/text.ts";
 import { isNodeAttack, type NodeAttack, nodeAttacks } from "./attacks/nodeAttacks.ts";
 
 export const MIN_NODES = 2;
 export const MAX_NODES = 20;
+export const DEFAULT_NODES = 5;
 export const DEFAULT_DATA = "digits-8x8";
+export const DEFAULT_EPSILON = 3;
+const DEFAULT_NAME = "records";
+
+/** The user's own records, for a built-in model or any job file. */
+export interface OwnDataOptions extends FormatFlags {
+	/** One file or folder with all records, or one for each site. */
+	readonly files: readonly string[];
+	/** The dataset's name, unless a job file names it. */
+	readonly name: string;
+	readonly nodes?: number | undefined;
+	readonly job?: string | undefined;
+	readonly runsJob: boolean;
+	/** The file of a public schema. */
+	readonly schema?: string | undefined;
+	readonly sheet?: string | undefined;
+	readonly siteColumn?: string | undefined;
+	readonly label?: string | undefined;
+	readonly person?: string | undefined;
+	readonly key?: string | undefined;
+	readonly ignore: readonly string[];
+}
 
 export interface TrainerOptions {
 	/** The script, or the folder that contains it. */
@@ -27,6 +53,7 @@ export interface TestnetOptions {
 	readonly job: string;
 	/** A custom trainer: the user's own model and training script. */
 	readonly trainer?: TrainerOptions;
+	readonly own?: OwnDataOptions;
 	/** Overrides the job file's number of rounds. */
 	readonly rounds?: number;
 	/** Overrides the job file's epsilon. */
@@ -40,6 +67,8 @@ export interface TestnetOptions {
 	readonly attackers: number;
 	/** Whether to leave the nodes running until interrupted, and to keep their directories. */
 	readonly keep: boolean;
+	/** Whether the end of standard input interrupts the testnet, so that it cannot outlive the program that started it. */
+	readonly stopsWithInput: boolean;
 	/** Whether to print one JSON object per line instead of text. */
 	readonly json: boolean;
 	/** The parent of the nodes' directories. Defaults to a new temporary directory. */
@@ -51,8 +80,11 @@ export const USAGE = `Usage: althing testnet [options] [-- command]
 
 Runs a federation on this machine, with one process per organization. It trains a model with
 differential privacy on a real dataset, kills and restarts nodes, and prints a summary.
+With your own data, it compares the federated model with each site alone and with pooled records:
 
-  --nodes N          number of organizations, ${MIN_NODES} to ${MAX_NODES} (default: 5); a job may allow fewer sizes
+  althing testnet --data patients.csv --label outcome --site-column hospital
+
+  --nodes N          number of organizations, ${MIN_NODES} to ${MAX_NODES} (default: ${DEFAULT_NODES}); a job may allow fewer sizes
   --rounds N         training rounds (default: from the job file)
   --data NAME        ${[...catalog.keys()].join(", ")}
                      (default: ${DEFAULT_DATA})
@@ -70,21 +102,43 @@ differential privacy on a real dataset, kills and restarts nodes, and prints a s
                      (up to 0.5) while a round collects updates, then restart them
   --attack NAME      FOR TESTING: make some nodes attack the federation: ${Object.keys(nodeAttacks).join(", ")}
   --attackers N      number of attackers, taken from the last nodes (default: 1)
-  --keep             keep the nodes running until Ctrl-C
+  --keep             keep the nodes running until Ctrl-C or althing stop
+  --stop-with-input  also stop when standard input ends, for programs that start a testnet
   --json             print one JSON object per line: events, then the summary
   --directory PATH   parent of the nodes' directories (default: a new temporary directory)
   --help             show this help
+
+Your own data, without --trainer. No node is killed, and the copies are removed at the end,
+unless you pass both --keep and --directory:
+
+  --data FILE...     a file or folder in any format that althing data add reads, or one per site
+  --site-column NAME the column that names each record's site (default: a random split);
+                     with --nodes, the smallest sites are merged
+  --label COLUMN     the column to predict, with the default model at epsilon ${DEFAULT_EPSILON}
+  --job FILE         any job to run instead, such as a study or a query
+  --no-job           with --keep: run no job, and give the nodes all records
+  --name NAME        the dataset's name (default: the job's, or ${DEFAULT_NAME})
+  --ignore A,B       columns to leave out
+  --person COLUMN    the column that identifies persons with several rows
+  --key COLUMN       the column by which sites match records; each file then has its own columns
+  --schema FILE      a public schema (default: the job's, or one inferred for rehearsal only)
+  --sheet, --decimal, --date-format, --missing-values, --encoding   as for althing data add
 
 Exit codes: 0 all checks passed, 1 failure, 2 usage error, 130 interrupted.`;
 
 /** @throws AlthingError `usage.invalid` naming the option and what it allows */
 export function parseOptions(args: readonly string[]): TestnetOptions {
 	const { values, positionals: command } = readArguments(args);
-	const { trainer, data = DEFAULT_DATA } = values;
-	if (trainer === undefined) requireShipped(values, data, command);
-	else if ((values.attack ?? values.attackers) !== undefined)
-		throw invalid("--attack works only with built-in models, so it cannot be combined with --trainer");
+	const { trainer } = values;
+	const given = values.data?.at(-1);
+	const data = given ?? DEFAULT_DATA;
 	const nodes = number("--nodes", values.nodes, { least: MIN_NODES, most: MAX_NODES, whole: true });
+	const own = trainer === undefined && !catalog.has(data) ? ownData(values, command, nodes) : undefined;
+	const misplaced = own ? undefined : Object.keys(OWN_DATA_FLAGS).find((flag) => flag in values);
+	if (misplaced !== undefined) throw invalid(`--${misplaced} requires --data FILE, without --trainer`);
+	if (trainer === undefined && own === undefined) requireShipped(values, command);
+	if (trainer !== undefined && (values.attack ?? values.attackers) !== undefined)
+		throw invalid("--attack works only with built-in models, so it cannot be combined with --trainer");
 	const rounds = number("--rounds", values.rounds, { least: 1, most: 10_000, whole: true });
 	const epsilon = number("--epsilon", values.epsilon, { least: 0.01, most: 100, whole: false });
 	const attackers = number("--attackers", values.attackers, { least: 1, most: MAX_NODES, whole: true });
@@ -96,15 +150,16 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 		throw invalid(
 			`--attack ${attack} requires ${nodeAttacks[attack].least} organizations or more, which share their updates. Pass --attackers`,
 		);
-	if (2 * (attackers ?? 1) >= (nodes ?? 5) && attack !== undefined)
-		throw invalid(`--attackers must be fewer than half of the ${nodes ?? 5} organizations`);
+	if (2 * (attackers ?? 1) >= (nodes ?? DEFAULT_NODES) && attack !== undefined)
+		throw invalid(`--attackers must be fewer than half of the ${nodes ?? DEFAULT_NODES} organizations`);
 	const drop = number("--drop", values.drop, { least: 0.01, most: 0.5, whole: false });
 	return {
-		nodes: nodes ?? 5,
+		nodes: nodes ?? DEFAULT_NODES,
 		job: values.job ?? jobOf(data),
 		...(trainer === undefined
 			? {}
-			: { trainer: { path: trainer, command, data: values.data, label: values.label, job: values.job } }),
+			: { trainer: { path: trainer, command, data: given, label: values.label, job: values.job } }),
+		...(own && { own }),
 		...(rounds === undefined ? {} : { rounds }),
 		...(epsilon === undefined ? {} : { epsilon }),
 		...(drop === undefined ? {} : { drop }),
@@ -112,25 +167,70 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 		...(attack === undefined ? {} : { attack }),
 		attackers: attack === undefined ? 0 : (attackers ?? 1),
 		keep: values.keep ?? false,
+		stopsWithInput: values["stop-with-input"] ?? false,
 		json: values.json ?? false,
 		help: values.help ?? false,
 	};
 }
 
-/** Validates the data options of a run without a custom trainer. */
-function requireShipped(
-	{ job, data: given, label }: Readonly<Record<string, string | boolean | undefined>>,
-	data: string,
-	[command]: readonly string[],
-): void {
+type Flags = ReturnType<typeof readArguments>["values"];
+
+const OWN_DATA_FLAGS = {
+	"site-column": { type: "string" },
+	"no-job": { type: "boolean" },
+	name: { type: "string" },
+	ignore: { type: "string", multiple: true },
+	person: { type: "string" },
+	key: { type: "string" },
+	schema: { type: "string" },
+	sheet: { type: "string" },
+	decimal: { type: "string", multiple: true },
+	"date-format": { type: "string", multiple: true },
+	"missing-values": { type: "string", multiple: true },
+	encoding: { type: "string" },
+} as const;
+
+/** Validates the options of a run on a bundled dataset. */
+function requireShipped({ job, data, label }: Flags, [command]: readonly string[]): void {
 	if (command !== undefined) throw invalid(`"${command}" is not an option`);
-	if (label !== undefined) throw invalid("--label requires --trainer");
-	if (job !== undefined && given !== undefined)
-		throw invalid("--job cannot be combined with --data, because the job file names its dataset");
-	if (!catalog.has(data))
-		throw invalid(
-			`--data must be one of ${[...catalog.keys()].join(", ")}, not "${data}"; with --trainer it may be any file`,
-		);
+	if (label !== undefined) throw invalid("--label requires --trainer or --data FILE");
+	if (job !== undefined && data !== undefined)
+		throw invalid("--job cannot be combined with a bundled --data, because the job file names its dataset");
+}
+
+/** @param more the files that follow `--data`, as a shell's wildcard lists them */
+function ownData(flags: Flags, more: readonly string[], nodes: number | undefined): OwnDataOptions {
+	const { job, name = DEFAULT_NAME, schema, sheet, decimal, encoding } = flags;
+	const files = [...flags.data!, ...more];
+	const absent = files.find((file) => !existsSync(file));
+	if (absent !== undefined)
+		throw invalid(`--data must be one of ${[...catalog.keys()].join(", ")} or a file, not "${absent}"`);
+	if (files.length > MAX_NODES) throw invalid(`--data takes at most ${MAX_NODES} files`);
+	if (new Set(files).size < files.length) throw invalid("--data names a file twice");
+	if (files.length > 1 && (flags["site-column"] !== undefined || (nodes ?? files.length) !== files.length))
+		throw invalid("With several files, each is one site. Omit --site-column and --nodes");
+	if ((flags.drop ?? flags.attack) !== undefined) throw invalid("--drop and --attack need a bundled dataset");
+	if (flags["no-job"] && (!flags.keep || (job ?? flags.rounds ?? flags.epsilon) !== undefined))
+		throw invalid("--no-job needs --keep, and cannot be combined with --job, --rounds or --epsilon");
+	if (flags.name !== undefined && job !== undefined)
+		throw invalid("--name cannot be combined with --job, because the job file names its dataset");
+	const [badName] = shortName.safeParse(name).error?.issues ?? [];
+	if (badName !== undefined) throw invalid(`--name ${badName.message}`);
+	if (encoding !== undefined && encoding !== "windows-1252") throw invalid("--encoding must be windows-1252");
+
+	const [siteColumn, label, person, key] = (["site-column", "label", "person", "key"] as const).map(
+		(flag) => flags[flag] && normalText(flags[flag]),
+	);
+	const ignore = flags.ignore?.flatMap((list) => list.split(",")).map(normalText) ?? [];
+	const named = [siteColumn, label, ...new Set([person, key]), ...new Set(ignore)].filter(
+		(one) => one !== undefined,
+	);
+	if (new Set(named).size < named.length)
+		throw invalid("--site-column, --label, --person and --ignore must name different columns");
+	return {
+		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, person, key, ignore },
+		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
+	};
 }
 
 function jobOf(data: string): string {
@@ -144,7 +244,7 @@ function readArguments(args: readonly string[]) {
 			options: {
 				nodes: { type: "string" },
 				rounds: { type: "string" },
-				data: { type: "string" },
+				data: { type: "string", multiple: true },
 				job: { type: "string" },
 				epsilon: { type: "string" },
 				drop: { type: "string" },
@@ -156,6 +256,8 @@ function readArguments(args: readonly string[]) {
 				trainer: { type: "string" },
 				label: { type: "string" },
 				help: { type: "boolean" },
+				"stop-with-input": { type: "boolean" },
+				...OWN_DATA_FLAGS,
 			},
 			allowPositionals: true,
 		});

@@ -9,6 +9,7 @@ import { techniqueNames } from "../src/catalog/techniques.ts";
 import type { RecordFile } from "./dataSlices.ts";
 import type { TestnetJob } from "./job.ts";
 import { organizationName } from "./names.ts";
+import { OPEN_LIMITS } from "./rehearsal/rehearsal.ts";
 
 /** The ratio of a dataset's budget to the job's epsilon. The margin pays for repeated rounds. */
 const SPARE_EPSILON = 1.25;
@@ -16,6 +17,7 @@ const SPARE_EPSILON = 1.25;
 const SPARE_EPSILON_CORRELATED = 2.5;
 const MIN_EPSILON = 10;
 const DELTA = 1e-5;
+const REHEARSED_JOBS = 100_000;
 /**
  * These passphrases are 128 random bits and need no key stretching. A changed passphrase gets the usual cost.
  */
@@ -39,42 +41,50 @@ export interface Organization {
  * Creates all organizations' directories concurrently.
  * @param root an existing directory, in which each organization gets a folder
  * @param records one file per organization
+ * @param onHome receives each folder as soon as it exists
  * @throws AlthingError the errors of `althing init`, for example if a directory already exists
  */
 export async function foundOrganizations(
 	root: string,
 	records: readonly RecordFile[],
+	onHome: (home: string) => void = () => undefined,
 ): Promise<Organization[]> {
-	return Promise.all(
-		records.map(async (file, index) => {
-			const { name, slug } = organizationName(index);
-			const home = join(root, slug);
-			await makeHome(home);
-			const passphraseFile = join(home, "passphrase");
-			await writeFile(passphraseFile, `${randomBytes(16).toString("hex")}\n`, { mode: 0o600 });
-			const dataFile = join(home, file.name);
-			await mkdir(dirname(dataFile), { recursive: true });
-			await file.write(dataFile);
-			const { dataDirectory, configFile, peer } = await initialize({
-				directory: join(home, "node"),
-				organization: name,
-				passphraseFile,
-				cost: RANDOM_PASSPHRASE_COST,
-			});
-			const organization = {
-				name,
-				slug,
-				home,
-				dataDirectory,
-				configFile,
-				passphraseFile,
-				peer,
-				dataFile,
-				rows: file.rows,
-			};
-			return organization;
-		}),
-	);
+	const founding = records.map(async (file, index) => {
+		// A socket's path is limited, so a folder is not named after a site.
+		const { name, slug } =
+			file.organization === undefined
+				? organizationName(index)
+				: { name: file.organization, slug: `site-${index + 1}` };
+		const home = join(root, slug);
+		await makeHome(home);
+		onHome(home);
+		const passphraseFile = join(home, "passphrase");
+		await writeFile(passphraseFile, `${randomBytes(16).toString("hex")}\n`, { mode: 0o600 });
+		const dataFile = join(home, file.name);
+		await mkdir(dirname(dataFile), { recursive: true });
+		await file.write(dataFile);
+		const { dataDirectory, configFile, peer } = await initialize({
+			directory: join(home, "node"),
+			organization: name,
+			passphraseFile,
+			cost: RANDOM_PASSPHRASE_COST,
+		});
+		const organization = {
+			name,
+			slug,
+			home,
+			dataDirectory,
+			configFile,
+			passphraseFile,
+			peer,
+			dataFile,
+			rows: file.rows,
+		};
+		return organization;
+	});
+	// After a failure, no file may appear once the caller has cleaned up.
+	await Promise.allSettled(founding);
+	return await Promise.all(founding);
 }
 
 /** Refuses an existing directory, whose keys and journal would be lost. */
@@ -95,30 +105,35 @@ async function makeHome(path: string): Promise<void> {
 /**
  * Writes the organization's configuration. The node listens on loopback only, and approves the testnet's job
  * and members automatically.
+ * @param job undefined for a rehearsal, whose nodes accept every job
  * @param network the listen address (port 0 picks a free port) and the bootstrap addresses
  */
 export async function writeConfiguration(
 	{ name, configFile }: Organization,
-	{ spec, traits }: TestnetJob,
+	job: TestnetJob | undefined,
 	network: { readonly listen: string; readonly bootstrap: readonly string[] },
 ): Promise<void> {
-	const epsilon = traits.promise?.epsilon ?? 0;
-	const { correlation = "none" } = traits.recorded.privacy as { readonly correlation?: string };
-	const spare = correlation === "none" ? SPARE_EPSILON : SPARE_EPSILON_CORRELATED;
-	const allowed = Math.min(100, Math.max(MIN_EPSILON, epsilon * spare));
+	const budgets = job === undefined ? OPEN_LIMITS : budgetFor(job);
 	const configuration = {
 		organization: { name },
 		network: { listen: [network.listen], bootstrap: network.bootstrap },
 		policy: {
-			maximumEpsilon: allowed,
-			maximumDelta: DELTA,
+			maximumEpsilon: budgets.epsilon,
+			maximumDelta: budgets.delta,
 			techniques: techniqueNames,
-			dataSets: [spec.data.set],
+			...(job === undefined ? { exactResultsPerYear: REHEARSED_JOBS } : { dataSets: [job.spec.data.set] }),
 			autoApproveJobs: true,
 			autoApproveMembers: true,
 		},
-		budgets: { epsilon: allowed, delta: DELTA },
+		budgets,
 		health: { port: 0 },
 	};
 	await writeFile(configFile, `# Written by the testnet.\n${stringify(configuration)}`, { mode: 0o600 });
+}
+
+function budgetFor({ traits }: TestnetJob): { epsilon: number; delta: number } {
+	const { correlation = "none" } = traits.recorded.privacy as { readonly correlation?: string };
+	const spare = correlation === "none" ? SPARE_EPSILON : SPARE_EPSILON_CORRELATED;
+	const needed = Math.max(MIN_EPSILON, (traits.promise?.epsilon ?? 0) * spare);
+	return { epsilon: Math.min(OPEN_LIMITS.epsilon, needed), delta: DELTA };
 }

@@ -27,6 +27,8 @@ export interface FoundedFor {
 	 * The number of corrupt members that the charter assumes, if the job cannot tolerate the default fraction.
 	 */
 	readonly corruption?: number | undefined;
+	/** A charter that does not follow from a job. */
+	readonly charter?: { readonly name: string; readonly rules: Record<string, unknown> };
 }
 
 /**
@@ -35,6 +37,7 @@ export interface FoundedFor {
  * corrupt member.
  */
 export function rulesFor(members: number, job: FoundedFor): Record<string, unknown> {
+	if (job.charter !== undefined) return job.charter.rules;
 	const { promise, cohortSize } = job.traits;
 	const { corruption = cohortSize === undefined ? undefined : 1 } = job;
 	const summed = Math.min(cohortSize ?? members, members);

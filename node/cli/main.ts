@@ -34,7 +34,7 @@ import { registerQuery } from "./commands/query.ts";
 import { registerRelay } from "./commands/relay.ts";
 import { registerSchedule } from "./commands/schedule.ts";
 import { registerSessions } from "./commands/sessions.ts";
-import { type LaunchTestnet, registerTestnet } from "./commands/testnet.ts";
+import { registerTestnet } from "./commands/testnet.ts";
 import { registerToken } from "./commands/token.ts";
 import { registerTrain } from "./commands/train.ts";
 import { registerTrainer } from "./commands/trainer.ts";
@@ -43,6 +43,7 @@ import { registerVertical } from "./commands/vertical.ts";
 import { exitCodeOf, exitCodes } from "./common/exitCodes.ts";
 import { createOutput } from "./common/output.ts";
 import { type Bind, createSession, type GlobalOptions } from "./common/session.ts";
+import type { LaunchTestnet } from "./jobs/mockRun.ts";
 
 /** The testnet is not part of the node, so the caller of `main` supplies it. */
 const noTestnet: LaunchTestnet = async () => {

@@ -4,6 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import { type ResolvedSpecification, resolveSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { requirePublicSchema } from "../../src/data/rehearsalSchema.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import type { JsonObject } from "../api/common.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
@@ -40,6 +41,7 @@ export class JobDrafts {
 		const named = await this.#parts.protocols.named(await datasets.attachedJobs.named(job));
 		const { spec, notices } = proposedJob(named, charter, this.#options);
 		const own = datasets.get(spec.data.set);
+		requirePublicSchema(spec.data.description, own?.description);
 		const proposed = await evaluatedModels.withDerivation(spec);
 		const asked = withSumProtection(resolveSpecification(proposed, own?.description), charter);
 		const who = this.#parts.decisions.expected(asked, charter);

@@ -1,17 +1,51 @@
-/** `althing testnet`: passes its arguments to the testnet, which parses its own options. */
-import type { Command } from "commander";
+/** `althing testnet`, which passes its arguments to the testnet, and `althing job rehearse`, which runs a job on one. */
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
+import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
-
-/** Runs the testnet with its arguments. @returns the exit code */
-export type LaunchTestnet = (args: readonly string[]) => Promise<number>;
+import type { LaunchTestnet } from "../jobs/mockRun.ts";
+import type { RehearseOptions } from "../jobs/rehearse.ts";
 
 export function registerTestnet(program: Command, bind: Bind, launch: LaunchTestnet): void {
 	bind(
 		program
 			.command("testnet [options...]")
-			.description("run a local federation that trains a model with differential privacy")
+			.description("run a local federation that trains a private model, on example data or your own")
 			.allowUnknownOption()
 			.helpOption(false),
 		async ({ out }, args) => launch(out.json ? [...args, "--json"] : args),
 	);
+
+	bind<RehearseOptions>(
+		program.commands
+			.find((command) => command.name() === "job")!
+			.command("rehearse <file>")
+			.description(
+				"run a job locally on mock rows from its public schema, without records, budget or approval",
+			)
+			.option("--schema <file>", "the dataset's schema (default: the job's, this node's or a published one)")
+			.option("--rows <number>", "mock rows at each organization (default: 1000)", wholeNumber(10, 100_000))
+			.option(
+				"--nodes <number>",
+				"organizations (default: as in the federation, from 3 to 8)",
+				wholeNumber(2, 20),
+			)
+			.option("--out <file>", "also write the report to this file")
+			.addOption(
+				new Option("--format <format>", "file format (default: from the --out extension, or html)").choices(
+					JOB_REPORT_FORMATS,
+				),
+			)
+			.option("--force", "overwrite an existing file"),
+		async (session, [file = ""], options) =>
+			(await import("../jobs/rehearse.ts")).rehearse(session, file, options, launch),
+	);
+}
+
+function wholeNumber(least: number, most: number): (text: string) => number {
+	return (text) => {
+		const value = parseInteger(text);
+		if (value >= least && value <= most) return value;
+		throw new InvalidArgumentError(`It must be from ${least} to ${most}.`);
+	};
 }

@@ -7,7 +7,7 @@ import { writeOutput } from "../common/outputFile.ts";
 import type { Bind } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 
-interface ReportOptions {
+export interface ReportOptions {
 	readonly format?: JobReportFormat;
 	readonly out?: string;
 	readonly output?: string;
@@ -38,7 +38,7 @@ export function registerJobReport(job: Command, bind: Bind): void {
 	);
 }
 
-function formatOf(path = ""): JobReportFormat {
+export function formatOf(path = ""): JobReportFormat {
 	const extension = extname(path).slice(1).toLowerCase();
 	if (extension === "" || extension === "htm") return "html";
 	const format = JOB_REPORT_FORMATS.find((one) => one === extension);

@@ -3,6 +3,11 @@
 import { z } from "zod";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import {
+	isRehearsalSchema,
+	REHEARSAL_FEDERATION,
+	rehearsalSchemaRefusal,
+} from "../../../src/data/rehearsalSchema.ts";
 import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
 import { extended, extension } from "../../api/data/deliveries.ts";
@@ -97,9 +102,18 @@ export const dataMethods = [
 			"data.over_capacity",
 			"data.several_budgets",
 			"data.bad_budget_choice",
+			"data.rehearsal_schema",
 		],
 		timeoutMs: DAY_MS,
-		handler: (context, params) => context.services.data.add(params, context),
+		handler: async (context, params) => {
+			const { data, node } = context.services;
+			if (
+				isRehearsalSchema(params.description) &&
+				(await node.status(context)).federation?.name !== REHEARSAL_FEDERATION
+			)
+				throw rehearsalSchemaRefusal();
+			return data.add(params, context);
+		},
 	}),
 	defineMethod({
 		name: "data.extend",

@@ -6,5 +6,19 @@ from .follow import follow
 from .frames import frame
 from .jobs import read_code, read_job
 from .models import fetch_weights
+from .testnet import LocalFederation, start_testnet
 
-__all__ = ["AlthingError", "AnswerWarning", "Node", "RefusedError", "connect", "fetch_weights", "follow", "frame", "read_code", "read_job"]
+__all__ = [
+    "AlthingError",
+    "AnswerWarning",
+    "LocalFederation",
+    "Node",
+    "RefusedError",
+    "connect",
+    "fetch_weights",
+    "follow",
+    "frame",
+    "read_code",
+    "read_job",
+    "start_testnet",
+]

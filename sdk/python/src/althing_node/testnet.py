@@ -1,0 +1,152 @@
+"""Turns a data frame into a federation on this machine, by running `althing testnet --keep`."""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+import weakref
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import IO, Any
+
+from .connection import Node, connect
+from .errors import AlthingError, printable
+
+
+class LocalFederation(Node):
+    """A running testnet, and a connection to its first site.
+
+    `close()`, the end of a `with` block or the end of Python stops the nodes and removes the copies of the records.
+
+    Attributes:
+        sites: a connection to each site's node, by the site's name.
+        directory: the first site's data directory, for `althing --data-dir`.
+    """
+
+    def __init__(self, process: _Process, directories: Mapping[str, str]):
+        self.directory = Path(next(iter(directories.values())))
+        super().__init__(str(self.directory / "rpc.sock"), (self.directory / "admin.token").read_text().strip())
+        self._process = process
+        self.sites = {name: connect(directory) for name, directory in directories.items()}
+        for site in self.sites.values():
+            # The nodes run for as long as any connection is in use.
+            vars(site)["_process"] = process
+
+    def __repr__(self) -> str:
+        return f"LocalFederation(sites={list(self.sites)!r}, directory={str(self.directory)!r})"
+
+    def __enter__(self) -> LocalFederation:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Stops the nodes and removes their files. A second call does nothing."""
+        self._process.stop()
+
+
+def start_testnet(
+    data: Any,
+    *,
+    site_column: str | None = None,
+    label: str | None = None,
+    nodes: int | None = None,
+    name: str | None = None,
+    person: str | None = None,
+    ignore: Sequence[str] = (),
+    schema: str | os.PathLike[str] | None = None,
+    command: str | Sequence[str] | None = None,
+) -> LocalFederation:
+    """Starts one node for each site, with its share of the records. Every node approves every job.
+
+    Args:
+        data: a pandas data frame, or a dictionary with one for each site. Indexes are left out.
+        site_column: the column that names each record's site. Without it, one frame is split at random.
+        label: the column that models predict. Studies and queries need none.
+        nodes: the number of sites, 5 by default. With `site_column`, the smallest sites are merged.
+        name: the dataset's name in jobs, `records` by default.
+        person: the column that identifies persons with several rows.
+        ignore: columns to leave out.
+        schema: the file of a public schema. Without it, one is inferred for rehearsal only.
+        command: starts the command line. Defaults to `ALTHING_COMMAND`, or `althing`.
+
+    Raises:
+        AlthingError: the testnet's own error, `testnet.not_installed`, or `testnet.failed`.
+    """
+    given = {
+        "site-column": site_column,
+        "label": label,
+        "nodes": nodes,
+        "name": name,
+        "person": person,
+        "schema": schema,
+    }
+    flags = [f"--{flag}={value}" for flag, value in given.items() if value is not None]
+    flags += [f"--ignore={column}" for column in ([ignore] if isinstance(ignore, str) else ignore)]
+    program = command or os.environ.get("ALTHING_COMMAND") or "althing"
+    words = shlex.split(program) if isinstance(program, str) else list(program)
+
+    # Only this user can open the folder. The nodes have their own copies by the time it is removed.
+    with tempfile.TemporaryDirectory(prefix="althing-frames-") as folder, tempfile.TemporaryFile("w+") as errors:
+        flags += [f"--data={path}" for path in _write_frames(data, Path(folder))]
+        process = _Process([*words, "testnet", "--keep", "--no-job", "--json", "--stop-with-input", *flags], errors)
+        try:
+            return LocalFederation(process, process.wait_for_nodes(errors))
+        except BaseException:
+            process.stop()
+            raise
+
+
+def _write_frames(data: Any, folder: Path) -> list[Path]:
+    """Writes one file for each frame. The testnet names a site after its file."""
+    frames = dict(data) if isinstance(data, Mapping) else {"frame": data}
+    if not frames or not all(hasattr(frame, "to_csv") for frame in frames.values()):
+        raise AlthingError("Pass a pandas data frame, or a dictionary with one for each site.", code="usage.invalid")
+    paths = [folder / f"{str(site).replace('/', '-')}.csv" for site in frames]
+    for path, frame in zip(paths, frames.values(), strict=True):
+        frame.to_csv(path, index=False)
+    return paths
+
+
+class _Process:
+    """The testnet's process. It watches its standard input, so it also stops if Python is killed."""
+
+    def __init__(self, words: Sequence[str], errors: IO[str]):
+        try:
+            # In its own session, Ctrl-C and a notebook's interrupt do not reach it.
+            self._child = subprocess.Popen(
+                words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, start_new_session=True
+            )
+        except OSError as error:
+            message = f"Cannot run {words[0]} ({error.strerror}). Install the npm package, or pass `command`."
+            raise AlthingError(message, code="testnet.not_installed") from error
+        self.stop = weakref.finalize(self, _stop, self._child, os.getpid())
+
+    def wait_for_nodes(self, errors: IO[str]) -> dict[str, str]:
+        """Prints the testnet's notices, and returns each site's data directory."""
+        for line in self._child.stdout or ():
+            event = json.loads(line) if line.startswith(b"{") else {}
+            if event.get("event") == "notice":
+                print(printable(event["notice"]), file=sys.stderr)
+            elif event.get("event") == "failed":
+                raise AlthingError(event["message"], code=event["code"])
+            elif event.get("event") == "testnet.kept":
+                return {node["organization"]: node["dataDirectory"] for node in event["nodes"]}
+
+        code = "usage.invalid" if self._child.wait() == 2 else "testnet.failed"
+        errors.seek(0)
+        raise AlthingError(errors.read().strip() or "The testnet ended before its nodes were ready.", code=code)
+
+
+def _stop(child: subprocess.Popen[bytes], owner_pid: int) -> None:
+    # A forked worker must not stop its parent's testnet.
+    if os.getpid() != owner_pid:
+        return
+    # Closing the input is not enough while a forked worker holds a copy of it.
+    child.terminate()
+    child.communicate()

@@ -1,0 +1,20 @@
+"""Turns a data frame into a federation, as a notebook would. The last testnet is left for the end of Python to stop."""
+
+import althing_node as althing
+import numpy
+import pandas
+
+random = numpy.random.default_rng(1)
+frame = pandas.DataFrame({"site": ["a", "b", "c"] * 100, "age": random.uniform(20, 90, 300)})
+frame["weight"] = 60 + 0.2 * frame.age + random.normal(size=300)
+
+try:
+    althing.start_testnet(frame, site_column="hospital")
+    raise AssertionError("A missing column was accepted.")
+except althing.AlthingError as error:
+    assert (error.code, 'no column "hospital"' in str(error)) == ("usage.invalid", True), error
+
+federation = althing.start_testnet(frame, site_column="site")
+assert list(federation.sites) == ["a", "b", "c"]
+fit = federation.glm("weight ~ age", data="records", family="gaussian")
+numpy.testing.assert_allclose(fit.params["age"], numpy.polyfit(frame.age, frame.weight, 1)[0], rtol=1e-5)

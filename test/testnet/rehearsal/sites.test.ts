@@ -1,0 +1,148 @@
+import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { registeredSchemaShape } from "../../../src/data/schema.ts";
+import { parseOptions } from "../../../testnet/options.ts";
+import { readSites, withTestSet } from "../../../testnet/rehearsal/sites.ts";
+import { readTable, rowCount, writeTable } from "../../../testnet/rehearsal/table.ts";
+
+let folder: string;
+let messy: string;
+
+async function file(name: string, lines: readonly string[]): Promise<string> {
+	await writeFile(join(folder, name), `${lines.join("\n")}\n`);
+	return join(folder, name);
+}
+
+async function read(...args: string[]) {
+	const notices: string[] = [];
+	const sites = await readSites(parseOptions(args).own!, undefined, (notice) => notices.push(notice));
+	return { sites, notices, sizes: sites.map(({ name, table }) => [name, rowCount(table)]) };
+}
+
+beforeAll(async () => {
+	folder = await mkdtemp(join(tmpdir(), "althing-test-"));
+	const rows = Array.from({ length: 100 }, (_, row) =>
+		[
+			`P${row >> 1}`,
+			row < 70 ? "Bern" : row < 97 ? "Graz" : row < 99 ? "Linz" : "",
+			row === 3 ? "unknown" : row === 4 ? "" : `${60 + row},5`,
+			`${(row % 28) + 1}.02.2020`,
+			["+", "-ve", 'a "b"'][row % 3],
+			`note ${row}`,
+			"same",
+			row === 0 ? "NA" : row % 4 === 0 ? "died" : "alive",
+		].join(";"),
+	);
+	messy = await file("messy.csv", ["patient_id;city;weight;admitted;result;note;ward;outcome", ...rows]);
+});
+
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+describe("the user's records", () => {
+	it("are split by their site column, and every omission is named", async () => {
+		const { sites, sizes, notices } = await read(
+			"--data",
+			messy,
+			"--label",
+			"outcome",
+			"--site-column",
+			"city",
+		);
+		expect(sizes).toEqual([
+			["Bern", 69],
+			["Graz", 27],
+			["Linz", 2],
+		]);
+		const { schema, table } = sites[2]!;
+		expect(schema).toMatchObject({ name: "rehearsal-only", label: { classes: ["alive", "died"] } });
+		expect(columnsOf(schema.features)).toEqual([
+			{ name: "weight", kind: "number", bounds: [60, 160], missing: 111.5 },
+			{ name: "admitted", kind: "date", bounds: ["2020-02-01", "2020-02-28"] },
+			{ name: "result", kind: "category", values: ["-ve", "+", 'a "b"'] },
+		]);
+		expect(Object.fromEntries(table)).toEqual({
+			weight: ["157.5", "158.5"],
+			admitted: ["2020-02-14", "2020-02-15"],
+			result: ["-ve", 'a "b"'],
+			outcome: ["alive", "alive"],
+		});
+		for (const part of [
+			"1 cells that are not a number",
+			"--person patient_id",
+			'"outcome" has no value',
+			'"city" has no value',
+			"free text: patient_id, note",
+			"empty: ward",
+		])
+			expect(notices.join("\n")).toContain(part);
+	});
+
+	it("merge their smallest sites to fit --nodes", async () => {
+		const { sizes } = await read("--data", messy, "--site-column", "city", "--nodes", "2");
+		expect(sizes).toEqual([
+			["Bern", 70],
+			["2 other sites", 29],
+		]);
+	});
+
+	it("keep each person at one site, and on one side of the test set", async () => {
+		const { sites: all } = await read("--data", messy, "--person", "patient_id");
+		const { sites, test } = withTestSet(all);
+		const persons = [test, ...sites.map(({ table }) => table)].map((one) => new Set(one.get("patient_id")));
+		expect(persons.map(({ size }) => size)).toEqual([10, 8, 8, 8, 8, 8]);
+		expect(persons.reduce((one, other) => one.union(other)).size).toBe(50);
+	});
+
+	it("may be one file for each site, in different formats", async () => {
+		const north = await file("north.csv", ["dose;only", "1,5;a", "2,25;b"]);
+		const south = await file("south.jsonl", ['{"dose": 7.5}']);
+		const { sites, notices } = await read("--data", north, south);
+		expect(sites.map(({ name, table }) => [name, [...table]])).toEqual([
+			["north", [["dose", ["1.5", "2.25"]]]],
+			["south", [["dose", ["7.5"]]]],
+		]);
+		expect(notices).toContain("Left out, because some files lack them: only.");
+	});
+
+	it("keep the bounds of a given schema", async () => {
+		const given = registeredSchemaShape.parse({
+			name: "public",
+			features: {
+				scale: "unit",
+				columns: { admitted: { kind: "date", bounds: ["2000-01-01", "2030-01-01"] } },
+			},
+		});
+		const [site] = await readSites(parseOptions(["--data", messy]).own!, given, () => undefined);
+		expect([site!.schema, [...site!.table.keys()]]).toEqual([given, ["admitted"]]);
+	});
+
+	it.each([
+		["--label age", 'has no column "age"'],
+		["--ignore age", 'has no column "age"'],
+		["--label note", "must hold numbers or at most 50 classes"],
+		["--label ward", "at least two different values"],
+		["--site-column ward", "names 1 site, but 2 are needed"],
+		["--site-column note", "names 100 sites, and the limit is 20"],
+		["--site-column city --label city", "must name different columns"],
+		["--no-job", "--no-job needs --keep"],
+		["--drop 0.2", "need a bundled dataset"],
+	])("refuse %s", async (flags, message) => {
+		await expect(read("--data", messy, ...flags.split(" "))).rejects.toThrow(message);
+	});
+
+	it("are refused past the limit on cells", async () => {
+		const source = { path: messy, stated: {} };
+		expect(rowCount(await readTable(source, 800, () => undefined))).toBe(100);
+		await expect(readTable(source, 799, () => undefined)).rejects.toThrow("takes at most");
+	});
+
+	it("are copied unchanged to a private file", async () => {
+		const path = join(folder, "copy.csv");
+		await writeTable(path, new Map([["a b", ["=1", "-2", 'x,"y"', ""]]]));
+		expect(await readFile(path, "utf8")).toBe('"a b"\n"=1"\n-2\n"x,""y"""\n""\n');
+		expect((await stat(path)).mode & 0o777).toBe(0o600);
+	});
+});

@@ -1,0 +1,182 @@
+/** Infers a schema from the records themselves, without noise. It is for rehearsal only (src/data/rehearsalSchema.ts). */
+import { AlthingError } from "../../crypto/error.ts";
+import { type ColumnLook, lookOf } from "../../node/data/describing/fileLook.ts";
+import { isNone } from "../../node/data/measuring/columnTally.ts";
+import { cellOf } from "../../node/models/cells.ts";
+import { categoryKey } from "../../src/data/features/categories.ts";
+import { ANY_DATE, ANY_NUMBER, codeOf, isMissingWord } from "../../src/data/features/cellCodes.ts";
+import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { REHEARSAL_SCHEMA } from "../../src/data/rehearsalSchema.ts";
+import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
+import type { Notify, Table } from "./table.ts";
+
+/** Each category is a model input, and noise drowns the rare ones. */
+export const MAX_CATEGORIES = 50;
+/** A column with at most this share of other texts, such as `unknown`, still holds numbers or dates. */
+const STRAY_SHARE = 0.1;
+
+/** The columns that are not features. */
+export interface Roles {
+	readonly label?: string | undefined;
+	readonly person?: string | undefined;
+	readonly key?: string | undefined;
+}
+
+/**
+ * Infers a column's kind as `althing data describe` does, but tolerates a few stray texts among numbers and dates.
+ * @param files the column's cells in each file
+ */
+export function lookAt(name: string, files: readonly (readonly string[])[], notify: Notify): ColumnLook {
+	const cells = files.flat();
+	const counts = countsOf(cells);
+	const look = lookOf(name, counts);
+	if (look.isRepeatedId || (look.kind !== "category" && look.kind !== "names")) return look;
+
+	// Each file may have its own decimal mark and date format.
+	const own = files.filter((one) => !one.every(isMissingWord)).map((one) => lookOf(name, countsOf(one)));
+	const kind = (["number", "date"] as const).find(
+		(one) => own.length > 1 && own.every(({ kind }) => kind === one),
+	);
+	if (kind !== undefined) return { ...look, kind, isMeasured: own.some(({ isMeasured }) => isMeasured) };
+
+	const present = cells.filter((cell) => !isMissingWord(cell));
+	const others = new Map([...counts].filter(([text]) => /^[-+.,]?\d[^\p{L}]*$/u.test(text)));
+	const strays = present.length - [...others.values()].reduce((sum, count) => sum + count, 0);
+	if (strays === 0 || strays > STRAY_SHARE * present.length) return look;
+	const rest = lookOf(name, others);
+	if (rest.kind !== "date" && !rest.isMeasured) return look;
+	notify(`Column "${name}" has ${strays} cells that are not a ${rest.kind}. They count as missing.`);
+	return rest;
+}
+
+/** Returns a column that reads any number or date, or undefined for another kind. */
+export function anyValueOf({ name, kind }: ColumnLook): FeatureColumn | undefined {
+	if (kind === "number") return { ...ANY_NUMBER, name, missing: 0, unreadable: "missing" } as FeatureColumn;
+	if (kind !== "date") return undefined;
+	// These bounds give a two-digit year its century.
+	const bounds: [string, string] = ["1940-01-01", "2039-12-31"];
+	return { name, kind, bounds, missing: bounds[0], unreadable: "missing" };
+}
+
+/** Whether a cell of a label or a site column has no value. */
+export function isBlank(cell: string): boolean {
+	return isMissingWord(cell) && !isNone(cell);
+}
+
+/**
+ * @param table with numbers and dates in one format, and a label in every row
+ * @param looks of the label and of every column that may become a feature
+ * @throws AlthingError `usage.invalid` if the label or all features are unusable
+ */
+export function inferredSchema(
+	table: Table,
+	looks: readonly ColumnLook[],
+	{ label, person, key }: Roles,
+	notify: Notify,
+): DatasetSchema {
+	const others = looks.filter(({ name }) => name !== label);
+	const columns = others.flatMap((look) => featureOf(look, table.get(look.name)!, notify) ?? []);
+	const unused = others.filter(({ name }) => !columns.some((column) => column.name === name));
+	const leaveOut = (why: string, left: readonly ColumnLook[]) =>
+		left.length > 0 && notify(`Left out as ${why}: ${left.map(({ name }) => name).join(", ")}.`);
+	leaveOut(
+		"ids or free text",
+		unused.filter(({ kind }) => kind === "names"),
+	);
+	leaveOut(
+		"constant or empty",
+		unused.filter(({ kind }) => kind !== "names"),
+	);
+	if (columns.length === 0) throw unusable("No column is left to learn from. Check --ignore.");
+
+	const labelLook = looks.find(({ name }) => name === label);
+	return registeredSchemaShape.parse({
+		name: REHEARSAL_SCHEMA,
+		...(labelLook && { label: labelOf(labelLook, table.get(labelLook.name)!) }),
+		...(person !== undefined && { person }),
+		...(key !== undefined && { key }),
+		features: { scale: "symmetric", columns },
+	});
+}
+
+function featureOf(look: ColumnLook, cells: readonly string[], notify: Notify): FeatureColumn | undefined {
+	const { name, kind, words } = look;
+	const hasGaps = cells.some(isMissingWord);
+	if (kind === "number" || kind === "date") {
+		const column = kind === "date" ? ANY_DATE : ANY_NUMBER;
+		const values = valuesOf(column, cells);
+		if (values[0] === values.at(-1)) return undefined;
+		const bounds = kind === "date" ? [values[0]!, values.at(-1)!] : roundBounds(values);
+		const missing = cellOf(column, values[values.length >> 1]!);
+		return {
+			...{ name, kind, bounds: bounds.map((bound) => cellOf(column, bound)) },
+			...(hasGaps && { missing }),
+		} as FeatureColumn;
+	}
+
+	const values = categoriesOf(cells);
+	if (kind === "names" || values.length + Number(cells.some(isBlank)) < 2) return undefined;
+	if (kind === "yes-no")
+		return {
+			name,
+			kind,
+			...(words && { yes: [words.yes], no: [words.no] }),
+			...(hasGaps && { missing: "no" }),
+		};
+	if (values.length > MAX_CATEGORIES)
+		notify(
+			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} commonest count as one.`,
+		);
+	return { name, kind: "category", values: inOrder(values.slice(0, MAX_CATEGORIES)) };
+}
+
+function labelOf({ name: column, kind, isMeasured }: ColumnLook, cells: readonly string[]) {
+	const classes = categoriesOf(cells);
+	if (classes.length < 2) throw unusable(`The label "${column}" needs at least two different values.`);
+	if (isMeasured) return { kind: "number", column, bounds: roundBounds(valuesOf(ANY_NUMBER, cells)) };
+	if (kind === "names" || kind === "date" || classes.length > MAX_CATEGORIES)
+		throw unusable(`The label "${column}" must hold numbers or at most ${MAX_CATEGORIES} classes.`);
+	return { kind: "class", column, classes: inOrder(classes) };
+}
+
+/** Returns the codes of the cells that have a value, in ascending order. */
+function valuesOf(column: FeatureColumn, cells: readonly string[]): Float64Array {
+	return Float64Array.from(cells, codeOf(column)).filter(Number.isFinite).sort();
+}
+
+/** Rounds the range of ascending values outward, so that no value is clamped. */
+function roundBounds(values: Float64Array): [number, number] {
+	const [least, largest] = [values[0]!, values.at(-1)!];
+	const step = 10 ** Math.floor(Math.log10((largest - least) / 2));
+	const rounded = (steps: number) => Number((steps * step).toPrecision(12));
+	return [
+		Math.min(least, rounded(Math.floor(least / step))),
+		Math.max(largest, rounded(Math.ceil(largest / step))),
+	];
+}
+
+/** Returns one spelling of each category, the commonest category first. */
+function categoriesOf(cells: readonly string[]): string[] {
+	const found = new Map<string, { readonly text: string; count: number }>();
+	for (const [text, count] of [...countsOf(cells)].sort(([, a], [, b]) => b - a)) {
+		if (isBlank(text)) continue;
+		const same = found.get(categoryKey(text)) ?? { text, count: 0 };
+		same.count += count;
+		found.set(categoryKey(text), same);
+	}
+	return [...found.values()].sort((a, b) => b.count - a.count).map(({ text }) => text);
+}
+
+export function inOrder(texts: readonly string[]): string[] {
+	return texts.toSorted(new Intl.Collator("en", { numeric: true }).compare);
+}
+
+function countsOf(cells: readonly string[]): Map<string, number> {
+	const counts = new Map<string, number>();
+	for (const cell of cells) counts.set(cell, (counts.get(cell) ?? 0) + 1);
+	return counts;
+}
+
+export function unusable(message: string): AlthingError {
+	return new AlthingError("usage.invalid", message);
+}

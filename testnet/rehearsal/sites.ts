@@ -1,0 +1,234 @@
+/** Turns the user's files into one table for each site, with its schema. */
+import { parse } from "node:path";
+import { printable } from "../../node/cli/common/text.ts";
+import { statedByFlags } from "../../node/cli/data/formatOptions.ts";
+import { readableColumns } from "../../src/data/derivation/compile.ts";
+import { categoryKey } from "../../src/data/features/categories.ts";
+import { requirePlainColumns } from "../../src/data/features/featureColumns.ts";
+import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
+import { normalText } from "../../src/data/features/text.ts";
+import { formatsIn, overriding, sharedSchema } from "../../src/data/formats/statedFormats.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+import { organizationName } from "../names.ts";
+import { DEFAULT_NODES, MAX_NODES, MIN_NODES, type OwnDataOptions } from "../options.ts";
+import { anyValueOf, inferredSchema, inOrder, isBlank, lookAt, unusable } from "./inferredSchema.ts";
+import {
+	inOneFormat,
+	MAX_CELLS,
+	type Notify,
+	readTable,
+	rowCount,
+	rowsAt,
+	stacked,
+	type Table,
+} from "./table.ts";
+
+export interface Site {
+	readonly name: string;
+	/** Only the columns that the schema uses. */
+	readonly table: Table;
+	readonly schema: DatasetSchema;
+}
+
+/** Enough for a comparison, and quick to resample. */
+const TEST = { share: 0.2, maxRecords: 10_000 };
+const MAX_NAME_LENGTH = 60;
+const SEED = 2024;
+
+/**
+ * @param given a public schema; without one, it is inferred
+ * @throws AlthingError `usage.invalid`, `data.*`
+ */
+export async function readSites(
+	options: OwnDataOptions,
+	given: DatasetSchema | undefined,
+	notify: Notify,
+): Promise<Site[]> {
+	const { files, siteColumn, nodes = DEFAULT_NODES } = options;
+	const stems = files.map((file) => parse(file).name);
+	const names = (new Set(stems).size === files.length ? stems : files).map(siteName);
+	if (files.length > 1 && options.key !== undefined) {
+		// Sites that match their records by key have different columns.
+		const sites: Site[] = [];
+		for (const [at, file] of files.entries()) {
+			const { tables, schema } = await readFiles({ ...options, files: [file] }, given, notify, true);
+			sites.push({ name: names[at]!, table: tables[0]!, schema });
+		}
+		return sites;
+	}
+
+	const { tables, schema } = await readFiles(options, given, notify);
+	const [table] = tables as [Table];
+	if (files.length > 1) return tables.map((one, at) => ({ name: names[at]!, table: one, schema }));
+	const used = stacked([table], usedColumns(schema));
+	if (siteColumn !== undefined)
+		return rowsBySite(table.get(siteColumn)!, options, notify).map(([name, rows]) => ({
+			...{ name, schema },
+			table: rowsAt(used, rows),
+		}));
+
+	notify(`The records are dealt to ${nodes} sites at random. For the real split, pass --site-column.`);
+	const units = shuffledUnits(table, schema);
+	if (units.length < nodes) throw unusable(`${files[0]} has too few records for ${nodes} sites.`);
+	return Array.from({ length: nodes }, (_, site) => ({
+		...{ name: organizationName(site).name, schema },
+		table: rowsAt(used, units.filter((_, at) => at % nodes === site).flat()),
+	}));
+}
+
+/** Takes the same share of every site's records, or persons, as a test set that no node gets. */
+export function withTestSet(sites: readonly Site[]): { readonly sites: Site[]; readonly test: Table } {
+	const records = sites.reduce((sum, { table }) => sum + rowCount(table), 0);
+	const share = Math.min(TEST.share, TEST.maxRecords / records);
+	// A person who is tested at one site must not be learned at another.
+	const isTested = new Map<string, boolean>();
+	const parts = sites.map((site) => {
+		const persons = personsOf(site.table, site.schema);
+		const units = shuffledUnits(site.table, site.schema);
+		const [train, test]: [number[][], number[][]] = [[], []];
+		for (const [at, rows] of units.entries()) {
+			const person = persons?.[rows[0]!];
+			const tested = (person ? isTested.get(person) : undefined) ?? at < Math.round(share * units.length);
+			if (person) isTested.set(person, tested);
+			(tested ? test : train).push(rows);
+		}
+		return {
+			site: { ...site, table: rowsAt(site.table, train.flat()) },
+			test: rowsAt(site.table, test.flat()),
+		};
+	});
+	return { sites: parts.map(({ site }) => site), test: stacked(parts.map(({ test }) => test)) };
+}
+
+/** Reads files that share a schema. @param mayLackLabel whether another site may have the label instead */
+async function readFiles(
+	options: OwnDataOptions,
+	given: DatasetSchema | undefined,
+	notify: Notify,
+	mayLackLabel = false,
+): Promise<{ readonly tables: readonly Table[]; readonly schema: DatasetSchema }> {
+	const { files, sheet, siteColumn, person, key, ignore } = options;
+	if (given !== undefined) requireNamedColumns(given);
+	const stated = overriding(given ? formatsIn(given) : {}, await statedByFlags(options));
+	const read: Table[] = [];
+	let cellsLeft = MAX_CELLS;
+	for (const path of files) {
+		const table = await readTable({ path, sheet, stated }, cellsLeft, notify);
+		cellsLeft -= table.size * rowCount(table);
+		read.push(table);
+	}
+
+	const label = mayLackLabel && !read[0]!.has(options.label ?? "") ? undefined : options.label;
+	const roles = [label, person, key, siteColumn].filter((name) => name !== undefined);
+	for (const [at, table] of read.entries())
+		requireColumns(files[at]!, table, [...roles, ...(given ? usedColumns(given) : [])]);
+	const all = new Set(read.flatMap((table) => [...table.keys()]));
+	const unknown = [...ignore, ...Object.keys(stated.formats ?? {})].find((name) => !all.has(name));
+	if (unknown !== undefined && !mayLackLabel) requireColumns(files[0]!, read[0]!, [unknown]);
+	const common = [...all].filter((name) => read.every((table) => table.has(name)));
+	if (given === undefined && common.length < all.size)
+		notify(`Left out, because some files lack them: ${[...all.difference(new Set(common))].join(", ")}.`);
+
+	const candidates = common.filter((name) => name === label || ![...roles, ...ignore].includes(name));
+	const looks = (given ? [] : candidates).map((name) =>
+		lookAt(
+			name,
+			read.map((table) => table.get(name)!),
+			notify,
+		),
+	);
+	for (const { name, isRepeatedId } of looks)
+		if (isRepeatedId && person === undefined)
+			notify(`Column "${name}" seems to identify persons with several rows. If so, pass --person ${name}.`);
+	const typed = given ? readableColumns(given) : looks.flatMap((look) => anyValueOf(look) ?? []);
+	const tables: Table[] = [];
+	for (const [at, path] of files.entries()) {
+		const table = await inOneFormat(read[at]!, { path, sheet, stated }, typed, notify);
+		tables.push(withValuesIn(table, [label, siteColumn], path, notify));
+	}
+
+	const schema = given
+		? sharedSchema(given)
+		: inferredSchema(stacked(tables, common), looks, { label, person, key }, notify);
+	const kept = new Set([...usedColumns(schema), ...(siteColumn === undefined ? [] : [siteColumn])]);
+	return { schema, tables: tables.map((table) => stacked([table], kept)) };
+}
+
+function requireNamedColumns({ name, features }: DatasetSchema): void {
+	if (!("columns" in features))
+		throw unusable(`The testnet needs a schema that names its columns, and "${name}" does not.`);
+	requirePlainColumns("The testnet", features);
+}
+
+function requireColumns(path: string, table: Table, names: readonly string[]): void {
+	const absent = names.find((name) => !table.has(name));
+	if (absent !== undefined)
+		throw unusable(`${path} has no column "${absent}". It has: ${[...table.keys()].join(", ")}.`);
+}
+
+/** Leaves out the records that lack a value in one of the columns. */
+function withValuesIn(
+	whole: Table,
+	names: readonly (string | undefined)[],
+	path: string,
+	notify: Notify,
+): Table {
+	let table = whole;
+	for (const name of names.filter((one) => one !== undefined)) {
+		const rows = table.get(name)!.flatMap((cell, row) => (isBlank(cell) ? [] : row));
+		const left = rowCount(table) - rows.length;
+		if (left > 0) notify(`Left out ${left} of the records in ${path}, because "${name}" has no value there.`);
+		table = rowsAt(table, rows);
+	}
+	if (rowCount(table) === 0) throw unusable(`${path} has no usable record.`);
+	return table;
+}
+
+export function usedColumns(schema: DatasetSchema): Set<string> {
+	const ids = [...keyColumnsOf(schema), ...(schema.person === undefined ? [] : [schema.person])];
+	return new Set([...ids.map(normalText), ...readableColumns(schema).map(({ name }) => name)]);
+}
+
+/** Groups rows by site. With `nodes`, the smallest sites become one. */
+function rowsBySite(
+	cells: readonly string[],
+	{ siteColumn, nodes }: OwnDataOptions,
+	notify: Notify,
+): (readonly [name: string, rows: number[]])[] {
+	const groups = [...Map.groupBy(cells.keys(), (row) => categoryKey(cells[row]!)).values()];
+	const found = `Column "${siteColumn}" names ${groups.length} ${groups.length === 1 ? "site" : "sites"}`;
+	if (groups.length < (nodes ?? MIN_NODES)) throw unusable(`${found}, but ${nodes ?? MIN_NODES} are needed.`);
+	if (groups.length > (nodes ?? MAX_NODES) && nodes === undefined)
+		throw unusable(`${found}, and the limit is ${MAX_NODES}. Pass --nodes N to merge the smallest ones.`);
+
+	const isMerged = nodes !== undefined && nodes < groups.length;
+	const merged = groups.sort((a, b) => b.length - a.length).splice(isMerged ? nodes - 1 : groups.length);
+	if (isMerged) notify(`${found}. The ${merged.length} smallest are merged into one.`);
+	const named = new Map(
+		groups.map((rows) => {
+			const text = cells[rows[0]!]!;
+			return [/\p{L}/u.test(text) ? text : `${siteColumn} ${text}`, rows];
+		}),
+	);
+	const sites = inOrder([...named.keys()]).map((name) => [siteName(name), named.get(name)!] as const);
+	return isMerged ? [...sites, [`${merged.length} other sites`, merged.flat()]] : sites;
+}
+
+function siteName(text: string): string {
+	return printable(text).slice(-MAX_NAME_LENGTH);
+}
+
+function personsOf(table: Table, { person }: DatasetSchema): readonly string[] | undefined {
+	return person === undefined ? undefined : table.get(normalText(person));
+}
+
+/** Returns the rows of each person, or else each row alone, in a random order that is the same in every run. */
+function shuffledUnits(table: Table, schema: DatasetSchema): number[][] {
+	const persons = personsOf(table, schema);
+	const random = seededRandomForTests(SEED);
+	return [...Map.groupBy(new Array(rowCount(table)).keys(), (row) => persons?.[row] || row).values()]
+		.map((rows) => ({ rows, lot: random() }))
+		.sort((a, b) => a.lot - b.lot)
+		.map(({ rows }) => rows);
+}

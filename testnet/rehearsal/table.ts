@@ -1,0 +1,121 @@
+/** Reads the user's files into memory with the node's readers, and writes tables as CSV files. */
+import { writeFile } from "node:fs/promises";
+import { resolve } from "node:path";
+import { AlthingError } from "../../crypto/error.ts";
+import { UNDESCRIBED_READING, undescribed, withTexts } from "../../node/data/describing/undescribed.ts";
+import { examined } from "../../node/data/sources/openLocation.ts";
+import { cellOf } from "../../node/models/cells.ts";
+import { codeOf, missingCodeTest } from "../../src/data/features/cellCodes.ts";
+import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { normalText } from "../../src/data/features/text.ts";
+
+/** The cells of each column, by its name. A missing cell is empty. */
+export type Table = ReadonlyMap<string, readonly string[]>;
+
+/** A file or folder, and how to read it. */
+export interface Source {
+	readonly path: string;
+	readonly sheet?: string | undefined;
+	readonly stated: StatedFormats;
+}
+
+export type Notify = (notice: string) => void;
+
+/** The whole table is held as text, and the baselines train on it in one thread. */
+export const MAX_CELLS = 10_000_000;
+
+/**
+ * Reads all columns but row names.
+ * @param maxCells the most cells that may be read
+ * @throws AlthingError `data.*`, or `usage.invalid` past the limit
+ */
+export async function readTable(source: Source, maxCells: number, notify: Notify): Promise<Table> {
+	const { path, sheet, stated } = source;
+	const found = await undescribed({ path: resolve(path), sheet, stated }, UNDESCRIBED_READING);
+	for (const warning of found.warnings) notify(warning);
+	const read = [...found.columns.entries()].filter(
+		([, { name, isRowNames }]) => !isRowNames && !found.partial.includes(name),
+	);
+	for (const name of found.partial) notify(`Column "${name}" is left out, because some files lack it.`);
+	if (found.records * read.length > maxCells)
+		throw new AlthingError(
+			"usage.invalid",
+			`The testnet takes at most ${MAX_CELLS.toLocaleString("en")} cells, and ${path} exceeds that. Use a sample of the records, or fewer columns.`,
+		);
+
+	const cells = read.map((): string[] => []);
+	const isCode = read.map(([, { name }]) => {
+		const missingValues = [...(stated.missingValues ?? []), ...(stated.formats?.[name]?.missingValues ?? [])];
+		return missingCodeTest({ name, kind: "category", values: [] }, { missingValues });
+	});
+	await withTexts(found, UNDESCRIBED_READING, async (texts) => {
+		for await (const chunk of texts.chunks(read.map(([place]) => place)))
+			for (const [at, column] of chunk.entries())
+				for (const text of column.map(normalText)) cells[at]!.push(isCode[at]!(text, undefined) ? "" : text);
+	});
+	return new Map(read.map(([, { name }], at) => [normalText(name), cells[at]!]));
+}
+
+/**
+ * Rewrites a file's numbers with a decimal point and its dates as in ISO 8601. The formats are decided on the whole
+ * file, because a small site's share could leave them in doubt. Unreadable cells stay as they are.
+ * @throws AlthingError `data.*`, for example if a format is ambiguous
+ */
+export async function inOneFormat(
+	table: Table,
+	{ path, sheet, stated }: Source,
+	all: readonly FeatureColumn[],
+	notify: Notify,
+): Promise<Table> {
+	const columns = all.filter(({ kind }) => kind === "number" || kind === "date");
+	if (columns.length === 0) return table;
+	const isRead = (name: string) => columns.some((column) => column.name === name);
+	const formats = Object.fromEntries(Object.entries(stated.formats ?? {}).filter(([name]) => isRead(name)));
+	const { location, warnings } = await examined(
+		{ kind: "file", path: resolve(path), sheet, stated: { ...stated, formats } },
+		{
+			name: "testnet",
+			label: { kind: "none" },
+			features: { scale: "none", columns },
+			ignore: [...table.keys()].filter((name) => !isRead(name)),
+		},
+		UNDESCRIBED_READING,
+	);
+	for (const warning of warnings) notify(warning);
+
+	const rewritten = columns.map((column) => {
+		const format = location.formats?.find((one) => normalText(one.column) === column.name);
+		const read = codeOf(column, format);
+		const cells = table.get(column.name)!.map((text) => {
+			const code = read(text);
+			return code === Number.POSITIVE_INFINITY ? text : String(cellOf(column, code) ?? "");
+		});
+		return [column.name, cells] as const;
+	});
+	return new Map([...table, ...rewritten]);
+}
+
+export function rowCount(table: Table): number {
+	return table.values().next().value?.length ?? 0;
+}
+
+export function rowsAt(table: Table, rows: readonly number[]): Table {
+	return new Map([...table].map(([name, cells]) => [name, rows.map((row) => cells[row]!)]));
+}
+
+/** Returns the named columns of several tables, one table below the other. */
+export function stacked(tables: readonly Table[], names: Iterable<string> = tables[0]!.keys()): Table {
+	return new Map([...names].map((name) => [name, tables.flatMap((table) => table.get(name)!)]));
+}
+
+/** Writes a file that only its owner can read. Unlike a report's CSV, it changes no cell to suit spreadsheets. */
+export function writeTable(path: string, table: Table): Promise<void> {
+	const line = (cells: readonly string[]) =>
+		`${cells.map((cell) => (/^[\w.+-]+$/.test(cell) ? cell : `"${cell.replaceAll('"', '""')}"`)).join(",")}\n`;
+	const columns = [...table.values()];
+	const lines = Array.from({ length: rowCount(table) }, (_, row) =>
+		line(columns.map((cells) => cells[row]!)),
+	);
+	return writeFile(path, [line([...table.keys()]), ...lines].join(""), { mode: 0o600 });
+}
