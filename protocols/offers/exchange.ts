@@ -6,8 +6,9 @@ import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { Effects, Machine, PeerId } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
+import type { Capability } from "../version.ts";
 import type { OfferMessage } from "./messages.ts";
-import { decodeOffers, encodeOffers, type OfferList } from "./offerList.ts";
+import { decodeOffers, encodeOffers, type OfferList, withoutEmbeddings } from "./offerList.ts";
 
 /** Repairs lost messages. Changes and new links are acted on without waiting for it. */
 export const REFRESH_MS = 300_000;
@@ -27,6 +28,9 @@ type Collector = EffectCollector<OfferMessage, never, OffersChanged, never>;
 type Ask = Extract<OfferMessage, { kind: "ask" }>;
 type Answer = Extract<OfferMessage, { kind: "answer" }>;
 
+/** Whether a peer's hello omits a capability. */
+type Lacks = (peer: PeerId, capability: Capability) => boolean;
+
 interface Member {
 	held?: { readonly offers: OfferList; readonly hash: Uint8Array } | undefined;
 	/** The serial of the request that it has yet to answer. */
@@ -39,13 +43,16 @@ interface Member {
 
 export class OfferExchange implements Machine<OfferMessage, never, never, OffersChanged, never> {
 	readonly #run: number;
+	readonly #lacks: Lacks;
 	readonly #members = new Map<PeerId, Member>();
 	#own = withHash(encodeOffers(new Map()));
+	#ownWithoutEmbeddings = this.#own;
 	#serial = 0;
 
 	/** @param run a number that differs from that of this node's earlier runs, such as the start time */
-	constructor(run: number) {
+	constructor(run: number, lacks: Lacks) {
 		this.#run = run;
+		this.#lacks = lacks;
 	}
 
 	/** Returns a member's offers, or undefined if it has not sent a valid list. */
@@ -65,6 +72,7 @@ export class OfferExchange implements Machine<OfferMessage, never, never, Offers
 	publish(list: Uint8Array): Step {
 		if (equalBytes(list, this.#own.list)) return {};
 		this.#own = withHash(list);
+		this.#ownWithoutEmbeddings = withHash(encodeOffers(withoutEmbeddings(decodeOffers(list))));
 		return { send: [...this.#members.keys()].map((to) => ({ to, message: { kind: "changed" } })) };
 	}
 
@@ -141,7 +149,8 @@ export class OfferExchange implements Machine<OfferMessage, never, never, Offers
 			return;
 		}
 		const { request, held } = member.unanswered;
-		const list = held !== undefined && equalBytes(held, this.#own.hash) ? undefined : this.#own.list;
+		const own = this.#lacks(peer, "embeddings") ? this.#ownWithoutEmbeddings : this.#own;
+		const list = held !== undefined && equalBytes(held, own.hash) ? undefined : own.list;
 		member.unanswered = undefined;
 		member.mayAnswerAtMs = nowMs + pauseMsAfter(list);
 		step.send(peer, { kind: "answer", request, ...(list && { list }) });

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import { embeddedColumnsOf } from "../../src/data/features/featureColumns.ts";
 import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { type RegisteredSchema, registeredSchemaShape } from "../../src/data/schema.ts";
 import { UnreadMessage } from "../wire.ts";
@@ -52,6 +53,11 @@ export function decodeOffers(encoded: Uint8Array): OfferList {
 		throw pastLimit(`${MAX_POSITIONAL_FEATURES} positional features each`);
 	if (list.some(({ name }, at) => at > 0 && name <= list[at - 1]!.name)) throw malformed();
 	return new Map(list.map(({ name, schema }) => [name, sharedSchema(schema)]));
+}
+
+/** Returns the offers that a build without the capability `embeddings` can read. It would refuse a list with any other. */
+export function withoutEmbeddings(offers: OfferList): OfferList {
+	return new Map([...offers].filter(([, { features }]) => embeddedColumnsOf(features).length === 0));
 }
 
 function requireSmall(root: unknown): void {

@@ -41,7 +41,10 @@ interface Membership {
 
 export class Offers implements OfferService {
 	readonly #options: OffersOptions;
-	readonly #machine = new OfferExchange(Date.now());
+	readonly #machine = new OfferExchange(
+		Date.now(),
+		(peer, capability) => this.#membership?.network.versions?.of(peer).lacks?.includes(capability) ?? false,
+	);
 	readonly #driver: MachineDriver<OfferMessage, never, never, OffersChanged, never>;
 	#membership: Membership | undefined;
 

@@ -2,13 +2,21 @@
 import { isDeepStrictEqual } from "node:util";
 import { PAUSE_MS } from "../../../protocols/offers/exchange.ts";
 import { type OfferMessage, offerMessageSchema } from "../../../protocols/offers/messages.ts";
-import { OfferSimulation, offersWith, PEERS } from "../../protocols/offers/offerSimulation.ts";
+import {
+	OfferSimulation,
+	offersWith,
+	offersWithText,
+	PEERS,
+} from "../../protocols/offers/offerSimulation.ts";
 import type { Run, Target } from "../harness/target.ts";
 
-const latestOf = (index: number) => offersWith(100 + index);
+/** It cannot read text columns, and publishes none. */
+const OLDER = 2;
 
-function start(cheaters: readonly number[]): Run<OfferMessage> {
+function start(cheaters: readonly number[], hasText: boolean): Run<OfferMessage> {
+	const latestOf = (index: number) => (hasText && index !== OLDER ? offersWithText : offersWith)(100 + index);
 	const simulation = new OfferSimulation();
+	if (hasText) simulation.older.add(PEERS[OLDER]!);
 	for (const [index, peer] of PEERS.entries()) {
 		simulation.at(1, () => simulation.publish(peer, offersWith(1 + index)));
 		simulation.at(3 * PAUSE_MS, () => simulation.publish(peer, latestOf(index)));
@@ -22,7 +30,7 @@ function start(cheaters: readonly number[]): Run<OfferMessage> {
 			// A cheater may show each member another list, so only honest members' lists are results.
 			const authors = [...PEERS.keys()].filter((author) => author !== index && !cheaters.includes(author));
 			const held = authors.map((author) => [
-				author,
+				index === OLDER ? `${author} for the older` : author,
 				simulation.machine(PEERS[index]!).offersOf(PEERS[author]!),
 			]);
 			return {
@@ -30,7 +38,10 @@ function start(cheaters: readonly number[]): Run<OfferMessage> {
 				results: Object.fromEntries(held),
 			};
 		},
-		isTrue: (author, offers) => isDeepStrictEqual(offers, latestOf(Number(author))),
+		isTrue(name, offers) {
+			const author = Number.parseInt(name, 10);
+			return isDeepStrictEqual(offers, name.endsWith("older") ? offersWith(100 + author) : latestOf(author));
+		},
 	};
 }
 
@@ -39,5 +50,18 @@ export const target: Target<OfferMessage> = {
 	schemas: [offerMessageSchema],
 	deadlineMs: PAUSE_MS,
 	sampledRuns: 40,
-	scenarios: [{ name: "changing", coalitions: [[0]], guarantees: "result", start }],
+	scenarios: [
+		{
+			name: "changing",
+			coalitions: [[0]],
+			guarantees: "result",
+			start: (cheaters) => start(cheaters, false),
+		},
+		{
+			name: "text",
+			coalitions: [[0], [OLDER]],
+			guarantees: "result",
+			start: (cheaters) => start(cheaters, true),
+		},
+	],
 };

@@ -15,7 +15,19 @@ export function offersWith(largest: number): OfferList {
 	return new Map([["visits", registeredSchemaShape.parse({ name: "visits", features })]]);
 }
 
+/** {@link offersWith}, and an offer with a text column. */
+export function offersWithText(largest: number): OfferList {
+	const encoder = { name: "words", sha256: "ab".repeat(32) };
+	const features = { scale: "unit", columns: { note: { kind: "text", encoder, width: 384 } } };
+	return new Map([
+		["notes", registeredSchemaShape.parse({ name: "notes", features })],
+		...offersWith(largest),
+	]);
+}
+
 export class OfferSimulation extends MachineSimulation<OfferMessage, never, never, OffersChanged> {
+	/** The members that announce no capability. */
+	readonly older = new Set<PeerId>();
 	readonly #machines = new Map<PeerId, OfferExchange>();
 	readonly #published = new Map<PeerId, OfferList>();
 	#runs = 0;
@@ -34,7 +46,7 @@ export class OfferSimulation extends MachineSimulation<OfferMessage, never, neve
 	/** Starts a member, or restarts it with nothing but its own offers. */
 	boot(peer: PeerId): void {
 		if (this.isRunning(peer)) this.crash(peer);
-		const machine = new OfferExchange(this.#runs++);
+		const machine = new OfferExchange(this.#runs++, (other) => this.older.has(other));
 		machine.publish(encodeOffers(this.#published.get(peer) ?? new Map()));
 		this.#machines.set(peer, machine);
 		this.add(peer, machine);
