@@ -8,11 +8,15 @@
  *     backup.json   time and release
  *     node.yaml
  *     sealed/       keystore, journal, journal.archive, version.json, blobs/
+ *     embeddings/   encrypted under keys that are in the journal
+ *     encoders/     public models. A new download or conversion may not have the hash that a schema pins.
  */
 import { constants } from "node:fs";
 import { copyFile, mkdir, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import { embeddingsFolderOf } from "../data/sources/embeddingFile.ts";
+import { encodersFolderOf } from "../encoders/installed.ts";
 import { KEYSTORE_FILE } from "../keystore/keystore.ts";
 import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
 import { syncDirectory } from "../store/directorySync.ts";
@@ -71,8 +75,9 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 		await copyJournal(store, join(unfinished, SEALED));
 		await copyIfThere(join(store, "version.json"), join(unfinished, SEALED, "version.json"));
 		await copyIfThere(join(dataDirectory, CONFIGURATION), join(unfinished, CONFIGURATION));
-		// Copy blobs after the journal: the node writes a blob before any record that refers to it.
+		// These follow the journal, because the node writes each file before any record that refers to it.
 		await copyBlobs(join(store, "blobs"), join(unfinished, SEALED, "blobs"));
+		await copyEmbeddingsAndEncoders(dataDirectory, unfinished);
 		const facts = { format: "althing-backup", version: 1, takenAt, software: VERSION };
 		await writeFile(join(unfinished, BACKUP_FILE), `${JSON.stringify(facts, null, "\t")}\n`, { mode: 0o600 });
 		await syncDirectory(unfinished);
@@ -113,6 +118,31 @@ async function copyBlobs(from: string, to: string): Promise<void> {
 		await mkdir(dirname(target), { recursive: true, mode: 0o700 });
 		await copyIfThere(path, target);
 	}
+}
+
+/**
+ * Copies them from a data directory to a backup, or back. Both have a subfolder for each dataset or encoder. A file that is
+ * still being written is not referred to yet, and a node ignores it.
+ */
+export async function copyEmbeddingsAndEncoders(from: string, to: string): Promise<void> {
+	for (const folderOf of [embeddingsFolderOf, encodersFolderOf])
+		for (const subfolder of await namesIn(folderOf(from))) {
+			const [source, target] = [join(folderOf(from), subfolder), join(folderOf(to), subfolder)];
+			const files = await namesIn(source);
+			if (files.length === 0) continue;
+
+			await mkdir(target, { recursive: true, mode: 0o700 });
+			for (const file of files) await copyIfThere(join(source, file), join(target, file));
+			await syncDirectory(target);
+		}
+}
+
+/** Returns none if there is no such folder. */
+function namesIn(folder: string): Promise<string[]> {
+	return readdir(folder).catch((error: NodeJS.ErrnoException) => {
+		if (error.code === "ENOENT" || error.code === "ENOTDIR") return [];
+		throw error;
+	});
 }
 
 async function copyIfThere(from: string, to: string): Promise<void> {

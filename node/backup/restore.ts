@@ -21,7 +21,7 @@ import { createKeystore, openKeystore } from "../keystore/keystore.ts";
 import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
 import { ENTRY_KIND, MARK_KIND } from "../store/auditLog/tiles.ts";
 import { openStore, rewriteStore, type Store } from "../store/index.ts";
-import { SEALED } from "./backup.ts";
+import { copyEmbeddingsAndEncoders, SEALED } from "./backup.ts";
 
 /**
  * Collections that belong to the organization rather than its membership: datasets, models and privacy
@@ -95,6 +95,7 @@ export async function restore(options: {
 			await mkdir(dirname(to), { recursive: true, mode: 0o700 });
 			await copyFile(from, to);
 		}
+		await copyEmbeddingsAndEncoders(backup, making);
 		const key = former.storeKey;
 		const executed = await executedIn(store, key, former.peer);
 		await rewriteStore(

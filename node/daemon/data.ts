@@ -14,6 +14,7 @@ import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
 import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
 import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
+import { embeddingsFolderOf } from "../data/sources/embeddingFile.ts";
 import { encodersFolderOf } from "../encoders/installed.ts";
 import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
@@ -165,7 +166,7 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 			},
 			copiesFolder: await emptyFolder(join(node.directory, "copies")),
 			encodersFolder: encodersFolderOf(node.directory),
-			embeddingsFolder: join(node.directory, "embeddings"),
+			embeddingsFolder: embeddingsFolderOf(node.directory),
 		},
 		() => node.later.trainers as Trainers,
 		budgets,

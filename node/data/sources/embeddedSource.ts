@@ -103,7 +103,7 @@ function orLost<T>(column: string, read: () => T): T {
 function lost(column: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"data.lost_embeddings",
-		`The embeddings of column "${column}" are missing or damaged, as after a restore. Remove the dataset and add it again. It keeps its budget.`,
+		`The embeddings of column "${column}" are missing or damaged. Remove the dataset and add it again. It keeps its budget.`,
 		{ column },
 		{ cause },
 	);

@@ -28,6 +28,10 @@ export const MAX_CELLS = 2 ** 24 - 1;
 const DIGEST_BYTES = 32;
 const NO_DATA = new Uint8Array();
 
+export function embeddingsFolderOf(dataDirectory: string): string {
+	return join(dataDirectory, "embeddings");
+}
+
 function digestOf(cell: string): string {
 	return hash("sha256", cell, "buffer").toString("latin1");
 }
