@@ -31,11 +31,19 @@ export interface Blocks {
 	readonly packedLength: number;
 }
 
+/** Consecutive inputs of which a record sets at most one. */
+interface Group {
+	readonly first: number;
+	readonly size: number;
+}
+
 export interface Columns extends Blocks {
 	readonly inputs: number;
 	readonly numeric: readonly NumericColumn[];
 	/** The number of categorical columns and missing indicators. Each sets at most one input to 1. */
 	readonly indicators: number;
+	/** All inputs in order. A categorical column is one group, and any other input is its own. */
+	readonly groups: readonly Group[];
 }
 
 /** Limits the length of a round's vector and the work per record. Up to 256 inputs form one block. */
@@ -59,7 +67,12 @@ export function columnsOfSchema({ features, label }: DatasetSchema): Columns {
 			),
 		);
 	const indicators = layout.filter((part) => part.kind !== "scaled" || part.fill !== undefined).length;
-	return { inputs: width, numeric, indicators, ...blocksOf(width) };
+
+	const sizes = new Map(layout.map((part) => [part.first, part.kind === "oneHot" ? part.values + 1 : 1]));
+	const groups: Group[] = [];
+	for (let first = 0; first < width; first += groups.at(-1)!.size)
+		groups.push({ first, size: sizes.get(first) ?? 1 });
+	return { inputs: width, numeric, indicators, groups, ...blocksOf(width) };
 }
 
 export function blocksOf(inputs: number): Blocks {

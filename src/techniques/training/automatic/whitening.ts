@@ -60,22 +60,40 @@ export function diagonalWhitening(columns: Columns, { centers, scales }: Scaling
 	return { matrix, offset, totalVariance, largestVariance: totalVariance };
 }
 
-/** Writes a row's mapped inputs. */
+/**
+ * Writes a row's mapped inputs. It skips the categories that a row lacks and no other zero. A blank row therefore takes at
+ * least as long as a real one, which the padding of cohorts relies on (../local/rehearsal.ts).
+ */
 export function whitenRow(
-	{ blocks, inputs }: Columns,
+	{ blocks, inputs, groups }: Columns,
 	{ matrix, offset }: Whitening,
 	features: Float32Array,
 	row: number,
 	into: Float64Array,
 ): void {
+	const blockSize = blocks[0]!.size;
+	const add = (input: number): void => {
+		const { first, size, matrixAt } = blocks[Math.floor(input / blockSize)]!;
+		const value = features[row * inputs + input]!;
+		for (let j = input, at = matrixAt + (input - first) * (size + 1); j < first + size; j++)
+			into[j]! += value * matrix[at++]!;
+	};
+
 	for (let i = 0; i < inputs; i++) into[i] = -offset[i]!;
-	for (const { first, size, matrixAt } of blocks)
-		for (let i = 0; i < size; i++) {
-			const value = features[row * inputs + first + i]!;
-			if (value === 0) continue;
-			for (let j = first + i, at = matrixAt + i * size + i; j < first + size; j++)
-				into[j]! += value * matrix[at++]!;
-		}
+	for (const { first, size } of groups) {
+		let isSet = false;
+		for (let input = first; input < first + size; input++)
+			if (features[row * inputs + input] !== 0) {
+				add(input);
+				isSet = true;
+			}
+		if (isSet) continue;
+
+		// The matrices are triangular, so a group's longest row is its first or begins a block.
+		add(first);
+		const nextBlock = first - (first % blockSize) + blockSize;
+		if (nextBlock < first + size) add(nextBlock);
+	}
 }
 
 /**
