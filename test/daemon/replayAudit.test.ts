@@ -10,7 +10,7 @@ const SAMPLED = new RegExp(
 	`^(${[
 		"configs/jobs/digits-gossip-private",
 		"configs/jobs/(breast-cancer-vertical.*|garbled-median|spambase-boosted-trees)",
-		"training/(single site|streamed|local steps, FedAvg|spare participant)",
+		"training/(single site|streamed|text|local steps, FedAvg|spare participant)",
 		"trees/single site",
 		"cohort/(streamed network|vanishing learning rate)",
 		"queries/(local.*|exponential mechanism|quantiles|capped)",

@@ -3,7 +3,7 @@ import { RECORD_CAP } from "../harness/neighbours.ts";
 import { until } from "../harness/nodes.ts";
 import { advanceCalendar } from "../process/randomness.ts";
 import { type Case, type CaseOptions, caseOf, type JobFile, jobCase, merged } from "./case.ts";
-import { COMMON_ROWS, clinic, patients } from "./tables.ts";
+import { COMMON_ROWS, clinic, patients, withNotes } from "./tables.ts";
 
 const [classes, numbers, streamed] = [clinic(), clinic("number"), clinic("class", { stream: true })];
 const ALONE = { members: 1 };
@@ -86,6 +86,13 @@ const training = [
 			{ ...ALONE, mustMove: true, isSlow: tables === numbers, only: /training record with extreme/ },
 		),
 	),
+	jobCase(
+		"training/text",
+		withNotes(classes),
+		job("differential_privacy", { model: { kind: "additive" }, training: { rounds: 50 }, privacy: shared }),
+		{ ...ALONE, mustMove: true, only: /record with|first record|duplicate/ },
+	),
+	jobCase("training/text in a federation", withNotes(classes), NETWORK, { isSlow: true }),
 	jobCase("training/regression", numbers, NETWORK),
 	jobCase("training/streamed", streamed, merged(NETWORK, everyRecord)),
 	localSteps("FedAvg", {}),

@@ -93,6 +93,25 @@ export function clinic(
 	};
 }
 
+const WORDS = ["pain", "fever", "calm", "cough", "dizzy", "stable"];
+
+/** Adds a column of free text, whose words are hashed. Some notes are empty, and some are equal. */
+export function withNotes(tables: Tables): Tables {
+	return async (node) => {
+		const { description, header, rows, ...table } = await tables(node);
+		const { features } = description;
+		if (!("columns" in features)) throw new Error(`${description.name} has no named columns.`);
+		const note = { name: "note", kind: "text", width: 8 } as const;
+		const random = seededRandomForTests(node + 200);
+		return {
+			...table,
+			description: { ...description, features: { ...features, columns: [note, ...features.columns] } },
+			header: ["note", ...header],
+			rows: rows.map((row) => [WORDS.filter(() => random() < 0.4).join(" "), ...row]),
+		};
+	};
+}
+
 const MAX_VISITS = 200;
 const INSURERS = ["public", "private"];
 

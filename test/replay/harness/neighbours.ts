@@ -131,6 +131,8 @@ function oddRow(
 		const name = header[place];
 		if (name === key || (label.kind === "class" && name === label.column)) return cell;
 		const kind = columns.find((column) => column.name === name)?.kind ?? "number";
+		if (kind === "text")
+			return cells.text ?? (cells.number === "-1e30" ? `${variant} ${"unheard-of ".repeat(500)}` : cell);
 		if (kind !== "number") return kind === "category" || cells.text === "" ? (cells.text ?? cell) : cell;
 		if (cells.number !== "-1e30") return cells.number ?? cell;
 		return `${(place + (variant >> 1)) % 2 === 0 ? "-" : ""}${1 + variant}e30`;
