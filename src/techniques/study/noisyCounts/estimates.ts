@@ -1,4 +1,5 @@
 /** Counts, shares, quantiles and tests from totals with Gaussian noise of a known size. */
+import { clamp } from "../../../statistics/clamp.ts";
 import { isotonic } from "../../../statistics/isotonic.ts";
 import { dot, invertPositiveDefinite, multiplyVector } from "../../../statistics/matrices.ts";
 import type { HypothesisTest } from "../contract/answer.ts";
@@ -8,10 +9,6 @@ import { chiSquaredTest } from "../survival/curves.ts";
 export const Z_95 = 1.959963984540054;
 /** A count supports an estimate if it is at least this many standard deviations of its noise. */
 export const CLEAR = 4;
-
-export function clamp(value: number, low: number, high: number): number {
-	return Math.max(low, Math.min(high, value));
-}
 
 export function sumOf(values: Iterable<number>): number {
 	let sum = 0;
@@ -65,7 +62,11 @@ export function histogramOf(edges: readonly number[], counts: ArrayLike<number>)
 		total += count;
 		return total;
 	});
-	const below = [0, ...isotonic(running.slice(0, -1)).map((count) => clamp(count, 0, total)), total];
+	const below = [
+		0,
+		...isotonic(running.slice(0, -1)).map((count) => clamp(count, 0, Math.max(0, total))),
+		total,
+	];
 	const valueAt = (count: number) => {
 		const end = below.findIndex((reached, edge) => edge > 0 && reached >= count);
 		if (end < 0) return edges.at(-1)!;

@@ -1,7 +1,9 @@
 /** Chooses the time grid of private Kaplan-Meier curves, from a noised histogram of the follow-up times. */
+
+import { clamp } from "../../../statistics/clamp.ts";
 import { log2, log10, pow } from "../../../statistics/elementary.ts";
 import type { NoisedSum, Steps } from "../contract/analysis.ts";
-import { clamp, occupiedHistogram } from "../noisyCounts/estimates.ts";
+import { occupiedHistogram } from "../noisyCounts/estimates.ts";
 import { type Summing, sumOfRows } from "../noisyCounts/rowSums.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
 import type { SurvivalRecords } from "../survival/survivalRecords.ts";

@@ -1,9 +1,11 @@
 /** Kaplan-Meier curves and the log-rank test from counts with Gaussian noise, by the delta method. */
+
+import { clamp } from "../../../statistics/clamp.ts";
 import { log } from "../../../statistics/elementary.ts";
 import { isotonic } from "../../../statistics/isotonic.ts";
 import { addOuterProduct, dot, packedLength, unpackUpper } from "../../../statistics/matrices.ts";
 import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
-import { CLEAR, clamp, shareInterval, shownCount, sumOf, waldTest } from "../noisyCounts/estimates.ts";
+import { CLEAR, shareInterval, shownCount, sumOf, waldTest } from "../noisyCounts/estimates.ts";
 import { type GroupCounts, numbersAtRisk } from "../survival/curves.ts";
 
 /** The curve before it is made monotone, with its variances. */
@@ -37,7 +39,11 @@ function productLimit(counts: GroupCounts, noise: number): Step[] {
 		greenwood = (1 - hazard) * (greenwood * (1 - hazard) + (survival ** 2 * hazard) / risk);
 		survival *= 1 - hazard;
 		// Without noise, the effective sample size lies between the current and the first number at risk.
-		const sampling = clamp(greenwood / (survival * (1 - survival)) || 0, 1 / risks[0]!, 1 / risk);
+		const sampling = clamp(
+			greenwood / (survival * (1 - survival)) || 0,
+			1 / risks[0]!,
+			1 / Math.min(risk, risks[0]!),
+		);
 		return { survival, sampling, noiseVariance: noise ** 2 * dot(gradient, gradient) };
 	});
 }

@@ -2,11 +2,12 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { clamp } from "../../../statistics/clamp.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { Prospect } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { CLEAR, clamp, shownIfClear, sumOf } from "../noisyCounts/estimates.ts";
+import { CLEAR, shownIfClear, sumOf } from "../noisyCounts/estimates.ts";
 import { type Summing, sumOfRows, weightedPersons } from "../noisyCounts/rowSums.ts";
 import type { GroupCounts } from "../survival/curves.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";

@@ -1,8 +1,9 @@
 /** One column within one group, from noised totals. */
+
+import { clamp } from "../../../../statistics/clamp.ts";
 import type { LevelSummary, NumberSummary } from "../../contract/answer.ts";
 import {
 	CLEAR,
-	clamp,
 	histogramOf,
 	shareInterval,
 	shownCount,
