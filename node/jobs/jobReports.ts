@@ -137,6 +137,7 @@ export class JobReports {
 			self,
 			connected,
 			answers,
+			isLeftToPerson: this.#parts.decisions.isLeftToPerson(job),
 			wait,
 			queue: this.#parts.slots.queue,
 			shortfall: this.#parts.progress.shortfall(job) ?? this.#parts.progress.ownHindrance(job),

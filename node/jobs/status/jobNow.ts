@@ -12,6 +12,8 @@ interface Known {
 	/** Includes this node. */
 	readonly connected: ReadonlySet<PeerId>;
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
+	/** Whether a person here must decide. Not while the node applies its policy. */
+	readonly isLeftToPerson: boolean;
 	/** Jobs that wait for a slot here, in order. */
 	readonly queue: readonly string[];
 	/** Set if the job needs an absent or former member (runtime/departures.ts), or this one cannot contribute. */
@@ -84,6 +86,12 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 			? { step: "start", awaited: [], message: "This organization is joining the job." }
 			: waiting("approval", [self], "decide whether to join the running job", job, known);
 	}
+	if (!answers.has(self) && !known.isLeftToPerson)
+		return {
+			step: "preparation",
+			awaited: [self],
+			message: "This node is checking the job against its policy.",
+		};
 	const accepted = members.filter((peer) => answers.get(peer)?.accept);
 	const needed = job.agreement.acceptancesNeeded;
 	if (accepted.length < needed) {

@@ -41,6 +41,8 @@ const world = new SimulatedWorld({ clock: realClock, seed: 1 });
 const fatal: unknown[] = [];
 let nodes: Awaited<ReturnType<typeof openNode>>[];
 let directory: string;
+/** The last member plans no job before this. */
+let mayPlan = Promise.resolve();
 
 /** A member that runs one job at a time, approves by hand, and whose contributions take until `finish`. */
 async function openNode(self: SigningKey) {
@@ -53,6 +55,7 @@ async function openNode(self: SigningKey) {
 	const { promise: finished, resolve: finish } = Promise.withResolvers<void>();
 	const run = async (task: WorkerTask) => {
 		if (task.kind === "site" && task.name === "contribute") await finished;
+		if (self.peer === peers[3]) await mayPlan;
 		return onThisThread(task);
 	};
 	const options = jobsOptions({
@@ -102,6 +105,16 @@ function untilWaiting(at: number, job: string, step: string, awaited: readonly n
 		return now!;
 	}, PATIENCE);
 }
+
+it("waits for no person's decision while the node still applies its policy", async () => {
+	const { promise, resolve } = Promise.withResolvers<void>();
+	mayPlan = promise;
+	const { id: job } = await nodes[0]!.jobs.submit({ spec: SPEC });
+	const { message } = await untilWaiting(3, job, "preparation", [3]);
+	expect(message).toBe("This node is checking the job against its policy.");
+	resolve();
+	await untilWaiting(3, job, "approval", [1, 2, 3]);
+});
 
 async function started(): Promise<string> {
 	const { id: job } = await nodes[0]!.jobs.submit({ spec: SPEC });
