@@ -14,6 +14,7 @@ CURVES <- c(evaluationLoss = "loss", accuracy = "accuracy", meanError = "off by"
 althing_follow <- function(node, job, plot = interactive()) {
   shown <- character()
   invisible(until_ended(node, job, function(detail) {
+    detail$history <- smoothed(detail$history)
     rounds <- vapply(unclass(detail$history), round_text, "", detail)
     final <- if (!is.null(detail$finalEvaluation)) round_text(detail$finalEvaluation, detail, "final model")
     lines <- setdiff(c(rounds, final, state_text(detail)), shown)
@@ -55,6 +56,10 @@ round_text <- function(one, job, title = sprintf("round %d", one$round + 1L)) {
   known <- setdiff(intersect(names(CURVES), names(one)), c(noisy_curves(one), if (isExact) "epsilonSpent"))
   texts <- vapply(known, function(name) estimate_text(one[[name]], one[[paste0(name, "Interval")]]), "")
   figures <- c(if (isTRUE(one$tooNoisy)) "metrics too noisy to show", paste(CURVES[known], texts))
+  if (!is.null(one[["errorCap"]]) && !isTRUE(one$tooNoisy)) {
+    figures <- c(figures, sprintf("errors capped at %.3g", one[["errorCap"]]))
+  }
+  if (!is.null(one[["smoothedPoints"]])) figures <- c(figures, sprintf("mean of %d evaluations", one$smoothedPoints))
   if (isExact) figures <- c(figures, "exact, no differential privacy")
   paste(c(title, sprintf("%d organizations", length(one$survivors)), figures), collapse = ", ")
 }

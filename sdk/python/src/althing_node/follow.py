@@ -7,6 +7,7 @@ import sys
 from typing import TYPE_CHECKING, Any, Callable, Mapping, Sequence, cast
 
 from .extras import require
+from .smoothing import smoothed
 
 if TYPE_CHECKING:
     from .connection import Node
@@ -22,6 +23,8 @@ EXACT = "exact, no differential privacy"
 
 def follow(node: Node, job: str) -> JobDetail:
     """Shows each round as it is agreed, and returns the job when it ends.
+
+    Rounds that are mostly noise are shown as means of several, or without figures. The job keeps each round's own.
 
     Raises:
         AlthingError: `job.not_found`, or any error of `Node.events`.
@@ -54,7 +57,7 @@ def _line() -> Callable[[JobDetail], None]:
     shown: set[str] = set()
 
     def show(job: JobDetail) -> None:
-        lines = [_round_text(_figures(one, job)) for one in job["history"]]
+        lines = [_round_text(_figures(one, job)) for one in smoothed(job["history"])]
         for line in [*lines, *_final_texts(job), _state_text(job)]:
             if line not in shown:
                 print(line, flush=True)
@@ -94,6 +97,10 @@ def _metrics_text(one: Mapping[str, Any]) -> str:
     for name, title in SKILLS.items():
         if _shows(one, name):
             figures.append(f"{title} {_estimate_text(one[name], one.get(f'{name}Interval'))}")
+    if "errorCap" in one and not one.get("tooNoisy"):
+        figures.append(f"errors capped at {one['errorCap']:.3g}")
+    if "smoothedPoints" in one:
+        figures.append(f"mean of {one['smoothedPoints']} evaluations")
     if one.get("tooNoisy"):
         figures.insert(0, "metrics too noisy to show")
     if "epsilonSpent" not in one:
@@ -125,7 +132,7 @@ def _plot() -> Callable[[JobDetail], None]:
     shown = display(figure, display_id=True)
 
     def show(job: JobDetail) -> None:
-        history = [_figures(one, job) for one in job["history"]]
+        history = [_figures(one, job) for one in smoothed(job["history"])]
         final = job.get("finalEvaluation")
         evaluated = [*history, _figures(final or {}, job)]
         names = [name for name in CURVES if any(_shows(one, name) for one in evaluated)][:3]

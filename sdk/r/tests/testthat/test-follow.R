@@ -10,6 +10,22 @@ test_that("a noisy metric is printed with its interval, or left out", {
   expect_match(round_text(history[[2]], job), "accuracy 0.77 (0.70 to 0.84)", fixed = TRUE)
 })
 
+test_that("rounds that are mostly noise are shown as means, or without figures", {
+  noisy <- Map(function(round, accuracy) {
+    ends <- I(c(accuracy - 0.2, min(1, accuracy + 0.2)))
+    list(round = round, survivors = list("a"), epsilonSpent = 1, accuracy = accuracy, accuracyInterval = ends)
+  }, 0:3, c(0.68, 1, 0.84, 0.8))
+  job <- list(id = "3f2a", name = "visits", state = "completed", promise = list(epsilon = 1), history = noisy)
+  node <- list(job = list(show = function(...) job))
+  lines <- capture.output(returned <- althing_follow(node, "3f2a", plot = FALSE))
+  expect_match(lines[1:2], "too noisy to show, epsilon 1$")
+  expect_match(lines[3], "accuracy 0.84 (0.72 to 0.96), epsilon 1, mean of 3 evaluations", fixed = TRUE)
+  expect_match(lines[4], "accuracy 0.88 (0.76 to 1.00)", fixed = TRUE)
+  expect_identical(returned, job)
+  expect_identical(smoothed(history), history)
+  expect_equal(as.data.frame.althing_rows(smoothed(noisy))$accuracyLow[3], 0.84 - 0.2 / sqrt(3))
+})
+
 test_that("intervals become columns, and bands in plots", {
   rounds <- as.data.frame.althing_rows(history)
   expect_identical(rounds$accuracyLow, c(NA, 0.701, 0.73))
