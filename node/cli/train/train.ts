@@ -11,8 +11,9 @@ import { isAddress } from "../../data/sources/address.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Session } from "../common/session.ts";
 import { qualityWarnings } from "./baseline.ts";
+import { firstAccepted } from "./chosenModel.ts";
 import { medianRows, noisyCounts } from "./countQuery.ts";
-import { type ModelFlags, statedModel } from "./models.ts";
+import { type StatedModel, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
 import { prepare } from "./registration.ts";
 import { balanceOf, completed } from "./result/following.ts";
@@ -75,28 +76,29 @@ async function sizedJob(run: Run, prepared: Prepared, size: Size) {
 	const { options, warnings } = run;
 	const { dataset, schema, stream } = prepared;
 	const rowsPerPerson = options.rowsPerPerson ?? (await medianRows(run, prepared));
-	const tried = async (flags: ModelFlags) => {
-		const spec = jobFor({ ...options, ...flags, rowsPerPerson }, prepared, size);
-		try {
-			await check(run, prepared, { dataset, spec, stream });
-			return { spec };
-		} catch (error) {
-			if (!(error instanceof AlthingError) || error.code === "data.needs_stream") throw error;
-			return { refusal: error.message };
-		}
+	const checkedJob = async ({ kind }: StatedModel) => {
+		const spec = jobFor({ ...options, model: kind, rowsPerPerson }, prepared, size);
+		await check(run, prepared, { dataset, spec, stream });
+		return spec;
 	};
+	const isRefusal = (error: unknown): error is Error =>
+		error instanceof AlthingError && error.code !== "data.needs_stream";
 
-	if (statedModel(options) === undefined) {
-		const { spec, refusal } = await tried({ model: "additive" });
-		if (spec !== undefined) return spec;
-		warnings.push(`A linear model was trained, because the default model was refused. ${refusal}`);
+	try {
+		const { job, model, reason, refusal } = await firstAccepted(schema, options, checkedJob, isRefusal);
+		if (statedModel(options) === undefined && model.kind !== "additive")
+			warnings.push(`A linear model was trained, because ${reason}. ${refusal?.message ?? ""}`.trim());
+		return job;
+	} catch (error) {
+		if (!isRefusal(error)) throw error;
+		if (statedModel(options) === undefined)
+			warnings.push(
+				`A linear model was trained, because an additive model would be refused. ${error.message}`,
+			);
+		if (schema.derivation !== undefined)
+			warnings.push(
+				`The settings follow the size of the whole file, because those for the cohort were refused. ${error.message}`,
+			);
+		return jobFor(options, prepared);
 	}
-
-	const { spec, refusal } = await tried({});
-	if (spec !== undefined) return spec;
-	if (schema.derivation !== undefined)
-		warnings.push(
-			`The settings follow the size of the whole file, because those for the cohort were refused. ${refusal}`,
-		);
-	return jobFor(options, prepared);
 }

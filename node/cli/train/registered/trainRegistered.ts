@@ -8,15 +8,15 @@ import type { RpcClient } from "../../../rpc/client.ts";
 import type { Session } from "../../common/session.ts";
 import { printable, quoted, shortId } from "../../common/text.ts";
 import { qualityWarnings } from "../baseline.ts";
+import { firstAccepted } from "../chosenModel.ts";
 import { omittedLabelWarnings, trainedSchema } from "../cohort.ts";
-import { linearModel, statedModel } from "../models.ts";
+import { linearModel, type StatedModel, statedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 import { requireOutputFolder } from "../outputFolder.ts";
 import { balanceOf, completed, refusalsIn } from "../result/following.ts";
 import { exported, type Trained } from "../result/trainedModel.ts";
 import { charging, READING, type Run, withCost } from "../run.ts";
 import { type CheckedJob, checked, fitted, RefusedJob, registeredJob } from "./checkedJob.ts";
-import { chosenModels } from "./chosenModel.ts";
 
 interface DatasetRun extends Pick<Run, "client" | "out" | "spent"> {
 	readonly options: DatasetOptions;
@@ -78,22 +78,17 @@ async function schemaFor({ client, options }: DatasetRun): Promise<DatasetSchema
 async function chosenJob({ client, options }: DatasetRun, schema: DatasetSchema): Promise<Chosen> {
 	const stated = statedModel(options);
 	const first = await checked(client, registeredJob(schema, stated ?? linearModel(schema), options));
-	const models = stated ? [{ model: stated, reason: "you asked for it" }] : chosenModels(schema, options);
-	let refusal: unknown;
-	for (const { model, reason } of models)
-		try {
-			const isChecked = model.kind === first.job.model.kind && model.kind !== "additive";
-			const job = isChecked
-				? first
-				: await checked(client, registeredJob(schema, model, options, first.cost));
-			return { ...(await fitted(client, job)), reason };
-		} catch (error) {
-			// One person's rows can decide this refusal, and the kind of model would publish it.
-			const dependsOnRows = schema.person !== undefined && hasCode(error, "policy.memory");
-			if (!(error instanceof RefusedJob) || dependsOnRows) throw error;
-			refusal = error;
-		}
-	throw refusal;
+	const checkedJob = async (model: StatedModel) => {
+		const isChecked = model.kind === first.job.model.kind && model.kind !== "additive";
+		const job = isChecked ? first : await checked(client, registeredJob(schema, model, options, first.cost));
+		return await fitted(client, job);
+	};
+	// One person's rows can decide a refusal for memory.
+	const isRefusal = (error: unknown): error is Error =>
+		error instanceof RefusedJob && !(schema.person !== undefined && hasCode(error, "policy.memory"));
+
+	const { job, reason } = await firstAccepted(schema, options, checkedJob, isRefusal);
+	return { ...job, reason };
 }
 
 /** Submits the job, and returns its id once it has completed. */
