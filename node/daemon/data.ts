@@ -190,8 +190,8 @@ function createModels(
 		signature: async (jobId) => later.keyUses?.signatureOf({ kind: "model", jobId }),
 		attached: (hash) => later.trainers?.startWith(hash),
 		largestStartBytes: config.network.limits.maximumPayloadMiB * MiB,
-		predict: async (spec, parameters, features) =>
-			answerOf(await pool.run({ kind: "predict", spec, parameters, features }), "predictions").outputs,
+		predict: async (spec, parameters, features, form = "predict") =>
+			answerOf(await pool.run({ kind: "predict", form, spec, parameters, features }), "predictions").outputs,
 		onTrees: async (task) => answerOf(await pool.run({ kind: "trees", task }), "trees").answer,
 		header: ({ set, description }) => {
 			const own = datasets.get(set);

@@ -28,6 +28,7 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 	return {
 		job: { name: job.name, id: job.jobId },
 		federation: { name: job.federation, members: facts.participants },
+		...(!isTreeJob(spec) && { modelKind: spec.model.kind }),
 		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
 			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isSingleOrganization ? "at the organization" : `with the ${facts.participants} participants`}.`,

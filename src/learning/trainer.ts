@@ -51,6 +51,7 @@ function elsewhere(count: number): EngineTrainer {
 		evaluate: refuse,
 		scoreRows: refuse,
 		predict: refuse,
+		logits: refuse,
 		dispose: async () => {},
 	};
 }

@@ -36,6 +36,7 @@ export class PaddedModel {
 			evaluate: (...given) => this.timed(() => trainer.evaluate(...given)),
 			scoreRows: (...given) => this.timed(() => trainer.scoreRows(...given)),
 			predict: (...given) => this.timed(() => trainer.predict(...given)),
+			logits: (...given) => this.timed(() => trainer.logits(...given)),
 			dispose: () => trainer.dispose(),
 		};
 	}

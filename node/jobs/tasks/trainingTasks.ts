@@ -28,6 +28,7 @@ export type WorkerTask =
 	/** Runs a model on features, which needs a training engine. */
 	| {
 			readonly kind: "predict";
+			readonly form: "predict" | "logits";
 			readonly spec: ResolvedJobSpec;
 			readonly parameters: Float32Array;
 			readonly features: Float32Array;

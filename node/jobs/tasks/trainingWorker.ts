@@ -85,7 +85,7 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			const model = modelOf(task.spec);
 			const trainer = await createTrainer({ model });
 			try {
-				const outputs = await trainer.predict(task.parameters, task.features);
+				const outputs = await trainer[task.form](task.parameters, task.features);
 				return { result: { kind: "predictions", outputs } };
 			} finally {
 				await trainer.dispose();

@@ -2,11 +2,14 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
-import { networkEffects, whyUnexplained } from "../../../src/techniques/evaluation/networkEffects.ts";
+import {
+	networkEffects,
+	scoresOf,
+	whyUnexplained,
+} from "../../../src/techniques/evaluation/networkEffects.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { toMeasuredForm } from "../../../src/techniques/training/quality/networkOutputs.ts";
 import { typicalInputs } from "../../../src/techniques/training/quality/typicalInputs.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { figuresOf } from "../../../src/techniques/trees/explanation/pictures.ts";
@@ -19,7 +22,7 @@ export interface ExplainedNetwork {
 	readonly state: GlobalState;
 	/** Column names for a schema that gives only a count. */
 	readonly header: readonly string[];
-	readonly predict: (features: Float32Array) => Promise<Float32Array>;
+	readonly logits: (features: Float32Array) => Promise<Float32Array>;
 }
 
 export async function networkFigures(network: ExplainedNetwork): Promise<Figure[]> {
@@ -45,7 +48,7 @@ export async function exportedExplanation(
 }
 
 /** Returns the effects, or why there are none. */
-async function explained({ spec, state, header, predict }: ExplainedNetwork) {
+async function explained({ spec, state, header, logits }: ExplainedNetwork) {
 	const { data, personalization } = spec;
 	if (keepsOwnLayers(personalization) || clustersOf(personalization) > 1)
 		return "each organization uses its own version of the model";
@@ -54,7 +57,8 @@ async function explained({ spec, state, header, predict }: ExplainedNetwork) {
 
 	const named = { ...data.description, features: withNames(data.description.features, header) };
 	try {
-		const outputs = async (features: Float32Array) => toMeasuredForm(spec)(await predict(features));
+		const outputs = async (features: Float32Array) =>
+			scoresOf(modelOf(spec), data.description, await logits(features));
 		return (
 			(await networkEffects(named, typicalInputs(data.description, state), outputs)) ??
 			"the model's outputs are not finite"

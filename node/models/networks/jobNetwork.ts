@@ -43,6 +43,7 @@ export interface NetworkOptions extends HeaderOptions {
 		spec: ResolvedJobSpec,
 		parameters: Float32Array,
 		features: Float32Array,
+		form?: "predict" | "logits",
 	) => Promise<Float32Array>;
 	/** Returns this organization's encoded local state for a job. */
 	readonly own: (jobId: string) => Promise<Uint8Array | undefined>;
@@ -125,7 +126,7 @@ export class JobNetwork implements JobModel {
 			spec,
 			state,
 			header,
-			predict: (features) => this.#options.predict(spec, state.parameters, features),
+			logits: (features) => this.#options.predict(spec, state.parameters, features, "logits"),
 		};
 	}
 

@@ -108,6 +108,10 @@ export class BatchedTrainer implements EngineTrainer {
 	}
 
 	async predict(parameters: Float32Array, features: Float32Array): Promise<Float32Array> {
+		return predictionsFromLogits(this.#model, await this.logits(parameters, features));
+	}
+
+	async logits(parameters: Float32Array, features: Float32Array): Promise<Float32Array> {
 		const rows = features.length / this.#model.inputs;
 		const batch = { features, labels: new Float32Array(Math.ceil(rows)), rows };
 		this.#check(parameters, batch);
@@ -116,7 +120,7 @@ export class BatchedTrainer implements EngineTrainer {
 		await this.#inChunks("logits", parameters, batch, UNCLIPPED, (outputs, chunk) => {
 			logits.set(outputs.logits.subarray(0, chunk.rows * width), chunk.start * width);
 		});
-		return predictionsFromLogits(this.#model, logits);
+		return logits;
 	}
 
 	async dispose(): Promise<void> {

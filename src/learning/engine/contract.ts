@@ -61,6 +61,8 @@ export type TakeScore = (loss: number, score: number) => void;
 
 /** The node's own trainer. */
 export interface EngineTrainer extends Trainer {
+	/** As {@link Trainer.predict}, but before the output function, which rounds a large logit to a probability of 1. */
+	logits(parameters: Float32Array, features: Float32Array): Promise<Float32Array>;
 	/** Passes each row's terms of {@link Trainer.evaluate} to `take`, in order. */
 	scoreRows(parameters: Float32Array, batch: Batch, lossBound: number, take: TakeScore): Promise<void>;
 }

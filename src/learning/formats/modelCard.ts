@@ -6,7 +6,7 @@
 
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { EXACT_TEXT, type StatedDisclosure } from "../../audit/statedDisclosure.ts";
-import { modelHash, parameterCount, parametersHash, type Task } from "../model.ts";
+import { modelHash, outputUnits, parameterCount, parametersHash, type Task } from "../model.ts";
 import type { TrainedModel } from "./trainedModel.ts";
 
 interface PrivacySpent {
@@ -37,6 +37,8 @@ interface CardQuality {
 export interface ModelCardFacts {
 	readonly job: { readonly name: string; readonly id: string };
 	readonly federation: { readonly name: string; readonly members: number };
+	/** The `model.kind` of the job that trained a network. A tree model's description has its own. */
+	readonly modelKind?: string;
 	readonly rounds: { readonly completed: number; readonly planned: number };
 	readonly data: {
 		readonly description: string;
@@ -115,6 +117,19 @@ export function modelCardJson({ explanation: _, ...card }: ModelCard<object>): s
 	return `${JSON.stringify({ ...card, quality }, null, "\t")}\n`;
 }
 
+const TASKS: Readonly<Record<Task, string>> = {
+	regression: "regression",
+	binary: "binary classification",
+	multiclass: "multiclass classification",
+};
+
+/** The kinds whose names do not explain them. */
+const KINDS: Readonly<Record<string, string>> = {
+	additive:
+		"additive: a sum of one curve or table for each column, and of a few interactions between two columns",
+	trainer: "computed by the organizations' own trainers",
+};
+
 /** A network's card, as {@link cardMarkdown} writes it. */
 export function modelCardMarkdown(card: ModelCard): string {
 	const layers = card.model.layers.map((layer) =>
@@ -124,9 +139,14 @@ export function modelCardMarkdown(card: ModelCard): string {
 				? layer.function
 				: layer.kind,
 	);
+	// Two classes may be stored as a softmax of two outputs.
+	const isBinary = card.model.tensors === undefined && outputUnits(card.model) === 2;
 	return cardMarkdown(
-		card,
-		["Layers", [`${card.model.inputs} inputs`, ...layers].join(", ")],
+		isBinary ? { ...card, model: { task: "binary" } } : card,
+		[
+			card.modelKind === "additive" ? "Stored as" : "Layers",
+			[`${card.model.inputs} inputs`, ...layers].join(", "),
+		],
 		card.explanation ?? [],
 	);
 }
@@ -158,7 +178,10 @@ export function cardMarkdown(
 						: `${card.federation.name} (${card.federation.members} members)`,
 				],
 				["Rounds", `${card.rounds.completed} of ${card.rounds.planned}`],
-				["Task", card.model.task],
+				["Task", TASKS[card.model.task]],
+				...(card.modelKind === undefined
+					? []
+					: [["Model", KINDS[card.modelKind] ?? card.modelKind.replaceAll("_", " ")]]),
 				structure,
 				["Parameters", String(card.parameterCount)],
 				["Backend", card.backend],

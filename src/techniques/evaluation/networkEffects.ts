@@ -5,9 +5,10 @@
 import type { Interval } from "../../charts/scales.ts";
 import { type ColumnInputs, FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { unitOf } from "../../learning/formats/describedRecords.ts";
+import { sum } from "../../learning/measures/arithmetic.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
-import { type Model, parameterCount } from "../../learning/model.ts";
-import type { Predict } from "../training/quality/networkOutputs.ts";
+import { type Model, outputUnits, parameterCount } from "../../learning/model.ts";
 import type { TypicalInputs } from "../training/quality/typicalInputs.ts";
 import { Captions, type ExplainedBins } from "../trees/explanation/captions.ts";
 import { axisOf, centred, type Explanation } from "../trees/explanation/effects.ts";
@@ -19,8 +20,6 @@ const MAX = { inputs: 2 ** 23, work: 2 ** 32 };
 /** The distance of a quantile from a whole number that it stands for, and of tied ones from each other over the bounds. */
 const NEAR_WHOLE = 0.05;
 const TIED = 1e-3;
-/** Outputs are float32, which resolves no smaller distance from a probability of 1. */
-const MIN_PROBABILITY = 1e-7;
 
 /** A column's cells, the last of which is for missing or unlisted values, and a code for each. */
 interface ProbedColumn extends ExplainedBins {
@@ -47,13 +46,14 @@ function cellCount(part: ColumnInputs): number {
 
 /**
  * Returns the effects in descending order of importance. Requires that {@link whyUnexplained} has no objection.
+ * @param score returns what {@link scoresOf} does
  * @returns undefined if the network's outputs are not finite
- * @throws what `predict` throws
+ * @throws what `score` throws
  */
 export async function networkEffects(
 	description: DatasetSchema,
 	typical: TypicalInputs,
-	predict: Predict,
+	score: (features: Float32Array) => Promise<Float64Array>,
 ): Promise<{ readonly explanation: Explanation; readonly captions: Captions } | undefined> {
 	const encoder = new FeatureEncoder(description.features);
 	const columns = encoder.layout.map((_, column) => probedColumn(encoder, column, typical));
@@ -67,14 +67,14 @@ export async function networkEffects(
 		encoder.write(column, code, features, row * encoder.width);
 	}
 
-	const outputs = await predict(features);
+	const outputs = await score(features);
 	if (!outputs.every(Number.isFinite)) return undefined;
 
 	const classes = description.label.kind === "class" ? description.label.classes.length : 0;
 	const width = widthOf({ classes });
 	let row = 0;
 	const effects = columns.flatMap((probed, column) => {
-		const scores = probed.codes.map(() => scoresOf(classes, outputs.subarray(row * width, ++row * width)));
+		const scores = probed.codes.map(() => outputs.subarray(row * width, ++row * width));
 		if (scores.length === 0) return [];
 		const byOutput = Array.from({ length: width }, (_, output) => scores.map((cell) => cell[output]!));
 		return [centred([axisOf(column, probed, String)], byOutput).effect];
@@ -91,14 +91,22 @@ export async function networkEffects(
 	};
 }
 
-/** Returns the value, the log-odds, or each class's logit less their mean. */
-function scoresOf(classes: number, outputs: Float64Array): number[] {
-	if (classes === 0) return [...outputs];
-	const logOf = (probability: number) => Math.log(Math.max(MIN_PROBABILITY, probability));
-	if (classes === 2) return [logOf(outputs[0]!) - logOf(1 - outputs[0]!)];
-	const logs = Array.from(outputs, logOf);
-	const mean = logs.reduce((sum, value) => sum + value, 0) / classes;
-	return logs.map((value) => value - mean);
+/** Converts a network's logits to each row's value in the label's unit, its log-odds, or its logits less their mean. */
+export function scoresOf(model: Model, description: DatasetSchema, logits: Float32Array): Float64Array {
+	const units = outputUnits(model);
+	const { factor, offset } = unitOf(description) ?? { factor: 1, offset: 0 };
+	if (units === 1) return Float64Array.from(logits, (logit) => factor * logit + offset);
+
+	const rows = Array.from({ length: logits.length / units }, (_, row) => [
+		...logits.subarray(row * units, (row + 1) * units),
+	]);
+	if (units === 2) return Float64Array.from(rows, ([first, second]) => second! - first!);
+	return Float64Array.from(
+		rows.flatMap((row) => {
+			const mean = sum(row) / units;
+			return row.map((logit) => logit - mean);
+		}),
+	);
 }
 
 function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalInputs): ProbedColumn {

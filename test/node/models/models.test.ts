@@ -92,10 +92,11 @@ async function predict(
 	spec: ResolvedJobSpec,
 	parameters: Float32Array,
 	features: Float32Array,
+	form: "predict" | "logits" = "predict",
 ): Promise<Float32Array> {
 	const model = modelOf(spec);
 	const trainer = await createTrainer({ model });
-	const outputs = await trainer.predict(parameters, features);
+	const outputs = await trainer[form](parameters, features);
 	await trainer.dispose();
 	return outputs;
 }
@@ -320,7 +321,12 @@ describe("files", () => {
 
 	test("a network whose outputs are not finite is exported without effects", async () => {
 		await finish(0);
-		models = new Models({ ...noTrees, store, own, predict: async () => Float32Array.of(Number.NaN) });
+		models = new Models({
+			...noTrees,
+			store,
+			own,
+			predict: async (...given) => (await predict(...given)).fill(Number.NaN),
+		});
 		expect(await textOf("model-card.md")).toContain("not drawn, because the model's outputs are not finite");
 	});
 

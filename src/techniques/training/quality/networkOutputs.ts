@@ -15,15 +15,12 @@ export const PREDICTED_ROWS = 256;
 export type Predict = (features: Float32Array) => Promise<Float64Array>;
 
 export function networkOutputs(spec: ResolvedJobSpec, trainer: Trainer, parameters: Float32Array): Predict {
-	const convert = toMeasuredForm(spec);
-	return async (features) => convert(await trainer.predict(parameters, features));
-}
-
-/** Returns the map from what a trainer predicts to what {@link Predict} returns. */
-export function toMeasuredForm(spec: ResolvedJobSpec): (outputs: Float32Array) => Float64Array {
 	const model = modelOf(spec);
 	const { factor, offset } = unitOf(spec.data.description) ?? { factor: 1, offset: 0 };
-	return (outputs) => Float64Array.from(measuredOutputs(model, outputs), (value) => factor * value + offset);
+	return async (features) => {
+		const outputs = measuredOutputs(model, await trainer.predict(parameters, features));
+		return Float64Array.from(outputs, (value) => factor * value + offset);
+	};
 }
 
 /**

@@ -6,7 +6,12 @@ import {
 	modelCardJson,
 	modelCardMarkdown,
 } from "../../../../src/learning/formats/modelCard.ts";
-import { parametersHash, softmaxRegression } from "../../../../src/learning/model.ts";
+import {
+	multilayerPerceptron,
+	parameterCount,
+	parametersHash,
+	softmaxRegression,
+} from "../../../../src/learning/model.ts";
 
 const model = softmaxRegression(2, 3);
 const parameters = new Float32Array(9).fill(0.5);
@@ -77,4 +82,16 @@ describe("model card", () => {
 			expect.objectContaining({ code: "learning.parameter_count" }),
 		);
 	});
+});
+
+test("names an additive model, and calls two classes binary", () => {
+	const cardOf = (classes: number) => {
+		const stored = multilayerPerceptron(2, [3], classes, "relu");
+		const trained = { model: stored, parameters: new Float32Array(parameterCount(stored)) };
+		return modelCardMarkdown(createModelCard(trained, { ...facts, modelKind: "additive" }));
+	};
+	expect(cardOf(2)).toMatch(
+		/Task \| binary classification.*\n.*Model \| additive: .*\n.*Stored as \| 2 inputs/,
+	);
+	expect(cardOf(3)).toContain("| Task | multiclass classification |");
 });

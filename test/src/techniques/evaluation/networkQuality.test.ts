@@ -5,9 +5,14 @@ import { collectParts } from "../../../../src/data/collect.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { splitterOf } from "../../../../src/data/split/split.ts";
 import { QualityTally } from "../../../../src/learning/measures/quality/qualityTally.ts";
+import { softmaxRegression } from "../../../../src/learning/model.ts";
 import { createTrainer } from "../../../../src/learning/trainer.ts";
 import { exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";
-import { networkEffects, whyUnexplained } from "../../../../src/techniques/evaluation/networkEffects.ts";
+import {
+	networkEffects,
+	scoresOf,
+	whyUnexplained,
+} from "../../../../src/techniques/evaluation/networkEffects.ts";
 import { qualityQuery } from "../../../../src/techniques/evaluation/qualityQuery.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 import { INITIAL_LOCAL_STATE } from "../../../../src/techniques/training/local/localState.ts";
@@ -125,6 +130,33 @@ it("finds the effects of a linear model around the measured typical record", asy
 		"| area | 15.5 | -48.4: at 1.563 | +48.4: at 98.44 |",
 	);
 });
+
+it.each([2, 3])(
+	"keeps the effects of a model of %d classes whose probabilities round to 1",
+	async (classes) => {
+		const description: DatasetSchema = {
+			...HOUSES,
+			label: { kind: "class", column: "sold", classes: ["a", "b", "c"].slice(0, classes) },
+		};
+		const model = softmaxRegression(4, classes);
+		// The last class has a bias of 40, and gains 3 in the west.
+		const parameters = new Float32Array(5 * classes);
+		parameters[3 * classes - 1] = 3;
+		parameters[5 * classes - 1] = 40;
+		const trainer = await createTrainer({ model });
+		const score = async (features: Float32Array) =>
+			scoresOf(model, description, await trainer.logits(parameters, features));
+		const { explanation } = (await networkEffects(
+			description,
+			typicalInputs(description, {} as GlobalState),
+			score,
+		))!;
+		await trainer.dispose();
+
+		const [east, west] = explanation.effects[0]!.scores.at(-1)!;
+		expect(west! - east!).toBeCloseTo(classes === 2 ? 3 : 2, 4);
+	},
+);
 
 it("takes typical inputs from the schema if training measured none", () => {
 	expect(typicalInputs(HOUSES, {} as GlobalState)).toEqual({
