@@ -39,6 +39,9 @@ export function cardMetrics(
 	add("held-out AUC", shown.auc, shown.aucInterval);
 	add("held-out R squared", shown.r2, shown.r2Interval);
 	add("held-out mean prediction", shown.meanPredicted, shown.meanPredictedInterval);
+	add("held-out mean prediction", shown.meanPrediction, shown.meanPredictionInterval);
+	add("held-out mean label", shown.meanLabel, shown.meanLabelInterval);
+	if (shown.errorCap !== undefined) metrics["cap on each error"] = shown.errorCap;
 	add("held-out true rate", shown.observedRate, shown.observedRateInterval);
 	if (shown.evaluatedRounds !== undefined) metrics["rounds of the evaluated model"] = shown.evaluatedRounds;
 

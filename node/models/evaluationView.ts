@@ -33,6 +33,15 @@ export function evaluationView(metrics: Metrics): HeldOutMetrics {
 		r2: metrics.r2,
 		r2Interval: intervalOf(metrics.r2Low, metrics.r2High),
 		baselineError: metrics.baselineError,
+		errorCap: metrics.errorCap,
+		gainCap: metrics.gainCap,
+		extremeError: metrics.extremeError,
+		bias: metrics.bias,
+		biasInterval: intervalOf(metrics.biasLow, metrics.biasHigh),
+		meanPrediction: metrics.meanPrediction,
+		meanPredictionInterval: intervalOf(metrics.meanPredictionLow, metrics.meanPredictionHigh),
+		meanLabel: metrics.meanLabel,
+		meanLabelInterval: intervalOf(metrics.meanLabelLow, metrics.meanLabelHigh),
 	};
 	return Object.fromEntries(Object.entries(view).filter(([, value]) => value !== undefined));
 }

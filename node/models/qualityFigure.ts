@@ -6,18 +6,22 @@ import {
 	informative,
 	type ShownMetrics,
 } from "../../src/techniques/training/evaluation/metricText.ts";
-import { hasManyClasses, type ShownLabel } from "../../src/techniques/training/evaluation/qualityText.ts";
+import {
+	hasManyClasses,
+	ofRarerClass,
+	type ShownLabel,
+} from "../../src/techniques/training/evaluation/qualityText.ts";
 
 /** @returns undefined if the evaluation has no curve, or is mostly noise */
 export function qualityFigure(metrics: ShownMetrics, label: ShownLabel | undefined): Figure | undefined {
-	const { roc, calibration, auc, aucInterval } = informative(metrics);
+	const { roc, calibration, auc, aucInterval, className } = ofRarerClass(informative(metrics), label);
 	if (roc === undefined && calibration === undefined) return undefined;
 
 	const isMany = hasManyClasses(label);
 	const titles = isMany
 		? { predictedTitle: "Probability of the predicted class", observedTitle: "Accuracy" }
 		: {
-				predictedTitle: `Predicted risk of "${label?.classes?.[1] ?? "class 1"}"`,
+				predictedTitle: `Predicted risk of "${className ?? "class 1"}"`,
 				observedTitle: "True rate",
 			};
 	const sentences = [

@@ -46,6 +46,23 @@ export const heldOutMetrics = z.object({
 	r2Interval: interval,
 	/** The mean error of predicting a typical label for every record. */
 	baselineError: z.number().nonnegative().optional(),
+	/** With noise, a regression's metrics count each record's error as at most this. */
+	errorCap: z.number().nonnegative().optional(),
+	/**
+	 * R² counts the squared error that a record saves over a typical label as at most the square of this. The smaller of the
+	 * two caps holds for a loss, and the larger for a label's distance from the typical one.
+	 */
+	gainCap: z.number().nonnegative().optional(),
+	/** Present if some errors seem to be about this large, and would lower R² by a third or more without the cap. */
+	extremeError: z.number().nonnegative().optional(),
+	/** A regression's mean of the prediction less the label. */
+	bias: z.number().optional(),
+	biasInterval: interval,
+	/** `meanLabel` plus `bias`. Both means are absent for a network whose training did not measure the label. */
+	meanPrediction: z.number().optional(),
+	meanPredictionInterval: interval,
+	meanLabel: z.number().optional(),
+	meanLabelInterval: interval,
 });
 
 export type HeldOutMetrics = z.infer<typeof heldOutMetrics>;

@@ -48,7 +48,8 @@ const FORECAST =
 const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval meanError meanErrorInterval
 	meanErrorMargin tooNoisy lossTooNoisy testRecords auc aucInterval majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
-	baselineError`;
+	baselineError errorCap gainCap extremeError bias biasInterval meanPrediction meanPredictionInterval meanLabel
+	meanLabelInterval`;
 const ROUND = `round attempt term coordinator cohort survivors excluded leftOut fast trainingLoss ${METRICS} epsilonSpent
 	bytesSent bytesReceived seconds finishedAt`;
 const ROUNDS = `history{ ${ROUND} } finalEvaluation{ ${ROUND} }`;

@@ -15,7 +15,7 @@ export abstract class RecordSums<Records extends PredictedRecords> {
 	#ofPerson: Map<number, number> | undefined;
 
 	/**
-	 * @param steps a power of two; terms are rounded down to multiples of 1 / steps, so sums are exact in any
+	 * @param steps a power of two; terms are rounded toward 0 to multiples of 1 / steps, so sums are exact in any
 	 *   order
 	 */
 	constructor(steps: number | undefined) {
@@ -59,6 +59,6 @@ export abstract class RecordSums<Records extends PredictedRecords> {
 	}
 
 	protected onGrid(term: number): number {
-		return this.steps === undefined ? term : Math.floor(term * this.steps) / this.steps;
+		return this.steps === undefined ? term : Math.trunc(term * this.steps) / this.steps;
 	}
 }

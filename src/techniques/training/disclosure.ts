@@ -124,7 +124,8 @@ export function finalTotals(spec: Parameters<typeof qualityShapeOf>[0]): string 
 
 /** Names the sections of a quality tally. @param classes 0 for a regression */
 function tallyText(classes: number): string {
-	if (classes === 0) return "histograms of the errors, of the labels and of the model's gain over a constant";
+	if (classes === 0)
+		return "histograms of the errors and their signs, of the labels and of the model's gain over a constant";
 	const histograms = [
 		classes <= MAX_RANKED_CLASSES && "of the predicted probabilities by true class",
 		classes > 2 && "of the model's confidence among right and among wrong predictions",

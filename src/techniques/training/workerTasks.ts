@@ -52,7 +52,7 @@ import { noisedReport } from "./plan/lossReports.ts";
 import { globalParameterCount } from "./plan/plan.ts";
 import type { ApplySharedTask, SharedTasks, ShareUpdateTask } from "./plan/sharedRounds.ts";
 import { type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
-import { networkTally } from "./quality/networkTally.ts";
+import { networkTally, publicCentre } from "./quality/networkTally.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
 import { encodePublicPart } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, encodeGlobalStateInto } from "./release/globalState.ts";
@@ -325,7 +325,11 @@ function evaluated(
 	state: Uint8Array,
 	opened: Pick<OpenedSum, "sum" | "survivors">,
 ): LocalOutcome<AppliedSum> {
-	return { result: { state, metrics: releasedMetrics(plan.final!, opened, spec.data.description) } };
+	const isValueTally = plan.final!.quality?.classes === 0;
+	const centre = isValueTally && publicCentre(spec, decodeGlobalState(state, globalParameterCount(plan)));
+	// A centre that the network predicts may differ in its last bits between machines, and the metrics are certified.
+	const known = typeof centre === "number" ? centre : undefined;
+	return { result: { state, metrics: releasedMetrics(plan.final!, opened, spec.data.description, known) } };
 }
 
 function ownState({ parameterCount, shared }: TrainingPlan, own: Uint8Array | undefined): LocalState {

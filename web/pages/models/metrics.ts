@@ -1,13 +1,12 @@
 /** Formats a model's test metrics with their confidence intervals. */
 import {
 	accuracyText,
+	capText,
 	errorText,
 	estimateText,
 	informative,
 	lossText,
-	omitsExtremes,
 	TOO_NOISY,
-	WITHOUT_EXTREMES,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { formatNumber, formatPercent } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
@@ -26,7 +25,7 @@ export function scoreOf(model: Model): string {
 export function skillOf(model: Model): { readonly title: string; readonly text: string } | undefined {
 	const { auc, aucInterval, r2, r2Interval } = informative(model);
 	if (auc !== undefined) return { title: "AUC", text: estimateText(auc, aucInterval)! };
-	const title = omitsExtremes(model) ? `R², ${WITHOUT_EXTREMES}` : "R²";
+	const title = `R²${capText(model)}`;
 	return r2 === undefined ? undefined : { title, text: estimateText(r2, r2Interval)! };
 }
 

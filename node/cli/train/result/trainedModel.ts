@@ -4,7 +4,11 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { DerivationFact } from "../../../../src/data/derivation/derivationText.ts";
 import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
-import { labelIn, type ShownLabel } from "../../../../src/techniques/training/evaluation/qualityText.ts";
+import {
+	labelIn,
+	leadMargin,
+	type ShownLabel,
+} from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { heldOutMetrics } from "../../../api/jobs/metrics.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { shortId } from "../../common/text.ts";
@@ -19,8 +23,10 @@ interface ExportedModel extends ShownMetrics {
 	readonly files: readonly WrittenFile[];
 	/** The label, which names the class whose probability is calibrated. */
 	readonly label?: ShownLabel | undefined;
-	/** The half width of the accuracy's interval, which is about two standard errors. */
+	/** About two standard errors of the difference between `accuracy` and `majorityAccuracy`. */
 	readonly accuracyMargin?: number | undefined;
+	/** The half width of `accuracyInterval`. */
+	readonly accuracyHalfWidth?: number | undefined;
 	/** The ledger's total epsilon for these records, and its limit. */
 	readonly budget: {
 		readonly spent: number;
@@ -86,7 +92,8 @@ export async function exported(
 		files,
 		budget,
 		...metrics,
-		accuracyMargin: interval && (interval[1] - interval[0]) / 2,
+		accuracyMargin: leadMargin(metrics),
+		accuracyHalfWidth: interval && (interval[1] - interval[0]) / 2,
 		label: labelIn(shown),
 	};
 }

@@ -1,48 +1,47 @@
 /**
- * Looks for records far above the bulk of a histogram of sizes. They may be too few to add to a sum, whose noise they would
- * multiply, and still decide a regression's R². A record shows in several histograms, so pooling those finds fainter tails.
+ * Looks for errors far above the bulk. They may be too few to add to a sum, whose noise they would multiply, and still
+ * decide a regression's R². A wild prediction shows in several histograms, so pooling those finds fainter tails.
  */
 
 import { squared, sum } from "../arithmetic.ts";
-import { Z_95 } from "../shares.ts";
-import { SIZE_KNOTS } from "./knots.ts";
+import { placeAmong, SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";
 
-/** Upper bounds on the sums of a tail's sizes and of their squares, in widths of the label's bounds. */
-export interface Tail {
-	readonly sizes: number;
-	readonly squares: number;
+/** The knots, and the sizes halfway between them. */
+const SIZES = SIZE_KNOTS.slice(1).flatMap((size) => (size < 1 ? [size, 1.5 * size] : size));
+
+/**
+ * Returns the size at which a tail shows most clearly, in widths of the label's bounds, or undefined if none does.
+ * @param witnesses sets of noisy histograms. A tail's records would have about the same size in all of one set
+ * @param minSquares a tail whose squared sizes add up to less is ignored
+ * @param shows the standard deviations of noise by which a tail must show at each size that matters, from the nearest. The
+ *   last holds for all further ones, which are less likely and give the noise more chances
+ */
+export function faintTail(
+	witnesses: readonly (readonly NoisySums[])[],
+	{ minSize, minSquares }: { readonly minSize: number; readonly minSquares: number },
+	shows: readonly number[],
+): number | undefined {
+	let found: number | undefined;
+	let [clearest, looks] = [0, 0];
+	for (const size of SIZES.filter((one) => one >= minSize)) {
+		const { count, deviation } = witnesses
+			.map((set) => countAt(set, size))
+			.reduce((a, b) => (a.count > b.count ? a : b));
+		const [visible, harmful] = [deviation * (shows[looks] ?? shows.at(-1)!), minSquares / squared(size)];
+		if (visible >= harmful) looks++;
+		if (count > Math.max(visible, harmful) && count / deviation > clearest)
+			[found, clearest] = [size, count / deviation];
+	}
+	return found;
 }
 
-/**
- * The standard deviations of noise by which a tail must show. Far from the bulk, records are less likely and a false tail
- * costs more. Noise alone passes about 3 times in 100.
- */
-const SHOWS = { near: 2.5, far: 3.3 };
-const NEAR_KNOTS = 3;
-
-/**
- * Returns the tail that likely lies at or above a knot. Its sums are 0 if none shows.
- * @param witnesses histograms in which each of the tail's records would have about the same size
- */
-export function faintTail(witnesses: readonly NoisySums[], firstKnot: number): Tail {
-	if (witnesses.some(({ noiseVariance }) => noiseVariance === 0)) return { sizes: 0, squares: 0 };
-	const variance = 1 / sum(witnesses.map(({ noiseVariance }) => 1 / noiseVariance));
-	const deviation = Math.sqrt(variance);
-	const knots = SIZE_KNOTS.slice(firstKnot);
-	const counts = knots.map(
-		(_, i) =>
-			variance * sum(witnesses.map(({ sums, noiseVariance }) => sums[firstKnot + i]! / noiseVariance)),
-	);
-
-	// Records between two knots are split between them.
-	const last = counts.findLastIndex((count, i) => {
-		const withBelow = i > 0 && count > deviation ? (count + counts[i - 1]!) / Math.SQRT2 : 0;
-		return Math.max(count, withBelow) > (i < NEAR_KNOTS ? SHOWS.near : SHOWS.far) * deviation;
-	});
-	const most = counts.slice(0, last + 1).map((count) => Math.max(0, count + Z_95 * deviation));
-	return {
-		sizes: sum(most.map((count, i) => count * knots[i]!)),
-		squares: sum(most.map((count, i) => count * squared(knots[i]!))),
-	};
+/** Returns the least-squares estimate of the number of records of a size, and the standard deviation of its noise. */
+function countAt(histograms: readonly NoisySums[], size: number): { count: number; deviation: number } {
+	const [knot, share] = placeAmong(SIZE_KNOTS, size);
+	const matched = ({ sums, noiseVariance }: NoisySums) =>
+		((1 - share) * sums[knot]! + share * sums[knot + 1]!) / noiseVariance;
+	const precision =
+		(squared(1 - share) + squared(share)) * sum(histograms.map(({ noiseVariance }) => 1 / noiseVariance));
+	return { count: sum(histograms.map(matched)) / precision, deviation: 1 / Math.sqrt(precision) };
 }

@@ -2,7 +2,7 @@
  * The sums from which a training job derives the quality of its final model (classQuality.ts, valueQuality.ts). Unlike
  * ../tally.ts, it has no groups, and spends its sensitivity on small test sets, rare classes and loose bounds.
  *
- * Sensitivity. In each section, a record adds 1 to one sum, or (v, 1 - v) to two, or (v, 1 - v, v (1 - v)) to three, with v
+ * Sensitivity. In each section, a record adds 1 to one sum, or ±(v, 1 - v) to two, or (v, 1 - v, v (1 - v)) to three, with v
  * in [0, 1]. Each has a squared norm of at most 1. With K > 2 classes it adds to K score histograms, to K - 1 of them with
  * weight 1 / sqrt(K - 1), which makes 2. Before noise is added, a section is multiplied by its weight, and a score histogram
  * becomes running sums (scoreHistogram.ts). They map each knot to a unit vector, so (v, 1 - v) keeps a norm of at most 1. A
@@ -65,6 +65,8 @@ function sectionsOf({ classes }: QualityShape) {
 		confidence: section(isMany, histograms, 0.5),
 		/** The sizes of the errors. */
 		errors: section(isValue, SIZE_SUMS, 1),
+		/** The same sizes, which count as 1 where the prediction is too high and as -1 elsewhere. */
+		signs: section(isValue, SIZE_KNOTS.length, 0.5),
 		/** The roots of the squared error that the model saves over the centre: where it loses, and where it saves. */
 		gains: section(isValue, 2 * SIZE_SUMS, 1),
 		/** The distances of the labels from the centre: below it, and above it. */
@@ -130,12 +132,13 @@ export class QualityTally extends RecordSums<QualityRecords> {
 	}
 
 	#addValue({ outputs, labels }: Predictions, row: number, centre: number): void {
-		const { errors, gains, deviations } = this.#sections;
+		const { errors, signs, gains, deviations } = this.#sections;
 		const distance = Math.abs(outputs[row]! - labels[row]!) / this.shape.width;
 		const error = Number.isNaN(distance) ? 1 : Math.min(1, distance);
 		const deviation = (labels[row]! - centre) / this.shape.width;
 		const gain = deviation * deviation - error * error;
 		this.#addSize(errors.first, error);
+		this.#addSigned(signs.first, error, outputs[row]! > labels[row]! ? 1 : -1);
 		this.#addSize(gains.first + Number(gain > 0) * SIZE_SUMS, Math.sqrt(Math.abs(gain)));
 		this.#addSize(deviations.first + Number(deviation > 0) * SIZE_SUMS, Math.abs(deviation));
 	}
@@ -143,6 +146,13 @@ export class QualityTally extends RecordSums<QualityRecords> {
 	#addSize(first: number, size: number): void {
 		const [knot, share] = placeAmong(SIZE_KNOTS, size);
 		this.addSplit(share, first + knot + 1, first + knot, first + SIZE_KNOTS.length + knot);
+	}
+
+	#addSigned(first: number, size: number, sign: 1 | -1): void {
+		const [knot, share] = placeAmong(SIZE_KNOTS, size);
+		const above = this.onGrid(share);
+		this.addTerm(first + knot, sign * (1 - above));
+		this.addTerm(first + knot + 1, sign * above);
 	}
 
 	#addClass(predictions: Predictions, row: number): void {

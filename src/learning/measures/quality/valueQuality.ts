@@ -4,45 +4,63 @@
  * With E the sum of squared errors and G the squared error that the model saves over the mean label, R² = G / (G + E). Noise
  * in G matters little to a strong model, and noise in E little to a weak one.
  *
- * The sums end where the records no longer stand out from the noise. A faint tail beyond that widens the intervals
- * (faintTail.ts). A still fainter one is left out, and qualityText.ts says so beside each figure.
+ * A few records that hide in the noise can give R² any value, so no useful interval covers it. With noise, every measure is
+ * therefore that of capped records ({@link Caps}), and the caps are reported with it. They lie where the histograms no
+ * longer stand out from the noise.
  */
 
 import { squared, sum } from "../arithmetic.ts";
 import { type Estimated, standsOut, Z_95 } from "../shares.ts";
-import { faintTail, type Tail } from "./faintTail.ts";
+import { faintTail } from "./faintTail.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import { type QualityTally, SIZE_SUMS } from "./qualityTally.ts";
 import type { Noisy, NoisySums } from "./scoreHistogram.ts";
 
-/** Errors are in the label's unit. */
+/** In the label's unit. A label's distance from the centre counts up to the larger of the two. */
+export interface Caps {
+	/** The most that a record's error counts. */
+	readonly error: number;
+	/** The root of the most squared error that a record saves over predicting the centre. Both caps hold for a loss. */
+	readonly gain: number;
+}
+
+/** Errors and labels are in the label's unit. */
 export interface ValueQuality {
+	/** Absent without noise, where nothing is capped. */
+	readonly caps: Caps | undefined;
 	readonly meanAbsoluteError: Estimated;
 	/** The standard error of it that is due to noise. */
 	readonly errorNoise: number;
 	readonly meanSquaredError: Estimated;
-	/** Absent if the labels show no variance, or if a faint tail could outweigh all other records. */
+	/** Absent if the labels' variance does not stand out from the noise. */
 	readonly r2: Estimated | undefined;
+	/** The size of errors far beyond the cap, if some seem to exist and would lower a positive R² by a third or more. */
+	readonly extremeError: number | undefined;
 	/** The mean absolute error of predicting the centre. Absent if the centre is too far from the mean to be a fair rival. */
 	readonly baselineError: number | undefined;
+	/** The mean of the prediction less the label. */
+	readonly bias: Estimated;
+	/** The mean label less the centre. */
+	readonly labelOffset: Estimated;
+	/** The sum of the two. */
+	readonly predictionOffset: Estimated;
 }
 
-/** The sums of the powers of sizes, in widths of the bounds. The variances are those of the noise. */
+/** The sums of the powers of capped sizes, in widths of the bounds. The variances are those of the noise. */
 interface Moments {
 	readonly first: Noisy;
 	readonly second: Noisy;
 	readonly fourth: number;
 }
 
+/** The moments of signed sizes. Only `first` and `second` carry the sign. */
+interface SignedMoments extends Moments {
+	readonly squares: number;
+	readonly sides: readonly [below: Moments, above: Moments];
+}
+
 /** A sum of squares below this many squared widths for each record is the rounding error of constant labels. */
 const NO_VARIANCE = 1e-12;
-
-/**
- * The knot above the highest occupied one may hide a few records. These are the shares of its count, and of its noise, that
- * a sum takes on. R² changes less than a mean if both of its sums lack those records. The values were set by simulation,
- * for 95% coverage on normal and log-normal labels.
- */
-const NEXT_KNOT = { inMean: { count: 0.5, noise: 1 }, inRatio: { count: 0, noise: 0.6 } };
 
 /** Returns the number of records. @param noiseVariance as for {@link QualityTally.parts} */
 export function valueRecordsOf(tally: QualityTally, noiseVariance: number): Noisy {
@@ -59,107 +77,136 @@ export function valueQualityOf(tally: QualityTally, noiseVariance: number): Valu
 	const { width } = tally.shape;
 	const records = valueRecordsOf(tally, noiseVariance);
 	const sizes = (name: "errors" | "gains" | "deviations") => tally.parts(name, SIZE_SUMS, noiseVariance);
-	const errorKnot = highestKnot(sizes("errors"));
-	if (errorKnot === undefined || !standsOut(records.value, records.variance)) return undefined;
+	const [errorSizes, gainSizes, labelSizes] = [sizes("errors")[0]!, sizes("gains"), sizes("deviations")];
+	const signs = tally.parts("signs", SIZE_KNOTS.length, noiseVariance)[0]!;
+	const highestError = highestKnot(errorSizes);
+	if (highestError === undefined || !standsOut(records.value, records.variance)) return undefined;
 
-	const errors = momentsOf(sizes("errors")[0]!, errorKnot, NEXT_KNOT.inMean);
-	const absolute = meanOf(errors.first, errors.second.value, records, width);
-	const gained = gainOf(sizes("gains"), sizes("deviations"), records);
-	const seen = momentsOf(sizes("errors")[0]!, errorKnot, NEXT_KNOT.inRatio);
-	const lost = withSampling(seen.second, seen.fourth, records.value);
-	// If the centre is more than a standard deviation off, the variance is a small difference of two noisy sums.
-	const least = Math.max(NO_VARIANCE * records.value, noiseVariance > 0 ? (gained?.offCentre ?? 0) : 0);
-	const tails = tailsOf(sizes("errors")[0]!, sizes("gains"), sizes("deviations"));
-	const r2 =
-		gained && gained.value + lost.value > least
-			? withTails(explained(gained, lost), gained.value + lost.value, tails)
-			: undefined;
-	const raised = ({ value, interval }: Estimated, power: keyof Tail, unit: number): Estimated => {
-		const most = Math.max(tails.wild[power], tails.missed[power]);
-		return { value, interval: [interval[0], interval[1] + (unit * most) / records.value] };
+	const highestGain = Math.max(...gainSizes.map((side) => highestKnot(side) ?? 0)) || highestError;
+	const ceiling = ceilingOf(errorSizes, gainSizes, [highestError, highestGain]);
+	const [errorKnot, gainKnot] = [Math.min(highestError, ceiling), Math.min(highestGain, ceiling)];
+	const errors = momentsOf(errorSizes, errorKnot);
+	const labels = signedMoments(labelSizes, Math.max(errorKnot, gainKnot));
+	const { r2, total } = explained(errors, gainMoments(gainSizes, errorKnot, gainKnot), labels, records);
+
+	const signedErrors = cappedSum(signs, errorKnot, 1);
+	const mean = (terms: Noisy, squares: number) => meanOf(terms, squares, records, width);
+	const absolute = mean(errors.first, errors.second.value);
+	const predictions = {
+		value: labels.first.value + signedErrors.value,
+		variance: labels.first.variance + signedErrors.variance,
 	};
-	const square = meanOf(errors.second, errors.fourth, records, squared(width));
+	// A prediction's square is not tallied, and is at most this by the triangle inequality.
+	const predictionSquares = squared(rootOf(labels.squares) + rootOf(errors.second.value));
+	const extreme = r2 && extremeSize([errorSizes, gainSizes[0]!, signs], errorKnot, total);
 	return {
-		meanAbsoluteError: raised(absolute.estimate, "sizes", width),
+		caps:
+			noiseVariance > 0
+				? { error: width * SIZE_KNOTS[errorKnot]!, gain: width * SIZE_KNOTS[gainKnot]! }
+				: undefined,
+		meanAbsoluteError: nonNegative(absolute),
 		errorNoise: absolute.noise,
-		meanSquaredError: raised(square.estimate, "squares", squared(width)),
+		meanSquaredError: nonNegative(meanOf(errors.second, errors.fourth, records, squared(width))),
 		r2,
-		baselineError: constantError(sizes("deviations"), width / records.value),
+		extremeError: extreme && width * extreme,
+		baselineError: constantError(labels, width / records.value),
+		bias: mean(signedErrors, errors.second.value),
+		labelOffset: mean(labels.first, labels.squares),
+		predictionOffset: mean(predictions, predictionSquares),
 	};
 }
 
-/** The faint tails of wild predictions, and of extreme labels that the model missed or predicted. */
-type Tails = Record<"wild" | "missed" | "predicted", Tail>;
-
-function tailsOf(errors: NoisySums, gains: readonly NoisySums[], deviations: readonly NoisySums[]): Tails {
-	const [losses, savings] = gains as [NoisySums, NoisySums];
-	// The sums already allow for the knot above the highest.
-	const beyond = (...witnesses: NoisySums[]) =>
-		faintTail(witnesses, Math.max(...witnesses.map((one) => highestKnot([one]) ?? 0)) + 2);
-	const onEitherSide = (witness: NoisySums) =>
-		deviations.map((side) => beyond(witness, side)).reduce((a, b) => (a.squares > b.squares ? a : b));
-	return { wild: beyond(errors, losses), missed: onEitherSide(errors), predicted: onEitherSide(savings) };
-}
-
-/** An interval of R² that a tail lowers by more than this says nothing. */
-const MAX_TAIL_REACH = 10;
+/** The labels' sum of squares should be this many standard deviations of its noise. */
+const CLEAR_TOTAL = 4.5;
 
 /**
- * Widens an interval of R² to what it would be with any one of the tails.
- * @param total the labels' sum of squares without them
+ * Returns the highest knot at which caps leave R² well above the noise. Each knot less quarters the noise, and takes
+ * little from a thin tail.
  */
-function withTails({ value, interval }: Estimated, total: number, tails: Tails): Estimated | undefined {
-	const { wild, missed, predicted } = tails;
-	if (wild.squares > MAX_TAIL_REACH * total) return undefined;
-	const ends = interval.flatMap((r2) => [
-		r2,
-		r2 - wild.squares / total,
-		r2 / (1 + missed.squares / total),
-		r2 + ((1 - r2) * predicted.squares) / (total + predicted.squares),
-	]);
-	return { value, interval: [Math.min(...ends), Math.max(...ends)] };
+function ceilingOf(
+	errors: NoisySums,
+	gains: readonly NoisySums[],
+	[highestError, highestGain]: readonly [number, number],
+): number {
+	const highest = Math.max(highestError, highestGain);
+	for (let knot = highest; knot > 0; knot--) {
+		const lost = momentsOf(errors, Math.min(knot, highestError)).second;
+		const gained = gainMoments(gains, Math.min(knot, highestError), Math.min(knot, highestGain)).second;
+		if (lost.value + gained.value >= CLEAR_TOTAL * Math.sqrt(lost.variance + gained.variance)) return knot;
+	}
+	return highest;
 }
 
-/** @param unit converts a sum of sizes to their mean in the label's unit */
-function constantError(deviations: readonly NoisySums[], unit: number): number | undefined {
-	const highest = deviations.map((side) => highestKnot([side]));
-	if (highest.includes(undefined)) return undefined;
-	const [below = 0, above = 0] = deviations.map(
-		(side, i) => momentsOf(side, highest[i]!, NEXT_KNOT.inMean).first.value,
+/**
+ * Returns the size of the errors that show faintly beyond the cap, if their squares add up to half of the total.
+ * @param total the capped labels' sum of squares
+ */
+function extremeSize(
+	[errors, losses, signs]: readonly [NoisySums, NoisySums, NoisySums],
+	capKnot: number,
+	total: number,
+): number | undefined {
+	if (errors.noiseVariance === 0) return undefined;
+	const sides = [signs, { ...signs, sums: signs.sums.map((count) => -count) }];
+	const tail = { minSize: 3 * SIZE_KNOTS[capKnot]!, minSquares: total / 2 };
+	// An extreme label that the model missed is no loss against the centre.
+	return (
+		faintTail(
+			sides.map((side) => [errors, losses, side]),
+			tail,
+			SHOWS.wild,
+		) ??
+		faintTail(
+			sides.map((side) => [errors, side]),
+			tail,
+			SHOWS.missed,
+		)
 	);
+}
+
+/**
+ * The standard deviations of noise by which a tail must show, from the nearest size that matters outward. Set by simulation,
+ * so that noise alone passes about once in ten runs.
+ */
+const SHOWS = { wild: [1.6, 2.2, 2.8, 3.2, 3.7], missed: [2.8, 3, 3.3, 3.7] };
+
+/** @param unit converts a sum of sizes to their mean in the label's unit */
+function constantError({ sides }: SignedMoments, unit: number): number | undefined {
+	const [below, above] = [sides[0].first.value, sides[1].first.value];
 	return Math.min(below, above) > Math.max(below, above) / MAX_IMBALANCE ? unit * (below + above) : undefined;
 }
 
-/** Returns the squared error that the model saves over the mean label, with the variance of noise and sampling. */
-function gainOf(
-	gains: readonly NoisySums[],
-	deviations: readonly NoisySums[],
-	records: Noisy,
-): (Noisy & { readonly offCentre?: number }) | undefined {
-	const [saved, offset] = [signedMoments(gains), signedMoments(deviations)];
-	if (saved === undefined) return undefined;
-	const overCentre = withSampling(saved.second, saved.fourth, records.value);
-	if (offset === undefined) return overCentre;
-
+/**
+ * Returns R², and the labels' sum of squares by which it divides. The interval is Fieller's, which holds however noisy that
+ * sum is.
+ */
+function explained(errors: Moments, gains: SignedMoments, labels: SignedMoments, records: Noisy) {
 	// The mean label beats the centre by n times their squared distance.
-	const distance = offset.first.value / records.value;
-	const ofDistance =
-		4 * squared(distance) * offset.first.variance + squared(squared(distance)) * records.variance;
+	const distance = labels.first.value / records.value;
 	const offCentre = records.value * squared(distance);
-	return {
-		offCentre,
-		value: overCentre.value - offCentre,
-		variance: overCentre.variance + ofDistance,
+	const ofDistance =
+		4 * squared(distance) * labels.first.variance + squared(squared(distance)) * records.variance;
+	const gained = {
+		value: gains.second.value - offCentre,
+		variance: withSampling(gains.second, gains.fourth, records.value).variance + ofDistance,
 	};
-}
-
-/** The interval is by the delta method. Fieller's would be unbounded for many a skewed label. */
-function explained(gained: Noisy, lost: Noisy): Estimated {
+	const lost = withSampling(errors.second, errors.fourth, records.value);
 	const total = gained.value + lost.value;
-	const value = Math.min(1, gained.value / total);
-	const reach =
-		(Z_95 * Math.sqrt(squared(1 - value) * gained.variance + squared(value) * lost.variance)) / total;
-	return { value, interval: [value - reach, Math.min(1, value + reach)] };
+
+	// (gained - r total)^2 <= z^2 ((1 - r)^2 var(gained) + r^2 var(lost)), as a r^2 - 2 b r + c <= 0.
+	const [ofGained, ofLost] = [squared(Z_95) * gained.variance, squared(Z_95) * lost.variance];
+	const a = squared(total) - ofGained - ofLost;
+	const b = gained.value * total - ofGained;
+	// If the centre is more than a standard deviation off, the variance is a small difference of two noisy sums.
+	const least = Math.max(NO_VARIANCE * records.value, records.variance > 0 ? offCentre : 0);
+	if (total <= least || a <= 0) return { r2: undefined, total };
+	const reach = rootOf(b * b - a * (squared(gained.value) - ofGained));
+	const atMostOne = (r2: number) => Math.min(1, r2);
+	const r2: Estimated = {
+		value: atMostOne(gained.value / total),
+		interval: [atMostOne((b - reach) / a), atMostOne((b + reach) / a)],
+	};
+	return { r2, total };
 }
 
 /** Adds the sampling variance of a sum, from the sum of its terms' squares. */
@@ -168,62 +215,75 @@ function withSampling({ value, variance }: Noisy, squares: number, records: numb
 }
 
 /** Returns a mean in the given unit, and the standard error of its noise. */
-function meanOf(total: Noisy, squares: number, records: Noisy, unit: number) {
-	const mean = Math.max(0, total.value) / records.value;
+function meanOf(total: Noisy, squares: number, records: Noisy, unit: number): Estimated & { noise: number } {
+	const mean = total.value / records.value;
 	const noisy = { value: total.value, variance: total.variance + squared(mean) * records.variance };
 	const reach = (Z_95 * Math.sqrt(withSampling(noisy, squares, records.value).variance)) / records.value;
-	const estimate: Estimated = {
+	return {
 		value: unit * mean,
-		interval: [unit * Math.max(0, mean - reach), unit * (mean + reach)],
+		interval: [unit * (mean - reach), unit * (mean + reach)],
+		noise: (unit * Math.sqrt(noisy.variance)) / records.value,
 	};
-	return { estimate, noise: (unit * Math.sqrt(noisy.variance)) / records.value };
 }
 
-/** Returns the moments of signed sizes. The first two carry the sign. */
-function signedMoments(sides: readonly NoisySums[]): Moments | undefined {
-	const either = highestKnot(sides);
-	if (either === undefined) return undefined;
-	const [below, above] = sides.map((side) =>
-		momentsOf(side, highestKnot([side]) ?? either - 1, NEXT_KNOT.inRatio),
-	) as [Moments, Moments];
+function nonNegative({ value, interval: [low, high] }: Estimated): Estimated {
+	return { value: Math.max(0, value), interval: [Math.max(0, low), high - Math.min(0, value)] };
+}
+
+/** Noise can make a sum of squares negative. */
+function rootOf(squares: number): number {
+	return Math.sqrt(Math.max(0, squares));
+}
+
+/** A record loses no more than its squared error, so the error's cap holds for losses too. */
+function gainMoments(sides: readonly NoisySums[], errorKnot: number, gainKnot: number): SignedMoments {
+	return signedMoments(sides, gainKnot, Math.min(errorKnot, gainKnot));
+}
+
+function signedMoments(sides: readonly NoisySums[], capKnot: number, capKnotBelow = capKnot): SignedMoments {
+	const [below, above] = [momentsOf(sides[0]!, capKnotBelow), momentsOf(sides[1]!, capKnot)];
 	const difference = (power: "first" | "second") => ({
 		value: above[power].value - below[power].value,
 		variance: above[power].variance + below[power].variance,
 	});
-	return { first: difference("first"), second: difference("second"), fourth: above.fourth + below.fourth };
+	return {
+		first: difference("first"),
+		second: difference("second"),
+		fourth: above.fourth + below.fourth,
+		squares: above.second.value + below.second.value,
+		sides: [below, above],
+	};
 }
 
-/**
- * Sums a histogram up to its highest occupied knot. The noise of each further knot would count four times as much.
- */
-function momentsOf(
-	{ sums, noiseVariance }: NoisySums,
-	highest: number,
-	next: typeof NEXT_KNOT.inMean,
-): Moments {
-	const knots = SIZE_KNOTS.slice(0, highest + 2);
-	const counts = knots.map((_, knot) =>
-		knot > highest ? Math.max(0, sums[knot]!) * next.count : sums[knot]!,
-	);
-	// The sums of v (1 - v) give back what linear binning adds to a square.
-	const gaps = knots.slice(1, highest + 1).map((knot, below) => ({
-		between: sums[SIZE_KNOTS.length + below]!,
-		square: squared(knot - knots[below]!),
-		middle: (knot + knots[below]!) / 2,
-	}));
-	const over = (terms: readonly number[]) => sum(terms.map((term, knot) => term * counts[knot]!));
-	const noiseIn = (terms: readonly number[]) =>
-		noiseVariance * sum(terms.map((term, knot) => squared(knot > highest ? next.noise * term : term)));
-	const squares = knots.map(squared);
-	const fourths = squares.map(squared);
+/** Returns the sum of a power of the knots over a histogram, where every knot above the cap counts as the cap. */
+function cappedSum({ sums, noiseVariance }: NoisySums, capKnot: number, power: 1 | 2 | 4): Noisy {
+	const raised = (size: number) =>
+		power === 1 ? size : power === 2 ? squared(size) : squared(squared(size));
+	const terms = SIZE_KNOTS.map((_, knot) => raised(SIZE_KNOTS[Math.min(knot, capKnot)]!));
 	return {
-		first: { value: over(knots), variance: noiseIn(knots) },
+		value: sum(terms.map((term, knot) => term * sums[knot]!)),
+		variance: noiseVariance * sum(terms.map(squared)),
+	};
+}
+
+/** Returns the moments of sizes that are capped at a knot. The first two are unbiased, whatever lies beyond it. */
+function momentsOf(histogram: NoisySums, capKnot: number): Moments {
+	// The sums of v (1 - v) give back what linear binning adds to a square.
+	const gaps = SIZE_KNOTS.slice(1, capKnot + 1).map((knot, below) => ({
+		between: histogram.sums[SIZE_KNOTS.length + below]!,
+		square: squared(knot - SIZE_KNOTS[below]!),
+		middle: (knot + SIZE_KNOTS[below]!) / 2,
+	}));
+	const binned = cappedSum(histogram, capKnot, 2);
+	return {
+		first: cappedSum(histogram, capKnot, 1),
 		second: {
-			value: over(squares) - sum(gaps.map(({ between, square }) => between * square)),
-			variance: noiseIn(squares) + noiseVariance * sum(gaps.map(({ square }) => squared(square))),
+			value: binned.value - sum(gaps.map(({ between, square }) => between * square)),
+			variance: binned.variance + histogram.noiseVariance * sum(gaps.map(({ square }) => squared(square))),
 		},
 		fourth:
-			over(fourths) - sum(gaps.map(({ between, square, middle }) => 6 * between * square * squared(middle))),
+			cappedSum(histogram, capKnot, 4).value -
+			sum(gaps.map(({ between, square, middle }) => 6 * between * square * squared(middle))),
 	};
 }
 
@@ -238,9 +298,9 @@ const WINDOW_KNOTS = 3;
  * Returns the highest knot that likely holds records, within a run of knots that certainly does.
  * @returns undefined if no run stands out from the noise
  */
-function highestKnot(histograms: readonly NoisySums[]): number | undefined {
-	const counts = SIZE_KNOTS.map((_, knot) => sum(histograms.map(({ sums }) => sums[knot]!)));
-	const deviation = Math.sqrt(sum(histograms.map(({ noiseVariance }) => noiseVariance)));
+function highestKnot({ sums, noiseVariance }: NoisySums): number | undefined {
+	const counts = sums.slice(0, SIZE_KNOTS.length);
+	const deviation = Math.sqrt(noiseVariance);
 	const knot = counts.findLastIndex((count, knot) => {
 		const run = counts.slice(Math.max(0, knot + 1 - WINDOW_KNOTS), knot + 1);
 		const isCertain = count > CERTAIN * deviation || sum(run) > CERTAIN * deviation * Math.sqrt(run.length);

@@ -260,11 +260,15 @@ function noised(
 
 type Opened = { readonly sum: Uint32Array; readonly survivors: number };
 
-/** The final model's metrics, from the sum of all survivors' vectors. Each survivor added one share of the noise. */
+/**
+ * The final model's metrics, from the sum of all survivors' vectors. Each survivor added one share of the noise.
+ * @param centre as for {@link qualityMetrics}
+ */
 export function releasedMetrics(
 	plan: FinalEvaluationPlan,
 	opened: Opened,
 	description: DatasetSchema,
+	centre?: number,
 ): RoundMetrics {
 	const { quality, scale, sigmaLocal } = plan;
 	const unit = unitOf(description);
@@ -274,7 +278,7 @@ export function releasedMetrics(
 	const tally = new QualityTally(quality);
 	tally.sums.set(fromWide(opened.sum).map((sum) => sum / scale));
 	const noiseVariance = (opened.survivors * sigmaLocal * sigmaLocal) / (scale * scale);
-	return qualityMetrics(tally, noiseVariance, unit?.factor ?? 1);
+	return qualityMetrics(tally, noiseVariance, unit?.factor ?? 1, centre);
 }
 
 /**

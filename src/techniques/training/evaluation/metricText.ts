@@ -30,11 +30,21 @@ export interface ShownMetrics {
 	readonly r2?: number | undefined;
 	readonly r2Interval?: Interval | undefined;
 	readonly baselineError?: number | undefined;
+	/** Present if a regression's full metrics have noise, and so are those of capped records. */
+	readonly errorCap?: number | undefined;
+	readonly gainCap?: number | undefined;
+	readonly extremeError?: number | undefined;
+	readonly bias?: number | undefined;
+	readonly biasInterval?: Interval | undefined;
+	readonly meanPrediction?: number | undefined;
+	readonly meanPredictionInterval?: Interval | undefined;
+	readonly meanLabel?: number | undefined;
+	readonly meanLabelInterval?: Interval | undefined;
 }
 
 const LOSS_FIELDS = ["evaluationLoss", "evaluationLossInterval"];
 const SCORE_FIELDS =
-	/^(accuracy|meanError|auc|majorityAccuracy|baseline|meanPredicted|observedRate|roc|calibration|r2)/;
+	/^(accuracy|mean|auc|majorityAccuracy|baseline|observedRate|roc|calibration|r2|bias|extremeError)/;
 
 /** Removes the metrics that are marked as mostly noise. The RPC returns them, because programs rely on the fields. */
 export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Metrics {
@@ -68,12 +78,14 @@ function barePercent(percent: number): string {
 	return String(Number(percent.toFixed(1 - Math.floor(Math.log10(distance)))));
 }
 
-/** Whether a regression's figures leave out any extreme records that are too few to show in the noise. */
-export function omitsExtremes({ testRecords, meanErrorMargin }: ShownMetrics): boolean {
-	return testRecords !== undefined && meanErrorMargin !== undefined;
+/** `, errors capped at 64`, to follow a regression's measure. Empty if nothing is capped. */
+export function capText({ errorCap }: ShownMetrics): string {
+	return errorCap === undefined ? "" : `, errors capped at ${threeDigits(errorCap)}`;
 }
 
-export const WITHOUT_EXTREMES = "without rare extremes";
+export function threeDigits(value: number): string {
+	return String(Number(value.toPrecision(3)));
+}
 
 /** `0.52 (0.31 to 0.73)`, or four significant digits without an interval. */
 export function estimateText(value: number | undefined, interval: Interval | undefined): string | undefined {
@@ -108,7 +120,7 @@ export function scoreText(metrics: ShownMetrics): string | undefined {
 function skillText(metrics: ShownMetrics): string {
 	const { auc, aucInterval, r2, r2Interval } = metrics;
 	if (auc !== undefined) return `  AUC ${estimateText(auc, aucInterval)}`;
-	const scope = omitsExtremes(metrics) ? `, ${WITHOUT_EXTREMES}` : "";
+	const scope = capText(metrics);
 	return r2 === undefined ? scope : `  R² ${estimateText(r2, r2Interval)}${scope}`;
 }
 

@@ -13,11 +13,17 @@ type Metrics = Record<string, number | undefined>;
 /**
  * @param noiseVariance the variance of the noise in each released sum, in records squared
  * @param labelUnit for a regression, the distance between labels that the model's loss counts as 1
+ * @param centre for a regression, the tally's centre, if it follows from the public state by arithmetic alone
  */
-export function qualityMetrics(tally: QualityTally, noiseVariance: number, labelUnit: number): RoundMetrics {
+export function qualityMetrics(
+	tally: QualityTally,
+	noiseVariance: number,
+	labelUnit: number,
+	centre?: number,
+): RoundMetrics {
 	const metrics =
 		tally.shape.classes === 0
-			? valueMetrics(tally, noiseVariance, labelUnit)
+			? valueMetrics(tally, noiseVariance, labelUnit, centre)
 			: classMetrics(tally, noiseVariance);
 	if (metrics === undefined) return noiseVariance > 0 ? { tooNoisy: 1 } : {};
 	// Adding 0 turns -0 into 0, which has one encoding.
@@ -55,7 +61,12 @@ function classMetrics(tally: QualityTally, noiseVariance: number): Metrics | und
 	};
 }
 
-function valueMetrics(tally: QualityTally, noiseVariance: number, labelUnit: number): Metrics | undefined {
+function valueMetrics(
+	tally: QualityTally,
+	noiseVariance: number,
+	labelUnit: number,
+	centre: number | undefined,
+): Metrics | undefined {
 	const quality = valueQualityOf(tally, noiseVariance);
 	if (quality === undefined) return undefined;
 
@@ -68,6 +79,20 @@ function valueMetrics(tally: QualityTally, noiseVariance: number, labelUnit: num
 		...lossMetrics(loss, noiseVariance > 0),
 		...withBounds("r2", quality.r2),
 		baselineError,
+		errorCap: quality.caps?.error,
+		gainCap: quality.caps?.gain,
+		extremeError: quality.extremeError,
+		...withBounds("bias", quality.bias),
+		...(centre !== undefined && {
+			...withBounds(
+				"meanPrediction",
+				mapped(quality.predictionOffset, (offset) => centre + offset),
+			),
+			...withBounds(
+				"meanLabel",
+				mapped(quality.labelOffset, (offset) => centre + offset),
+			),
+		}),
 	};
 }
 

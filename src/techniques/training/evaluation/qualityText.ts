@@ -2,14 +2,14 @@
 import type { Interval } from "../../../jobs/results/digits.ts";
 import {
 	accuracyText,
+	capText,
 	errorText,
 	estimateText,
 	informative,
 	lossText,
-	omitsExtremes,
 	percentText,
 	type ShownMetrics,
-	WITHOUT_EXTREMES,
+	threeDigits,
 } from "./metricText.ts";
 
 /** The part of a schema's label that the words depend on. */
@@ -50,14 +50,27 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 		source?: string,
 	): QualityRow[] =>
 		model === undefined ? [] : [{ measure, model, baseline: baseline && `${baseline}, ${source}` }];
-	const rounded = (value: number | undefined) =>
-		value === undefined ? undefined : String(Number(value.toPrecision(3)));
-	const scope = omitsExtremes(metrics) ? `, ${WITHOUT_EXTREMES}` : "";
+	const rounded = (value: number | undefined) => (value === undefined ? undefined : threeDigits(value));
+	const scope = capText(metrics);
 	if (metrics.meanError !== undefined)
 		return [
 			...row(`R²${scope}`, estimateText(r2, r2Interval), "0", "the mean label"),
 			...row(`mean error${scope}`, errorText(metrics), rounded(baselineError), "a typical label"),
+			...(metrics.meanLabel === undefined
+				? row(
+						"mean of prediction less label",
+						estimateText(metrics.bias, metrics.biasInterval),
+						"0",
+						"no bias",
+					)
+				: row(
+						"mean prediction",
+						estimateText(metrics.meanPrediction, metrics.meanPredictionInterval),
+						estimateText(metrics.meanLabel, metrics.meanLabelInterval),
+						"the mean label",
+					)),
 		];
+	const risk = ofRarerClass(metrics, label);
 	return [
 		...row(
 			hasManyClasses(label) ? "AUC, mean of the classes" : "AUC",
@@ -68,9 +81,9 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 		...row("log loss", lossText(metrics), rounded(baselineLoss), "the classes' shares"),
 		...row("accuracy", accuracyText(metrics), percentText(majorityAccuracy), "the majority class"),
 		...row(
-			predictedName(label),
-			percentText(metrics.meanPredicted, metrics.meanPredictedInterval),
-			percentText(metrics.observedRate, metrics.observedRateInterval),
+			predictedName(label, risk.className),
+			percentText(risk.meanPredicted, risk.meanPredictedInterval),
+			percentText(risk.observedRate, risk.observedRateInterval),
 			observedName(label),
 		),
 	];
@@ -80,10 +93,41 @@ export function hasManyClasses(label: ShownLabel | undefined): boolean {
 	return (label?.classes?.length ?? 0) > 2;
 }
 
-function predictedName(label: ShownLabel | undefined): string {
+/**
+ * Returns the risks and curves of the rarer of two classes, and its name. The metrics are those of the second class, which
+ * stays unless its noisy rate is clearly above a half.
+ */
+export function ofRarerClass(
+	metrics: ShownMetrics,
+	label: ShownLabel | undefined,
+): ShownMetrics & { readonly className: string | undefined } {
+	const { meanPredicted, meanPredictedInterval, observedRate, observedRateInterval } = metrics;
+	const classes = label?.classes?.length === 2 ? label.classes : undefined;
+	if (classes === undefined || observedRateInterval === undefined || observedRateInterval[0] <= 0.5)
+		return { ...metrics, className: classes?.[1] };
+
+	const mirrored = ([low, high]: Interval): Interval => [1 - high, 1 - low];
+	return {
+		...metrics,
+		className: classes[0],
+		meanPredicted: 1 - meanPredicted!,
+		meanPredictedInterval: mirrored(meanPredictedInterval!),
+		observedRate: 1 - observedRate!,
+		observedRateInterval: mirrored(observedRateInterval),
+		roc: metrics.roc?.map(mirrored).reverse(),
+		calibration: metrics.calibration
+			?.map(({ predicted, observed, interval }) => ({
+				predicted: 1 - predicted,
+				observed: 1 - observed,
+				interval: mirrored(interval),
+			}))
+			.reverse(),
+	};
+}
+
+function predictedName(label: ShownLabel | undefined, className: string | undefined): string {
 	if (hasManyClasses(label)) return "mean confidence";
-	const second = label?.classes?.[1];
-	return second === undefined ? "mean predicted risk" : `mean predicted risk of "${second}"`;
+	return className === undefined ? "mean predicted risk" : `mean predicted risk of "${className}"`;
 }
 
 function observedName(label: ShownLabel | undefined): string {
@@ -104,11 +148,18 @@ export function intervalNote(
 	if (!hasNoise)
 		return `The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
 	const count = Number(testRecords.toPrecision(2)).toLocaleString("en");
-	const tails =
-		meanError === undefined
-			? ""
-			: " Extreme labels and wild predictions that are too rare to show in the noise are left out. With them, R² could be much lower or higher.";
-	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${tails}`;
+	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${capNote(metrics)}`;
+}
+
+function capNote({ errorCap, gainCap }: ShownMetrics): string {
+	if (errorCap === undefined || gainCap === undefined) return "";
+	const [error, gain, label, loss] = [
+		errorCap,
+		gainCap,
+		Math.max(errorCap, gainCap),
+		Math.min(errorCap, gainCap),
+	].map(threeDigits);
+	return ` They are for capped records, because rare extremes hide in the noise: an error counts up to ${error}, a label's distance from a typical one up to ${label}, and the squared error that the model saves on a record from -${loss}² to ${gain}². Without the caps, R² could be much lower or higher.`;
 }
 
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";
@@ -121,19 +172,21 @@ const USEFUL_LEAD = { auc: 0.1, r2: 0.05, accuracy: 0.05 };
 const MAJORITY_REACH = 1.5;
 /** The mean predicted risk may be off by this factor before a warning. */
 const MAX_RISK_FACTOR = 1.15;
+/** A regression may be off in one direction by this share of its mean error. Capping a skewed error shifts it by less. */
+const MAX_BIAS = 0.25;
 
-/** Returns warnings unless the model clearly beats its baseline, and if its probabilities are clearly off. */
+/** Returns warnings unless the model clearly beats its baseline, and if its predictions are clearly off. */
 export function verdictsOn(given: ShownMetrics, label?: ShownLabel): string[] {
 	const metrics = informative(given);
 	if (metrics.testRecords === undefined || metrics.tooNoisy) return [];
-	return [skillVerdict(metrics, label), calibrationVerdict(metrics, label)].filter(
-		(one) => one !== undefined,
-	);
+	const verdicts =
+		metrics.meanError === undefined
+			? [skillVerdict(metrics, label), calibrationVerdict(metrics, label)]
+			: [regressionVerdict(metrics), extremeVerdict(metrics), biasVerdict(metrics)];
+	return verdicts.filter((one) => one !== undefined);
 }
 
 function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): string | undefined {
-	if (metrics.meanError !== undefined) return regressionVerdict(metrics);
-
 	// A model may rank well and never predict a rare class. But one that clearly beats the majority class has learned something.
 	const { auc, aucInterval, accuracyInterval, majorityAccuracy = 1 } = metrics;
 	const byAccuracy =
@@ -151,6 +204,19 @@ function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): str
 	return verdict(byAccuracy, "predicting the majority class", figure);
 }
 
+/**
+ * Returns about two standard errors of a classifier's lead over the majority class, or undefined if either accuracy is
+ * unknown. Their sampling errors are taken as independent, which overstates it for a model that favors that class.
+ */
+export function leadMargin(given: ShownMetrics): number | undefined {
+	const { accuracy, accuracyInterval, majorityAccuracy: majority, testRecords } = informative(given);
+	if (accuracyInterval === undefined || majority === undefined || !testRecords) return undefined;
+	const sampling = (share: number) => (4 * share * (1 - share)) / testRecords;
+	const ofAccuracy = ((accuracyInterval[1] - accuracyInterval[0]) / 2) ** 2;
+	const noise = Math.max(0, ofAccuracy - sampling(accuracy!));
+	return Math.min(1, Math.sqrt(ofAccuracy + sampling(majority) + MAJORITY_REACH ** 2 * noise));
+}
+
 function widened([low, high]: Interval): Interval {
 	const reach = (MAJORITY_REACH * (high - low)) / 2;
 	return [low - reach, high + reach];
@@ -161,10 +227,25 @@ function regressionVerdict(metrics: ShownMetrics): string | undefined {
 	if (r2Interval === undefined)
 		return "R² is unknown: the test set is too small for the noise, a few extreme labels or predictions may outweigh all others, or the label is constant.";
 	const standing = standingOf(r2Interval, 0, USEFUL_LEAD.r2);
-	const [rival, figure] = ["predicting the mean label", `R² ${estimateText(r2, r2Interval)}`];
-	if (omitsExtremes(metrics) && (standing === "no better" || standing === "barely better"))
+	const [rival, figure] = [
+		"predicting the mean label",
+		`R² ${estimateText(r2, r2Interval)}${capText(metrics)}`,
+	];
+	if (metrics.errorCap !== undefined && (standing === "no better" || standing === "barely better"))
 		return `On ordinary records, the model gains little or nothing over ${rival}: ${figure}. The noise hides whether it predicts rare extreme labels. ${ADVICE}`;
 	return verdict(standing, rival, figure);
+}
+
+function extremeVerdict({ extremeError }: ShownMetrics): string | undefined {
+	if (extremeError === undefined) return undefined;
+	return `A few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, though noise can also look like this. Without the cap, they would lower R² by a third or more. \`althing model evaluate\` measures it exactly on your own test set.`;
+}
+
+function biasVerdict({ bias, biasInterval, meanError }: ShownMetrics): string | undefined {
+	if (biasInterval === undefined) return undefined;
+	if (Math.max(biasInterval[0], -biasInterval[1]) <= MAX_BIAS * meanError!) return undefined;
+	const size: Interval = bias! > 0 ? biasInterval : [-biasInterval[1], -biasInterval[0]];
+	return `The model's predictions are too ${bias! > 0 ? "high" : "low"}, by ${estimateText(Math.abs(bias!), size)} on average.`;
 }
 
 type Standing = "better" | "barely better" | "no better" | "unknown";
@@ -182,7 +263,8 @@ function verdict(standing: Standing, rival: string, figure: string): string | un
 
 /** Compares odds, so that it makes no difference which class is the rare one. */
 function calibrationVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): string | undefined {
-	const { meanPredicted, meanPredictedInterval, observedRate, observedRateInterval } = metrics;
+	const risk = ofRarerClass(metrics, label);
+	const { meanPredicted, meanPredictedInterval, observedRate, observedRateInterval } = risk;
 	if (meanPredictedInterval === undefined || observedRateInterval === undefined) return undefined;
 	const odds = (share: number) => share / (1 - share);
 	const isBelow = (a: Interval, b: Interval, [less, more]: readonly number[]) =>
@@ -190,7 +272,7 @@ function calibrationVerdict(metrics: ShownMetrics, label: ShownLabel | undefined
 	const isLow = isBelow(meanPredictedInterval, observedRateInterval, [meanPredicted!, observedRate!]);
 	const isHigh = isBelow(observedRateInterval, meanPredictedInterval, [observedRate!, meanPredicted!]);
 	if (!isLow && !isHigh) return undefined;
-	const predicted = `the ${predictedName(label)} is ${percentText(meanPredicted)}`;
+	const predicted = `the ${predictedName(label, risk.className)} is ${percentText(meanPredicted)}`;
 	const observed = `${observedName(label)} is ${percentText(observedRate, observedRateInterval)}`;
 	return `The model's probabilities are too ${isLow ? "low" : "high"}: ${predicted}, but ${observed}. Recalibrate them before you read them as ${hasManyClasses(label) ? "probabilities" : "risks"}.`;
 }

@@ -1,6 +1,7 @@
 /** Both ends of a round: a participant's noisy integers, and the next state computed from their sum. */
 
 import type { AppliedSum, OpenedSum, RoundOutput } from "../../../jobs/sumRounds.ts";
+import { unitOf } from "../../../learning/formats/describedRecords.ts";
 import type { Draw } from "../../../privacy/kernel/draws.ts";
 import { Noise } from "../../../privacy/kernel/noise.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
@@ -101,7 +102,10 @@ export function applySum(
 	{ round, sum, survivors }: OpenedSum,
 ): AppliedSum {
 	if (isFinalEvaluation(table.spec.training, round)) {
-		const metrics = releasedMetrics(plan.final!, { sum, survivors }, table.spec.data.description);
+		const { description } = table.spec.data;
+		const unit = unitOf(description);
+		const centre = unit && unit.factor * state.output.centre + unit.offset;
+		const metrics = releasedMetrics(plan.final!, { sum, survivors }, description, centre);
 		return { state: encodeTreeState(state), metrics };
 	}
 	const values = signedSums(sum, ringOf(plan).modulusBits);

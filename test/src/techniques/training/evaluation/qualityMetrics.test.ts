@@ -55,8 +55,10 @@ it.each(Object.entries(tablesOfEachTask(3000)))(
 		const exact = measure({ classes, labels, outputs: predict(model, Float64Array.from(features)) });
 		const shown = evaluationView(metrics);
 		expect(shown.testRecords).toBe(rows);
-		if (classes === 0) expect(shown.r2).toBeCloseTo(exact.r2!, 4);
-		else {
+		if (classes === 0) {
+			expect(shown.r2).toBeCloseTo(exact.r2!, 4);
+			expect(shown.meanLabel).toBeCloseTo(labels.reduce((sum, label) => sum + label) / rows, 2);
+		} else {
 			expect(shown.accuracy).toBe(exact.accuracy);
 			// The scores of eight rounds lie within a few knots, which blurs their order.
 			expect(Math.abs(shown.auc! - exact.auc!)).toBeLessThan(0.015);

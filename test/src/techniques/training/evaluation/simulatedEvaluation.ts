@@ -5,7 +5,11 @@ import type { Predictions } from "../../../../../src/learning/measures/predictio
 import { QualityTally } from "../../../../../src/learning/measures/quality/qualityTally.ts";
 import { qualityMetrics } from "../../../../../src/techniques/training/evaluation/qualityMetrics.ts";
 
-export const random = seededRandomForTests(52);
+export let random = seededRandomForTests(52);
+/** Lets a test draw the same numbers whichever tests ran before it. */
+export function reseed(): void {
+	random = seededRandomForTests(52);
+}
 export const normal = () => Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
 export const sigmoid = (logOdds: number) => 1 / (1 + Math.exp(-logOdds));
 export const mean = (values: readonly number[]) =>
@@ -20,10 +24,46 @@ export function drawn(classes: number, rows: number, draw: () => [output: number
 	};
 }
 
+/** Returns a function that computes a regression's measures on capped records from their definition. */
+export function cappedMeasures({ outputs, labels }: ReturnType<typeof drawn>, centre = 0) {
+	const within = (value: number, cap: number) => Math.max(-cap, Math.min(cap, value));
+	const measured = (errorCap: number, gainCap: number) => {
+		const [errors, offsets] = [labels.map((y, row) => outputs[row]! - y), labels.map((y) => y - centre)];
+		const capped = errors.map((error) => within(error, errorCap));
+		const offset = mean(offsets.map((one) => within(one, Math.max(errorCap, gainCap))));
+		const gain =
+			mean(
+				offsets.map((one, row) =>
+					within(Math.max(-(errorCap ** 2), one ** 2 - errors[row]! ** 2), gainCap ** 2),
+				),
+			) -
+			offset ** 2;
+		return {
+			r2: gain / (gain + mean(capped.map((error) => error ** 2))),
+			meanError: mean(capped.map(Math.abs)),
+			bias: mean(capped),
+			meanLabel: centre + offset,
+			meanPrediction: centre + offset + mean(capped),
+		};
+	};
+	const known = new Map<string, ReturnType<typeof measured>>();
+	return ({
+		errorCap = Infinity,
+		gainCap = Infinity,
+	}: {
+		errorCap?: number | undefined;
+		gainCap?: number | undefined;
+	}) => {
+		const key = `${errorCap} ${gainCap}`;
+		if (!known.has(key)) known.set(key, measured(errorCap, gainCap));
+		return known.get(key)!;
+	};
+}
+
 export function shown(predictions: Predictions, { multiplier = 2.2, width = 1, centre = 0 } = {}) {
 	const tally = new QualityTally({ classes: predictions.classes, width }, 2 ** 18);
 	tally.add({ predictions, centre });
 	const deviation = multiplier * Math.sqrt(tally.squaredSensitivity);
 	if (deviation > 0) tally.sums.set(tally.forNoise().map((sum) => sum + deviation * normal()));
-	return evaluationView(qualityMetrics(tally, deviation ** 2, 1));
+	return evaluationView(qualityMetrics(tally, deviation ** 2, 1, centre));
 }

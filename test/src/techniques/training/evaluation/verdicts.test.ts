@@ -1,55 +1,161 @@
-import { expect, it } from "vitest";
+import { beforeEach, expect, it } from "vitest";
 import { measure } from "../../../../../src/learning/measures/measures.ts";
 import { percentText, scoreText } from "../../../../../src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
+	leadMargin,
+	ofRarerClass,
 	qualityRows,
 	verdictsOn,
 } from "../../../../../src/techniques/training/evaluation/qualityText.ts";
-import { drawn, mean, normal, random, shown, sigmoid } from "./simulatedEvaluation.ts";
+import {
+	cappedMeasures,
+	drawn,
+	mean,
+	normal,
+	random,
+	reseed,
+	shown,
+	sigmoid,
+} from "./simulatedEvaluation.ts";
 
 type Shown = ReturnType<typeof shown>;
 const shareOf = (runs: number, holds: () => boolean) =>
 	mean(Array.from({ length: runs }, () => Number(holds())));
 const says = (metrics: Shown, pattern: RegExp) => verdictsOn(metrics).some((text) => pattern.test(text));
 
+beforeEach(reseed);
+
+type Draw = () => [prediction: number, label: number];
+const ordinary: Draw = () => {
+	const signal = normal();
+	return [signal, signal + 0.7 * normal()];
+};
+const wildPredictions: Draw = () => {
+	const signal = normal();
+	return [random() < 0.01 ? signal + 15 : signal, signal + 0.5 * normal()];
+};
+const largeLabels: Draw = () => {
+	const signal = random() < 0.005 ? 100 * (1 + random()) : 0.2 * normal();
+	return [signal, signal + 2 * normal()];
+};
+const skewed: Draw = () => {
+	const signal = 0.9 * normal();
+	return [Math.exp(signal + 0.045) - 1, Math.exp(signal + 0.3 * normal()) - 1];
+};
+
 it("does not call a regression useless that predicts rare large labels", () => {
-	const draw = (): [number, number] => {
-		const signal = random() < 0.005 ? 100 * (1 + random()) : 0.2 * normal();
-		return [signal, signal + 2 * normal()];
-	};
-	expect(measure(drawn(0, 50_000, draw)).r2).toBeGreaterThan(0.95);
-	expect(shareOf(30, () => says(shown(drawn(0, 3000, draw), { width: 2048 }), /no better/))).toBe(0);
+	expect(measure(drawn(0, 50_000, largeLabels)).r2).toBeGreaterThan(0.95);
+	expect(shareOf(30, () => says(shown(drawn(0, 3000, largeLabels), { width: 2048 }), /no better/))).toBe(0);
 });
 
-it("mostly warns of a regression whose rare wild predictions make it worse than the mean", () => {
-	const draw = (): [number, number] => {
-		const signal = normal();
-		return [random() < 0.01 ? signal + 15 : signal, signal + 0.5 * normal()];
-	};
-	expect(measure(drawn(0, 50_000, draw)).r2).toBeLessThan(-0.8);
-	const isPassed = () => verdictsOn(shown(drawn(0, 1000, draw), { width: 2048 })).length === 0;
-	expect(shareOf(100, isPassed)).toBeLessThan(0.35);
+it("does not pass a regression whose rare wild predictions make it worse than the mean", {
+	tags: "slow",
+}, () => {
+	expect(measure(drawn(0, 50_000, wildPredictions)).r2).toBeLessThan(-0.8);
+	const isPassed = (draw: Draw) => () =>
+		verdictsOn(shown(drawn(0, 1000, draw), { width: 2048 })).length === 0;
+	expect(shareOf(1000, isPassed(wildPredictions))).toBeLessThan(0.1);
+	expect(shareOf(300, isPassed(ordinary))).toBeGreaterThan(0.85);
+});
+
+it.each([
+	["ordinary records", 1000, ordinary],
+	["wild predictions", 1000, wildPredictions],
+	["rare large labels", 3000, largeLabels],
+	["a skewed label", 1000, skewed],
+])("covers a regression's measures at the caps that it states: %s", { tags: "slow" }, (_, rows, draw) => {
+	const truthAt = cappedMeasures(drawn(0, 100_000, draw));
+	const runs = Array.from({ length: 250 }, () => shown(drawn(0, rows, draw), { width: 2048 }));
+	for (const name of ["r2", "meanError", "bias", "meanPrediction", "meanLabel"] as const) {
+		const covers = (run: Shown) => {
+			const [low = 1, high = 0] = run[`${name}Interval`] ?? [];
+			return Number(low <= truthAt(run)[name] && truthAt(run)[name] <= high);
+		};
+		expect(mean(runs.map(covers)), name).toBeGreaterThan(0.9);
+	}
 });
 
 it("keeps R² narrow for a label without a tail", () => {
-	const draw = (): [number, number] => {
-		const signal = normal();
-		return [signal, signal + 0.7 * normal()];
-	};
-	const isNarrow = () => (shown(drawn(0, 1000, draw), { width: 12 }).r2Interval?.[0] ?? 0) > 0.5;
+	const isNarrow = () => (shown(drawn(0, 1000, ordinary), { width: 12 }).r2Interval?.[0] ?? 0) > 0.5;
 	expect(shareOf(60, isNarrow)).toBeGreaterThan(0.85);
 });
 
-it("says beside a regression's figures that noise can hide extremes, unless there is none", () => {
+it("states the caps beside a regression's figures, unless there is no noise", () => {
 	const useless = drawn(0, 20_000, () => [0, normal()]);
 	const [noisy, exact] = [shown(useless, { width: 16 }), shown(useless, { width: 16, multiplier: 0 })];
 	const measures = (metrics: Shown) => qualityRows(metrics).map((row) => row.measure);
-	expect(measures(noisy)).toEqual(["R², without rare extremes", "mean error, without rare extremes"]);
-	expect(scoreText(noisy)).toMatch(/without rare extremes$/);
+	expect(measures(noisy)).toEqual([
+		"R², errors capped at 4",
+		"mean error, errors capped at 4",
+		"mean prediction",
+	]);
+	expect(scoreText(noisy)).toMatch(/errors capped at 4$/);
+	expect(intervalNote({ ...noisy, gainCap: 8 }, { hasNoise: true })).toMatch(
+		/up to 4, .* up to 8, .* -4² to 8²/,
+	);
 	expect(verdictsOn({ ...noisy, r2: 0, r2Interval: [-0.01, 0.01] })[0]).toMatch(/^On ordinary records/);
-	expect(measures(exact)).toEqual(["R²", "mean error"]);
+	expect(measures(exact)).toEqual(["R²", "mean error", "mean prediction"]);
 	expect(verdictsOn(exact)[0]).toMatch(/no better than predicting the mean/);
+});
+
+it("gives a regression's mean prediction beside the mean label, and warns of a bias", () => {
+	const low = drawn(0, 5000, () => {
+		const [prediction, label] = ordinary();
+		return [prediction + 49.5, label + 50];
+	});
+	const exact = shown(low, { width: 100, centre: 49, multiplier: 0 });
+	expect(exact.meanPrediction).toBeCloseTo(mean(low.outputs), 3);
+	expect(exact.meanLabel).toBeCloseTo(mean(low.labels), 3);
+	expect(qualityRows(exact)[2]).toMatchObject({
+		model: expect.stringMatching(/^49\.[45]/),
+		baseline: expect.stringMatching(/the mean label$/),
+	});
+	expect(verdictsOn(exact)).toEqual([expect.stringMatching(/predictions are too low, by 0\.[45]/)]);
+	expect(qualityRows({ ...exact, meanLabel: undefined })[2]!.model).toMatch(/^-0\.[45]/);
+	expect(says(shown(drawn(0, 5000, skewed), { width: 640 }), /too (low|high)/)).toBe(false);
+});
+
+it("describes the rarer of two classes, whichever is listed first", () => {
+	const rare = drawn(2, 5000, () => {
+		const risk = sigmoid(-3 + normal());
+		return [risk / 2, Number(random() < risk)];
+	});
+	const common = {
+		classes: 2,
+		outputs: rare.outputs.map((risk) => 1 - risk),
+		labels: rare.labels.map((y) => 1 - y),
+	};
+	const described = (predictions: typeof rare, classes: string[]) => {
+		const [metrics, label] = [shown(predictions, { multiplier: 0 }), { kind: "class", classes }];
+		const { calibration, roc } = ofRarerClass(metrics, label);
+		const area =
+			mean(roc!.slice(1).map(([x, y], i) => (x - roc![i]![0]) * (y + roc![i]![1]))) * (roc!.length - 1);
+		expect(area / 2).toBeCloseTo(metrics.auc!, 1);
+		return [
+			qualityRows(metrics, label).at(-1),
+			verdictsOn(metrics, label),
+			calibration![0]!.predicted.toFixed(2),
+		];
+	};
+	expect(described(common, ["bad", "good"])).toEqual(described(rare, ["good", "bad"]));
+	expect(described(common, ["bad", "good"])[1]).toEqual([
+		expect.stringContaining('too low: the mean predicted risk of "bad"'),
+	]);
+});
+
+it("gives two standard errors of the lead over the majority class", () => {
+	const draw = (): [number, number] => {
+		const risk = sigmoid(-0.5 + 3 * normal());
+		return [risk, Number(random() < risk)];
+	};
+	const runs = Array.from({ length: 200 }, () => shown(drawn(2, 500, draw)));
+	const leads = runs.map((run) => run.accuracy! - run.majorityAccuracy!);
+	const deviation = Math.sqrt(mean(leads.map((lead) => (lead - mean(leads)) ** 2)));
+	expect(mean(runs.map((run) => leadMargin(run)!)) / deviation).toSatisfy(
+		(ratio: number) => ratio > 1.8 && ratio < 2.7,
+	);
+	expect(leadMargin({ ...runs[0], tooNoisy: true })).toBeUndefined();
 });
 
 it.each([
