@@ -3,10 +3,11 @@
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
-import { headerLineOption, parseInteger, sheetOption } from "../common/arguments.ts";
+import { headerLineOption, parseInteger, repeated, sheetOption } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
-import { fields, table } from "../common/text.ts";
+import { fields, printable, table } from "../common/text.ts";
+import type { DescribeOptions } from "../data/describeFile.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
 import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
@@ -112,26 +113,29 @@ export function registerData(program: Command, bind: Bind): void {
 
 	registerExtending(data, bind);
 
-	bind<
-		EmbeddingFlags & {
-			name?: string;
-			credentials?: string;
-			label?: string;
-			person?: string;
-			output?: string;
-			decimal?: "point" | "comma";
-			encoding?: "windows-1252";
-			sheet?: string;
-			headerLine?: number;
-			force?: true;
-		}
-	>(
+	bind<EmbeddingFlags & DescribeOptions>(
 		withEmbeddingFlags(data.command("describe <file>"))
 			.description("draft a schema from the columns of a file or folder, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
 			.option("--label <column>", "column that models will predict")
 			.option("--person <column>", "column that identifies persons")
+			.option("--bounds <column=min,max>", "public bounds of a numeric or date column; repeatable", repeated)
+			.option(
+				"--default-bounds <min,max>",
+				"public bounds of all other numbers; the default model allows loose ones",
+			)
+			.option(
+				"--categories <column=a,b>",
+				"public categories of a column, or all classes of the label; repeatable",
+				repeated,
+			)
+			.option(
+				"--copy-categories <columns>",
+				"declare the categories of these columns public, and copy them from the file without noise; repeatable",
+				repeated,
+			)
+			.option("--ignore <column>", "exclude a column; repeatable", repeated)
 			.option(
 				"--output <file>",
 				"write the schema to this file; on a terminal, the command prompts for details",
@@ -145,19 +149,20 @@ export function registerData(program: Command, bind: Bind): void {
 			const { out } = session;
 			const { embeddedColumns } = await import("../data/encoders.ts");
 			const { CLASS_COLUMN, IMAGE_COLUMN, writeImageTable } = await import("../data/imageFolder.ts");
+			const { openText } = await import("../../data/describing/proposal.ts");
 			const { describeFile } = await import("../data/describeFile.ts");
 			const table = options.image ? undefined : await writeImageTable(file, out);
 			const ofImages = table && { name: basename(resolve(file)), label: CLASS_COLUMN, image: [IMAGE_COLUMN] };
 			const flags = { ...ofImages, ...options };
 			const embedded = await embeddedColumns(session, flags);
-			const { text, isComplete, addFlags } = await describeFile(table ?? file, { ...flags, embedded }, out);
+			const { text, open, name, addFlags } = await describeFile(table ?? file, { ...flags, embedded }, out);
 			if (options.output === undefined)
 				out.result({ description: text }, ({ description }) => description.trimEnd());
 			else
 				out.result(
 					{ output: options.output },
 					({ output }) =>
-						`Wrote ${output}. ${isComplete ? "Next" : "Fill in the missing values, then run"}: althing data add NAME ${file} --schema ${output}${addFlags}`,
+						`Wrote ${output}. ${open.length === 0 ? "Next" : `Left to fill in:\n${openText(open.map(printable))}\nThen run`}: althing data add ${name} ${file} --schema ${output}${addFlags}`,
 				);
 		},
 	);

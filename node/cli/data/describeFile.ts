@@ -7,11 +7,13 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import {
+	copiedNote,
+	FILL,
+	labelChoice,
 	likelyLabel,
 	openIn,
 	proposalText,
 	type SchemaChoice,
-	unitIn,
 } from "../../data/describing/proposal.ts";
 import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
 import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
@@ -19,14 +21,19 @@ import { locate } from "../../data/sources/locate.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
 import { quoted } from "../common/text.ts";
+import {
+	copiedColumns,
+	type DeclaringFlags,
+	declaredColumns,
+	draftedColumn,
+	MIN_COPIED_ROWS,
+} from "./declaredColumns.ts";
 import { askSchema } from "./describeWizard.ts";
 import { groundsArguments } from "./statement/completion.ts";
 import { askGrounds } from "./statement/questions.ts";
 
-export interface DescribeOptions {
+export interface DescribeOptions extends DeclaringFlags {
 	readonly name?: string;
-	readonly label?: string;
-	readonly person?: string;
 	readonly output?: string;
 	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
@@ -38,17 +45,22 @@ export interface DescribeOptions {
 }
 
 /**
- * Returns the draft schema and whether it is complete. Also writes it to `output`, if given. On a terminal, it then
+ * Returns the draft schema and the paths in it that are left to fill. Also writes it to `output`, if given. On a terminal, it then
  * asks for the purpose and legal basis. They do not belong in the public schema, so they become `addFlags` for `data add`.
- * @throws AlthingError `data.*`, `usage.no_such_column`, `usage.invalid`, `usage.file_exists`
+ * @throws AlthingError `data.*`, `usage.no_such_column`, `usage.invalid`, `usage.file_exists`, and as `declaredColumns`
  */
 export async function describeFile(
 	path: string,
 	options: DescribeOptions,
 	out: Output,
-): Promise<{ readonly text: string; readonly isComplete: boolean; readonly addFlags: string }> {
+): Promise<{
+	readonly text: string;
+	readonly open: readonly string[];
+	readonly name: string;
+	readonly addFlags: string;
+}> {
 	const { label, person, output, force = false, embedded = [] } = options;
-	const { columns: all, hasHeader, warnings } = await lookAt(path, options);
+	const { columns: all, cells, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
 	const names = embedded.map(({ name }) => name);
 	const looks = all.filter(({ name }) => !names.includes(name));
@@ -67,14 +79,21 @@ export async function describeFile(
 		throw new AlthingError("usage.invalid", "A text or image column cannot be the label or the person.");
 	const name = options.name ?? nameFrom(path);
 	const isTerminal = isInteractive(out);
+	const declaredFor = (column: string) => declaredColumns(options, looks, cells, column);
 	const choice = isTerminal
-		? await askingOnTerminal((ask) => askSchema(name, looks, ask, options), "cancel")
+		? await askingOnTerminal((ask) => askSchema(name, looks, ask, options, declaredFor), "cancel")
 		: unasked();
+	const copied = copiedColumns(options);
+	if (copied.length > 0)
+		out.note(
+			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} of the inspected rows are left out.`,
+		);
 	if (choice.person === undefined)
 		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
 	const text = proposalText({
 		...choice,
 		embedded,
+		copied,
 		columnOrder: hasHeader ? undefined : all.map((look) => look.name),
 	});
 	if (output !== undefined)
@@ -90,16 +109,19 @@ export async function describeFile(
 	]
 		.map((word) => ` ${quoted(word)}`)
 		.join("");
-	return { text, isComplete: openIn(parse(text)).length === 0, addFlags };
+	return { text, open: openIn(parse(text)), name, addFlags };
 
 	function unasked(): SchemaChoice {
-		const told =
-			looks.find((look) => look.name === label) ?? likelyLabel(looks.filter((look) => look.name !== person));
+		const candidates = looks.filter((look) => look.name !== person && !options.ignore?.includes(look.name));
+		const told = looks.find((look) => look.name === label) ?? likelyLabel(candidates);
+		const declared = declaredFor(told?.name ?? FILL);
+		const guessed = { kind: told?.isMeasured ? "number" : "class", column: told?.name ?? FILL } as const;
+		const stated = declared.get(guessed.column);
 		return {
 			name,
-			label: { kind: told?.isMeasured ? "number" : "class", column: told?.name ?? "FILL" },
+			label: stated ? labelChoice(stated) : guessed,
 			person,
-			columns: looks.map((look) => ({ ...look, unit: unitIn(look.name) })),
+			columns: looks.map((look) => declared.get(look.name) ?? draftedColumn(look)),
 		};
 	}
 }

@@ -1,7 +1,13 @@
 /** Prompts for a dataset's schema, column by column. */
 
 import type { ColumnLook } from "../../data/describing/fileLook.ts";
-import { type ColumnChoice, likelyLabel, type SchemaChoice, unitIn } from "../../data/describing/proposal.ts";
+import {
+	type ColumnChoice,
+	labelChoice,
+	likelyLabel,
+	type SchemaChoice,
+	unitIn,
+} from "../../data/describing/proposal.ts";
 import { type Ask, until } from "../common/prompt.ts";
 
 const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
@@ -9,15 +15,17 @@ const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
 /**
  * Prompts for each column. Skipped answers remain as placeholders in the file.
  * @param chosen the label and person columns, if they are already chosen
+ * @param declaredFor returns the columns that flags have settled, which are not asked about
  */
 export async function askSchema(
 	name: string,
 	looks: readonly ColumnLook[],
 	ask: Ask,
 	chosen: { readonly label?: string | undefined; readonly person?: string | undefined } = {},
+	declaredFor: (label: string) => ReadonlyMap<string, ColumnChoice> = () => new Map(),
 ): Promise<SchemaChoice> {
 	await ask(
-		"Your answers become public: every member of the federation can read the schema, and models include it.\nAnswer from public knowledge, never by looking at the records. Press Enter to skip a question. [Enter] ",
+		"Your answers become public: every member of the federation can read the schema, and models include it.\nAnswer from public knowledge, never by looking at the records. Bounds may be loose. Press Enter to skip a question. [Enter] ",
 	);
 	const person =
 		chosen.person ??
@@ -26,9 +34,15 @@ export async function askSchema(
 			ask,
 		));
 	const others = looks.filter((look) => look.name !== person);
-	const label = await labelOf(others, ask, chosen.label);
+	const column = chosen.label ?? (await labelColumnOf(others, ask));
+	const declared = declaredFor(column);
+	const stated = declared.get(column);
+	const label = stated
+		? labelChoice(stated)
+		: await labelOf(others.find((look) => look.name === column)!, ask);
 	const columns: ColumnChoice[] = [];
-	for (const look of others) if (look.name !== label.column) columns.push(await columnOf(look, ask));
+	for (const look of others)
+		if (look.name !== label.column) columns.push(declared.get(look.name) ?? (await columnOf(look, ask)));
 	return { name, label, person, columns };
 }
 
@@ -45,19 +59,15 @@ async function personOf(looks: readonly ColumnLook[], ask: Ask): Promise<string 
 	return column;
 }
 
-async function labelOf(
-	looks: readonly ColumnLook[],
-	ask: Ask,
-	chosen: string | undefined,
-): Promise<SchemaChoice["label"]> {
-	const likely = chosen ?? likelyLabel(looks)?.name ?? "";
-	const column =
-		chosen ??
-		(await until(ask, `Which column is the label that models will predict? [${likely}] `, (answer) =>
-			looks.some((look) => look.name === (answer || likely)) ? answer || likely : undefined,
-		));
-	const look = looks.find((one) => one.name === column);
-	if (look?.isMeasured) {
+function labelColumnOf(looks: readonly ColumnLook[], ask: Ask): Promise<string> {
+	const likely = likelyLabel(looks)?.name ?? "";
+	return until(ask, `Which column is the label that models will predict? [${likely}] `, (answer) =>
+		looks.some((look) => look.name === (answer || likely)) ? answer || likely : undefined,
+	);
+}
+
+async function labelOf({ name: column, isMeasured }: ColumnLook, ask: Ask): Promise<SchemaChoice["label"]> {
+	if (isMeasured) {
 		const bounds = await boundsOf(ask, `${column}: minimum and maximum`);
 		return { kind: "number", column, bounds };
 	}

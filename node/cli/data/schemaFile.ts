@@ -5,7 +5,7 @@ import { withMiddles } from "../../../src/data/features/middles.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../../src/data/schema.ts";
 import { readYaml } from "../../../src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
-import { FILL, openIn } from "../../data/describing/proposal.ts";
+import { FILL, openIn, openText } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";
 
 /**
@@ -29,7 +29,7 @@ function completed(value: unknown, path: string): unknown {
 	if (open.length === 0) return value;
 	throw new AlthingError(
 		"usage.open_description",
-		`${path} still says ${FILL} at ${open.join(", ")}. Fill it in from what is publicly known, not from the records.`,
+		`${path} still says ${FILL} for:\n${openText(open)}\nFill these in from what is publicly known, or draft it again with these flags of \`althing data describe\`.`,
 		{ path, open },
 	);
 }

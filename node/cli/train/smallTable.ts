@@ -11,7 +11,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
 import { isCodeName, isIdentifierName } from "../../data/describing/identifiers.ts";
-import { type ColumnChoice, FILL, proposalText, type SchemaChoice } from "../../data/describing/proposal.ts";
+import { type ColumnChoice, FILL, labelChoice, proposalText } from "../../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { ColumnTally } from "../../data/measuring/columnTally.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
@@ -280,13 +280,6 @@ function templateOf(
 	const note =
 		"# Check each kind, and the list under `ignore`: they are suggested by what most cells of a column hold.\n";
 	return `${note}${proposalText({ name, label, person: plan.person, columns, embedded })}`;
-}
-
-function labelChoice(choice: ColumnChoice | undefined): SchemaChoice["label"] {
-	if (choice === undefined) return { kind: "none" };
-	const { name: column, kind, bounds, values } = choice;
-	if (kind === "number") return { kind, column, bounds: bounds as [number, number] | undefined };
-	return { kind: "class", column, classes: values };
 }
 
 /**

@@ -37,6 +37,8 @@ export interface ColumnLook {
 export interface FileLook {
 	/** The columns, excluding row names. */
 	readonly columns: readonly ColumnLook[];
+	/** By column, the count of each distinct cell among the inspected records. Only an operator's flag may publish any. */
+	readonly cells: ReadonlyMap<string, ReadonlyMap<string, number>>;
 	readonly hasHeader: boolean;
 	readonly warnings: readonly string[];
 }
@@ -76,10 +78,15 @@ export async function lookInto(
 	for (const part of parts)
 		await withTexts({ location: part, columns }, settings, (texts) => countCells(texts, rows, cells));
 
-	const looks = columns.flatMap(({ name, isRowNames }, place): ColumnLook | [] => {
+	const byName = new Map(
+		columns.map(({ name }, place) => {
+			const inPaths = partitions.flatMap((cell) => (cell.name === name ? [[cell.value, 1] as const] : []));
+			return [name, new Map([...inPaths, ...cells[place]!])];
+		}),
+	);
+	const looks = columns.flatMap(({ name, isRowNames }): ColumnLook | [] => {
 		if (isRowNames) return [];
-		const inPaths = partitions.flatMap((cell) => (cell.name === name ? [[cell.value, 1] as const] : []));
-		const look = lookOf(name, new Map([...inPaths, ...cells[place]!]), decimal);
+		const look = lookOf(name, byName.get(name)!, decimal);
 		return partial.includes(name) ? { name, kind: "names", hasGaps: true, isMeasured: false } : look;
 	});
 	const ofColumns = columns.flatMap(({ name, isRowNames, warning }) =>
@@ -87,7 +94,7 @@ export async function lookInto(
 	);
 	const lacked = partial.map((name) => `Column "${name}" is ignored, because some files lack it.`);
 	const hasHeader = textFormatsOf(location)[0]?.header !== "none";
-	return { columns: looks, hasHeader, warnings: [...found.warnings, ...lacked, ...ofColumns] };
+	return { columns: looks, cells: byName, hasHeader, warnings: [...found.warnings, ...lacked, ...ofColumns] };
 }
 
 /** Takes files with records from all over the folder, because partitions differ and persons recur across them. */
@@ -161,6 +168,17 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 		return { ...look, kind: "date" };
 	const isNames = records >= FEWEST_NAMED && texts.length > records / 2;
 	return isNames ? { ...look, kind: "names" } : { ...look, kind: "category" };
+}
+
+/** Returns the values in at least `minRows` cells, in an order that does not tell their counts. */
+export function valuesIn(cells: ReadonlyMap<string, number>, minRows: number): string[] {
+	const answer = codeOf(YES_NO);
+	const counts = new Map<string, number>();
+	for (const [text, count] of cells)
+		if (!Number.isNaN(answer(text)))
+			counts.set(normalText(text), count + (counts.get(normalText(text)) ?? 0));
+	const { compare } = new Intl.Collator("en", { numeric: true });
+	return [...counts].flatMap(([value, count]) => (count >= minRows ? [value] : [])).sort(compare);
 }
 
 /** Returns the column's yes and no words as spelled in the file, if they form a known pair. */

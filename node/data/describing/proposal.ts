@@ -39,13 +39,16 @@ export interface SchemaChoice {
 	readonly embedded?: readonly EmbeddedColumn[];
 	/** Set for a file without a header. */
 	readonly columnOrder?: readonly string[] | undefined;
+	/** The columns whose values the operator declared public and had copied from a file. */
+	readonly copied?: readonly string[];
 }
 
-const ABOUT = ` Dataset schema. All participating organizations need these columns, in any order.
+const ABOUT = ` Dataset schema. All participating organizations need these columns, in any order, and this same schema.
  The schema is visible to every member and is included in every model. Replace each ${FILL} using public knowledge,
  such as the form on which the data was entered. Never use the records: the largest value in a dataset, or a rare
  category, can identify a person.
-   bounds   minimum and maximum; values outside them are clamped
+   bounds   minimum and maximum; values outside them are clamped. They may be 100 times too wide for the default
+            model, but trees need close ones. A number that is a code should be { kind: category, values: [...] }
    values   the categories that get their own model input; all others share one
    missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records`;
 
@@ -57,6 +60,7 @@ export function proposalText({
 	columns,
 	embedded = [],
 	columnOrder,
+	copied = [],
 }: SchemaChoice): string {
 	const others = columns.filter(({ name: column }) => column !== label.column && column !== person);
 	const features = others.filter(({ kind }) => kind !== "names");
@@ -80,7 +84,7 @@ export function proposalText({
 		...(ignored.length === 0 ? {} : { ignore: ignored.map((column) => column.name) }),
 		...(columnOrder === undefined ? {} : { columnOrder }),
 	});
-	document.commentBefore = ABOUT;
+	document.commentBefore = copied.length === 0 ? ABOUT : `${ABOUT}\n ${copiedNote(copied)}`;
 	comment(document, ["label", "column"], " the column to predict");
 	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");
 	comment(document, ["person"], " epsilon covers all rows with the same value");
@@ -98,6 +102,38 @@ export function proposalText({
 		},
 	});
 	return document.toString({ lineWidth: 0, flowCollectionPadding: true });
+}
+
+/** Returns the label that a column's choice makes. */
+export function labelChoice(choice: ColumnChoice | undefined): SchemaChoice["label"] {
+	if (choice === undefined) return { kind: "none" };
+	const { name: column, kind, bounds, values } = choice;
+	if (kind === "number") return { kind, column, bounds: bounds as [number, number] | undefined };
+	return { kind: "class", column, classes: values };
+}
+
+export function copiedNote(columns: readonly string[]): string {
+	return `The values of ${columns.map((name) => JSON.stringify(name)).join(", ")} were copied from the records, and no epsilon covers that. Read them before you share the schema.`;
+}
+
+const OPEN_PLACE = /^(?:features\.columns\.(?<column>.+)|label)\.(?<key>bounds|values|classes|missing)$/s;
+const OPEN_HINTS: Readonly<Record<string, string>> = {
+	bounds: "loose ones will do; see --bounds and --default-bounds",
+	values: "see --categories and --copy-categories",
+	classes: "see --categories and --copy-categories",
+	missing: `a value, or ${MIDDLE}`,
+};
+
+/** Returns one indented line for each kind of placeholder, with its columns and the flags of `data describe` that fill it. */
+export function openText(open: readonly string[]): string {
+	const byKey = Map.groupBy(open, (path) => OPEN_PLACE.exec(path)?.groups!.key ?? path);
+	return [...byKey]
+		.map(([key, paths]) => {
+			if (!Object.hasOwn(OPEN_HINTS, key)) return `  ${key}`;
+			const columns = paths.map((path) => OPEN_PLACE.exec(path)?.groups!.column ?? "the label");
+			return `  ${key} of ${columns.join(", ")} (${OPEN_HINTS[key]})`;
+		})
+		.join("\n");
 }
 
 /** Returns the paths that still hold a placeholder, such as `features.columns.age.bounds`. */

@@ -4,11 +4,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { createOutput } from "../../../../node/cli/common/output.ts";
+import { declaredColumns } from "../../../../node/cli/data/declaredColumns.ts";
 import { describeFile } from "../../../../node/cli/data/describeFile.ts";
 import { askSchema } from "../../../../node/cli/data/describeWizard.ts";
 import { readSchemaFile } from "../../../../node/cli/data/schemaFile.ts";
 import { type ColumnLook, lookInto, lookOf } from "../../../../node/data/describing/fileLook.ts";
-import { openIn, proposalText, unitIn } from "../../../../node/data/describing/proposal.ts";
+import { proposalText, unitIn } from "../../../../node/data/describing/proposal.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 let folder: string;
@@ -80,8 +81,7 @@ describe("lookInto", () => {
 describe("althing data describe", () => {
 	it("writes a file to complete, with nothing of the records in it", async () => {
 		const output = join(folder, "patients.yaml");
-		const { text, isComplete } = await describeFile(patients(), { output, label: "Kosten" }, quiet);
-		expect(isComplete).toBe(false);
+		const { text, open } = await describeFile(patients(), { output, label: "Kosten" }, quiet);
 		expect(readFileSync(output, "utf8")).toBe(text);
 		for (const secret of ["Chirurgie", "Medizin", "50", "109", "999", "Name 1"])
 			expect(text).not.toMatch(new RegExp(`\\b${secret}\\b`));
@@ -100,10 +100,9 @@ describe("althing data describe", () => {
 			"Aufnahme",
 			"Kinder",
 		]);
-		expect(openIn(proposed)).toEqual([
+		expect(open).toEqual([
 			"label.bounds",
 			"features.columns.Gewicht (kg).bounds",
-			"features.columns.raucht.missing",
 			"features.columns.Station.values",
 			"features.columns.Aufnahme.bounds",
 			"features.columns.Kinder.bounds",
@@ -116,6 +115,88 @@ describe("althing data describe", () => {
 			code: "usage.no_such_column",
 			message: expect.stringContaining("Station"),
 		});
+	});
+
+	it("lists all that is left to fill by kind, with the flags that fill it", async () => {
+		const output = join(folder, "open.yaml");
+		await describeFile(patients(), { output, label: "Kosten" }, quiet);
+		await expect(readSchemaFile(output)).rejects.toThrow(
+			/bounds of the label, Gewicht \(kg\), Aufnahme, Kinder \(loose .*--default-bounds\)\n {2}values of Station \(/,
+		);
+	});
+
+	it("becomes a whole schema by flags, and accepts empty cells that this file lacks", async () => {
+		const output = join(folder, "flags.yaml");
+		const flags = {
+			label: "Kosten",
+			defaultBounds: "0,1e6",
+			bounds: ["Aufnahme=2000-01-01,2040-01-01"],
+			categories: ["Kinder=0,1,2"],
+			ignore: ["Station"],
+		};
+		expect((await describeFile(patients(), { ...flags, output }, quiet)).open).toEqual([]);
+		expect((await readSchemaFile(output)).description).toMatchObject({
+			label: { kind: "number", bounds: [0, 1e6] },
+			features: {
+				columns: [
+					{ name: "Gewicht (kg)", unit: "kg", bounds: [0, 1e6], missing: 5e5 },
+					{ name: "raucht", yes: ["Ja"], missing: "no" },
+					{ name: "Aufnahme", kind: "date", missing: "2020-01-01" },
+					{ name: "Kinder", kind: "category", values: ["0", "1", "2"] },
+				],
+			},
+			ignore: ["Name", "Station"],
+		});
+	});
+
+	function wards(): string {
+		const cells = [
+			...new Array(20).fill("west"),
+			...new Array(10).fill("east"),
+			...new Array(9).fill("rare"),
+			"",
+		];
+		const rows = cells.map(
+			(ward, i) => `${ward},${ward && "secret"},${10 + (i % 2)},Name ${i},${i ? "home" : "died"}`,
+		);
+		const path = join(folder, "wards.csv");
+		writeFileSync(path, ["ward,remark,zip,name,outcome", ...rows].join("\n"));
+		return path;
+	}
+
+	it("copies the frequent categories of only the named columns, and says so", async () => {
+		const { text, open } = await describeFile(wards(), { copyCategories: ["ward,outcome"] }, quiet);
+		const { label, features } = parse(text);
+		expect([label.classes, features.columns.ward.values]).toEqual([
+			["died", "home"],
+			["east", "west"],
+		]);
+		expect(open).toEqual(["features.columns.remark.values", "features.columns.zip.values"]);
+		expect(text).toContain('"ward", "outcome" were copied from the records, and no epsilon covers that');
+		expect(text).not.toContain("secret");
+	});
+
+	it.each([
+		[{ copyCategories: ["name"] }, /too many different values/],
+		[{ copyCategories: ["wards"] }, /no column "wards"/],
+		[{ copyCategories: ["zip"], person: "zip" }, /identifies persons/],
+		[{ copyCategories: ["ward"], ignore: ["ward"] }, /declared twice/],
+		[{ copyCategories: ["remark"], label: "remark" }, /fewer than two classes/],
+		[{ defaultBounds: "9,1" }, /two increasing numbers/],
+	])("refuses %j", async (flags, message) => {
+		await expect(describeFile(wards(), flags, quiet)).rejects.toThrow(message);
+	});
+
+	it("asks about no column that flags have settled", async () => {
+		const { columns, cells } = await lookInto({ path: wards() });
+		const flags = { label: "outcome", copyCategories: ["ward,outcome,zip"], ignore: ["name", "remark"] };
+		const asked: string[] = [];
+		const ask = async (question: string) => (asked.push(question) > 1 ? "none" : "");
+		const choice = await askSchema("wards", columns, ask, flags, (label) =>
+			declaredColumns(flags, columns, cells, label),
+		);
+		expect(asked).toEqual([expect.stringContaining("public"), expect.stringContaining("person")]);
+		expect(choice.label).toMatchObject({ classes: ["died", "home"] });
 	});
 
 	it("becomes a whole description by a person's answers", async () => {
