@@ -174,8 +174,9 @@ export function lookOf(name: string, cells: ReadonlyMap<string, number>, decimal
 export function valuesIn(cells: ReadonlyMap<string, number>, minRows: number): string[] {
 	const answer = codeOf(YES_NO);
 	const counts = new Map<string, number>();
+	// "none" reads as missing unless it is listed, and among categories it is usually an answer.
 	for (const [text, count] of cells)
-		if (!Number.isNaN(answer(text)))
+		if (!Number.isNaN(answer(text)) || /^none$/i.test(normalText(text)))
 			counts.set(normalText(text), count + (counts.get(normalText(text)) ?? 0));
 	const { compare } = new Intl.Collator("en", { numeric: true });
 	return [...counts].flatMap(([value, count]) => (count >= minRows ? [value] : [])).sort(compare);

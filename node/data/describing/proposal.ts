@@ -126,11 +126,11 @@ const OPEN_HINTS: Readonly<Record<string, string>> = {
 
 /** Returns one indented line for each kind of placeholder, with its columns and the flags of `data describe` that fill it. */
 export function openText(open: readonly string[]): string {
-	const byKey = Map.groupBy(open, (path) => OPEN_PLACE.exec(path)?.groups!.key ?? path);
+	const byKey = Map.groupBy(open, (path) => OPEN_PLACE.exec(path)?.groups?.key ?? path);
 	return [...byKey]
 		.map(([key, paths]) => {
 			if (!Object.hasOwn(OPEN_HINTS, key)) return `  ${key}`;
-			const columns = paths.map((path) => OPEN_PLACE.exec(path)?.groups!.column ?? "the label");
+			const columns = paths.map((path) => OPEN_PLACE.exec(path)?.groups?.column ?? "the label");
 			return `  ${key} of ${columns.join(", ")} (${OPEN_HINTS[key]})`;
 		})
 		.join("\n");

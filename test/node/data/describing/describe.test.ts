@@ -152,7 +152,7 @@ describe("althing data describe", () => {
 	function wards(): string {
 		const cells = [
 			...new Array(20).fill("west"),
-			...new Array(10).fill("east"),
+			...new Array(10).fill("none"),
 			...new Array(9).fill("rare"),
 			"",
 		];
@@ -169,7 +169,7 @@ describe("althing data describe", () => {
 		const { label, features } = parse(text);
 		expect([label.classes, features.columns.ward.values]).toEqual([
 			["died", "home"],
-			["east", "west"],
+			["none", "west"],
 		]);
 		expect(open).toEqual(["features.columns.remark.values", "features.columns.zip.values"]);
 		expect(text).toContain('"ward", "outcome" were copied from the records, and no epsilon covers that');
