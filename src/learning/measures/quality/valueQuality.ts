@@ -177,8 +177,8 @@ function constantError({ sides }: SignedMoments, unit: number): number | undefin
 }
 
 /**
- * Returns R², and the labels' sum of squares by which it divides. The interval is Fieller's, which holds however noisy that
- * sum is.
+ * Returns R², and the labels' sum of squares by which it divides. The interval is Fieller's, or the delta method's for
+ * exact sums of so few or skewed labels that Fieller's may be unbounded.
  */
 function explained(errors: Moments, gains: SignedMoments, labels: SignedMoments, records: Noisy) {
 	// The mean label beats the centre by n times their squared distance.
@@ -193,20 +193,24 @@ function explained(errors: Moments, gains: SignedMoments, labels: SignedMoments,
 	const lost = withSampling(errors.second, errors.fourth, records.value);
 	const total = gained.value + lost.value;
 
-	// (gained - r total)^2 <= z^2 ((1 - r)^2 var(gained) + r^2 var(lost)), as a r^2 - 2 b r + c <= 0.
+	// A total that only just clears its noise has often done so by luck, and the intervals of such runs miss.
+	const isClear = standsOut(total, gained.variance + lost.variance);
+	if (total <= NO_VARIANCE * records.value || (!isClear && records.variance > 0))
+		return { r2: undefined, total };
+
+	const value = Math.min(1, gained.value / total);
 	const [ofGained, ofLost] = [squared(Z_95) * gained.variance, squared(Z_95) * lost.variance];
+	const within = (middle: number, reach: number) => {
+		const r2: Estimated = { value, interval: [Math.min(1, middle - reach), Math.min(1, middle + reach)] };
+		return { r2, total };
+	};
+	if (!isClear)
+		return within(value, Math.sqrt(squared(1 - value) * ofGained + squared(value) * ofLost) / total);
+
+	// (gained - r total)^2 <= z^2 ((1 - r)^2 var(gained) + r^2 var(lost)), as a r^2 - 2 b r + c <= 0.
 	const a = squared(total) - ofGained - ofLost;
 	const b = gained.value * total - ofGained;
-	// If the centre is more than a standard deviation off, the variance is a small difference of two noisy sums.
-	const least = Math.max(NO_VARIANCE * records.value, records.variance > 0 ? offCentre : 0);
-	if (total <= least || a <= 0) return { r2: undefined, total };
-	const reach = rootOf(b * b - a * (squared(gained.value) - ofGained));
-	const atMostOne = (r2: number) => Math.min(1, r2);
-	const r2: Estimated = {
-		value: atMostOne(gained.value / total),
-		interval: [atMostOne((b - reach) / a), atMostOne((b + reach) / a)],
-	};
-	return { r2, total };
+	return within(b / a, rootOf(b * b - a * (squared(gained.value) - ofGained)) / a);
 }
 
 /** Adds the sampling variance of a sum, from the sum of its terms' squares. */
