@@ -156,7 +156,7 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 		if (isEmbedded(column)) return `${column.name}: ${embeddingText(column)}`;
 		const inputs =
 			column.kind === "category"
-				? `one of ${column.values.join(", ")}, or another value`
+				? `one of ${listed(column.values)}, or another value`
 				: column.kind === "yes-no"
 					? "yes or no"
 					: `${column.kind === "date" ? "a date " : ""}${clamped(column.bounds[0], column.bounds[1])}`;
@@ -174,13 +174,17 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 	});
 }
 
+function listed(values: readonly string[]): string {
+	return values.map((value) => (value.includes(",") ? `"${value}"` : value)).join(", ");
+}
+
 /** Describes the label and the outputs, in the order of the exported files. */
 function labelLine({ label }: DatasetSchema, model: Pick<Model, "task">): string {
 	if (label.kind === "none") return "none";
 	const outputs = outputNames(model, { label });
 	if (label.kind === "class") {
 		const given = outputs.length === 1 ? `one output: ${outputs[0]}` : `outputs: ${outputs.join(", ")}`;
-		return `${label.column}, one of ${label.classes.join(", ")}; ${given}`;
+		return `${label.column}, one of ${listed(label.classes)}; ${given}`;
 	}
 	const [least, largest] = label.bounds;
 	return `${label.column}, a number clamped to [${least}, ${largest}] in training; the output is in its own unit`;

@@ -168,7 +168,7 @@ export function cardMarkdown(
 		`# Model card: ${escapeMarkdown(card.job.name)}`,
 		"",
 		...markdownTable(
-			["", ""],
+			["Property", "Value"],
 			[
 				["Job", card.job.id],
 				[

@@ -147,10 +147,25 @@ function probedColumn(encoder: FeatureEncoder, column: number, typical: TypicalI
 	const along = (share: number) => range[0] + share * (range[1] - range[0]);
 	const codes = Array.from({ length: POINTS }, (_, point) => along((point + 0.5) / POINTS));
 	const edges = codes.slice(1).map((_, point) => along((point + 1) / POINTS));
-	// The records' distribution is unknown. A bell around the typical value stands in for it, to rank the columns.
+	// Without quantiles, a bell around the typical value stands in for the records' distribution, to rank the columns.
 	const deviation = (range[1] - range[0]) / 5;
-	const weights = codes.map((code) => Math.exp(-(((code - centre) / deviation) ** 2) / 2));
+	const weights =
+		quantiles.length > 0
+			? sharesBetween(edges, quantiles)
+			: codes.map((code) => Math.exp(-(((code - centre) / deviation) ** 2) / 2));
 	return { codes: [...codes, Number.NaN], edges, shares: withMissing(weights), range };
+}
+
+/** Returns the weight of each cell between and around the edges, if equally many records lie between any two quantiles. */
+function sharesBetween(edges: readonly number[], quantiles: readonly number[]): number[] {
+	const below = (edge: number) =>
+		sum(
+			quantiles
+				.slice(1)
+				.map((end, i) => (edge >= end ? 1 : Math.max(0, (edge - quantiles[i]!) / (end - quantiles[i]!)))),
+		);
+	const running = [0, ...edges.map(below), quantiles.length - 1];
+	return running.slice(1).map((share, cell) => share - running[cell]!);
 }
 
 /**

@@ -55,7 +55,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	if (metrics.meanError !== undefined)
 		return [
 			...row(`R²${scope}`, estimateText(r2, r2Interval), "0", "the mean label"),
-			...row(`mean error${scope}`, errorText(metrics), rounded(baselineError), "a typical label"),
+			...row(`mean absolute error${scope}`, errorText(metrics), rounded(baselineError), "a typical label"),
 			...(metrics.meanLabel === undefined
 				? row(
 						"mean of prediction less label",
@@ -159,7 +159,7 @@ function capNote({ errorCap, gainCap }: ShownMetrics): string {
 		Math.max(errorCap, gainCap),
 		Math.min(errorCap, gainCap),
 	].map(threeDigits);
-	return ` They are for capped records, because rare extremes hide in the noise: an error counts up to ${error}, a label's distance from a typical one up to ${label}, and the squared error that the model saves on a record from -${loss}² to ${gain}². Without the caps, R² could be much lower or higher.`;
+	return ` They are for capped records, because rare extremes hide in the noise: an error counts up to ${error}, a label's distance from a typical one up to ${label}, and the squared error that the model saves on a record up to ${gain}², or loses up to ${loss}². Without the caps, R² could be much lower or higher.`;
 }
 
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";

@@ -158,6 +158,20 @@ it.each([2, 3])(
 	},
 );
 
+it("weighs a skewed column's effect by its quantiles", async () => {
+	const typical = {
+		values: Float32Array.of(0.05, 1, 0, 0),
+		ranges: new Map([[0, [0.002, 0.802] as const]]),
+		quantiles: new Map([[0, [0.002, 0.027, 0.052, 0.077, 0.802]]]),
+		isMeasured: true,
+	};
+	// Only the quarter of the records above the last but one quantile gain anything.
+	const score = async (features: Float32Array) =>
+		Float64Array.from({ length: features.length / 4 }, (_, row) => (features[4 * row]! > 0.077 ? 8 : 0));
+	const [area] = (await networkEffects(HOUSES, typical, score))!.explanation.effects;
+	expect([area!.scores[0]![0], area!.importance]).toEqual([expect.closeTo(-2), expect.closeTo(3)]);
+});
+
 it("takes typical inputs from the schema if training measured none", () => {
 	expect(typicalInputs(HOUSES, {} as GlobalState)).toEqual({
 		values: Float32Array.of(0.5, 0.5, 0.5, 0),

@@ -87,15 +87,15 @@ it("states the caps beside a regression's figures, unless there is no noise", ()
 	const measures = (metrics: Shown) => qualityRows(metrics).map((row) => row.measure);
 	expect(measures(noisy)).toEqual([
 		"R², errors capped at 4",
-		"mean error, errors capped at 4",
+		"mean absolute error, errors capped at 4",
 		"mean prediction",
 	]);
 	expect(scoreText(noisy)).toMatch(/errors capped at 4$/);
 	expect(intervalNote({ ...noisy, gainCap: 8 }, { hasNoise: true })).toMatch(
-		/up to 4, .* up to 8, .* -4² to 8²/,
+		/up to 4, .* up to 8, .* up to 8², or loses up to 4²/,
 	);
 	expect(verdictsOn({ ...noisy, r2: 0, r2Interval: [-0.01, 0.01] })[0]).toMatch(/^On ordinary records/);
-	expect(measures(exact)).toEqual(["R²", "mean error", "mean prediction"]);
+	expect(measures(exact)).toEqual(["R²", "mean absolute error", "mean prediction"]);
 	expect(verdictsOn(exact)[0]).toMatch(/no better than predicting the mean/);
 });
 
