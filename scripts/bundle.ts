@@ -43,6 +43,8 @@ const UNUSED_AWS_PROVIDERS =
 
 /** Files that the bundle reads from its own folder at run time. */
 const ASSETS = [
+	"@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm",
+	"@jsquash/webp/codec/dec/webp_dec.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm",
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf",
@@ -80,7 +82,6 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			// Optional: used only if the user has installed them.
 			"@tensorflow/tfjs-node",
 			"pg-native",
-			"sharp",
 			"onnxruntime-node",
 			// TensorFlow.js loads it only where there is no global fetch.
 			"node-fetch",

@@ -47,7 +47,7 @@ export const embeddings: Bench<Options> = {
 			default: "reports/embeddings",
 		},
 	},
-	libraries: ["onnxruntime-node", "@huggingface/tokenizers", "sharp"],
+	libraries: ["onnxruntime-node", "@huggingface/tokenizers"],
 	notes: [
 		"Three daemons register a third of the raw records each, and train at the default settings. `althing model predict` scores records that they never saw. The score is the AUC for two classes, and otherwise the accuracy.",
 		"The reference is scikit-learn's logistic regression with a cross-validated penalty, on the same encoder's embeddings of all training records, without privacy.",

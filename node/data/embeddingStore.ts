@@ -2,7 +2,6 @@
 import { readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { embeddedColumnsOf } from "../../src/data/features/featureColumns.ts";
-import { loadDecoder } from "../encoders/images.ts";
 import { locationOf, type RegisteredDataset } from "./registered.ts";
 import { MAX_CELLS } from "./sources/embeddingFile.ts";
 import type { StreamedLocation, StreamSettings } from "./sources/location.ts";
@@ -40,7 +39,6 @@ export class EmbeddingStore {
 	): Promise<Location> {
 		const columns = embeddedColumnsOf(description.features);
 		if (columns.length === 0) return location;
-		if (columns.some(({ kind }) => kind === "image")) await loadDecoder();
 
 		const byColumn = Map.groupBy(this.#storedFor(name), ({ column }) => column);
 		const used = [...byColumn.values()].map((files) => files.reduce((sum, { cells }) => sum + cells, 0));

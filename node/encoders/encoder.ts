@@ -2,7 +2,8 @@
 import { AlthingError } from "../../crypto/error.ts";
 import type { EmbeddedColumn } from "../../src/data/features/embeddedColumns.ts";
 import { hashedWords } from "./hashedWords.ts";
-import { decodeImage, ImageError } from "./images.ts";
+import { ImageError } from "./imageFaults.ts";
+import { decodeImage } from "./images.ts";
 import { readEncoder } from "./installed.ts";
 import { MODEL_FILE, type Recipe } from "./recipe.ts";
 

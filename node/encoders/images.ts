@@ -1,55 +1,20 @@
 /** Reads and decodes image files, within limits. No error quotes a file's name or contents. */
 import { readFile, realpath, stat } from "node:fs/promises";
 import { isAbsolute, relative, resolve, sep } from "node:path";
-import { AlthingError } from "../../crypto/error.ts";
-
-export const MAX_IMAGE_MIB = 128;
-export const MAX_MEGAPIXELS = 100;
+import { orientationOf } from "./formats/exif.ts";
+import type { Format } from "./formats/format.ts";
+import { ImageError, MAX_IMAGE_MIB, MAX_MEGAPIXELS, MAX_SIDE_PIXELS } from "./imageFaults.ts";
+import { squareOf } from "./resizing.ts";
 
 export const IMAGE_NAME = /\.(?:png|jpe?g|tiff?|webp)$/i;
 
-/** Each completes "the image ...". */
-export const IMAGE_FAULTS = {
-	outside: "is outside the folder of its table",
-	absent: "does not exist, or cannot be opened",
-	format: "is not a PNG, JPEG, TIFF or WebP file",
-	oversized: `has more than ${MAX_MEGAPIXELS} megapixels or ${MAX_IMAGE_MIB} MiB`,
-	pages: "has several pages or frames",
-	depth: "has samples other than unsigned integers of up to 16 bits",
-	damaged: "is damaged",
-} as const;
-export type ImageFault = keyof typeof IMAGE_FAULTS;
-
-export class ImageError extends AlthingError {
-	readonly fault: ImageFault;
-
-	constructor(fault: ImageFault) {
-		super("data.bad_image", `The image ${IMAGE_FAULTS[fault]}.`);
-		this.fault = fault;
-	}
-}
-
-/** The first bytes of the four formats, in hexadecimal. libvips would also render SVG, which can refer to other files. */
-const SIGNATURE = /^(?:89504e47|ffd8ff|49492[ab]00|4d4d002[ab]|52494646.{8}57454250)/;
-
-/**
- * Loads the decoder. The main thread must do so before any other, or the library is unloaded with the first thread that
- * ends, and crashes the process. The package does not install sharp, because its libvips is under the LGPL.
- * @throws AlthingError `encoder.no_decoder`
- */
-export async function loadDecoder() {
-	const { default: sharp } = await import("sharp").catch((cause: unknown) => {
-		throw new AlthingError(
-			"encoder.no_decoder",
-			"Images need the library sharp. Run `npm install sharp` where Althing is installed, with --global if Althing is.",
-			{},
-			{ cause },
-		);
-	});
-	// The cache would keep records in memory.
-	sharp.cache(false);
-	return sharp;
-}
+/** Each format's first bytes, in hexadecimal. Its library is loaded when the first such file is read. */
+const FORMATS: readonly (readonly [signature: RegExp, load: () => Promise<Format>])[] = [
+	[/^89504e47/, () => import("./formats/png.ts")],
+	[/^ffd8ff/, () => import("./formats/jpeg.ts")],
+	[/^(?:49492[ab]00|4d4d002[ab])/, () => import("./formats/tiff.ts")],
+	[/^52494646.{8}57454250/, () => import("./formats/webp.ts")],
+];
 
 /**
  * Reads the file that a cell names.
@@ -75,40 +40,29 @@ function requireWithin(folder: string, path: string): void {
 
 /**
  * Decodes an image, turns it upright, and resizes all of it to a square. Transparency becomes white.
- * @returns [pixels, pixels, 3] in sRGB
+ * @returns [pixels, pixels, 3] in RGB
  * @throws ImageError
  */
 export async function decodeImage(file: Buffer, pixels: number): Promise<Buffer> {
-	if (!SIGNATURE.test(file.toString("hex", 0, 12))) throw new ImageError("format");
-	const sharp = await loadDecoder();
-	const damaged = () => Promise.reject(new ImageError("damaged"));
+	const [, load] = FORMATS.find(([signature]) => signature.test(file.toString("hex", 0, 12))) ?? [];
+	if (load === undefined) throw new ImageError("format");
+	const format = await load();
 
-	// This reads only the header.
-	const {
-		width,
-		height,
-		depth,
-		pages = 1,
-	} = await sharp(file, { limitInputPixels: false }).metadata().catch(damaged);
-	if (width * height > MAX_MEGAPIXELS * 1e6) throw new ImageError("oversized");
-	if (pages > 1) throw new ImageError("pages");
-	// Other samples have no known range, and the conversion to 8 bits would clip them.
-	if (depth !== "uchar" && depth !== "ushort") throw new ImageError("depth");
+	try {
+		const { width, height, exif, decode } = format.readHeader(file);
+		if (width * height > MAX_MEGAPIXELS * 1e6 || Math.max(width, height) > MAX_SIDE_PIXELS)
+			throw new ImageError("oversized");
+		if (!(width * height > 0)) throw new ImageError("damaged");
 
-	return sharp(file, { autoOrient: true })
-		.flatten({ background: "white" })
-		.resize(pixels, pixels, { fit: "fill", kernel: "cubic", fastShrinkOnLoad: false })
-		.toColourspace("srgb")
-		.raw({ depth: "uchar" })
-		.toBuffer()
-		.catch(damaged);
+		return squareOf(await decode(), orientationOf(exif), pixels);
+	} catch (error) {
+		// The libraries' errors may quote the file.
+		throw error instanceof ImageError ? error : new ImageError("damaged");
+	}
 }
 
 /** Returns a small PNG file that decodes to the same pixels as the original. @throws ImageError */
 export async function shrinkImage(file: Buffer, pixels: number): Promise<Buffer> {
-	const sharp = await loadDecoder();
-	const raw = { width: pixels, height: pixels, channels: 3 } as const;
-	return sharp(await decodeImage(file, pixels), { raw })
-		.png()
-		.toBuffer();
+	const { encodeSquare } = await import("./formats/png.ts");
+	return encodeSquare(await decodeImage(file, pixels), pixels);
 }

@@ -22,7 +22,7 @@ import unicodedata
 import zlib
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, BinaryIO
 
 import numpy as np
 import onnxruntime
@@ -75,8 +75,8 @@ def text_encoder(graph: Any, recipe: Mapping[str, Any], rules: bytes) -> Embed:
     return embed
 
 
-def decode_image(path: str, pixels: int) -> Any:
-    """Returns [pixels, pixels, 3]. Pillow rounds differently from libvips, so predictions differ a little."""
+def decode_image(path: str | BinaryIO, pixels: int) -> Any:
+    """Returns [pixels, pixels, 3]. The node computes the same bytes, except where JPEG decoders round differently."""
     from PIL import Image, ImageOps
 
     with Image.open(path) as opened:
@@ -84,14 +84,7 @@ def decode_image(path: str, pixels: int) -> Any:
     if image.mode.startswith("I"):
         image = Image.fromarray((np.asarray(image) >> 8).astype(np.uint8))
     flat = Image.alpha_composite(Image.new("RGBA", image.size, "white"), image.convert("RGBA")).convert("RGB")
-
-    # libvips repeats the edges, and shifts an image that it enlarges by half a pixel of the result.
-    shift = 0.5 / pixels if min(flat.size) < pixels else 0
-    edge = 2 + 3 * max(flat.size) // pixels
-    padded = Image.fromarray(np.pad(np.asarray(flat), [(edge, edge), (edge, edge), (0, 0)], mode="edge"))
-    left, top = edge - shift * flat.width, edge - shift * flat.height
-    box = (left, top, left + flat.width, top + flat.height)
-    return np.asarray(padded.resize((pixels, pixels), Image.Resampling.BICUBIC, box))
+    return np.asarray(flat.resize((pixels, pixels), Image.Resampling.BICUBIC))
 
 
 def image_encoder(graph: Any, recipe: Mapping[str, Any]) -> Embed:

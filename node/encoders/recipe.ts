@@ -15,7 +15,7 @@ const digest = z.string().regex(/^[0-9a-f]{64}$/);
 const perChannel = z.tuple([z.number(), z.number(), z.number()]);
 
 const common = {
-	/** Names the rules of textEncoder.ts, imageEncoder.ts and images.ts. Other rules need another number. */
+	/** Names the rules of textEncoder.ts, imageEncoder.ts and resizing.ts. Other rules need another number. */
 	version: z.literal(1),
 	/** The graph's output that holds the embedding. */
 	output: z.string(),

@@ -71,6 +71,33 @@ const HOSTS: Readonly<Record<string, Host>> = {
 			},
 		],
 	},
+	"@jsquash/jpeg": {
+		reviewed: ["1.6.0"],
+		libraries: (folder) => [
+			{
+				origin: "github/mozilla",
+				name: "mozjpeg",
+				license: "IJG AND BSD-3-Clause AND Zlib",
+				texts: [
+					"This software is based in part on the work of the Independent JPEG Group.",
+					readText(join(folder, "codec/LICENSE.codec.md")),
+				],
+			},
+			emscripten(),
+		],
+	},
+	"@jsquash/webp": {
+		reviewed: ["1.5.0"],
+		libraries: (folder) => [
+			{
+				origin: "github/webmproject",
+				name: "libwebp",
+				license: "BSD-3-Clause",
+				texts: [readText(join(folder, "codec/LICENSE.codec.md"))],
+			},
+			emscripten(),
+		],
+	},
 	"@tensorflow/tfjs-backend-wasm": {
 		reviewed: ["4.22.0"],
 		libraries: (folder, version) => [

@@ -11,6 +11,7 @@ const ALLOWED = new Set([
 	"BSD-2-Clause",
 	"BSD-3-Clause",
 	"CC0-1.0",
+	"IJG",
 	"ISC",
 	"MIT",
 	"MIT-0",

@@ -3,7 +3,14 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runCli } from "../node/cli/cli.ts";
-import { IMAGE_MODEL, plain, TEXT_MODEL, writeFiles } from "../node/encoders/tinyEncoders.ts";
+import {
+	COLORS,
+	IMAGE_MODEL,
+	plainPng,
+	RED_JPEG,
+	TEXT_MODEL,
+	writeFiles,
+} from "../node/encoders/tinyEncoders.ts";
 import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
 import { Fleet } from "./fleet.ts";
 
@@ -72,7 +79,7 @@ it.concurrent("trains on hashed words beside a derived number, by person and str
 });
 
 it.concurrent("trains on a folder of images, and names no rare class", TEST, async () => {
-	const [red, blue] = await Promise.all(["red", "blue"].map((color) => plain(color).png().toBuffer()));
+	const [red, blue] = [COLORS.red, COLORS.blue].map(plainPng);
 	const images = Array.from({ length: 800 }, (_, i) =>
 		i % 2 ? [`red/${i}.png`, red] : [`blue/${i}.png`, blue],
 	);
@@ -84,7 +91,7 @@ it.concurrent("trains on a folder of images, and names no rare class", TEST, asy
 	const { job } = await althing(1, ...args);
 	expect(await readFile(at("colored/model-card.json"), "utf8")).not.toContain("smith");
 
-	await writeFiles(at("unseen"), { "a.png": blue!, "b.jpg": await plain("red").jpeg().toBuffer() });
+	await writeFiles(at("unseen"), { "a.png": blue!, "b.jpg": RED_JPEG });
 	const { outputs, ...named } = await althing(1, "model", "predict", job, at("unseen"));
 	expect(named).toMatchObject({ files: ["a.png", "b.jpg"], classes: ["blue", "red"] });
 	await expectSameInPython(at("colored"), at("unseen/a.png"), outputs.slice(0, 1));

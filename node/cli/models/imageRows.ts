@@ -6,7 +6,8 @@ import { featureComputation } from "../../../src/data/derivation/modelInputs.ts"
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
-import { IMAGE_FAULTS, ImageError, readImage, shrinkImage } from "../../encoders/images.ts";
+import { IMAGE_FAULTS, ImageError } from "../../encoders/imageFaults.ts";
+import { readImage, shrinkImage } from "../../encoders/images.ts";
 import { imagesIn, isImageName } from "../data/imageFolder.ts";
 import type { CheckedRows } from "./rowsFile.ts";
 

@@ -8,7 +8,8 @@ import { columnsOf, embeddedColumnsOf } from "../../../src/data/features/feature
 import { placeNamer, RecordTally } from "../../../src/data/recordTally.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { openEncoder } from "../../encoders/encoder.ts";
-import { decodeImage, IMAGE_FAULTS, ImageError, type ImageFault, readImage } from "../../encoders/images.ts";
+import { IMAGE_FAULTS, ImageError, type ImageFault } from "../../encoders/imageFaults.ts";
+import { decodeImage, readImage } from "../../encoders/images.ts";
 import { CellNumbers, EmbeddingWriter, MAX_CELLS, type StoredEmbeddings } from "../sources/embeddingFile.ts";
 import { imageFolderOf, type StreamedLocation, type StreamSettings } from "../sources/location.ts";
 import { openLocation } from "../sources/openLocation.ts";

@@ -6,7 +6,6 @@ import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.
 import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ModelArtifact, PredictedRow } from "../../api/jobs/models.ts";
-import { loadDecoder } from "../../encoders/images.ts";
 import { readEncoder } from "../../encoders/installed.ts";
 import { PREDICT_SCRIPT } from "../../encoders/recipe.ts";
 import { BINARY, textFile } from "../exportedFiles.ts";
@@ -33,7 +32,6 @@ export async function embeddedFeatures(
 
 	const embeddings = new Map<string, Float32Array[]>();
 	for (const column of embeddedColumnsOf(description.features)) {
-		if (column.kind === "image") await loadDecoder();
 		const contents = cells
 			.of(column.name)
 			.map((cell) => Buffer.from(cell, column.kind === "text" ? "utf8" : "base64"));

@@ -4,7 +4,7 @@ import { writeImageTable } from "../../../node/cli/data/imageFolder.ts";
 import { headerSchema } from "../../../node/data/measuring/headerSchema.ts";
 import { accountOf, splitIdOf } from "../../../node/data/registered.ts";
 import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { addTiny, IMAGE_MODEL, plain, writeFiles } from "../encoders/tinyEncoders.ts";
+import { addTiny, IMAGE_MODEL, plainPng, writeFiles } from "../encoders/tinyEncoders.ts";
 import { Site } from "./deliveries/site.ts";
 
 let site: Site;
@@ -56,9 +56,7 @@ describe("image files", { tags: "slow" }, () => {
 	async function scans(folder: string, first: number, prefix = "", count = 20): Promise<string> {
 		const files: Record<string, Buffer> = {};
 		for (let i = 0; i < count; i++)
-			files[`${i % 2 ? "yes" : "no"}/${prefix}${i}.png`] = await plain(`rgb(${first + i},0,0)`)
-				.png()
-				.toBuffer();
+			files[`${i % 2 ? "yes" : "no"}/${prefix}${i}.png`] = plainPng([first + i, 0, 0]);
 		await writeFiles(site.path(folder), files);
 		return (await writeImageTable(site.path(folder), { note: () => {} }))!;
 	}

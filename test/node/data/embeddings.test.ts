@@ -4,7 +4,15 @@ import { DuckDBInstance } from "@duckdb/node-api";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { addTiny, IMAGE_MODEL, plain, rounded, TEXT_MODEL, writeFiles } from "../encoders/tinyEncoders.ts";
+import {
+	addTiny,
+	COLORS,
+	IMAGE_MODEL,
+	plainPng,
+	rounded,
+	TEXT_MODEL,
+	writeFiles,
+} from "../encoders/tinyEncoders.ts";
 import { Site } from "./deliveries/site.ts";
 
 let site: Site;
@@ -19,8 +27,6 @@ const id = { kind: "number", bounds: [0, 1000] };
 const [RED, GREEN, BLUE] = [0, 1, 2].map((on) =>
 	[0, 1, 2].map((channel) => (channel === on ? 0.5774 : -0.5774)),
 );
-const png = (color: string) => plain(color).png().toBuffer();
-
 async function add(
 	path: string,
 	columns: object,
@@ -128,11 +134,11 @@ describe("an image column", { tags: "slow" }, () => {
 	it("keeps apart the deliveries' files of one name, and erases a replaced delivery's", async () => {
 		await writeFiles(site.root, {
 			"may/t.csv": "n,scan,ill\n1,a.png,no\n2,NA,yes\n",
-			"may/a.png": await png("red"),
+			"may/a.png": plainPng(COLORS.red),
 			"june/t.csv": "n,scan,ill\n3,a.png,no\n",
-			"june/a.png": await png("lime"),
+			"june/a.png": plainPng(COLORS.lime),
 			"again/t.csv": "n,scan,ill\n3,a.png,yes\n",
-			"again/a.png": await png("blue"),
+			"again/a.png": plainPng(COLORS.blue),
 		});
 		await add("may/t.csv", await columns());
 		await site.datasets.extend({ name: "set", path: site.path("june/t.csv") });
@@ -154,9 +160,9 @@ describe("an image column", { tags: "slow" }, () => {
 	it("opens each file by its exact name", async () => {
 		await writeFiles(site.root, {
 			"t.csv": 'n,scan,ill\n1,a.png,no\n2," a.png",no\n3,Mu\u0308ller.png,yes\n',
-			"a.png": await png("red"),
-			" a.png": await png("lime"),
-			"Mu\u0308ller.png": await png("blue"),
+			"a.png": plainPng(COLORS.red),
+			" a.png": plainPng(COLORS.lime),
+			"Mu\u0308ller.png": plainPng(COLORS.blue),
 		});
 		await add("t.csv", await columns());
 		expect(await inputs()).toEqual([RED, GREEN, BLUE].map((color, i) => [i + 1, ...color!]));
@@ -166,9 +172,9 @@ describe("an image column", { tags: "slow" }, () => {
 		const names = ["a.png", "cut.png", "../secret.png", "gone.png", "cut.png"];
 		await writeFiles(site.root, {
 			"scans/t.csv": `n,scan,ill\n${names.map((name, i) => `${i},${name},no\n`).join("")}`,
-			"scans/a.png": await png("red"),
-			"scans/cut.png": (await png("red")).subarray(0, 60),
-			"secret.png": await png("red"),
+			"scans/a.png": plainPng(COLORS.red),
+			"scans/cut.png": plainPng(COLORS.red).subarray(0, 60),
+			"secret.png": plainPng(COLORS.red),
 		});
 		const error = await add("scans/t.csv", await columns()).catch((thrown) => thrown);
 		expect(error.code).toBe("data.bad_image");

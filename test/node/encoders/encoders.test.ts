@@ -8,7 +8,15 @@ import { embedAll } from "../../../node/encoders/encoder.ts";
 import { hashedWords } from "../../../node/encoders/hashedWords.ts";
 import { listEncoders, readEncoder, storeEncoder } from "../../../node/encoders/installed.ts";
 import { windowsOf } from "../../../node/encoders/textEncoder.ts";
-import { addTiny, IMAGE_MODEL, plain, rounded, TEXT_MODEL, type TinyModel } from "./tinyEncoders.ts";
+import {
+	addTiny,
+	COLORS,
+	IMAGE_MODEL,
+	plainPng,
+	rounded,
+	TEXT_MODEL,
+	type TinyModel,
+} from "./tinyEncoders.ts";
 
 let folder: string;
 beforeEach(async () => {
@@ -64,7 +72,7 @@ describe("a text encoder", () => {
 it("an image encoder standardizes the channels, and pools a map", async () => {
 	const entry = await addTiny(folder, IMAGE_MODEL);
 	expect(entry).toMatchObject({ kind: "image", width: 3, pixels: 8 });
-	const [red] = await embedded(entry, [await plain("red").png().toBuffer()]);
+	const [red] = await embedded(entry, [plainPng(COLORS.red)]);
 	expect(rounded(red!)).toEqual([0.5774, -0.5774, -0.5774]);
 });
 

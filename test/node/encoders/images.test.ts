@@ -1,74 +1,131 @@
+import { readFileSync } from "node:fs";
 import { mkdtemp, rm, symlink, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import sharp from "sharp";
+import fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
-import { decodeImage, MAX_IMAGE_MIB, readImage, shrinkImage } from "../../../node/encoders/images.ts";
-import { plain, writeFiles } from "./tinyEncoders.ts";
+import { IMAGE_FAULTS, MAX_IMAGE_MIB } from "../../../node/encoders/imageFaults.ts";
+import { decodeImage, readImage, shrinkImage } from "../../../node/encoders/images.ts";
+import { writeFiles } from "./tinyEncoders.ts";
 
+/** Written by imageFixtures.py, in Base64. */
+const FIXTURES: {
+	read: Record<string, { file: string; square: string }>;
+	refused: Record<string, { file: string; fault: string }>;
+	processed: Record<string, string>;
+} = JSON.parse(readFileSync(new URL("./imageFixtures.json", import.meta.url), "utf8"));
+const PIXELS = 6;
+
+const bytesOf = (text: string) => Buffer.from(text, "base64");
+const fileOf = (name: string) => bytesOf(FIXTURES.read[name]!.file);
 const faultOf = (attempt: Promise<unknown>) =>
 	attempt.then(
 		() => "none",
 		({ fault }) => fault,
 	);
+const faultIn = (file: Buffer) => faultOf(decodeImage(file, PIXELS));
 
-it.each([
-	["PNG", () => plain("#336699").png(), [0x33, 0x66, 0x99]],
-	["JPEG", () => plain("#808080").jpeg(), [128, 128, 128]],
-	["TIFF", () => plain("#336699").tiff({ compression: "lzw" }), [0x33, 0x66, 0x99]],
-	["WebP", () => plain("#336699").webp({ lossless: true }), [0x33, 0x66, 0x99]],
-	["gray", () => plain("#808080").toColourspace("b-w").png(), [128, 128, 128]],
-	["16-bit gray", () => plain("#808080").toColourspace("grey16").png(), [128, 128, 128]],
-	["transparency", () => plain("#00000000", 4).png(), [255, 255, 255]],
-	["16-bit transparency", () => plain("#00000000", 4).toColourspace("grey16").png(), [255, 255, 255]],
-])("decodes %s to a square in RGB", async (_, image, color) => {
-	expect([...(await decodeImage(await image().toBuffer(), 8))]).toEqual(new Array(64).fill(color).flat());
-});
+it.each(Object.entries(FIXTURES.read))(
+	"decodes as the exported script does: %s",
+	async (_, { file, square }) => {
+		expect([...(await decodeImage(bytesOf(file), PIXELS))]).toEqual([...bytesOf(square)]);
+	},
+);
 
-it("turns an image upright", async () => {
-	const leftIsWhite = sharp(Buffer.from(new Array(4).fill([255, 0, 0, 0]).flat()), {
-		raw: { width: 4, height: 4, channels: 1 },
-	});
-	const rgb = await decodeImage(await leftIsWhite.withMetadata({ orientation: 6 }).png().toBuffer(), 4);
-	expect([...rgb].filter((_, i) => i % 3 === 0)).toEqual([
-		...new Array(4).fill(255),
-		...new Array(12).fill(0),
-	]);
+it.each(Object.entries(FIXTURES.processed))(
+	"resizes to %s pixels as Hugging Face's processor does",
+	async (pixels, square) => {
+		expect(await decodeImage(fileOf("PNG RGB"), Number(pixels))).toEqual(bytesOf(square));
+	},
+);
+
+it.each(Object.entries(FIXTURES.refused))("refuses %s", async (_, { file, fault }) => {
+	expect(await faultIn(bytesOf(file))).toBe(fault);
 });
 
 it("shrinks an image without changing what the encoder sees", async () => {
-	const pixels = Buffer.from(Array.from({ length: 3 * 40 * 30 }, (_, i) => (i * i) % 251));
-	const file = await sharp(pixels, { raw: { width: 40, height: 30, channels: 3 } })
-		.jpeg()
-		.toBuffer();
+	const file = fileOf("JPEG of orientation 6");
 	expect(await decodeImage(await shrinkImage(file, 16), 16)).toEqual(await decodeImage(file, 16));
 });
 
-it("refuses a decompression bomb by its header", async () => {
-	const claiming = async (width: number, height: number) => {
-		const file = await plain("red").png().toBuffer();
+/** Each returns a small file whose header claims this size. */
+const CLAIMING = {
+	PNG(width: number, height: number, file = fileOf("PNG RGB")) {
 		file.writeUInt32BE(width, 16);
 		file.writeUInt32BE(height, 20);
 		file.writeUInt32BE(crc32(file.subarray(12, 29)), 29);
-		return faultOf(decodeImage(file, 8));
-	};
-	expect(await claiming(10_000, 10_001)).toBe("oversized");
-	expect(await claiming(10_000, 10_000)).toBe("damaged");
+		return file;
+	},
+	JPEG(width: number, height: number) {
+		const file = fileOf("JPEG gray");
+		file.writeUInt32BE(height * 2 ** 16 + width, file.indexOf("ffc0", 0, "hex") + 5);
+		return file;
+	},
+	WebP(width: number, height: number) {
+		const file = fileOf("WebP lossy");
+		file.writeUInt32LE(height * 2 ** 16 + width, 26);
+		return file;
+	},
+	TIFF(width: number, height: number) {
+		const file = fileOf("TIFF with white as zero");
+		for (const [entry, value] of Object.entries({
+			"00010400": width,
+			"01010400": height,
+			"16010400": height,
+		}))
+			file.writeUInt32LE(value, file.indexOf(entry, 0, "hex") + 8);
+		return file;
+	},
+};
+
+it.each(Object.entries(CLAIMING))("refuses an oversized %s by its header", async (_, claiming) => {
+	expect(await faultIn(claiming(10_000, 10_001))).toBe("oversized");
+	expect(await faultIn(claiming(13, 200))).toBe("damaged");
 });
 
-it("refuses other formats, cut files and several pages", async () => {
-	const [red, blue] = await Promise.all(["red", "blue"].map((color) => plain(color).png().toBuffer()));
-	const files = [
-		Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="8" height="8"/>'),
-		Buffer.alloc(0),
-		red!.subarray(0, 60),
-		await sharp([red!, blue!], { join: { animated: true } })
-			.tiff()
-			.toBuffer(),
-	];
-	const faults = await Promise.all(files.map((file) => faultOf(decodeImage(file, 8))));
-	expect(faults).toEqual(["format", "format", "damaged", "pages"]);
+it("decodes up to the limits of size", async () => {
+	expect(await faultIn(CLAIMING.PNG(10_000, 10_000))).toBe("damaged");
+	expect(await faultIn(CLAIMING.PNG(1, 65_535))).toBe("damaged");
+	expect(await faultIn(CLAIMING.PNG(1, 65_536))).toBe("oversized");
+	expect(await faultIn(CLAIMING.PNG(0, 9))).toBe("damaged");
+});
+
+it("inflates no more of a PNG than its header announces", async () => {
+	expect(await faultIn(CLAIMING.PNG(13, 8))).toBe("damaged");
+	expect(await faultIn(CLAIMING.PNG(2, 2, fileOf("PNG interlaced")))).toBe("damaged");
+});
+
+it.each(["PNG RGB", "JPEG gray", "WebP lossy", "TIFF with white as zero"])(
+	"refuses a cut %s, while it reads a whole one",
+	async (name) => {
+		const files = [
+			fileOf(name).subarray(0, -20),
+			fileOf(name),
+			Buffer.concat([fileOf(name), Buffer.alloc(9)]),
+		];
+		expect(await Promise.all(files.map(faultIn))).toEqual(["damaged", "none", "none"]);
+	},
+);
+
+it("refuses SVG and an empty file", async () => {
+	expect(await faultIn(Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="8" height="8"/>'))).toBe(
+		"format",
+	);
+	expect(await faultIn(Buffer.alloc(0))).toBe("format");
+});
+
+it("answers a corrupt file with a square or a fault, and leaves the process as it was", async () => {
+	const names = fc.constantFrom(...Object.keys(FIXTURES.read));
+	await fc.assert(
+		fc.asyncProperty(names, fc.nat(), fc.nat(255), async (name, place, byte) => {
+			const file = fileOf(name);
+			file[place % file.length] = byte;
+			expect(["none", ...Object.keys(IMAGE_FAULTS)]).toContain(await faultIn(file));
+		}),
+		{ seed: 1, numRuns: 150 },
+	);
+	expect(process.exitCode).toBeUndefined();
 });
 
 it("reads only files within the folder and the limit", async () => {

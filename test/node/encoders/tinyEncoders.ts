@@ -1,8 +1,8 @@
 /** Models in Hugging Face's layout that are small enough to compute by hand. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import sharp from "sharp";
 import { makeEncoder } from "../../../node/encoders/adding.ts";
+import { encodeSquare } from "../../../node/encoders/formats/png.ts";
 import { columnWith, storeEncoder } from "../../../node/encoders/installed.ts";
 import { encodeOnnxModel, floatTensor, INT64, onnxNode } from "../../../src/learning/engine/onnxProtobuf.ts";
 
@@ -72,10 +72,17 @@ export async function writeFiles(
 	return folder;
 }
 
-/** An image of one color. */
-export function plain(background: string, channels: 3 | 4 = 3) {
-	return sharp({ create: { width: 12, height: 5, channels, background } });
+export const COLORS = { red: [255, 0, 0], lime: [0, 255, 0], blue: [0, 0, 255] } as const;
+
+/** A PNG file of one color. */
+export function plainPng(rgb: readonly [number, number, number]): Buffer {
+	return encodeSquare(Buffer.alloc(3 * 12 * 12, Uint8Array.from(rgb)), 12);
 }
+
+export const RED_JPEG = Buffer.from(
+	"/9j/4AAQSkZJRgABAQAAAQABAAD/2wBDAAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQH/2wBDAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQH/wAARCAAIAAgDASIAAhEBAxEB/8QAFQABAQAAAAAAAAAAAAAAAAAAAAn/xAAUEAEAAAAAAAAAAAAAAAAAAAAA/8QAFQEBAQAAAAAAAAAAAAAAAAAACQr/xAAUEQEAAAAAAAAAAAAAAAAAAAAA/9oADAMBAAIRAxEAPwCL4Ap1/D//2Q==",
+	"base64",
+);
 
 /** Rounds an embedding to four decimals. */
 export function rounded(values: ArrayLike<number>): number[] {

@@ -1,0 +1,67 @@
+/** TIFF 6.0, through the library tiff. The variants that it refuses or misreads are refused by their header. */
+import { decode, isMultiPage, type TiffIfd } from "tiff";
+import { ImageError } from "../imageFaults.ts";
+import { orientationAt } from "./exif.ts";
+import type { Header, Picture } from "./format.ts";
+
+const BIG_TIFF = /^(?:49492b|4d4d002b)/;
+const COLORS = { whiteIsZero: 0, blackIsZero: 1, rgb: 2, palette: 3 };
+/** None, LZW, and the two codes of Deflate. */
+const COMPRESSIONS = [1, 5, 8, 32_946];
+const UNSIGNED = 1;
+
+export function readHeader(file: Buffer): Header {
+	if (BIG_TIFF.test(file.toString("hex", 0, 4))) throw new ImageError("variant");
+	if (isMultiPage(file)) throw new ImageError("pages");
+	const page = decode(file, { ignoreImageData: true })[0]!;
+	if (page.sampleFormat !== UNSIGNED || page.bitsPerSample > 16) throw new ImageError("depth");
+	if (!isReadable(page)) throw new ImageError("variant");
+
+	const { width, height } = page;
+	// The library would leave the rows of missing strips black.
+	if (!page.tiled && page.stripOffsets.length !== Math.ceil(height / page.rowsPerStrip))
+		throw new ImageError("damaged");
+	return { width, height, exif: file, decode: async () => pictureOf(decode(uprightCopy(file))[0]!) };
+}
+
+function colorChannelsOf({ type }: TiffIfd): number {
+	return type === COLORS.rgb ? 3 : 1;
+}
+
+function isReadable(page: TiffIfd): boolean {
+	const { type, samplesPerPixel: channels, tiled } = page;
+	const extraChannels = channels - colorChannelsOf(page);
+	return (
+		Object.values(COLORS).includes(type) &&
+		COMPRESSIONS.includes(page.compression) &&
+		[1, 8, 16].includes(page.bitsPerSample) &&
+		page.fillOrder === 1 &&
+		(extraChannels === 0 || (extraChannels === 1 && (type === COLORS.rgb || type === COLORS.blackIsZero))) &&
+		(channels === 1 || (page.planarConfiguration === 1 && !tiled)) &&
+		(page.predictor === 1 || !tiled)
+	);
+}
+
+/** The library refuses a page that has yet to be turned, and reads a cut file's strips from the memory behind it. */
+function uprightCopy(file: Buffer): Uint8Array {
+	const at = orientationAt(file);
+	const copy = new Uint8Array(file);
+	return at === undefined ? copy : copy.fill(0, at, at + 2);
+}
+
+function pictureOf(page: TiffIfd): Picture {
+	const { width, height, data: samples, samplesPerPixel: channels, bitsPerSample: depth, alpha } = page;
+	const palette = page.type === COLORS.palette ? page.palette! : undefined;
+	const isGray = colorChannelsOf(page) === 1;
+	const byteAt = (at: number) => (depth === 1 ? 255 * samples[at]! : samples[at]! >> (depth - 8));
+
+	const data = new Uint8Array(4 * width * height);
+	for (let pixel = 0; pixel < width * height; pixel++) {
+		const first = pixel * channels;
+		for (let color = 0; color < 3; color++)
+			data[4 * pixel + color] =
+				palette === undefined ? byteAt(first + (isGray ? 0 : color)) : palette[samples[first]!]![color]! >> 8;
+		data[4 * pixel + 3] = alpha ? byteAt(first + channels - 1) : 255;
+	}
+	return { width, height, data };
+}
