@@ -89,6 +89,12 @@ export function coordinateCount({ count }: Terms): number {
 
 export const NO_VALUES: Float64Array = new Float64Array(0);
 
+/**
+ * A classifier of embeddings clips at this residual. In so many dimensions the noise costs more than the bias of clipping,
+ * so nearly every row should use the whole norm. Chosen on the records of `npm run bench -- embeddings` and Fashion-MNIST.
+ */
+const EMBEDDED_RESIDUAL = 0.3;
+
 export function initialAdditiveState(terms: Terms): AdditiveState {
 	const measured = terms.label === undefined ? terms.curves : [...terms.curves, terms.label];
 	const evenlySpaced = measured.flatMap(({ least, largest }) =>
@@ -114,7 +120,7 @@ export function initialAdditiveState(terms: Terms): AdditiveState {
 		candidates: [],
 		pairs: [],
 		length: 1,
-		residual: 1,
+		residual: terms.task === "classes" ? 1 - (1 - EMBEDDED_RESIDUAL) * terms.embeddedShare : 1,
 		weights,
 		velocity: weights,
 		average: weights,

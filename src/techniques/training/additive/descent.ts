@@ -102,7 +102,7 @@ export const jointPhase: PhaseRules = {
 		const average = state.average.map((mean, i) => mean + (weights[i]! - mean) / averaged);
 
 		const length = Math.max(state.bias, tracked(state.length, values.at(-2)!, 0.5, noise));
-		const residual = terms.label === undefined ? 1 : residualAfter(state, values.at(-1)!, noise);
+		const residual = terms.label === undefined ? state.residual : residualAfter(state, values.at(-1)!, noise);
 		return { velocity, weights, average, averaged, length, residual };
 	},
 };

@@ -56,6 +56,8 @@ export interface Terms extends Blocks, CurveRule {
 	readonly label: Measured | undefined;
 	/** The usual total variance of the terms. */
 	readonly variance: number;
+	/** The share of it that belongs to embeddings. */
+	readonly embeddedShare: number;
 }
 
 /**
@@ -106,6 +108,7 @@ export function termsOf({ features, label }: DatasetSchema): Terms {
 	const [least, largest] =
 		label.kind === "number" ? label.bounds.map((bound) => scaledLabel(bound, label.bounds, scale)) : [];
 	const task = label.kind === "number" ? "number" : "classes";
+	const usual = Math.max(VARIANCE.yesNo, variance);
 	return {
 		task,
 		...CURVE_RULES[task],
@@ -116,7 +119,8 @@ export function termsOf({ features, label }: DatasetSchema): Terms {
 		curves,
 		direct,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },
-		variance: Math.max(VARIANCE.yesNo, variance),
+		variance: usual,
+		embeddedShare: (VARIANCE.vector * layout.filter(({ kind }) => kind === "vector").length) / usual,
 		...blocksOf(count),
 	};
 }
