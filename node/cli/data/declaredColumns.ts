@@ -6,7 +6,7 @@ import { type ColumnLook, type FileLook, valuesIn } from "../../data/describing/
 import { isCodeName } from "../../data/describing/identifiers.ts";
 import { type ColumnChoice, unitIn } from "../../data/describing/proposal.ts";
 import { rowsOf } from "../../data/files/separator.ts";
-import { badDeclaration, declarationsOf, noColumn, parseBounds } from "../train/options.ts";
+import { badDeclaration, declarationsOf, noColumn, parseBounds } from "./declarations.ts";
 
 export interface DeclaringFlags {
 	readonly label?: string | undefined;

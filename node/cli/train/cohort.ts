@@ -11,9 +11,10 @@ import { caseless, normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { checkValue } from "../../../src/yaml/issues.ts";
 import { looksMeasured, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
+import { badDeclaration } from "../data/declarations.ts";
 import { shortConditionOf } from "../jobs/columnArguments.ts";
 import { cohortKeysOf, derivedColumnOf } from "../jobs/derivationArguments.ts";
-import { badDeclaration, type TrainOptions } from "./options.ts";
+import type { TrainOptions } from "./options.ts";
 
 type CohortFlags = Pick<TrainOptions, "label" | "where" | "derive" | "features">;
 

@@ -12,9 +12,10 @@ import {
 	planMeasuring,
 	undeclaredFeatures,
 } from "../../data/measuring/measuringPlan.ts";
+import { badDeclaration, declarationsOf, noColumn } from "../data/declarations.ts";
 import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "./cohort.ts";
 import { labelKindFor } from "./models.ts";
-import { badDeclaration, declarationsOf, noColumn, type TrainOptions } from "./options.ts";
+import type { TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
 import { askDeclarations, openColumns, tooFewRecords } from "./smallTable.ts";
 import { schemaShareOf } from "./trainingJob.ts";

@@ -17,8 +17,9 @@ import { isIdentifierName } from "../../data/describing/identifiers.ts";
 import { findSheet } from "../../data/files/workbook/sheetText.ts";
 import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
+import { declarationsOf } from "../data/declarations.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "./cohort.ts";
-import { declarationsOf, type TrainOptions } from "./options.ts";
+import type { TrainOptions } from "./options.ts";
 import type { Run } from "./run.ts";
 
 interface Registration {

@@ -19,7 +19,7 @@ import { type Findings, ROW_NUMBER_PAIRS } from "../../data/measuring/findings.t
 import { labelOf, schemaOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { printable, quoted } from "../common/text.ts";
-import { parseBounds, parseCategories } from "./options.ts";
+import { parseBounds, parseCategories } from "../data/declarations.ts";
 
 /** A column that needs a declaration, with the most common kind among its cells. */
 export interface OpenColumn {

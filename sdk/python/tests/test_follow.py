@@ -14,8 +14,9 @@ from althing_node.smoothing import smoothed
 
 
 def curve(name: str, values: list[float], reach: float) -> list[dict[str, Any]]:
+    common = {"survivors": ["a"], "epsilonSpent": 1}
     return [
-        {"round": at, "survivors": ["a"], "epsilonSpent": 1, name: value, f"{name}Interval": [value - reach, value + reach]}
+        {**common, "round": at, name: value, f"{name}Interval": [value - reach, value + reach]}
         for at, value in enumerate(values)
     ]
 

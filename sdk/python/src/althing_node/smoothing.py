@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from typing import Any, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Any
 
 Round = Mapping[str, Any]
 
@@ -15,7 +16,7 @@ FIGURES = ("accuracy", "meanError", "evaluationLoss")
 
 
 def smoothed(history: Sequence[Round]) -> list[Round]:
-    """Replaces each round whose score is mostly noise by its mean with the fewest earlier ones that make it precise enough.
+    """Replaces each round that is mostly noise by its mean with the fewest earlier ones that make it precise.
 
     Such a round gets `smoothedPoints`, or `tooNoisy` if there are too few. `history` is not changed.
     """
@@ -46,14 +47,15 @@ def _means(window: Sequence[Round]) -> dict[str, Any]:
         if mean is not None:
             value, reach = mean
             means[name] = value
-            means[f"{name}Interval"] = [max(0, value - reach), min(1 if name == "accuracy" else math.inf, value + reach)]
+            high = min(1, value + reach) if name == "accuracy" else value + reach
+            means[f"{name}Interval"] = [max(0, value - reach), high]
     if "evaluationLoss" not in means or any(one.get("lossTooNoisy") for one in window):
         means["lossTooNoisy"] = True
     return means
 
 
 def _mean(window: Sequence[Round], name: str) -> tuple[float, float] | None:
-    """The mean and the half width of its interval. An interval may be cut off at 0 or 1, so its longer side counts."""
+    """The mean and its interval's half width. An interval may be cut off at 0 or 1, so its longer side counts."""
     if not all(name in one and f"{name}Interval" in one for one in window):
         return None
     reaches = [max(abs(end - one[name]) for end in one[f"{name}Interval"]) for one in window]

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { declarationsOf } from "../../../../node/cli/data/declarations.ts";
 import { constantWarning, qualityWarnings } from "../../../../node/cli/train/baseline.ts";
 import { countQuery } from "../../../../node/cli/train/countQuery.ts";
 import { allowanceOf } from "../../../../node/cli/train/ledgerFit.ts";
-import { declarationsOf } from "../../../../node/cli/train/options.ts";
 import { commandWith } from "../../../../node/cli/train/smallTable.ts";
 import {
 	publicSize,
