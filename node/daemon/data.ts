@@ -14,6 +14,7 @@ import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
 import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
 import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
+import { embeddingsFolderOf } from "../data/sources/embeddingFile.ts";
 import { encodersFolderOf } from "../encoders/installed.ts";
 import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
@@ -178,7 +179,7 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 			},
 			copiesFolder: await emptyFolder(join(node.directory, "copies")),
 			encodersFolder: encodersFolderOf(node.directory),
-			embeddingsFolder: join(node.directory, "embeddings"),
+			embeddingsFolder: embeddingsFolderOf(node.directory),
 		},
 		() => node.later.trainers as Trainers,
 		budgets,
@@ -202,8 +203,8 @@ function createModels(
 		signature: async (jobId) => later.keyUses?.signatureOf({ kind: "model", jobId }),
 		attached: (hash) => later.trainers?.startWith(hash),
 		largestStartBytes: config.network.limits.maximumPayloadMiB * MiB,
-		predict: async (spec, parameters, features) =>
-			answerOf(await pool.run({ kind: "predict", spec, parameters, features }), "predictions").outputs,
+		predict: async (spec, parameters, features, form = "predict") =>
+			answerOf(await pool.run({ kind: "predict", form, spec, parameters, features }), "predictions").outputs,
 		onTrees: async (task) => answerOf(await pool.run({ kind: "trees", task }), "trees").answer,
 		header: ({ set, description }) => {
 			const own = datasets.get(set);

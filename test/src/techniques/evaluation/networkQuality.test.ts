@@ -5,9 +5,14 @@ import { collectParts } from "../../../../src/data/collect.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { splitterOf } from "../../../../src/data/split/split.ts";
 import { QualityTally } from "../../../../src/learning/measures/quality/qualityTally.ts";
+import { softmaxRegression } from "../../../../src/learning/model.ts";
 import { createTrainer } from "../../../../src/learning/trainer.ts";
 import { exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";
-import { networkEffects, whyUnexplained } from "../../../../src/techniques/evaluation/networkEffects.ts";
+import {
+	networkEffects,
+	scoresOf,
+	whyUnexplained,
+} from "../../../../src/techniques/evaluation/networkEffects.ts";
 import { qualityQuery } from "../../../../src/techniques/evaluation/qualityQuery.ts";
 import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
 import { INITIAL_LOCAL_STATE } from "../../../../src/techniques/training/local/localState.ts";
@@ -124,6 +129,47 @@ it("finds the effects of a linear model around the measured typical record", asy
 	expect(cardSection(explanation, captions, false).join("\n")).toContain(
 		"| area | 15.5 | -48.4: at 1.563 | +48.4: at 98.44 |",
 	);
+});
+
+it.each([2, 3])(
+	"keeps the effects of a model of %d classes whose probabilities round to 1",
+	async (classes) => {
+		const description: DatasetSchema = {
+			...HOUSES,
+			label: { kind: "class", column: "sold", classes: ["a", "b", "c"].slice(0, classes) },
+		};
+		const model = softmaxRegression(4, classes);
+		// The last class has a bias of 40, and gains 3 in the west.
+		const parameters = new Float32Array(5 * classes);
+		parameters[3 * classes - 1] = 3;
+		parameters[5 * classes - 1] = 40;
+		const trainer = await createTrainer({ model });
+		const score = async (features: Float32Array) =>
+			scoresOf(model, description, await trainer.logits(parameters, features));
+		const { explanation } = (await networkEffects(
+			description,
+			typicalInputs(description, {} as GlobalState),
+			score,
+		))!;
+		await trainer.dispose();
+
+		const [east, west] = explanation.effects[0]!.scores.at(-1)!;
+		expect(west! - east!).toBeCloseTo(classes === 2 ? 3 : 2, 4);
+	},
+);
+
+it("weighs a skewed column's effect by its quantiles", async () => {
+	const typical = {
+		values: Float32Array.of(0.05, 1, 0, 0),
+		ranges: new Map([[0, [0.002, 0.802] as const]]),
+		quantiles: new Map([[0, [0.002, 0.027, 0.052, 0.077, 0.802]]]),
+		isMeasured: true,
+	};
+	// Only the quarter of the records above the last but one quantile gain anything.
+	const score = async (features: Float32Array) =>
+		Float64Array.from({ length: features.length / 4 }, (_, row) => (features[4 * row]! > 0.077 ? 8 : 0));
+	const [area] = (await networkEffects(HOUSES, typical, score))!.explanation.effects;
+	expect([area!.scores[0]![0], area!.importance]).toEqual([expect.closeTo(-2), expect.closeTo(3)]);
 });
 
 it("takes typical inputs from the schema if training measured none", () => {
