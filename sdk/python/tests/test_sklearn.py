@@ -131,6 +131,23 @@ class TestSklearn(unittest.TestCase):
                     fitted.partial_fit(inputs, labels)
         self.assertEqual(len(set(self.digests)), 60)
 
+    def test_measures_a_metric_with_the_current_estimator(self):
+        inputs, values = records()
+        labels = numpy.where(values > 0, "stays", "home")
+        means = []
+
+        def serve(name, model, digests, directory):
+            for _ in range(2):
+                means.append(numpy.mean([model.metrics["right"](record) for record in ALL]))
+                model.update(ALL, 20, 20, 0.1)
+            means.append(numpy.mean([model.metrics["right"](record) for record in ALL]))
+
+        metrics = {"right": lambda estimator, X, y: estimator.score(X, y)}
+        with mock.patch.object(sklearn, "serve", serve):
+            fitted = sklearn.train("ward", linear_model.LogisticRegression(), inputs, labels, classes=["stays", "home"], metrics=metrics)
+        self.assertLess(means[0], 0.7)
+        self.assertEqual(means[-1], fitted.score(inputs, labels))
+
     def test_fits_regressors(self):
         inputs, values = records()
         for kind in (linear_model.LinearRegression, linear_model.Ridge, linear_model.SGDRegressor):

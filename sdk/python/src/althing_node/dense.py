@@ -79,6 +79,7 @@ class DenseModel:
         self.layout: Sequence[tuple[str, Sequence[int]]] = [
             (name, list(one.shape)) for pair, *both in zip(names, self.weights, self.biases) for name, one in zip(pair, both)
         ]
+        self.metrics: dict[str, Callable[[int], float]] = {}
         self._persons = persons
         self._order, self._starts = None, None
         if owners is not None:
@@ -97,7 +98,7 @@ class DenseModel:
             at = end
 
     def clipped_sum(self, records: numpy.ndarray, norm: float) -> tuple[numpy.ndarray, int]:
-        rows, lengths = self._rows(records)
+        rows, lengths = self.rows_of(records)
         given, returned = self._pass(rows)
         norms = numpy.sqrt(sum(self._squared_norms(rows, lengths, given, returned)))
         if not numpy.isfinite(norms).all():
@@ -108,7 +109,7 @@ class DenseModel:
 
     def clipped_sum_by_layer(self, records: numpy.ndarray, norms: dict[str, float]) -> numpy.ndarray:
         """Like `clipped_sum`, but clips each layer to its own norm."""
-        rows, lengths = self._rows(records)
+        rows, lengths = self.rows_of(records)
         given, returned = self._pass(rows)
         squares = list(self._squared_norms(rows, lengths, given, returned))
         finite = numpy.isfinite(squares).all(0)
@@ -118,7 +119,7 @@ class DenseModel:
         return _summed(given, [one * own[:, None] for one, own in zip(returned, factors)])
 
     def gradient_sum(self, records: numpy.ndarray) -> numpy.ndarray:
-        return _summed(*self._pass(self._rows(records)[0]))
+        return _summed(*self._pass(self.rows_of(records)[0]))
 
     def update(self, records: numpy.ndarray, epochs: int, batch: int, learning_rate: float) -> int:
         for _ in range(epochs):
@@ -129,7 +130,7 @@ class DenseModel:
         return epochs * -(-len(records) // batch)
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
-        rows, lengths = self._rows(records)
+        rows, lengths = self.rows_of(records)
         scores, targets = self._scores(self._inputs[rows])[-1], self._targets[rows]
         if self._loss == "squared":
             # As the node counts how near an answer is.
@@ -146,7 +147,7 @@ class DenseModel:
         rights = numpy.bincount(owners, numpy.nan_to_num(right), len(lengths)) / numpy.maximum(lengths, 1)
         return float(_bounded(losses, bound).sum()), float(rights.sum())
 
-    def _rows(self, records: numpy.ndarray) -> tuple[numpy.ndarray, numpy.ndarray]:
+    def rows_of(self, records: numpy.ndarray) -> tuple[numpy.ndarray, numpy.ndarray]:
         """The records' rows, one record's after the other's, and how many each has."""
         if self._persons is not None:
             return self._persons.rows_of(records), self._persons.counts_of(records)

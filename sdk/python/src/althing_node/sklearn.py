@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import copy
+import functools
 import os
-from typing import Any, Sequence
+from typing import Any, Callable, Mapping, Sequence
 
 import numpy
 
@@ -34,6 +36,7 @@ def train(
     bounds: tuple[float, float] | None = None,
     persons: Any = None,
     groups: Any = None,
+    metrics: Mapping[str, Callable[[Any, Any, Any], float]] | None = None,
     directory: str | os.PathLike[str] | None = None,
 ) -> Any:
     """Waits for a job that names this trainer, trains its rounds, and returns the fitted estimator.
@@ -51,6 +54,8 @@ def train(
             Epsilon protects all rows of a person together. The schema must name a `person`.
         groups: the record that each row belongs to, for jobs with `privacy.unit: record`. Epsilon protects a whole group,
             whose loss is the sum over its rows. The node does not know that groups are persons, so prefer `persons`.
+        metrics: more metrics by name, for jobs that list them in `training.metrics`. `metric(estimator, X, y)` is given
+            the rows of one record, group or person, and returns one value for them.
 
     Raises:
         TypeError: the estimator is not a linear model or MLP. Trees, for example, cannot be averaged.
@@ -83,14 +88,27 @@ def train(
         targets = ((numpy.clip(labels.astype(float), least, largest) - middle) / scale)[:, None]
     owners = None if groups is None else numpy.unique(numpy.asarray(groups), return_inverse=True)[1].ravel()
     model = DenseModel(inputs, targets, _loss_of(estimator, targets.shape[1]), owners=owners, persons=grouped, **_network_of(estimator))
-    serve(name, model, _digests(inputs, labels, owners) if grouped is None else grouped, directory)
-    model.weights[-1], model.biases[-1] = model.weights[-1] * scale, model.biases[-1] * scale + middle
-    if known is not None:
+
+    def fill(target: Any) -> Any:
+        """Gives an estimator the model's current parameters, in the label's unit."""
+        shown = copy.copy(model)
+        last = [model.weights[-1] * scale, model.biases[-1] * scale + middle]
         # scikit-learn sorts classes.
-        order = known.argsort()
-        known = known[order]
-        model.weights[-1], model.biases[-1] = (_in_order(one, order) for one in (model.weights[-1], model.biases[-1]))
-    return _fitted(estimator, model, known, X)
+        last = last if known is None else [_in_order(one, known.argsort()) for one in last]
+        shown.weights, shown.biases = [*model.weights[:-1], last[0]], [*model.biases[:-1], last[1]]
+        return _fitted(target, shown, None if known is None else numpy.sort(known), X)
+
+    @functools.lru_cache(1)
+    def current(_parameters: bytes) -> Any:
+        return fill(copy.deepcopy(estimator))
+
+    def measure(metric: Callable[[Any, Any, Any], float], record: int) -> float:
+        rows, _ = model.rows_of(numpy.array([record]))
+        return metric(current(model.read().tobytes()), X.iloc[rows] if hasattr(X, "iloc") else inputs[rows], labels[rows])
+
+    model.metrics = {key: functools.partial(measure, metric) for key, metric in (metrics or {}).items()}
+    serve(name, model, _digests(inputs, labels, owners) if grouped is None else grouped, directory)
+    return fill(estimator)
 
 
 def _refusal(kind: str) -> str:

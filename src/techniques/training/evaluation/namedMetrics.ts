@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { releasesEvaluations } from "./evaluationBudget.ts";
 
-export const MAX_NAMED_METRICS = 16;
-export const MAX_METRIC_BOUND = 1e12;
+const MAX_NAMED_METRICS = 16;
+const MAX_METRIC_BOUND = 1e12;
 
 /** With its prefix, a name fits the 32 characters of a key in a round's result. */
 export const metricName = z

@@ -1,4 +1,7 @@
 import { expect, it } from "vitest";
+import { withStrategy } from "../../../../../node/trainers/flowerApp.ts";
+import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
+import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { training } from "../../../../../src/techniques/training/technique.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
 
@@ -46,6 +49,19 @@ it.each([
 	[{ aggregation: { updateNormBound: 1 } }, "updateNormBound"],
 ])("refuses %j", (sections, message) => {
 	expect(() => flowerJob(sections)).toThrow(message);
+});
+
+it("completes a job file with the app's strategy, and lets the file's keys win", () => {
+	const { model, data } = flowerJob();
+	const file = "name: app\ndata: {set: app}\nmodel: {kind: trainer, name: app}\nprivacy: {mechanism: none}";
+	const open = parseOpenJob(`${file}\ntraining: {rounds: 9}`, "job.yaml");
+	const job = { training: { ...FEDAVG, optimizer: "yogi" }, aggregation: { contributionTimeoutMs: 60_000 } };
+	const configs = { runConfig: {}, trainConfig: {} };
+	expect(checkJobSpec(withStrategy({ ...open, model, data }, { configs, job }))).toMatchObject({
+		...job,
+		training: { ...job.training, rounds: 9 },
+		robustness: { mode: "none" },
+	});
 });
 
 it("states its guarantee and its metrics", () => {
