@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { builtProgram } from "../../scripts/builtPackage.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 180_000;
@@ -128,6 +129,17 @@ describe.skipIf(!HAS_R)("from R", () => {
 		const { disclosure, history } = await fleet.node(1).call("job.show", { job: exact!.job[0] });
 		expect(JSON.stringify(disclosure)).toContain("including the held-out ones");
 		expect(JSON.stringify(history)).not.toMatch(/loss|accuracy/);
+	});
+
+	it("a data frame becomes a federation, until it is closed", { timeout: TEST_MS }, async () => {
+		const code = `library(althing)
+			command <- paste(shQuote(c("${process.execPath}", "${builtProgram("althing.mjs")}")), collapse = " ")
+			refused <- tryCatch(althing_testnet(quakes, label = "size", command = command), usage.invalid = conditionMessage)
+			node <- althing_testnet(quakes, nodes = 3, command = command)
+			fit <- study_glm(node, mag ~ depth, "records", gaussian)
+			close(node)
+			cat(grepl("no column", refused), isTRUE(all.equal(unname(coef(fit)), unname(coef(lm(mag ~ depth, quakes))), 1e-5)), any(dir.exists(attr(node, "directories"))))`;
+		expect(await rscript(fleet.node(0), code)).toMatch(/TRUE TRUE FALSE$/);
 	});
 
 	it("organizations fit a model with differential privacy, which all their records pay for", {

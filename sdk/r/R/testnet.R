@@ -1,0 +1,97 @@
+TESTNET_POLL_SECONDS <- 0.1
+
+#' Turn a data frame into a federation on this machine
+#'
+#' Starts one node for each site, with its share of the records, by running `althing testnet --keep`. Every node approves
+#' every job. `close()` or the end of R stops the nodes and removes the copies of the records.
+#'
+#' @param data A data frame, or a named list with one for each site.
+#' @param site_column The column that names each record's site. Without it, one data frame is split at random.
+#' @param label The column that models predict. Studies and queries need none.
+#' @param nodes The number of sites, 5 by default. With `site_column`, the smallest sites are merged.
+#' @param name The dataset's name in jobs, `records` by default.
+#' @param person The column that identifies persons with several rows.
+#' @param ignore Columns to leave out.
+#' @param schema The file of a public schema. Without it, one is inferred for rehearsal only.
+#' @param command The shell command that starts the command line.
+#' @return The first site's node, as from [althing_connect()]. Its attribute `directories` has each site's data directory.
+#' @examples
+#' \dontrun{
+#' node <- althing_testnet(survival::lung, site_column = "inst", nodes = 3)
+#' close(node)
+#' }
+#' @export
+althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL, name = NULL, person = NULL,
+                            ignore = NULL, schema = NULL, command = Sys.getenv("ALTHING_COMMAND", "althing")) {
+  # The nodes have their own copies by the time that this folder is removed.
+  folder <- tempfile("althing-frames-")
+  dir.create(folder, mode = "0700")
+  on.exit(unlink(folder, recursive = TRUE))
+  given <- list(
+    `site-column` = site_column, label = label, nodes = nodes, name = name, person = person, ignore = ignore,
+    schema = if (!is.null(schema)) path.expand(schema), data = write_frames(data, folder)
+  )
+  flags <- unlist(Map(function(flag, values) sprintf("--%s=%s", flag, as.character(values)), names(given), given))
+
+  output <- file.path(folder, "output")
+  file.create(output)
+  started <- paste(command, "testnet --keep --no-job --json --stop-with-input", paste(shQuote(flags), collapse = " "))
+  script <- sprintf("exec >%s 2>&1; %s; echo \"ended $?\"", shQuote(output), started)
+  # The testnet stops when this pipe closes, also if R is killed. In its own session, Ctrl-C does not reach it.
+  process <- new.env()
+  process$input <- pipe(paste(if (nzchar(Sys.which("setsid"))) "setsid", "sh -c", shQuote(script)), "w")
+  reg.finalizer(process, stop_testnet, onexit = TRUE)
+  directories <- NULL
+  on.exit(if (is.null(directories)) stop_testnet(process), add = TRUE, after = FALSE)
+  directories <- wait_for_nodes(output)
+
+  node <- althing_connect(directories[[1]])
+  structure(node, class = c("althing_testnet", class(node)), directories = directories, process = process)
+}
+
+#' @export
+close.althing_testnet <- function(con, ...) stop_testnet(attr(con, "process"))
+
+# Closing the pipe waits for the testnet to remove its files.
+stop_testnet <- function(process) {
+  input <- process$input
+  process$input <- NULL
+  if (!is.null(input)) close(input)
+  invisible(NULL)
+}
+
+# Writes one file for each data frame. The testnet names a site after its file.
+write_frames <- function(data, folder) {
+  frames <- if (is.data.frame(data)) list(frame = data) else data
+  if (!is.list(frames) || is.null(names(frames)) || !all(vapply(frames, is.data.frame, TRUE))) {
+    stop(refusal("Pass a data frame, or a named list with one for each site.", "usage.invalid"))
+  }
+  paths <- file.path(folder, paste0(gsub("/", "-", names(frames), fixed = TRUE), ".csv"))
+  Map(function(frame, path) utils::write.csv(frame, path, row.names = FALSE, na = "", fileEncoding = "UTF-8"), frames, paths)
+  paths
+}
+
+# Shows the testnet's notices, and returns each site's data directory.
+wait_for_nodes <- function(output) {
+  repeat {
+    lines <- readLines(output, warn = FALSE, encoding = "UTF-8")
+    is_event <- startsWith(lines, "{") & vapply(lines, jsonlite::validate, TRUE, USE.NAMES = FALSE)
+    events <- lapply(lines[is_event], jsonlite::fromJSON)
+    named <- function(name) Filter(function(one) identical(one$event, name), events)
+    ended <- grep("^ended [0-9]+$", lines, value = TRUE)
+    if (length(ended) + length(named("testnet.kept")) > 0) break
+    Sys.sleep(TESTNET_POLL_SECONDS)
+  }
+
+  for (one in named("notice")) message(encodeString(one$notice))
+  for (one in named("failed")) stop(refusal(one$message, one$code))
+  for (one in named("testnet.kept")) return(stats::setNames(one$nodes$dataDirectory, one$nodes$organization))
+  text <- paste(setdiff(lines[!is_event], ended), collapse = "\n")
+  if (ended[[1]] == "ended 127") {
+    stop(refusal(paste0(text, ". Install the npm package, or pass its path as `command`."), "testnet.not_installed"))
+  }
+  stop(refusal(
+    if (nzchar(text)) text else "The testnet ended before its nodes were ready.",
+    if (ended[[1]] == "ended 2") "usage.invalid" else "testnet.failed"
+  ))
+}
