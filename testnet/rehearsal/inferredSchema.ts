@@ -42,11 +42,18 @@ export function lookAt(name: string, files: readonly (readonly string[])[], noti
 	const present = cells.filter((cell) => !isMissingWord(cell));
 	const others = new Map([...counts].filter(([text]) => /^[-+.,]?\d[^\p{L}]*$/u.test(text)));
 	const strays = present.length - [...others.values()].reduce((sum, count) => sum + count, 0);
-	if (strays === 0 || strays > STRAY_SHARE * present.length) return look;
+	if (strays === 0 || strays > STRAY_SHARE * present.length)
+		return isMostlyRare(present) ? { ...look, kind: "names" } : look;
 	const rest = lookOf(name, others);
 	if (rest.kind !== "date" && !rest.isMeasured) return look;
 	notify(`Column "${name}" has ${strays} cells that are not a ${rest.kind}. They count as missing.`);
 	return rest;
+}
+
+/** Whether the commonest values cover less than half of the cells, as with serial numbers and job titles. */
+function isMostlyRare(cells: readonly string[]): boolean {
+	const commonest = [...countsOf(cells).values()].sort((a, b) => b - a).slice(0, MAX_CATEGORIES);
+	return 2 * commonest.reduce((sum, count) => sum + count, 0) < cells.length;
 }
 
 /** Returns a column that reads any number or date, or undefined for another kind. */
@@ -123,11 +130,13 @@ function featureOf(look: ColumnLook, cells: readonly string[], notify: Notify): 
 			...(words && { yes: [words.yes], no: [words.no] }),
 			...(hasGaps && { missing: "no" }),
 		};
-	if (values.length > MAX_CATEGORIES)
+
+	const listed = values.slice(0, MAX_CATEGORIES);
+	if (listed.length < values.length)
 		notify(
 			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} commonest count as one.`,
 		);
-	return { name, kind: "category", values: inOrder(values.slice(0, MAX_CATEGORIES)) };
+	return { name, kind: "category", values: inOrder(listed) };
 }
 
 function labelOf({ name: column, kind, isMeasured }: ColumnLook, cells: readonly string[]) {

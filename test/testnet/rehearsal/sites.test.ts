@@ -107,6 +107,15 @@ describe("the user's records", () => {
 		expect(notices).toContain("Left out, because some files lack them: only.");
 	});
 
+	it.each([
+		[100, ["code", "kept"]],
+		[101, ["kept"]],
+	])("keep a column of %i codes only if the 50 commonest cover half of it", async (codes, kept) => {
+		const rows = Array.from({ length: 3 * codes }, (_, row) => `c${row % codes},${"xz"[row % 2]}`);
+		const { sites } = await read("--data", await file("codes.csv", ["code,kept", ...rows]));
+		expect([...sites[0]!.table.keys()]).toEqual(kept);
+	});
+
 	it("keep the bounds of a given schema", async () => {
 		const given = registeredSchemaShape.parse({
 			name: "public",
