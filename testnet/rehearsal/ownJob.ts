@@ -2,10 +2,10 @@
 import { parseDocument } from "yaml";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { readInput } from "../../node/cli/common/inputFile.ts";
-import { linearModel } from "../../node/cli/train/models.ts";
+import { firstAccepted } from "../../node/cli/train/chosenModel.ts";
+import { linearModel, type StatedModel } from "../../node/cli/train/models.ts";
 import type { DatasetOptions } from "../../node/cli/train/options.ts";
 import { checked, fitted, RefusedJob, registeredJob } from "../../node/cli/train/registered/checkedJob.ts";
-import { chosenModels } from "../../node/cli/train/registered/chosenModel.ts";
 import { textWithPeerIds } from "../../node/federation/namesInJobFiles.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { type OpenJob, parseOpenJob } from "../../src/catalog/protocolChoice.ts";
@@ -48,17 +48,12 @@ export async function defaultJob(
 ): Promise<OpenJob> {
 	const options = { data: set, federation: true, epsilon, delta: DELTA, format: "onnx" } as DatasetOptions;
 	const { cost } = await checked(client, registeredJob(schema, linearModel(schema), options));
-	let refusal: unknown;
-	for (const { model } of chosenModels(schema, options))
-		try {
-			const job = registeredJob(schema, model, options, cost);
-			const training = { ...job.training, ...(rounds !== undefined && { rounds }) };
-			return (await fitted(client, await checked(client, { ...job, training }))).job;
-		} catch (error) {
-			if (!(error instanceof RefusedJob)) throw error;
-			refusal = error;
-		}
-	throw refusal;
+	const checkedJob = async (model: StatedModel) => {
+		const job = registeredJob(schema, model, options, cost);
+		const training = { ...job.training, ...(rounds !== undefined && { rounds }) };
+		return (await fitted(client, await checked(client, { ...job, training }))).job;
+	};
+	return (await firstAccepted(schema, options, checkedJob, (error) => error instanceof RefusedJob)).job;
 }
 
 function overridden(job: OpenJob, { rounds, epsilon }: Overrides): OpenJob {
