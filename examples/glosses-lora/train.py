@@ -1,6 +1,7 @@
 """Sorts WordNet's definitions into six kinds of noun with a pretrained encoder, fine-tuned with LoRA."""
 
 import csv
+from collections.abc import Mapping
 
 import althing_node.transformers as althing
 import torch
@@ -12,7 +13,7 @@ KINDS = ["act", "artifact", "attribute", "cognition", "communication", "state"]
 TOKENS = 10
 
 
-def brier(model: torch.nn.Module, batch: dict[str, torch.Tensor]) -> torch.Tensor:
+def brier(model: torch.nn.Module, batch: Mapping[str, torch.Tensor]) -> torch.Tensor:
     truth = torch.nn.functional.one_hot(batch["labels"], len(KINDS))
     return (model(**batch).logits.softmax(1) - truth).square().sum(1)
 

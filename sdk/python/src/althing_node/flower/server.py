@@ -136,7 +136,7 @@ def _checked(config: Mapping[str, Any]) -> Config:
 def _read_settings(folder: Path) -> dict[str, Any]:
     path = folder / "pyproject.toml"
     try:
-        return tomllib.loads(path.read_text(encoding="utf-8"))["tool"]["flwr"]["app"]
+        return dict(tomllib.loads(path.read_text(encoding="utf-8"))["tool"]["flwr"]["app"])
     except (OSError, ValueError, KeyError) as error:
         raise AlthingError(
             f"Cannot read [tool.flwr.app] from {path}. Pass the folder of a Flower app.", code="trainer.unreadable_code"

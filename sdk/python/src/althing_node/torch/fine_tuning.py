@@ -33,7 +33,7 @@ def learning_rate_factors(model: nn.Module, pretrained: Iterable[nn.Module] | No
         pretrained = [
             one.base_model
             for one in model.modules()
-            if hasattr(type(one), "base_model_prefix") and getattr(one, "name_or_path", "")
+            if hasattr(type(one), "base_model_prefix") and getattr(one, "name_or_path", None)
         ]
     trained = {one: name for name, one in model.named_parameters() if one.requires_grad}
 
