@@ -41,6 +41,7 @@ import { registerTrainer } from "./commands/trainer.ts";
 import { registerTune } from "./commands/tune.ts";
 import { registerVertical } from "./commands/vertical.ts";
 import { exitCodeOf, exitCodes } from "./common/exitCodes.ts";
+import { namedModels, takingJobNames } from "./common/names.ts";
 import { createOutput } from "./common/output.ts";
 import { type Bind, createSession, type GlobalOptions } from "./common/session.ts";
 import type { LaunchTestnet } from "./jobs/mockRun.ts";
@@ -67,6 +68,8 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 			"after",
 			"\nExit codes: 0 done, 1 failed, 2 usage, 3 not running, 4 not permitted, 5 not found,\n6 refused by policy or budget, 7 timed out, 130 interrupted.",
 		);
+	const forJobs = takingJobNames(bind);
+	const forModels = takingJobNames(bind, { list: namedModels });
 	registerNode(program, bind);
 	registerTrain(program, bind);
 	registerFederation(program, bind);
@@ -74,25 +77,25 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerKeys(program, bind);
 	registerData(program, bind);
 	registerEncoder(program, bind);
-	registerJob(program, bind);
+	registerJob(program, takingJobNames(bind, { canWait: true }));
 	registerSchedule(program, bind);
-	registerModel(program, bind);
+	registerModel(program, forModels);
 	registerMlflow(program, bind);
 	registerTrainer(program, bind);
 	registerDecryption(program, bind);
 	registerInbox(program, bind);
-	registerBudget(program, bind);
+	registerBudget(program, forJobs);
 	registerQuery(program, bind);
 	registerFit(program, bind);
 	registerPsi(program, bind);
-	registerVertical(program, bind);
+	registerVertical(program, forJobs);
 	registerPrivacy(program, bind);
-	registerCompliance(program, bind);
+	registerCompliance(program, forJobs);
 	registerAlert(program, bind);
 	registerAnalyze(program, bind);
 	registerTune(program, bind);
 	const audit = program.command("audit").description("read, export and verify the audit log");
-	registerAuditLog(audit, bind);
+	registerAuditLog(audit, forJobs);
 	registerAuditProofs(audit, bind);
 	registerToken(program, bind);
 	registerSessions(program, bind);

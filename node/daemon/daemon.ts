@@ -4,10 +4,12 @@
  */
 
 import { join } from "node:path";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { NodeStatus } from "../api/operations/node.ts";
 import { checkSocketPath } from "../api/paths.ts";
 import { loadConfig } from "../config/loadConfig.ts";
 import type { NodeConfig } from "../config/schema.ts";
+import { widenedPolicy } from "../config/widening.ts";
 import { openKeystore } from "../keystore/keystore.ts";
 import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
@@ -37,6 +39,10 @@ export interface DaemonOptions {
 	readonly forCommand?: boolean;
 	/** Halts every unfinished job instead of resuming it. */
 	readonly haltsJobs?: boolean | undefined;
+	/** The operator's consent to add techniques to the policy, for good. */
+	readonly consent?:
+		| { readonly techniques: readonly string[]; readonly actor: string | undefined }
+		| undefined;
 }
 
 /**
@@ -54,7 +60,10 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	process.env.ORT_DISABLE_TELEMETRY = "1";
 	requireSelfTests();
 	const directory = await prepareDataDirectory(options.dataDirectory);
-	const configured = await loadConfig(options.configFile ?? join(directory, "node.yaml"));
+	const configFile = options.configFile ?? join(directory, "node.yaml");
+	const written = await loadConfig(configFile);
+	const widening = await widenedPolicy(configFile, written, options.consent?.techniques);
+	const configured = widening?.config ?? written;
 	const config = options.forCommand ? loopbackOnly(configured) : configured;
 	// The socket opens last, so check its path before doing any work.
 	checkSocketPath(socketPathOf(directory, config));
@@ -75,7 +84,13 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 		);
 		const status = await lifecycle.start(async (start) => {
 			await start("lock", () => ({ stop: async () => lock?.release() }));
-			return startParts(node, start);
+			return startParts(node, start, async (audit) => {
+				if (widening === undefined) return;
+				// Logged first, so that no policy is widened without an entry.
+				const facts = { techniques: widening.added };
+				await audit.append({ type: "node.policy_widened", actor: options.consent?.actor, facts });
+				await widening.save();
+			});
 		});
 		log.info({ version: VERSION, peer: status.peer, addresses: status.addresses }, "althing is running");
 		return { stopped: lifecycle.stopped, status };
@@ -86,10 +101,18 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	}
 }
 
-/** Starts each part from the parts before it, and returns the status of the running node. */
-async function startParts(node: NodeContext, start: StartPart): Promise<NodeStatus> {
+/**
+ * Starts each part from the parts before it, and returns the status of the running node.
+ * @param saveConsent runs before any part that applies the policy
+ */
+async function startParts(
+	node: NodeContext,
+	start: StartPart,
+	saveConsent: (audit: AuditLog) => Promise<void>,
+): Promise<NodeStatus> {
 	const { store } = await start("store", () => openNodeStore(node));
 	const entries = await start("audit log", () => startNodeEntries(node, store));
+	await saveConsent(store.audit);
 	const auditProofs = await start("checkpoints", () => openCheckpoints(node, store));
 	const pool = await start("workers", () => startWorkers(node));
 	const data = await start("data", () => openData(node, { store, entries, pool, auditProofs }));

@@ -17,7 +17,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	backup: "Backup and restore.",
 	budget: "Privacy budgets and their ledger.",
 	circuits: "Garbled circuits and oblivious transfer.",
-	cli: "An unexpected failure of the command line.",
+	cli: "The command line: an unexpected failure, or a wait that timed out.",
 	cluster: "Passes on the organization's Ray cluster.",
 	compliance: "Compliance controls, attestations, reports and erasure.",
 	compression: "Compression of model updates.",

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import { until } from "../../testnet/deadline.ts";
+import { killNodesIn } from "../backgroundNodes.ts";
 
 export const JOURNEY_TIMEOUT_MS = 600_000;
 const WAIT_TIMEOUT_MS = 120_000;
@@ -23,7 +24,8 @@ export class Terminal {
 		onTestFinished(async () => {
 			for (const child of this.#processes.keys()) child.kill("SIGKILL");
 			await Promise.allSettled(this.#processes.values());
-			rmSync(this.#folder, { recursive: true, force: true });
+			if (this.#daemon === undefined) killNodesIn(this.#folder);
+			rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
 			// The last words of a daemon that ended by itself explain the test's failure.
 			await this.#daemon?.catch((error) => {
 				if (!error.cause.killed) throw error;

@@ -7,6 +7,7 @@ import { headerLineOption, parseInteger, repeated, sheetOption } from "../common
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, printable, table } from "../common/text.ts";
+import { waitOption } from "../common/waiting.ts";
 import type { DescribeOptions } from "../data/describeFile.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
@@ -24,7 +25,9 @@ export function registerData(program: Command, bind: Bind): void {
 		FormatFlags &
 			Grounds & {
 				prompt: boolean;
-				description: string;
+				description?: string;
+				schemaFrom?: string;
+				wait?: number;
 				person?: string;
 				mapping?: string;
 				stream?: true;
@@ -43,10 +46,14 @@ export function registerData(program: Command, bind: Bind): void {
 			.description(
 				"register a file, a folder of files on disk or S3, a Postgres table or a remote Parquet file as a dataset",
 			)
-			.requiredOption(
-				"--schema, --description <name|file>",
-				"schema of the columns: a catalog name or a YAML file",
+			.option("--schema, --description <name|file>", "schema of the columns: a catalog name or a YAML file")
+			.addOption(
+				new Option(
+					"--schema-from <member>",
+					"use the schema that this member has published under the dataset's name, and leave out the columns that it lacks",
+				).conflicts(["description", "person"]),
 			)
+			.addOption(waitOption("admission and for the schema of --schema-from"))
 			.option("--person <column>", "column that identifies persons, as `person` in the schema does")
 			.option("--mapping <file>", "YAML file that maps your column names, units and codes to the schema")
 			.option(
@@ -76,12 +83,17 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--reason <text>", "justification for --budget-of, recorded in the audit log")
 			.option("--publish", "publish the dataset's name and schema to the federation once it is registered")
 			.option("--accept", "register the data even if its values do not seem to match the schema"),
-		async ({ client, out }, [name = "", path = ""], options) => {
+		async (session, [name = "", path = ""], options) => {
+			const { client, out } = session;
+			const { addToPublished, publishedSchema } = await import("../data/publishedSchema.ts");
 			const { addDataset, namedSchema } = await import("../data/addDataset.ts");
 			const { completeGrounds, givenGrounds } = await import("../data/statement/completion.ts");
 			const { writeImageTable } = await import("../data/imageFolder.ts");
 			const statement = givenGrounds(options);
-			const description = await namedSchema(options.description, options.person);
+			const description =
+				options.schemaFrom === undefined
+					? await namedSchema(options.description, options.person)
+					: await publishedSchema(session, name, options.schemaFrom, options.wait);
 			const { mappingParam } = await import("../data/mappingFile.ts");
 			const mapped = await mappingParam(options.mapping, description);
 			const node = await client();
@@ -100,9 +112,11 @@ export function registerData(program: Command, bind: Bind): void {
 				...(options.reason === undefined ? {} : { reason: options.reason }),
 				...(statement && { statement }),
 			};
-			const adding = addDataset(node, { name, ...where, ...mapped, description, stream }, () =>
-				out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
-			);
+			const add = (local: typeof mapped) =>
+				addDataset(node, { name, ...where, ...local, description, stream }, () =>
+					out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
+				);
+			const adding = options.schemaFrom === undefined ? add(mapped) : addToPublished(add, mapped, out);
 			const added = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, adding));
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
 			if (options.publish) await publishAdded(node, name, out);
@@ -118,7 +132,10 @@ export function registerData(program: Command, bind: Bind): void {
 			.description("draft a schema from the columns of a file or folder, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
-			.option("--label <column>", "column that models will predict")
+			.option("--label <column>", "column that models will predict (default: none, as for studies)")
+			.option("--columns <names>", "comma-separated columns to describe; the others are ignored", (text) =>
+				text.split(",").map((name) => name.trim()),
+			)
 			.option("--person <column>", "column that identifies persons")
 			.option("--bounds <column=min,max>", "public bounds of a numeric or date column; repeatable", repeated)
 			.option(

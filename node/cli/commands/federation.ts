@@ -1,87 +1,134 @@
 /** `althing federation`: creates a federation and manages its membership. */
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { FederationView, JoinOutcome, PendingRequest } from "../../api/federation/membership.ts";
-import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
-import { parseInteger } from "../common/arguments.ts";
-import type { Output } from "../common/output.ts";
+import { PRESET_NAMES, PRESETS } from "../../federation/rules/presets.ts";
+import { termsOf } from "../../federation/rules/terms.ts";
+import { parseInteger, parsePositive, repeated } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
-import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
-import { reviewText } from "../operations/reviewText.ts";
+import { waitOption } from "../common/waiting.ts";
+import { decisionText, federationText, pendingText } from "../federation/federationText.ts";
+import type { CreateFlags } from "../federation/founding.ts";
+import type { JoinFlags } from "../federation/joining.ts";
+import { awaitMembers } from "../federation/members.ts";
+import { requestIds } from "../federation/requestNames.ts";
+import { OWN_POLICY, presetsText, termsText } from "../federation/termsText.ts";
+import { withStartFlags } from "../operations/startFlags.ts";
 import { registerFederationRules } from "./federationRules.ts";
+import { reviewRequests } from "./inbox.ts";
+
+const REQUEST_NAMES =
+	'\nA request is an ID, the name of an organization that asks to join, "expel NAME", or "amendment".';
 
 export function registerFederation(program: Command, bind: Bind): void {
 	const federation = program.command("federation").description("create, join and govern a federation");
 
-	bind<{ rules?: string; twoMembers?: boolean }>(
-		federation
-			.command("create <name>")
-			.description("create a federation with this node as its first member")
-			.option("--rules <file>", "YAML file with charter rules, such as the minimum cohort and privacy floor")
-			.option(
-				"--two-members",
-				"let two organizations train, query and run studies; each learns the other's totals",
-			),
-		async ({ client, out }, [name = ""], options) => {
-			const file = options.rules === undefined ? {} : await readObject(options.rules);
-			const rules = options.twoMembers ? { ...file, minimumCohort: 2, sumsOfTwo: true } : file;
-			const view = await (await client()).call("federation.create", { name, rules });
-			out.result(view, (value) => federationText(value, out));
+	bind<CreateFlags>(
+		withStartFlags(
+			federation
+				.command("create <name>")
+				.description("create a federation with this node as its first member")
+				.option(
+					"--preset <name>",
+					`what the federation is for: ${PRESET_NAMES.join(", ")}; repeatable`,
+					presets,
+				)
+				.option("--rules <file>", "YAML file with charter rules, which override those of the presets")
+				.option("--two-members", "the same as --preset two-partners")
+				.option(
+					"--invite <organization>",
+					"write an invitation file to the current folder; repeatable",
+					repeated,
+				),
+		)
+			.option("--organization <name>", "with --start: this organization's name, if the node is new")
+			.addHelpText("after", `\nPresets:\n${presetsText()}\nFor the details, run althing federation presets.`),
+		async (session, [name = ""], flags) => {
+			const { createFederation } = await import("../federation/founding.ts");
+			await createFederation(session, name, flags);
 		},
 	);
 
-	bind<{ expiresInHours: number }>(
+	bind(
+		federation.command("presets").description("say what each preset allows, and what it gives up"),
+		async ({ out }) => {
+			const { foundingRules } = await import("../../federation/rules/rulesFile.ts");
+			const all = PRESET_NAMES.map((name) => {
+				const rules = foundingRules(PRESETS[name].rules);
+				return { name, rules, ...termsOf(rules) };
+			});
+			out.result({ presets: all }, () =>
+				[...all.map(({ name, rules }) => `${out.colors.bold(name)}\n${termsText(rules)}`), OWN_POLICY].join(
+					"\n\n",
+				),
+			);
+		},
+	);
+
+	bind<{ expiresInHours: number; output?: string }>(
 		federation
-			.command("invite <organization>")
+			.command("invite <organization...>")
 			.description("issue a single-use invitation ticket")
+			.option(
+				"--output <directory>",
+				"write a file for each organization, with its ticket and the federation's rules",
+			)
 			.option("--expires-in-hours <hours>", "hours until it expires", parseInteger, 72),
-		async ({ client, out }, [organization = ""], { expiresInHours }) => {
+		async ({ client, out }, organizations, { output, expiresInHours }) => {
+			if (output !== undefined) {
+				const { writeInvitations } = await import("../federation/invitation.ts");
+				const { invitationsText } = await import("../federation/founding.ts");
+				const invitations = await writeInvitations(await client(), organizations, { output, expiresInHours });
+				out.result({ invitations }, () => invitationsText(invitations));
+				return;
+			}
+			const [organization = "", another] = organizations;
+			if (another !== undefined)
+				throw new AlthingError(
+					"usage.invalid",
+					"Put a name with spaces in quotes. To invite several organizations, pass --output DIRECTORY.",
+				);
 			const invitation = await (await client()).call("federation.invite", { organization, expiresInHours });
 			out.result(invitation, ({ ticket }) => ticket);
 			out.note(
-				`Send this ticket to ${organization} over a private channel. It works once, until ${invitation.expiresAt}.`,
+				`Send this ticket to ${organization} over a private channel. It works once, until ${invitation.expiresAt}. With --output, the invitation would also state the rules.`,
 			);
 		},
 	);
 
-	bind<{ ticketFile?: string; declaration?: string; wait: number; holdJobs?: boolean }>(
-		federation
-			.command("join [ticket]")
-			.description("request admission with an invitation ticket")
-			.option("--ticket-file <file>", "read the ticket from a file, or from standard input with -")
-			.option(
-				"--declaration <file>",
-				"YAML file with this organization's declaration about itself and its data",
-			)
-			.option(
-				"--hold-jobs",
-				"accept no job by policy until the charter is confirmed; always so at a terminal",
-			)
-			.option(
-				"--wait <seconds>",
-				"fail unless a member receives the request in this time, at most 50; with 0, return without checking",
-				parseInteger,
-				20,
-			),
-		async ({ client, out }, [given], options) => {
-			const { readInput } = await import("../common/inputFile.ts");
-			const ticket = options.ticketFile === undefined ? given : (await readInput(options.ticketFile)).trim();
-			if (ticket === undefined) {
-				throw new AlthingError(
-					"usage.missing_ticket",
-					"Pass the ticket as an argument or with --ticket-file FILE.",
-					{},
-				);
-			}
-			const declaration = options.declaration === undefined ? {} : await readObject(options.declaration);
-			const { HOW_TO_CONFIRM } = await import("../../federation/confirmation.ts");
-			// A script from before `confirm` would wait for ever.
-			const holdJobs = options.holdJobs ?? (!out.json && process.stdout.isTTY);
-			const params = { ticket, declaration, waitSeconds: options.wait, ...(holdJobs && { holdJobs }) };
-			out.result(await (await client()).call("federation.join", params), joinText);
-			out.note(
-				`Once admitted, confirm the charter, unless your inviter is the only other member. ${HOW_TO_CONFIRM}`,
-			);
+	bind<JoinFlags>(
+		withStartFlags(
+			federation
+				.command("join [ticket]")
+				.description("show an invitation's rules, and request admission")
+				.option(
+					"--ticket-file <file>",
+					"read the invitation or ticket from a file, or from standard input with -",
+				)
+				.option("--dry-run", "only show the invitation; needs no node")
+				.option("--yes", "do not ask for confirmation in a terminal")
+				.option(
+					"--declaration <file>",
+					"YAML file with this organization's declaration about itself and its data",
+				)
+				.option(
+					"--hold-jobs",
+					"accept no job by policy until the charter is confirmed; always so at a terminal",
+				)
+				.option(
+					"--wait <seconds>",
+					"fail unless a member receives the request in this time, at most 50; with 0, return without checking",
+					parseInteger,
+					20,
+				)
+				.option(
+					"--wait-for-admission <seconds>",
+					"also wait this long for the members' approval, then exit with code 7",
+					parsePositive,
+				),
+		),
+		async (session, [ticket], flags) => {
+			const { joinFederation } = await import("../federation/joining.ts");
+			await joinFederation(session, ticket, flags);
 		},
 	);
 
@@ -106,14 +153,26 @@ export function registerFederation(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind(
+	bind<{ wait?: number; yes?: boolean }>(
 		federation
 			.command("approve <request...>")
-			.description("approve pending requests; requests approved together share one charter version"),
-		async ({ client, out }, requestIds) => {
-			const node = await client();
-			for (const requestId of requestIds)
-				out.line(await node.call("federation.approve", { requestId }), decisionText);
+			.description("approve pending requests; requests approved together share one charter version")
+			.addOption(waitOption("all the requests to arrive"))
+			.option("--yes", "do not ask for confirmation in a terminal, for requests given by name")
+			.addHelpText("after", REQUEST_NAMES),
+		async (session, texts, { wait, yes }) => {
+			const ids = await requestIds(session, texts, wait);
+			const node = await session.client();
+			const named = ids.filter((id, place) => id !== texts[place]);
+			await reviewRequests(session, named, yes, async (id) => {
+				const { pending } = await node.call("federation.pending", {});
+				return pendingText(
+					pending.filter(({ requestId }) => requestId === id),
+					session.out,
+				);
+			});
+			for (const requestId of ids)
+				session.out.line(await node.call("federation.approve", { requestId }), decisionText);
 		},
 	);
 
@@ -121,17 +180,30 @@ export function registerFederation(program: Command, bind: Bind): void {
 		federation
 			.command("reject <request>")
 			.description("reject a pending request")
-			.option("--reason <text>", "reason to record in the audit log"),
-		async ({ client, out }, [requestId = ""], { reason }) => {
+			.option("--reason <text>", "reason to record in the audit log")
+			.addHelpText("after", REQUEST_NAMES),
+		async (session, texts, { reason }) => {
+			const { client, out } = session;
+			const [requestId = ""] = await requestIds(session, texts, undefined);
 			out.result(await (await client()).call("federation.reject", { requestId, reason }), decisionText);
 		},
 	);
 
-	bind(
-		federation.command("show").description("show the charter, members, quorum and fault tolerance"),
-		async ({ client, out }) => {
-			const view = await (await client()).call("federation.show", {});
-			out.result(view, (value) => federationText(value, out));
+	bind<{ wait?: number; connected?: number; hash?: boolean }>(
+		federation
+			.command("show")
+			.description("show the charter, members, quorum and fault tolerance")
+			.addOption(waitOption("this node's admission and for --connected"))
+			.option(
+				"--connected <members>",
+				"require this many connected members, including this node",
+				parseInteger,
+			)
+			.option("--hash", "print only the charter hash"),
+		async (session, _, { wait, connected, hash }) => {
+			const { out } = session;
+			const view = await awaitMembers(session, wait, connected);
+			out.result(view, () => (hash ? view.charterHash : federationText(view, out)));
 		},
 	);
 
@@ -177,91 +249,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 	);
 }
 
-async function readObject(path: string): Promise<Record<string, unknown>> {
-	const { readObjectFile } = await import("../common/inputFile.ts");
-	return readObjectFile(path);
-}
-
-function joinText({ requestId, standing }: JoinOutcome): string {
-	if (standing === "member") return `Joined. The members approved request ${requestId}.`;
-	if (standing === "candidate")
-		return `Asked to join. Request ${requestId} is waiting for the members' approval.`;
-	return `The node is sending request ${requestId}. Run \`althing federation show\` to see whether a member has it.`;
-}
-
-function decisionText(request: PendingRequest): string {
-	const { kind, organization, subject, approvals, approvalsNeeded, rejections } = request;
-	if (request.awaitedByKey)
-		return `This node ${approvals.length > 0 ? "no longer withholds" : "withholds"} its key share because of request ${shortId(request.requestId)}.`;
-	const counts = `approved by ${approvals.length}, rejected by ${rejections.length}; ${approvalsNeeded} must approve.`;
-	const effect = approvals.length < approvalsNeeded ? "" : " It takes effect with the next charter version.";
-	const rules = request.review?.differences.map(({ key }) => key).join(", ");
-	return `${kind} of ${printable(rules || (organization ?? subject))}: ${counts}${effect}`;
-}
-
-function pendingText(pending: readonly PendingRequest[], out: Output): string {
-	const amendments = pending.flatMap(({ requestId, review }) =>
-		review === undefined ? [] : `Request ${shortId(requestId)} changes:\n${reviewText(review, out)}`,
-	);
-	const decided = pending.flatMap(({ requestId, awaitedByKey }) =>
-		awaitedByKey ? `Request ${shortId(requestId)}: ${AWAITED_BY_KEY}` : [],
-	);
-	return [pendingTable(pending, out), ...decided, ...amendments].join("\n\n");
-}
-
-function pendingTable(pending: readonly PendingRequest[], out: Output): string {
-	return table(
-		["REQUEST", "KIND", "ORGANIZATION", "PEER", "APPROVALS", "NEEDED", "REQUESTED"],
-		pending.map((request) => [
-			shortId(request.requestId),
-			request.kind,
-			request.organization,
-			shortPeer(request.subject),
-			request.approvals.length,
-			request.approvalsNeeded,
-			timeText(request.requestedAt),
-		]),
-		"No pending requests.",
-		out.colors.bold,
-	);
-}
-
-function federationText(view: FederationView, out: Output): string {
-	const members = view.members.length;
-	const connected = view.members.filter((member) => member.connected || member.self).length;
-	const parts = [
-		fields([
-			["federation", view.name],
-			["id", view.id],
-			["charter version", view.charterVersion],
-			["charter hash", view.charterHash],
-			["this node", view.standing],
-			["members", `${members}, ${connected} connected`],
-			["assumed corrupt (f)", view.corruption],
-			["quorum (q)", `${view.quorum} of ${members}`],
-			[
-				"may be down",
-				view.mayBeDown > 0 ? `${view.mayBeDown} for decisions; a job's rounds may need more members` : 0,
-			],
-			["protection", view.unconfirmed ?? view.protection],
-			...(view.signature === undefined
-				? []
-				: ([
-						["charter signature", view.signature.signature],
-						["federation key", view.signature.publicKey],
-					] as const)),
-		]),
-		table(
-			["ORGANIZATION", "PEER", "CONNECTED"],
-			view.members.map((member) => [
-				member.self ? `${member.organization} (this node)` : member.organization,
-				shortPeer(member.peer),
-				member.self || member.connected,
-			]),
-			"No members.",
-			out.colors.bold,
-		),
-	];
-	if (view.pending.length > 0) parts.push(`Waiting for approval:\n${pendingText(view.pending, out)}`);
-	return parts.join("\n\n");
+function presets(text: string, before: readonly string[] = []): string[] {
+	if (Object.hasOwn(PRESETS, text)) return [...before, text];
+	throw new InvalidArgumentError(`It must be one of ${PRESET_NAMES.join(", ")}.`);
 }

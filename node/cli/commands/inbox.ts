@@ -1,15 +1,22 @@
 /** `althing inbox`: shows the requests that need this organization's decision. */
 
 import type { Command } from "commander";
+import { type AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
 import type { InboxDetail, InboxForecast, InboxItem } from "../../api/operations/inbox.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { idNamed, looksLikeId, namedJobs } from "../common/names.ts";
 import type { Output } from "../common/output.ts";
-import type { Bind } from "../common/session.ts";
+import { confirmOnTerminal } from "../common/prompt.ts";
+import type { Bind, Session } from "../common/session.ts";
 import { fields, printable, shortId, table, timeText } from "../common/text.ts";
+import { Awaited, waitFor, waitOption } from "../common/waiting.ts";
 import { fetchKeyReport, keyReportText } from "../data/keyReport.ts";
+import { namedRequests } from "../federation/requestNames.ts";
 import { codeText } from "../jobs/codeText.ts";
 import { costText, disclosureBlocks } from "../jobs/disclosureText.ts";
 import { forecastText } from "../jobs/forecastText.ts";
+import { jobText } from "../jobs/jobText.ts";
 import { differencesText } from "../operations/reviewText.ts";
 
 /** The commands that approve and reject each kind of request. */
@@ -21,26 +28,93 @@ const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> =
 	code: ["trainer approve", "trainer reject"],
 };
 
+const JOB_CHECK_SECONDS = 30;
+
 export function registerInbox(program: Command, bind: Bind): void {
-	bind<{ forecast?: boolean; files?: boolean }>(
+	bind<{ forecast?: boolean; files?: boolean; wait?: number }>(
 		program
 			.command("inbox [request]")
-			.description("list requests that need this organization's decision, or show one in detail")
+			.description("list requests that need this organization's decision, or show one by its name or ID")
+			.addOption(waitOption("the request to arrive, or for any"))
 			.option("--files", "show the request's code in full, instead of its difference")
 			.option("--forecast", "include a training job's expected accuracy, simulated without your records"),
-		async (session, [request], options) => {
+		async (session, [text], options) => {
 			const { client, out } = session;
 			const rpc = await client();
-			if (request === undefined) {
-				out.result(await rpc.call("inbox.list", {}), ({ requests }) => listText(requests, out));
+			if (text === undefined) {
+				const listed = await waitFor(out, options.wait, async () => {
+					const found = await rpc.call("inbox.list", {});
+					return found.requests.length > 0 || options.wait === undefined
+						? found
+						: new Awaited("a request from a member");
+				});
+				out.result(listed, ({ requests }) => listText(requests, out));
 				return;
 			}
-			const detail = await rpc.call("inbox.show", { request });
-			const expected = options.forecast ? await rpc.call("inbox.forecast", { request }) : {};
+			const detail = await waitFor(out, options.wait, () => requestNamed(rpc, text));
+			const expected = options.forecast ? await rpc.call("inbox.forecast", { request: detail.id }) : {};
 			const keys = detail.kind === "job" ? await fetchKeyReport(session, { job: detail.id }) : undefined;
 			out.result({ ...detail, ...expected, keys }, (shown) => requestText(shown, out, options.files));
 		},
 	);
+}
+
+/**
+ * Shows requests that are about to be approved by name, and asks on a terminal. The requester chose that name, so it
+ * does not prove that anybody has read the request.
+ * @param otherwise describes a request that is not in the inbox
+ * @throws AlthingError `usage.cancelled`
+ */
+export async function reviewRequests(
+	{ client, out }: Session,
+	ids: readonly string[],
+	yes: boolean | undefined,
+	otherwise: (id: string) => Promise<string>,
+): Promise<void> {
+	if (ids.length === 0 || out.json) return;
+	const rpc = await client();
+	for (const id of ids) {
+		const detail = await waitingRequest(rpc, id);
+		const isListed = !(detail instanceof Awaited);
+		out.note(`${isListed ? requestText({ ...detail, keys: undefined }, out) : await otherwise(id)}\n`);
+	}
+	if (!yes) await confirmOnTerminal(out, "Approve?");
+}
+
+/** As {@link reviewRequests}. A job that has just arrived enters the inbox only after the node has checked it. */
+export async function reviewJob(session: Session, job: string, yes: boolean | undefined): Promise<void> {
+	if (session.out.json) return;
+	const rpc = await session.client();
+	await waitFor({ note: () => undefined }, JOB_CHECK_SECONDS, async () => {
+		const { decision, now } = await rpc.call("job.status", { job });
+		return decision === "pending" && now !== undefined ? waitingRequest(rpc, job) : undefined;
+	}).catch((error) => {
+		if (!hasCode(error, "cli.wait_timeout")) throw error;
+	});
+	await reviewRequests(session, [job], yes, async () =>
+		jobText(await rpc.call("job.show", { job }), session.out),
+	);
+}
+
+async function requestNamed(rpc: RpcClient, text: string): Promise<InboxDetail | Awaited> {
+	if (looksLikeId(text)) return waitingRequest(rpc, text);
+	const { requests } = await rpc.call("inbox.list", {});
+	const hasCharter = requests.some(({ kind }) => kind === "charter");
+	const ofCharter = hasCharter ? namedRequests(await rpc.call("federation.show", {})) : [];
+	return waitingRequest(rpc, idNamed([...(await namedJobs(rpc)), ...ofCharter], text) ?? text, text);
+}
+
+async function waitingRequest(
+	rpc: RpcClient,
+	request: string,
+	name = request,
+): Promise<InboxDetail | Awaited> {
+	try {
+		return await rpc.call("inbox.show", { request });
+	} catch (error) {
+		if (!hasCode(error, "inbox.not_found")) throw error;
+		return new Awaited(`a member to send the request ${name}`, error as AlthingError);
+	}
 }
 
 function listText(requests: readonly InboxItem[], out: Output): string {

@@ -15,6 +15,7 @@ import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
 import { registerJobReport } from "../jobs/reportFile.ts";
+import { reviewJob } from "./inbox.ts";
 
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
@@ -172,22 +173,26 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind<{ timeout?: number }>(
 		job
 			.command("watch <job>")
-			.description("follow a job until it ends")
+			.description("follow a job until it ends, and print its answer if it has one")
 			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive),
 		async (session, [id = ""], { timeout }) => {
-			const { watchJob } = await import("../jobs/watch.ts");
-			return watchJob(session, id, timeout);
+			const { watchToAnswer } = await import("../jobs/answeredJob.ts");
+			return watchToAnswer(session, id, timeout);
 		},
 	);
 
-	bind<{ acceptKeys?: boolean; code?: string }>(
+	bind<{ acceptKeys?: boolean; code?: string; charter?: string; yes?: boolean; isNamed?: true }>(
 		job
 			.command("approve <job>")
 			.description("approve a job on behalf of this organization")
 			.option("--code <request>", "also approve the job's new code, by the ID that `althing inbox JOB` shows")
+			.option("--charter <hash>", "first confirm the charter with this hash, as `federation confirm` does")
+			.option("--yes", "do not ask for confirmation in a terminal, for a job given by name")
 			.option(...ACCEPT_KEYS),
-		async (session, [id = ""], { acceptKeys, code }) => {
+		async (session, [id = ""], { acceptKeys, code, charter, yes, isNamed }) => {
 			const { client, out } = session;
+			if (charter !== undefined) await (await client()).call("federation.confirm", { charterHash: charter });
+			if (isNamed) await reviewJob(session, id, yes);
 			await reviewKeys(session, { job: id }, acceptKeys);
 			if (code !== undefined) await (await client()).call("trainer.approve", { request: code });
 			out.result(await (await client()).call("job.approve", { job: id }), jobLine);

@@ -1,5 +1,5 @@
 /** Node-level commands: `init`, `start`, `stop`, `backup`, `restore`, `status`, `doctor` and `peers`. */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import type { Restored } from "../../backup/restore.ts";
 import { failureNote, groupFailures } from "../../network/diagnosis/failureText.ts";
@@ -8,9 +8,17 @@ import { repeated } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, fields, figure, printable, shortPeer, table, timeText } from "../common/text.ts";
+import type { StartOptions } from "../operations/start.ts";
+import { loopbackOption } from "../operations/startFlags.ts";
 
 export function registerNode(program: Command, bind: Bind): void {
-	bind<{ organization?: string; passphraseFile?: string; relay?: string[]; listen?: boolean }>(
+	bind<{
+		organization?: string;
+		passphraseFile?: string;
+		relay?: string[];
+		listen?: boolean;
+		loopback?: boolean;
+	}>(
 		program
 			.command("init")
 			.description("create a data directory with keys and a configuration")
@@ -21,6 +29,7 @@ export function registerNode(program: Command, bind: Bind): void {
 				repeated,
 			)
 			.option("--no-listen", "accept no inbound connections")
+			.addOption(loopbackOption().conflicts("listen"))
 			.option(
 				"--passphrase-file <file>",
 				"passphrase that encrypts the keys (default: ALTHING_PASSPHRASE or a prompt)",
@@ -46,16 +55,27 @@ export function registerNode(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ config?: string; passphraseFile?: string; init?: boolean; organization?: string }>(
+	bind<StartOptions>(
 		program
 			.command("start")
-			.description("run the node in the foreground")
+			.description("run the node")
+			.option(
+				"--detach",
+				"run it in the background, with node.log in the data directory, and return once it is ready",
+			)
+			.addOption(new Option("--detached").hideHelp())
 			.option("--init", "initialize the data directory if it is new, such as a container's empty volume")
 			.option("--organization <name>", "with --init: this organization's name, if there is no configuration")
+			.addOption(loopbackOption())
 			.option("--config <file>", "configuration file (default: node.yaml in the data directory)")
 			.option(
 				"--passphrase-file <file>",
 				"passphrase that unlocks the keys (default: ALTHING_PASSPHRASE or a prompt)",
+			)
+			.option(
+				"--allow-technique <name>",
+				"consent to a technique, such as study: add it to policy.techniques, and record that in the audit log; repeatable",
+				repeated,
 			)
 			.option("--halt-jobs", "halt every unfinished job, until `althing job resume` or `althing job abort`")
 			.addHelpText(

@@ -10,6 +10,19 @@ export function isInteractive({ json }: Pick<Output, "json">): boolean {
 	return process.stdin.isTTY === true && process.stderr.isTTY === true && !json;
 }
 
+/** Redirected output or the variable CI indicates a script, even if it was started from a terminal. */
+export function isAttended(out: Pick<Output, "json">): boolean {
+	return isInteractive(out) && process.stdout.isTTY === true && !process.env.CI;
+}
+
+/** Asks a yes-no question, unless the command runs in a script. @throws AlthingError `usage.cancelled` */
+export async function confirmOnTerminal({ json }: Pick<Output, "json">, message: string): Promise<void> {
+	if (json || !process.stdin.isTTY || !process.stdout.isTTY) return;
+	const { confirm } = await import("@clack/prompts");
+	if ((await confirm({ message, initialValue: false })) !== true)
+		throw new AlthingError("usage.cancelled", "Canceled. Nothing was sent.", {});
+}
+
 /**
  * @param atEnd what the end of the input (Ctrl-D) does to the remaining questions
  * @throws AlthingError `usage.invalid` if it cancels them

@@ -65,6 +65,19 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 	};
 }
 
+/** Returns a client of the running node, or undefined if the node of this data directory is not running. */
+export async function runningNode(session: Session): Promise<RpcClient | undefined> {
+	try {
+		const client = await session.client();
+		await client.call("node.status", {});
+		return client;
+	} catch (error) {
+		const mayStart = session.isLocal && error instanceof AlthingError && error.code === "rpc.not_running";
+		if (mayStart) return undefined;
+		throw error;
+	}
+}
+
 /** Returns the socket path: the one in the data directory, or the configured one. */
 async function findSocket(dataDirectory: string): Promise<string> {
 	const usual = join(dataDirectory, SOCKET_NAME);

@@ -13,7 +13,12 @@ const POLL_MS = 250;
  * @param person the value of `--person`
  * @throws AlthingError as `readSchemaFile`, and `usage.invalid` if the schema cannot have this person
  */
-export async function namedSchema(option: string, person?: string): Promise<string | JsonObject> {
+export async function namedSchema(option: string | undefined, person?: string): Promise<string | JsonObject> {
+	if (option === undefined)
+		throw new AlthingError(
+			"usage.invalid",
+			"Pass --schema FILE, or --schema-from MEMBER for a schema that a member has published. `althing data describe` drafts one.",
+		);
 	if (/[/\\]|\.(ya?ml|json)$/i.test(option)) {
 		const { readSchemaFile } = await import("./schemaFile.ts");
 		const { written } = await readSchemaFile(option);

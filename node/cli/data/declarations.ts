@@ -9,7 +9,7 @@ import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 
 interface Declaring {
-	readonly label: string;
+	readonly label: string | undefined;
 	readonly person?: string | undefined;
 	readonly bounds?: readonly string[] | undefined;
 	readonly categories?: readonly string[] | undefined;

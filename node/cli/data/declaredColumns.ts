@@ -40,7 +40,7 @@ export function declaredColumns(
 	flags: DeclaringFlags,
 	looks: readonly ColumnLook[],
 	cells: FileLook["cells"],
-	label: string,
+	label: string | undefined,
 ): Map<string, ColumnChoice> {
 	const header = looks.map(({ name }) => name);
 	const { bounds, categories, ignore, person } = flags;

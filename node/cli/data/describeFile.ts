@@ -8,9 +8,7 @@ import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import {
 	copiedNote,
-	FILL,
 	labelChoice,
-	likelyLabel,
 	openIn,
 	proposalText,
 	type SchemaChoice,
@@ -34,6 +32,8 @@ import { askGrounds } from "./statement/questions.ts";
 
 export interface DescribeOptions extends DeclaringFlags {
 	readonly name?: string;
+	/** The columns to describe, besides the label and the person. */
+	readonly columns?: readonly string[];
 	readonly output?: string;
 	readonly decimal?: "point" | "comma";
 	readonly sheet?: string;
@@ -59,12 +59,12 @@ export async function describeFile(
 	readonly name: string;
 	readonly addFlags: string;
 }> {
-	const { label, person, output, force = false, embedded = [] } = options;
+	const { label, person, output, force = false, embedded = [], columns } = options;
 	const { columns: all, cells, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
 	const names = embedded.map(({ name }) => name);
 	const looks = all.filter(({ name }) => !names.includes(name));
-	const absent = [label, person, ...names].find(
+	const absent = [label, person, ...names, ...(columns ?? [])].find(
 		(column) => column !== undefined && !all.some(({ name }) => name === column),
 	);
 	if (absent !== undefined)
@@ -79,7 +79,12 @@ export async function describeFile(
 		throw new AlthingError("usage.invalid", "A text or image column cannot be the label or the person.");
 	const name = options.name ?? nameFrom(path);
 	const isTerminal = isInteractive(out);
-	const declaredFor = (column: string) => declaredColumns(options, looks, cells, column);
+	const unlisted = looks
+		.map((look) => look.name)
+		.filter((one) => columns && ![label, person, ...columns].includes(one));
+	const ignore = [...new Set([...(options.ignore ?? []), ...unlisted])];
+	const declaredFor = (column: string | undefined) =>
+		declaredColumns({ ...options, ignore }, looks, cells, column);
 	const choice = isTerminal
 		? await askingOnTerminal((ask) => askSchema(name, looks, ask, options, declaredFor), "cancel")
 		: unasked();
@@ -112,14 +117,13 @@ export async function describeFile(
 	return { text, open: openIn(parse(text)), name, addFlags };
 
 	function unasked(): SchemaChoice {
-		const candidates = looks.filter((look) => look.name !== person && !options.ignore?.includes(look.name));
-		const told = looks.find((look) => look.name === label) ?? likelyLabel(candidates);
-		const declared = declaredFor(told?.name ?? FILL);
-		const guessed = { kind: told?.isMeasured ? "number" : "class", column: told?.name ?? FILL } as const;
-		const stated = declared.get(guessed.column);
+		const told = looks.find((look) => look.name === label);
+		const declared = declaredFor(label);
+		const stated = told && declared.get(told.name);
+		const guessed = told && ({ kind: told.isMeasured ? "number" : "class", column: told.name } as const);
 		return {
 			name,
-			label: stated ? labelChoice(stated) : guessed,
+			label: stated ? labelChoice(stated) : (guessed ?? { kind: "none" }),
 			person,
 			columns: looks.map((look) => declared.get(look.name) ?? draftedColumn(look)),
 		};

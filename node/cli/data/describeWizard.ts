@@ -1,14 +1,9 @@
 /** Prompts for a dataset's schema, column by column. */
 
 import type { ColumnLook } from "../../data/describing/fileLook.ts";
-import {
-	type ColumnChoice,
-	labelChoice,
-	likelyLabel,
-	type SchemaChoice,
-	unitIn,
-} from "../../data/describing/proposal.ts";
+import { type ColumnChoice, labelChoice, type SchemaChoice, unitIn } from "../../data/describing/proposal.ts";
 import { type Ask, until } from "../common/prompt.ts";
+import { draftedColumn } from "./declaredColumns.ts";
 
 const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
 
@@ -22,7 +17,7 @@ export async function askSchema(
 	looks: readonly ColumnLook[],
 	ask: Ask,
 	chosen: { readonly label?: string | undefined; readonly person?: string | undefined } = {},
-	declaredFor: (label: string) => ReadonlyMap<string, ColumnChoice> = () => new Map(),
+	declaredFor: (label: string | undefined) => ReadonlyMap<string, ColumnChoice> = () => new Map(),
 ): Promise<SchemaChoice> {
 	await ask(
 		"Your answers become public: every member of the federation can read the schema, and models include it.\nAnswer from public knowledge, never by looking at the records. Bounds may be loose. Press Enter to skip a question. [Enter] ",
@@ -36,13 +31,17 @@ export async function askSchema(
 	const others = looks.filter((look) => look.name !== person);
 	const column = chosen.label ?? (await labelColumnOf(others, ask));
 	const declared = declaredFor(column);
-	const stated = declared.get(column);
-	const label = stated
-		? labelChoice(stated)
-		: await labelOf(others.find((look) => look.name === column)!, ask);
+	const told = others.find((look) => look.name === column);
+	const stated = told && declared.get(told.name);
+	const label = stated ? labelChoice(stated) : told ? await labelOf(told, ask) : ({ kind: "none" } as const);
+	// Studies and queries skip an empty cell, so only a model needs a well-chosen replacement.
+	const asked = async (look: ColumnLook) => {
+		if (told !== undefined) return columnOf(look, ask);
+		const { missing: _, ...answers } = await columnOf({ ...look, hasGaps: false }, ask);
+		return draftedColumn(look, answers);
+	};
 	const columns: ColumnChoice[] = [];
-	for (const look of others)
-		if (look.name !== label.column) columns.push(declared.get(look.name) ?? (await columnOf(look, ask)));
+	for (const look of others) if (look !== told) columns.push(declared.get(look.name) ?? (await asked(look)));
 	return { name, label, person, columns };
 }
 
@@ -59,11 +58,13 @@ async function personOf(looks: readonly ColumnLook[], ask: Ask): Promise<string 
 	return column;
 }
 
-function labelColumnOf(looks: readonly ColumnLook[], ask: Ask): Promise<string> {
-	const likely = likelyLabel(looks)?.name ?? "";
-	return until(ask, `Which column is the label that models will predict? [${likely}] `, (answer) =>
-		looks.some((look) => look.name === (answer || likely)) ? answer || likely : undefined,
-	);
+async function labelColumnOf(looks: readonly ColumnLook[], ask: Ask): Promise<string | undefined> {
+	const question = "Which column will models predict? For studies and queries, press Enter. [none] ";
+	const { column } = await until(ask, question, (answer) => {
+		if (looks.some((look) => look.name === answer)) return { column: answer };
+		return ["", "none"].includes(answer) ? { column: undefined } : undefined;
+	});
+	return column;
 }
 
 async function labelOf({ name: column, isMeasured }: ColumnLook, ask: Ask): Promise<SchemaChoice["label"]> {

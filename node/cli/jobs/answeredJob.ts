@@ -1,12 +1,13 @@
-/** Waits for a job that a command proposed on the user's behalf. */
+/** Waits for a job's answer, and says whom the job is waiting for. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { exitCodes } from "../common/exitCodes.ts";
+import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
+import { jobResultText, resultText } from "./resultText.ts";
 
 /** Members that approve automatically answer sooner, so they are not named. */
 const STATUS_INTERVAL_MS = 2_000;
@@ -40,6 +41,28 @@ export async function answeredJob(
 		);
 	}
 	return detail;
+}
+
+/** `althing job watch`. @throws AlthingError `job.watch_timeout` */
+export async function watchToAnswer(
+	session: Session,
+	job: string,
+	timeoutSeconds?: number,
+): Promise<ExitCode> {
+	const { out } = session;
+	const client = await session.client();
+	const { watchJob } = await import("./watch.ts");
+	const code = await watchJob(session, job, timeoutSeconds).finally(noteWaits(client, job, out));
+	if (code !== exitCodes.ok || out.json) return code;
+
+	// The job has completed, even if the node has stopped since.
+	const detail = await client.call("job.show", { job }).catch(() => undefined);
+	if (detail?.answer === undefined) return code;
+	const result = detail.presentation?.result;
+	await out.write(
+		`\n${result === undefined ? jobResultText(detail, out) : resultText({ ...result, methods: [] }, out)}\n`,
+	);
+	return code;
 }
 
 /** Prints each new reason for which the job is not running. Returns the function that stops this. */

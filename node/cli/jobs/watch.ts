@@ -74,7 +74,11 @@ export async function watchJob(session: Session, prefix: string, timeoutSeconds?
 	} catch (error) {
 		if (ended.signal.reason === "interrupted") return exitCodes.interrupted;
 		if (ended.signal.reason === "timeout") {
-			throw new AlthingError("job.watch_timeout", `Job ${id} did not end within ${timeoutSeconds} s.`, {
+			const status = await client
+				.call("job.status", { job: id }, { timeoutMs: RETRY_MAX_MS })
+				.catch(() => undefined);
+			const why = status?.now === undefined ? "" : ` ${status.now.message}`;
+			throw new AlthingError("job.watch_timeout", `Job ${id} did not end within ${timeoutSeconds} s.${why}`, {
 				job: id,
 			});
 		}

@@ -38,10 +38,12 @@ function valueOptions(program: Command): string {
 }
 
 function* walk(command: Command, words: string): Generator<Node> {
-	const own = command.options.map((option) => ({
-		name: option.long ?? option.flags,
-		description: option.description,
-	}));
+	const own = command.options
+		.filter(({ hidden }) => !hidden)
+		.map((option) => ({
+			name: option.long ?? option.flags,
+			description: option.description,
+		}));
 	const children = command.commands.map((child) => ({
 		name: child.name(),
 		description: child.description(),

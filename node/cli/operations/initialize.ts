@@ -12,6 +12,8 @@ import { hasRunBefore, prepareDataDirectory } from "../../lifecycle/dataDirector
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
 import { CONFIG_FILE } from "../common/session.ts";
 
+const FREE_LOOPBACK_PORT = "/ip4/127.0.0.1/tcp/0";
+
 export interface Initialized {
 	readonly dataDirectory: string;
 	readonly configFile: string;
@@ -26,7 +28,7 @@ export interface Initialized {
  */
 export async function initialize(options: {
 	directory: string;
-	organization?: string;
+	organization?: string | undefined;
 	passphraseFile?: string;
 	/** Prompted for if absent. */
 	passphrase?: string;
@@ -36,15 +38,20 @@ export async function initialize(options: {
 	relay?: readonly string[];
 	/** False for a node that only dials out. */
 	listen?: boolean;
+	/** For several nodes on one machine. */
+	loopback?: boolean | undefined;
 }): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
 	const network = await networkSection(options);
+	const sections = options.loopback
+		? { network: { ...network, listen: [FREE_LOOPBACK_PORT] }, health: { port: 0 } }
+		: { network };
 	const organization = checkedName(options.organization ?? (await askOrganization()));
 	const passphrase =
 		options.passphrase ?? (await readPassphrase({ file: options.passphraseFile, confirm: true }));
 	const dataDirectory = await prepareDataDirectory(options.directory);
 	const configFile = join(dataDirectory, CONFIG_FILE);
-	await writeConfiguration(configFile, organization, network);
+	await writeConfiguration(configFile, organization, sections);
 	try {
 		const { peer } = await createKeystore({
 			directory: dataDirectory,
@@ -68,7 +75,8 @@ export async function initializeIfNew(options: {
 	directory: string;
 	passphrase: string;
 	config?: string;
-	organization?: string;
+	organization?: string | undefined;
+	loopback?: boolean | undefined;
 }): Promise<void> {
 	const { directory, passphrase, config } = options;
 	if (existsSync(join(directory, KEYSTORE_FILE)) || (await hasRunBefore(directory))) return;
@@ -92,11 +100,11 @@ async function networkSection({
 	return { ...(listen ? {} : { listen: [] }), relay: { use: relay } };
 }
 
-async function writeConfiguration(path: string, organization: string, network?: object): Promise<void> {
+async function writeConfiguration(path: string, organization: string, sections: object): Promise<void> {
 	const { stringify } = await import("yaml");
 	const text = [
 		"# Configuration of an Althing node. Every key and its default: configs/node.schema.json",
-		stringify({ organization: { name: organization }, network }, { lineWidth: 0 }).trimEnd(),
+		stringify({ organization: { name: organization }, ...sections }, { lineWidth: 0 }).trimEnd(),
 		INITIAL_POLICY,
 	].join("\n");
 	let file: FileHandle;

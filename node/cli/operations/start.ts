@@ -1,11 +1,29 @@
 /** `althing start`: unlocks the keys and runs the daemon. */
 
+import { once } from "node:events";
 import { resolve } from "node:path";
+import { AlthingError } from "../../../crypto/error.ts";
+import { personName, unverifiedActor } from "../../../src/audit/actor.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
+import { currentUser } from "../../api/user.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
 import type { Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
+import { backgroundText, type StartReport, startInBackground } from "./background.ts";
+
+export interface StartOptions {
+	readonly config?: string;
+	readonly passphraseFile?: string;
+	readonly init?: boolean;
+	readonly organization?: string;
+	readonly loopback?: boolean;
+	readonly haltJobs?: boolean;
+	readonly allowTechnique?: readonly string[];
+	readonly detach?: boolean;
+	/** Set in the process that `detach` starts. */
+	readonly detached?: boolean;
+}
 
 /** Returns the startup banner, with suggested next steps. */
 function greeting({ organization, version, peer, federation, addresses }: NodeStatus): string {
@@ -27,30 +45,46 @@ function greeting({ organization, version, peer, federation, addresses }: NodeSt
 }
 
 /** Resolves when the daemon has stopped, with its exit code (`node/lifecycle/exitCodes.ts`). */
-export async function start(
-	{ dataDirectory, out }: Session,
-	options: {
-		config?: string;
-		passphraseFile?: string;
-		init?: boolean;
-		organization?: string;
-		haltJobs?: boolean;
-	},
-): Promise<number> {
+export async function start({ dataDirectory, out }: Session, options: StartOptions): Promise<number> {
+	if (options.loopback && !options.init)
+		throw new AlthingError("usage.invalid", "--loopback requires --init.");
+	const report = (outcome: StartReport) =>
+		new Promise((sent) => (options.detached && process.send ? process.send(outcome, sent) : sent(undefined)));
 	try {
-		const passphrase = await readPassphrase({ file: options.passphraseFile });
-		const { startDaemon } = await import("../../daemon/daemon.ts");
+		const passphrase = options.detached
+			? String((await once(process, "message"))[0])
+			: await readPassphrase({ file: options.passphraseFile });
 		if (options.init) {
 			const { initializeIfNew } = await import("./initialize.ts");
 			await initializeIfNew({ ...options, directory: dataDirectory, passphrase });
 		}
+		if (options.detach) {
+			const flags = [
+				...(options.config === undefined ? [] : ["--config", resolve(options.config)]),
+				...(options.haltJobs ? ["--halt-jobs"] : []),
+				...(options.allowTechnique ?? []).flatMap((technique) => ["--allow-technique", technique]),
+			];
+			out.result(
+				await startInBackground(dataDirectory, { passphrase, file: options.passphraseFile }, flags),
+				backgroundText,
+			);
+			return 0;
+		}
+
+		const { startDaemon } = await import("../../daemon/daemon.ts");
+		const user = personName(currentUser() ?? "");
 		const { stopped, status } = await startDaemon({
 			dataDirectory,
 			passphrase,
 			passphraseFile: options.passphraseFile && resolve(options.passphraseFile),
 			haltsJobs: options.haltJobs,
+			consent: options.allowTechnique && {
+				techniques: options.allowTechnique,
+				actor: user && unverifiedActor(user),
+			},
 			...(options.config === undefined ? {} : { configFile: options.config }),
 		});
+		await report({ status });
 		// Service managers and scripts read the log.
 		if (process.stderr.isTTY) out.note(greeting(status));
 		const code = await stopped;
@@ -58,6 +92,7 @@ export async function start(
 		process.exit(code);
 	} catch (error) {
 		out.error(error);
+		if (error instanceof AlthingError) await report({ code: error.code, message: error.message });
 		return exitCodeOf(error);
 	}
 }

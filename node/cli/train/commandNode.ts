@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { CONFIG_FILE, type Session } from "../common/session.ts";
+import { CONFIG_FILE, runningNode, type Session } from "../common/session.ts";
 import { initialize } from "../operations/initialize.ts";
 
 /** The placeholder name of a node outside any federation. The operator can change it in node.yaml. */
@@ -42,17 +42,5 @@ export async function withNode<T>(
 	} finally {
 		await client.call("node.stop", {});
 		await stopped;
-	}
-}
-
-async function runningNode(session: Session): Promise<RpcClient | undefined> {
-	try {
-		const client = await session.client();
-		await client.call("node.status", {});
-		return client;
-	} catch (error) {
-		const mayStart = session.isLocal && error instanceof AlthingError && error.code === "rpc.not_running";
-		if (mayStart) return undefined;
-		throw error;
 	}
 }

@@ -50,7 +50,8 @@ const ABOUT = ` Dataset schema. All participating organizations need these colum
    bounds   minimum and maximum; values outside them are clamped. They may be 100 times too wide for the default
             model, but trees need close ones. A number that is a code should be { kind: category, values: [...] }
    values   the categories that get their own model input; all others share one
-   missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records`;
+   missing  the value used for an empty cell, or ${MIDDLE} for the midpoint of the bounds; omit it to reject such records.
+            Models read it. Studies and queries skip the cell instead`;
 
 /** Returns the schema template as commented YAML. */
 export function proposalText({

@@ -21,6 +21,9 @@ export const nodeEntries = {
 			afterCrash: z.boolean(),
 		})
 		.describe("The node started, with this release and configuration."),
+	"node.policy_widened": z
+		.object({ techniques: z.array(label) })
+		.describe("The operator consented to more techniques, with `althing start --allow-technique`."),
 	"node.stopped": z.object({}).describe("The node shut down cleanly."),
 	"node.failed": z.object({ code: label }).describe("The node stopped because of an error."),
 	"store.damaged": z.object({ part: label }).describe("Damage was found in a part of the store."),

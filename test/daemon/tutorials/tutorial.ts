@@ -8,6 +8,7 @@ import { delimiter, join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
 import { codeBlocks } from "../../../scripts/markdown.ts";
+import { killNodesIn } from "../../backgroundNodes.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const END_OF_STEP = "=== end of step ===";
@@ -53,7 +54,7 @@ export function missingLines(shown: string, output: string): string[] {
 /** Creates a stand-in for a clone, in which `npx althing` and `npm run testnet` start the built package. */
 async function createClone(): Promise<string> {
 	const clone = await mkdtemp(join(tmpdir(), "althing-"));
-	for (const folder of ["configs", "data"]) await symlink(join(ROOT, folder), join(clone, folder));
+	for (const folder of ["configs", "data", "test"]) await symlink(join(ROOT, folder), join(clone, folder));
 	await mkdir(join(clone, "bin"));
 	const launchers = {
 		npx: `[ "$1" = althing ] && shift && exec "${process.execPath}" "${builtProgram("althing.mjs")}" "$@"`,
@@ -87,6 +88,7 @@ export async function follow(steps: readonly Step[], environment: NodeJS.Process
 		} catch {
 			// The tutorial has stopped all of them.
 		}
+		killNodesIn(join(clone, "tutorial"));
 		await rm(clone, { recursive: true, force: true, maxRetries: 3 });
 	});
 	let output = "";

@@ -30,6 +30,23 @@ describe("the tutorial", { timeout: TEST_MS }, () => {
 		expect(output).toMatch(/^cosigned by: +2 of 2$/m);
 	});
 
+	it("fits a Cox model across three hospitals in 12 commands", async () => {
+		const steps = stepsOf("first-study");
+		const beforeCleanUp = steps.slice(0, -1).flatMap(({ commands }) => commands.match(/npx althing/g) ?? []);
+		expect(beforeCleanUp).toHaveLength(12);
+
+		// The maximum of Efron's partial likelihood by SciPy's BFGS, with the hospitals as strata.
+		expect(await follow(steps)).toMatch(/ 0\.0143 .* 0\.476 .* 0\.872 .* 0\.0760 /s);
+	});
+
+	it.each(["first-study", "three-organizations", "audit-a-job", "private-model", "pytorch-model", "testnet"])(
+		"%s neither parses output nor polls",
+		(name) => {
+			for (const { commands } of stepsOf(name))
+				expect(commands).not.toMatch(/\b(awk|grep|sleep|until)\b(?<!-until)/);
+		},
+	);
+
 	it.runIf(hasPyTorch())("federates a PyTorch model", async () => {
 		// The first step downloads PyTorch, which the test environment already has.
 		const [installation, ...steps] = stepsOf("pytorch-model");

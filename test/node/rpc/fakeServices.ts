@@ -12,6 +12,7 @@ import type { JobDetail, JobSummary } from "../../../node/api/jobs/jobs.ts";
 import type { TrainerView } from "../../../node/api/jobs/trainers.ts";
 import type { Services } from "../../../node/api/services.ts";
 import { openingRequest as inboxOpening } from "../../../node/inbox/memberRequests.ts";
+import { rulesSchema } from "../../../protocols/federation/charter/rules.ts";
 import { fakeControls } from "./fakeControls.ts";
 import { fakeRegisters } from "./fakeRegisters.ts";
 
@@ -44,7 +45,7 @@ const federation: FederationView = {
 	mayBeDown: 0,
 	protection: "This federation assumes no corrupt member.",
 	pending: [pending],
-	rules: { minimumCohort: 3 },
+	rules: rulesSchema.parse({}),
 };
 
 const keys: KeyStatus = {

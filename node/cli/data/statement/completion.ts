@@ -5,7 +5,7 @@ import { STATEMENT_KEYS, STATEMENT_NOUNS } from "../../../../src/compliance/regi
 import { series } from "../../../../src/compliance/sentences.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import type { Output } from "../../common/output.ts";
-import { type Ask, askingOnTerminal, isInteractive } from "../../common/prompt.ts";
+import { type Ask, askingOnTerminal, isAttended } from "../../common/prompt.ts";
 import { GROUNDS, type Grounds, statementIn } from "./flags.ts";
 import { askGrounds, missingGrounds } from "./questions.ts";
 
@@ -52,9 +52,7 @@ export function completeGrounds(
 	dataset: string,
 	flags: Grounds & { readonly prompt?: boolean | undefined },
 ): Promise<void> {
-	// Redirected output or the variable CI indicates a script, even if it was started from a terminal.
-	const isScript = process.stdout.isTTY !== true || Boolean(process.env.CI);
-	return flags.prompt !== false && isInteractive(out) && !isScript
+	return flags.prompt !== false && isAttended(out)
 		? askingOnTerminal((ask) => completeBy(ask, node, out, dataset, flags), "skip")
 		: completeBy(undefined, node, out, dataset, flags);
 }

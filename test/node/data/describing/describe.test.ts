@@ -165,7 +165,11 @@ describe("althing data describe", () => {
 	}
 
 	it("copies the frequent categories of only the named columns, and says so", async () => {
-		const { text, open } = await describeFile(wards(), { copyCategories: ["ward,outcome"] }, quiet);
+		const { text, open } = await describeFile(
+			wards(),
+			{ label: "outcome", copyCategories: ["ward,outcome"] },
+			quiet,
+		);
 		const { label, features } = parse(text);
 		expect([label.classes, features.columns.ward.values]).toEqual([
 			["died", "home"],
@@ -199,6 +203,35 @@ describe("althing data describe", () => {
 		expect(choice.label).toMatchObject({ classes: ["died", "home"] });
 	});
 
+	it("assumes no label, and describes only the listed columns", async () => {
+		const { text, open } = await describeFile(patients(), { columns: ["Kosten", "raucht"] }, quiet);
+		const draft = parse(text);
+
+		expect(draft.label).toBeUndefined();
+		expect(draft.features.columns).toMatchObject({
+			Kosten: { missing: "middle" },
+			raucht: { missing: "no" },
+		});
+		expect(open).toEqual(["features.columns.Kosten.bounds"]);
+		expect(draft.ignore).toEqual(expect.arrayContaining(["Name", "Station", "Kinder"]));
+		await expect(describeFile(patients(), { columns: ["Kostn"] }, quiet)).rejects.toMatchObject({
+			code: "usage.no_such_column",
+		});
+	});
+
+	it("asks for no replacement if there is no label", async () => {
+		const questions: string[] = [];
+		const looks = [{ name: "age", kind: "number", hasGaps: true, isMeasured: true }] as const;
+
+		const choice = await askSchema("stays", looks, async (question) => {
+			questions.push(question);
+			return "";
+		});
+
+		expect(choice).toMatchObject({ label: { kind: "none" }, columns: [{ missing: "middle" }] });
+		expect(questions.at(-1)).toMatch(/minimum and maximum/);
+	});
+
 	it("becomes a whole description by a person's answers", async () => {
 		const look = (name: string, kind: ColumnLook["kind"], hasGaps = false, isMeasured = false) => ({
 			name,
@@ -217,8 +250,8 @@ describe("althing data describe", () => {
 		const answers: [RegExp, string][] = [
 			[/become public/, ""],
 			[/which column identifies the person\?.*\[none\]/, ""],
-			[/Which column is the label that models will predict\? \[outcome\]/, "ward 7"],
-			[/invalid answer/, ""],
+			[/Which column will models predict\?.*\[none\]/, "ward 7"],
+			[/invalid answer/, "outcome"],
 			[/outcome: all classes/, "home, died"],
 			[/id: .*\[ignore\]/, ""],
 			[/weight_kg: .*\[number\]/, ""],

@@ -160,7 +160,7 @@ describe("--person", () => {
 		expect([declared.person, declared.ignore, Object.keys(declared.features.columns), notes]).toEqual([
 			"patient_id",
 			undefined,
-			["age"],
+			["age", "ill"],
 			[],
 		]);
 		expect((await drafted({})).ignore).toEqual(["patient_id"]);

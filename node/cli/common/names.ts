@@ -1,0 +1,106 @@
+/** Resolves the names that people give in place of the ids of jobs and requests. */
+import type { Command } from "commander";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import type { Bind } from "./session.ts";
+import { shortId, timeText } from "./text.ts";
+import { Awaited, waitFor, waitOption } from "./waiting.ts";
+
+export interface Named {
+	readonly id: string;
+	readonly name: string;
+	/** What distinguishes it from a namesake. */
+	readonly about: string;
+}
+
+const MAX_LISTED = 10;
+/** The node refuses a shorter prefix of a job's id. */
+const SHORTEST_ID = 4;
+
+/** Other members choose names, so a text that could be an id is never taken for a name. */
+export function looksLikeId(text: string): boolean {
+	return /^[0-9a-f]{4,}$|^[0-9a-f]{12}/.test(text);
+}
+
+/**
+ * Returns the id of the only candidate with a name or id, or undefined if there is none.
+ * @throws AlthingError `usage.ambiguous_name`
+ */
+export function idNamed(candidates: readonly Named[], text: string): string | undefined {
+	const found = candidates.filter(({ id, name }) =>
+		looksLikeId(text) ? id.startsWith(text) : name === text,
+	);
+	if (found.length <= 1) return found[0]?.id;
+	const choices = found.slice(0, MAX_LISTED).map(({ id, about }) => `\n  ${shortId(id)}  ${about}`);
+	const more = found.length > MAX_LISTED ? `\n  and ${found.length - MAX_LISTED} more` : "";
+	throw new AlthingError(
+		"usage.ambiguous_name",
+		`"${text}" is ambiguous. Use one of these IDs:${choices.join("")}${more}`,
+		{
+			ids: found.map(({ id }) => id),
+		},
+	);
+}
+
+/** Includes jobs that have ended, so that a submitter cannot swap a job for a namesake after its review. */
+export async function namedJobs(node: RpcClient): Promise<Named[]> {
+	const { jobs } = await node.call("job.list", {}).catch(orNothing({ jobs: [] }));
+	return jobs.map(({ id, name, technique, state, createdAt }) => ({
+		id,
+		name,
+		about: `${technique}, ${state}, proposed ${timeText(createdAt)}`,
+	}));
+}
+
+export async function namedModels(node: RpcClient): Promise<Named[]> {
+	const { models } = await node.call("model.list", {}).catch(orNothing({ models: [] }));
+	return models.map(({ job, name, createdAt }) => ({
+		id: job,
+		name,
+		about: `model of ${timeText(createdAt)}`,
+	}));
+}
+
+/** A caller who can list nothing has no names. The command itself then says what is wrong. */
+function orNothing<Empty>(empty: Empty): (error: unknown) => Empty {
+	return (error) => {
+		if (hasCode(error, "federation.not_member") || hasCode(error, "rpc.forbidden")) return empty;
+		throw error;
+	};
+}
+
+/**
+ * Returns a `bind` whose commands accept a job's name as their first argument `<job>` and as `--job`. Handlers get the id,
+ * and with `canWait` the option `isNamed` if it was resolved from a name.
+ * @param options.canWait adds `--wait`, for a job that has yet to reach this node
+ */
+export function takingJobNames(bind: Bind, { list = namedJobs, canWait = false } = {}): Bind {
+	return <Options extends object>(command: Command, handler: Parameters<typeof bind<Options>>[1]) => {
+		const isFirst = command.registeredArguments[0]?.name() === "job";
+		if (isFirst && canWait) command.addOption(waitOption("the job to reach this node"));
+
+		bind<Options & { job?: string; wait?: number }>(command, async (session, args, options) => {
+			const text = isFirst ? args[0] : options.job;
+			const timeoutSeconds = isFirst && canWait ? options.wait : undefined;
+			if (text === undefined || (looksLikeId(text) && timeoutSeconds === undefined))
+				return handler(session, args, options);
+
+			const node = await session.client();
+			const job = await waitFor(session.out, timeoutSeconds, async () => {
+				const id = idNamed(await list(node), text);
+				// The node knows more ids than it lists, and explains the absence of others.
+				if (id !== undefined || (timeoutSeconds === undefined && text.length >= SHORTEST_ID))
+					return id ?? text;
+				const error = new AlthingError(
+					"job.not_found",
+					`There is no job ${text}. List jobs with \`althing job ls\`.`,
+					{ job: text },
+				);
+				return new Awaited(`a member to propose the job ${text}`, error);
+			});
+			if (!isFirst) return handler(session, args, { ...options, job });
+			const isNamed = canWait && job !== text && !looksLikeId(text);
+			return handler(session, args.with(0, job), isNamed ? { ...options, isNamed } : options);
+		});
+	};
+}

@@ -1,0 +1,99 @@
+/** `althing data add --schema-from`: registers a file against the schema that another member has published. */
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { registeredSchemaShape } from "../../../src/data/schema.ts";
+import type { JsonObject } from "../../api/common.ts";
+import { peerNamed } from "../../federation/roster.ts";
+import type { Output } from "../common/output.ts";
+import type { Session } from "../common/session.ts";
+import { printable } from "../common/text.ts";
+import { Awaited, waitFor } from "../common/waiting.ts";
+import { admission } from "../federation/members.ts";
+
+type Mapped = { readonly mapping?: JsonObject };
+
+/**
+ * Returns the schema that a member publishes for a dataset.
+ * @param member a name, peer id or short id
+ * @throws AlthingError `federation.member_not_found`, `federation.ambiguous_member`, `data.not_found`,
+ *   `data.bad_description`, `cli.wait_timeout`
+ */
+export async function publishedSchema(
+	{ client, out }: Session,
+	dataset: string,
+	member: string,
+	timeoutSeconds: number | undefined,
+): Promise<JsonObject> {
+	const node = await client();
+	const schema = await waitFor(out, timeoutSeconds, async () => {
+		const view = await admission(node);
+		if (view instanceof Awaited) return view;
+		const peer = peerNamed(view.members, member);
+		if (peer === undefined)
+			throw new AlthingError(
+				"federation.member_not_found",
+				`No member is named ${member}. The members are ${view.members.map(({ organization }) => organization).join(", ")}.`,
+			);
+
+		const { members, datasets } = await node.call("data.offers", {});
+		const isHolder = (holder: { peer: string }) => holder.peer === peer;
+		const offered = datasets.filter(({ holders }) => holders.some(isHolder)).map(({ name }) => name);
+		if (offered.includes(dataset)) {
+			const [found] = (await node.call("data.offers", { name: dataset })).datasets;
+			const schema = found?.holders.find(isHolder)?.schema;
+			if (schema !== undefined) return schema;
+		}
+		const others =
+			offered.length === 0
+				? ""
+				: ` (it publishes ${offered.join(", ")}, and your dataset needs the same name)`;
+		const what = members.find(isHolder)?.known
+			? `${member} to publish ${dataset}${others}`
+			: `${member} to send its list of schemas`;
+		return new Awaited(
+			what,
+			new AlthingError("data.not_found", `This node is waiting for ${what}. To wait, pass --wait SECONDS.`),
+		);
+	});
+
+	// By position, the schema would read whatever this file holds, identifiers included.
+	const { features } = registeredSchemaShape.parse(schema);
+	if (!("columns" in features))
+		throw new AlthingError(
+			"data.bad_description",
+			`The schema of ${member} does not name its columns, so your file cannot be checked against it. Ask for the schema's file, review it, and pass it with --schema.`,
+		);
+	return schema;
+}
+
+/**
+ * Registers a file, and leaves out the columns that the published schema lacks.
+ * @param add registers it with a mapping
+ * @throws AlthingError `data.wrong_columns` if the file lacks a column, or as `add`
+ */
+export async function addToPublished<Added>(
+	add: (mapped: Mapped) => Promise<Added>,
+	{ mapping }: Mapped,
+	out: Output,
+): Promise<Added> {
+	try {
+		return await add(mapping === undefined ? {} : { mapping });
+	} catch (error) {
+		if (hasCode(error, "data.wrong_columns")) {
+			const { missing, extra } = (error as AlthingError).facts as { missing?: string[]; extra?: string[] };
+			if (missing?.length === 0 && extra !== undefined) {
+				const ignore = [...(Array.isArray(mapping?.ignore) ? mapping.ignore : []), ...extra];
+				out.note(printable(`The schema lacks these columns, so no job can use them: ${extra.join(", ")}.`));
+				return add({ mapping: { ...mapping, ignore } });
+			}
+		}
+		throw explained(error);
+	}
+}
+
+/** The usual advice is to edit the schema, which this organization cannot do alone. */
+function explained(error: unknown): unknown {
+	if (!(error instanceof AlthingError) || !/schema/.test(error.message)) return error;
+	const advice =
+		"The schema is another member's, and must be the same at every organization. If your file has other names, units or codes, pass --mapping FILE with lines such as `age: Alter`. Otherwise, ask that member to publish another schema.";
+	return new AlthingError(error.code, `${error.message}\n${advice}`, error.facts, { cause: error });
+}

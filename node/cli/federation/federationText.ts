@@ -1,0 +1,86 @@
+/** Formats a federation and its pending requests. */
+import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
+import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
+import type { Output } from "../common/output.ts";
+import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
+import { reviewText } from "../operations/reviewText.ts";
+import { termsText } from "./termsText.ts";
+
+export function decisionText(request: PendingRequest): string {
+	const { kind, organization, subject, approvals, approvalsNeeded, rejections } = request;
+	if (request.awaitedByKey)
+		return `This node ${approvals.length > 0 ? "no longer withholds" : "withholds"} its key share because of request ${shortId(request.requestId)}.`;
+	const counts = `approved by ${approvals.length}, rejected by ${rejections.length}; ${approvalsNeeded} must approve.`;
+	const effect = approvals.length < approvalsNeeded ? "" : " It takes effect with the next charter version.";
+	const rules = request.review?.differences.map(({ key }) => key).join(", ");
+	return `${kind} of ${printable(rules || (organization ?? subject))}: ${counts}${effect}`;
+}
+
+export function pendingText(pending: readonly PendingRequest[], out: Output): string {
+	const amendments = pending.flatMap(({ requestId, review }) =>
+		review === undefined ? [] : `Request ${shortId(requestId)} changes:\n${reviewText(review, out)}`,
+	);
+	const decided = pending.flatMap(({ requestId, awaitedByKey }) =>
+		awaitedByKey ? `Request ${shortId(requestId)}: ${AWAITED_BY_KEY}` : [],
+	);
+	return [pendingTable(pending, out), ...decided, ...amendments].join("\n\n");
+}
+
+function pendingTable(pending: readonly PendingRequest[], out: Output): string {
+	return table(
+		["REQUEST", "KIND", "ORGANIZATION", "PEER", "APPROVALS", "NEEDED", "REQUESTED"],
+		pending.map((request) => [
+			shortId(request.requestId),
+			request.kind,
+			request.organization,
+			shortPeer(request.subject),
+			request.approvals.length,
+			request.approvalsNeeded,
+			timeText(request.requestedAt),
+		]),
+		"No pending requests.",
+		out.colors.bold,
+	);
+}
+
+export function federationText(view: FederationView, out: Output): string {
+	const members = view.members.length;
+	const connected = view.members.filter((member) => member.connected || member.self).length;
+	const parts = [
+		fields([
+			["federation", view.name],
+			["id", view.id],
+			["charter version", view.charterVersion],
+			["charter hash", view.charterHash],
+			["this node", view.standing],
+			["members", `${members}, ${connected} connected`],
+			["assumed corrupt (f)", view.corruption],
+			["quorum (q)", `${view.quorum} of ${members}`],
+			[
+				"may be down",
+				view.mayBeDown > 0 ? `${view.mayBeDown} for decisions; a job's rounds may need more members` : 0,
+			],
+			["protection", view.unconfirmed ?? view.protection],
+			...(view.signature === undefined
+				? []
+				: ([
+						["charter signature", view.signature.signature],
+						["federation key", view.signature.publicKey],
+					] as const)),
+		]),
+		table(
+			["ORGANIZATION", "PEER", "CONNECTED"],
+			view.members.map((member) => [
+				member.self ? `${member.organization} (this node)` : member.organization,
+				shortPeer(member.peer),
+				member.self || member.connected,
+			]),
+			"No members.",
+			out.colors.bold,
+		),
+		termsText(view.rules as Rules),
+	];
+	if (view.pending.length > 0) parts.push(`Waiting for approval:\n${pendingText(view.pending, out)}`);
+	return parts.join("\n\n");
+}

@@ -1,0 +1,44 @@
+/** Says in plain words what a federation's rules allow, and what a member gives up under them. */
+import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+
+export interface Terms {
+	readonly allows: readonly string[];
+	readonly givesUp: readonly string[];
+}
+
+export function allowsExactResults({ privacyFloor }: Rules): boolean {
+	const { requireDifferentialPrivacy, techniques, exactDisclosures } = privacyFloor;
+	return !requireDifferentialPrivacy && techniques.includes("none") && exactDisclosures !== "refuse";
+}
+
+export function termsOf(rules: Rules): Terms {
+	const { maximumEpsilon, maximumDelta, techniques, exactDisclosures, privacyUnit } = rules.privacyFloor;
+	const { minimumRecords } = rules.dataRequirements;
+	const isExact = allowsExactResults(rules);
+	const isPrivate = techniques.some((mechanism) => mechanism !== "none");
+	const isForTwo = rules.sumsOfTwo === true && rules.minimumCohort === 2;
+	const sentences = (...all: (string | false)[]) => all.filter((one) => one !== false);
+
+	return {
+		allows: sentences(
+			isPrivate &&
+				`Training, queries and studies with differential privacy${privacyUnit === "person" ? " per person" : ""}, up to epsilon ${maximumEpsilon} and delta ${maximumDelta} a job.`,
+			isExact &&
+				`Exact results: tables, regressions, survival curves, MPC, PSI and training without noise${exactDisclosures === "require_approval" ? ", each approved by a person at every participant" : ""}.`,
+			`Jobs among ${rules.minimumCohort} or more organizations${minimumRecords > 0 ? `, each with at least ${minimumRecords} records` : ""}.`,
+		),
+		givesUp: sentences(
+			isExact
+				? "Exact results have no differential privacy. They can reveal single records, and no budget limits that."
+				: "Exact results are refused. Noise costs accuracy, and private regressions usually need thousands of records.",
+			isPrivate && "Each private job spends part of its dataset's privacy budget for good.",
+			isForTwo &&
+				`With two members, each learns the other's totals: with noise${isExact ? ", or exactly in an exact job" : ""}.`,
+			!isForTwo &&
+				rules.minimumCohort === 2 &&
+				"With two participants in a computation, each can subtract its own part from the result.",
+			rules.maximumMembers !== undefined &&
+				"There is no threshold key, so the federation signs and decrypts nothing.",
+		),
+	};
+}

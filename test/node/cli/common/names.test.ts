@@ -1,0 +1,134 @@
+import { Command } from "commander";
+import { describe, expect, it } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { reviewJob } from "../../../../node/cli/commands/inbox.ts";
+import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
+import { takingJobNames } from "../../../../node/cli/common/names.ts";
+import { requestIds } from "../../../../node/cli/federation/requestNames.ts";
+import { stubSession } from "../stubSession.ts";
+
+const AT = "2026-01-02T03:04:05.000Z";
+const [FIRST, SECOND] = ["a".repeat(32), "b".repeat(32)];
+const job = (id: string, name: string, state = "proposed") => ({
+	id,
+	name,
+	state,
+	technique: "study",
+	createdAt: AT,
+});
+
+/** Returns the job that a command's handler gets. Each look at the node finds the next list of jobs. */
+async function jobFor(words: readonly string[], ...lists: object[][]): Promise<string | undefined> {
+	const { session } = stubSession({
+		"job.list": () => ({ jobs: lists.length > 1 ? lists.shift() : lists[0] }),
+	});
+	const command = new Command().argument("<job>");
+	let given: string | undefined;
+	const bind = takingJobNames(
+		(bound, handler) => bound.action(async () => void (await handler(session, bound.args, bound.opts()))),
+		{ canWait: true },
+	);
+	bind(command, async (_, [id]) => {
+		given = id;
+	});
+	await command.parseAsync(words, { from: "user" });
+	return given;
+}
+
+describe("a job's name", () => {
+	it("stands for its id", async () => {
+		expect(await jobFor(["fit"], [job(FIRST, "fitness"), job(SECOND, "fit")])).toBe(SECOND);
+		await expect(jobFor(["fit"], [])).rejects.toMatchObject({ code: "job.not_found" });
+	});
+
+	it("is refused if an earlier job had it too", async () => {
+		await expect(jobFor(["fit"], [job(FIRST, "fit", "aborted"), job(SECOND, "fit")])).rejects.toMatchObject({
+			code: "usage.ambiguous_name",
+			message: expect.stringMatching(/aaaaaaaaaaaa +study, aborted.*\n +bbbbbbbbbbbb +study, proposed/),
+		});
+	});
+
+	it("cannot pose as another job's id", async () => {
+		const jobs = [job(FIRST, "honest"), job(SECOND, "aaaa")];
+		expect(await jobFor(["aaaa"], jobs)).toBe("aaaa");
+		expect(await jobFor(["aaaa", "--wait", "1"], jobs)).toBe(FIRST);
+	});
+
+	it("can be waited for", async () => {
+		expect(await jobFor(["fit", "--wait", "60"], [], [job(FIRST, "fit")])).toBe(FIRST);
+		const error = await jobFor(["fit", "--wait", "0.01"], []).catch((thrown) => thrown);
+		expect(error.message).toBe("Waited 0.01 s for a member to propose the job fit.");
+		expect(exitCodeOf(error)).toBe(exitCodes.timedOut);
+	});
+
+	it("is approved only after the request was shown, even if the node is still checking the job", async () => {
+		const request = {
+			id: FIRST,
+			kind: "job",
+			title: "fit",
+			facts: [],
+			stated: [],
+			warnings: ["Exact."],
+			decisions: [],
+		};
+		let looks = 0;
+		const { session, printed } = stubSession({
+			"job.status": () => ({ decision: "pending", now: {} }),
+			"inbox.show": () =>
+				looks++ === 0 ? Promise.reject(new AlthingError("inbox.not_found", "none")) : request,
+		});
+
+		await reviewJob(session, FIRST, true);
+
+		expect(printed.join("")).toMatch(/Warning: +Exact\./);
+	});
+});
+
+describe("a request's name", () => {
+	const request = (requestId: string, kind: string, organization?: string) => ({
+		requestId,
+		kind,
+		organization,
+		subject: "peer-a",
+		requestedAt: AT,
+	});
+	const sessionWith = (...pending: object[]) =>
+		stubSession({
+			"federation.show": () => ({
+				pending,
+				members: [{ peer: "peer-a", organization: "A", connected: true }],
+			}),
+		});
+
+	it("is the newcomer's, or says what would change", async () => {
+		const { session } = sessionWith(
+			request("1111", "join", "B"),
+			request("2222", "amend"),
+			request("3333", "expel"),
+		);
+		expect(await requestIds(session, ["B", "amendment", "expel A"], undefined)).toEqual([
+			"1111",
+			"2222",
+			"3333",
+		]);
+		await expect(requestIds(session, ["A"], 60)).rejects.toThrow("A is already a member.");
+	});
+
+	it("is refused if two nodes ask to join under it", async () => {
+		const { session } = sessionWith(request(FIRST, "join", "B"), request(SECOND, "join", "B"));
+		await expect(requestIds(session, ["B"], 60)).rejects.toMatchObject({ code: "usage.ambiguous_name" });
+	});
+
+	it("stops the whole command if one of several is unknown", async () => {
+		const { session } = sessionWith(request(FIRST, "join", "B"));
+		await expect(requestIds(session, ["B", "C"], undefined)).rejects.toMatchObject({
+			code: "federation.request_not_found",
+		});
+	});
+
+	it("says for whom the command waits", async () => {
+		const { session, printed } = sessionWith(request(FIRST, "join", "B"));
+		await expect(requestIds(session, ["B", "C"], 0.3)).rejects.toThrow("Waited 0.3 s for C to ask to join.");
+		expect(printed).toEqual(["Waiting for C to ask to join ...\n"]);
+	});
+});
