@@ -5,6 +5,8 @@ const SLOT_WORDS = 4;
 const COUNT = 3;
 const INITIAL_SLOTS = 1024;
 const MAX_LOAD = 0.75;
+/** The slots of this many hashes stay in the processor's cache of page addresses. */
+const BLOCK_HASHES = 64;
 /** Some hashes have no key. A secret multiplier keeps chosen records from piling up in the same slots. */
 const SPREAD = randomInt(2 ** 32) | 1;
 
@@ -24,6 +26,7 @@ function slotsFor(distinct: number): number {
 
 export class OccurrenceCounter {
 	#table: Uint32Array;
+	#before = new Uint32Array(0);
 	#distinct = 0;
 	#hasSharedFirst = false;
 
@@ -42,15 +45,22 @@ export class OccurrenceCounter {
 	}
 
 	/**
-	 * Reads the slots of the hashes that are added next. The processor then waits for all of them at once, which is
-	 * several times faster in a table that exceeds its caches.
-	 * @returns a number without meaning, so that the compiler keeps the reads
+	 * Adds each hash once, as {@link add} does.
+	 * @returns for each, how many times it was added before; valid until the next call
 	 */
-	prefetch(firsts: Float64Array, count: number): number {
-		const table = this.#table;
-		let sum = 0;
-		for (let i = 0; i < count; i++) sum ^= table[firstSlot(table, firsts[i]!) + COUNT]!;
-		return sum;
+	addAll(firsts: Float64Array, seconds: Float64Array): Uint32Array {
+		const { length } = firsts;
+		if (this.#before.length < length) this.#before = new Uint32Array(length);
+		for (let from = 0; from < length; from += BLOCK_HASHES)
+			this.#addBlock(firsts, seconds, from, Math.min(length, from + BLOCK_HASHES));
+		return this.#before.subarray(0, length);
+	}
+
+	#addBlock(firsts: Float64Array, seconds: Float64Array, from: number, to: number): void {
+		const [table, before] = [this.#table, this.#before];
+		// The processor waits for all these slots at once, which is several times faster in a table that exceeds its caches.
+		for (let i = from; i < to; i++) before[i] = table[firstSlot(table, firsts[i]!) + COUNT]!;
+		for (let i = from; i < to; i++) before[i] = this.add(firsts[i]!, seconds[i]!);
 	}
 
 	/**

@@ -5,7 +5,7 @@
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { scramble } from "../../../src/data/hashing/scramble.ts";
-import { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
+import { onePattern, WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { inTurns } from "../../workers/inTurns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { BottomK, type SamplePart } from "./bottomK.ts";
@@ -116,21 +116,32 @@ export class Tokenizer {
 
 	#writeColumn(values: Float32Array, rows: number, column: number, width: number): void {
 		const tokens = this.#tokens;
-		const cells = new Float32Array(tokens.buffer);
-		const [inner, outer] = this.#masks;
-		const { min, read } = this.#booleans;
+		const patterns = new Int32Array(values.buffer, values.byteOffset, rows);
+		const inner = this.#masks[0];
+		const outer = this.#masks[1];
+		const { isLikely } = this.#booleans;
 		for (let row = 0, at = column; row < rows; row++, at += width) {
 			const value = values[row]!;
-			// A missing value and zero have several bit patterns.
-			if (value < min) cells[at] = value + 0;
-			else cells[at] = Number.isNaN(value) ? Number.NEGATIVE_INFINITY : read(value);
-			tokens[at] = scramble(scramble(tokens[at]! ^ inner) ^ outer);
+			const isPlain = !Number.isNaN(value) && isLikely[patterns[row]! & LIKELY_MASK] === 0;
+			const pattern = isPlain && patterns[row] !== NEGATIVE_ZERO ? patterns[row]! : this.#patternOf(value);
+			tokens[at] = scramble(scramble(pattern ^ inner) ^ outer);
 		}
+	}
+
+	/** A missing value, zero and a boolean each have several bit patterns. */
+	#patternOf(value: number): number {
+		oneCell[0] = onePattern(this.#booleans.values.get(value) ?? value);
+		return oneCellPattern[0]!;
 	}
 }
 
+const oneCell = new Float32Array(1);
+const oneCellPattern = new Int32Array(oneCell.buffer);
+const NEGATIVE_ZERO = -(2 ** 31);
+const LIKELY_MASK = 4095;
+
 /** Parquet and Postgres return booleans as 0 and 1, while a CSV file spells them out. */
-function booleanCodes(): { readonly min: number; readonly read: (code: number) => number } {
+function booleanCodes(): { readonly values: ReadonlyMap<number, number>; readonly isLikely: Uint8Array } {
 	const code = legacyRawCodeOf({ decimal: "." });
 	const codes = new Map<number, number>();
 	for (const [value, words] of [
@@ -139,11 +150,11 @@ function booleanCodes(): { readonly min: number; readonly read: (code: number) =
 	].entries())
 		for (const word of words)
 			for (const spelled of [word, word.toLowerCase(), word.toUpperCase()]) codes.set(code(spelled), value);
-	// The low bits spare nearly every cell a lookup.
-	const isLikely = new Uint8Array(1024);
-	for (const code of codes.keys()) isLikely[code & 1023] = 1;
-	const read = (cell: number) => (isLikely[cell & 1023] === 1 ? (codes.get(cell) ?? cell) : cell);
-	return { min: Math.min(...codes.keys()), read };
+	// The low bits of their patterns spare nearly every cell a lookup.
+	const isLikely = new Uint8Array(LIKELY_MASK + 1);
+	for (const pattern of new Int32Array(Float32Array.from(codes.keys()).buffer))
+		isLikely[pattern & LIKELY_MASK] = 1;
+	return { values: codes, isLikely };
 }
 
 interface ColumnRange {
@@ -293,13 +304,15 @@ export class SketchBuilder {
 
 /** Extends a range by some cells, until one is not whole. */
 function widen(range: ColumnRange, cells: Float32Array, rows: number): void {
-	for (let row = 0; row < rows && range.isWhole; row++) {
+	let { min, max, isWhole } = range;
+	for (let row = 0; row < rows && isWhole; row++) {
 		const cell = cells[row]!;
 		if (Number.isNaN(cell)) continue;
-		range.isWhole = Number.isInteger(cell);
-		range.min = Math.min(range.min, cell);
-		range.max = Math.max(range.max, cell);
+		isWhole = Number.isInteger(cell);
+		if (cell < min) min = cell;
+		if (cell > max) max = cell;
 	}
+	Object.assign(range, { min, max, isWhole });
 }
 
 /** Counts that have not reached a profile yet, by the low bits of their value. */

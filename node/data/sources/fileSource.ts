@@ -2,7 +2,6 @@
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
-import { MAX_LINE_BYTES } from "../files/limits.ts";
 import { needsCopy, utf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
 import { aligned, placesIn } from "./engine/alignment.ts";
@@ -26,7 +25,7 @@ import { textColumns, textTable } from "./tables/textTable.ts";
 
 export interface FileOptions extends TableSourceOptions, FileAccess {
 	readonly limits: EngineLimits;
-	readonly shared?: SharedEngine;
+	readonly shared?: SharedEngine | undefined;
 	readonly partition?: Partition;
 	readonly footer?: Footer | undefined;
 	/** Files of the shared engine that are read after this one, by the same statement: see folders/runs.ts. */
@@ -65,18 +64,12 @@ export async function openFile(
 	}
 }
 
-function followedBy(
-	table: Table,
-	{ kind, path }: OpenedFile,
-	later: NonNullable<FileOptions["later"]>,
-): Table {
+function followedBy(table: Table, { path }: OpenedFile, later: NonNullable<FileOptions["later"]>): Table {
 	if (later.length === 0) return table;
 	const { seekable: _, from, records, ...rest } = table;
-	// By default, each open text would take a buffer of 32 MiB.
-	const buffer = kind === "csv" ? `, buffer_size = ${2 * MAX_LINE_BYTES}` : "";
 	return {
 		...rest,
-		from: from.replace(sqlText(path), () => sqlList([path, ...later.map((file) => file.path)]) + buffer),
+		from: from.replace(sqlText(path), () => sqlList([path, ...later.map((file) => file.path)])),
 		records: later.reduce((sum, file) => sum + file.records, records!),
 	};
 }

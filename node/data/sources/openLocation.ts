@@ -11,6 +11,7 @@ import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
 import type { SchemaOfFile } from "./embeddedSource.ts";
 import { CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
+import type { SharedEngine } from "./engine/lockedEngine.ts";
 import { isFolder } from "./folders/listing.ts";
 import type { Examiner } from "./folders/manifest.ts";
 import {
@@ -29,6 +30,8 @@ interface Opening extends TableSourceOptions {
 	readonly split?: RegisteredSplit;
 	readonly embedded?: readonly EmbeddedColumn[];
 	readonly signal?: AbortSignal | undefined;
+	/** An engine that outlives the source, for a file that is opened several times. */
+	readonly shared?: SharedEngine | undefined;
 }
 
 /**
@@ -105,9 +108,8 @@ export interface EarlierReading {
 	readonly formats: DecidedFormats;
 }
 
-interface Examining {
+interface Examining extends Pick<Opening, "signal" | "shared"> {
 	readonly stated?: StatedFormats | undefined;
-	readonly signal?: AbortSignal | undefined;
 	/** The paths of a folder's files to leave out. */
 	readonly except?: readonly string[] | undefined;
 	/** For a delivery: how the dataset's earlier files are read. */
@@ -126,7 +128,7 @@ export async function examined(
 	settings: StreamSettings,
 	{ stated = statedOf(unread), ...how }: Examining = {},
 ): ReturnType<typeof withFormats> {
-	const { signal, passes, earlier } = how;
+	const { signal, shared, passes, earlier } = how;
 	const listed: Parts =
 		unread.kind === "file"
 			? await partsOf({ ...unread, stated }, description, settings, how)
@@ -134,7 +136,7 @@ export async function examined(
 	const { location: found, warnings: ofFiles = [] } = listed;
 	if (found.kind === "idx") return { location: found, warnings: [] };
 
-	const source = await openLocation(found, description, settings, { raw: false, signal });
+	const source = await openLocation(found, description, settings, { raw: false, signal, shared });
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
 	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
 		...{ stated, signal, gather },
@@ -194,7 +196,7 @@ export function examiningOptions(settings: StreamSettings, signal: AbortSignal |
 	return { ...settings, limits: limitsOf(settings), signal };
 }
 
-function limitsOf({ engineThreads, engineMemoryMiB }: StreamSettings) {
+export function limitsOf({ engineThreads, engineMemoryMiB }: StreamSettings) {
 	return { threads: engineThreads, memoryMiB: engineMemoryMiB };
 }
 

@@ -28,7 +28,7 @@ import { hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
 import { NumberColumn } from "./columns/numberColumn.ts";
-import { textsOf, visitCells, wholeText } from "./engine/chunkTexts.ts";
+import { ChunkCells, textsOf, wholeText } from "./engine/chunkTexts.ts";
 import { engineChunks } from "./engine/engineChunks.ts";
 import type { LockedEngine } from "./engine/lockedEngine.ts";
 import { describedColumns } from "./engine/rowNames.ts";
@@ -220,17 +220,24 @@ function personColumn(
 /** @param first the index of the chunk's first record in the source */
 function personsIn(vector: Vector, rows: number, person: PersonColumn, first: number): Uint32Array {
 	const words = new Uint32Array(rows * PERSON_WORDS);
-	visitCells(vector, rows, (bytes, start, end, row) => {
-		if (person.type !== "float32" && hashPlainId(bytes, start, end, words, row)) return;
+	const cells = new ChunkCells(vector, rows);
+	for (let row = 0; row < rows; row++) {
+		cells.seek(row);
+		const { bytes, start, end } = cells;
+		if (person.type !== "float32" && hashPlainId(bytes, start, end, words, row)) continue;
 		words.set(personHashes([wholeText(bytes, start, end)], person, first + row), row * PERSON_WORDS);
-	});
+	}
 	return words;
 }
 
 function keysIn(vector: Vector, rows: number, isHashed = false): Pick<ColumnChunk, "keys" | "keyHashes"> {
 	if (!isHashed) return { keys: textsOf(vector, rows, normalKey) };
 	const keyHashes = noHashes(rows);
-	visitCells(vector, rows, (bytes, start, end, row) => hashKeyBytes(bytes, start, end, keyHashes, row));
+	const cells = new ChunkCells(vector, rows);
+	for (let row = 0; row < rows; row++) {
+		cells.seek(row);
+		hashKeyBytes(cells.bytes, cells.start, cells.end, keyHashes, row);
+	}
 	return { keyHashes };
 }
 

@@ -27,9 +27,10 @@ import {
 } from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { PersonSketchBuilder } from "../overlap/personSketch.ts";
+import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
-import { examined, openLocation } from "../sources/openLocation.ts";
+import { examined, limitsOf, openLocation } from "../sources/openLocation.ts";
 import { hasIds, repeatedFileWarnings, repeatedKeyWarning, wholeColumns } from "../splitWarnings.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { withImages } from "./registration/imageSurvey.ts";
@@ -50,27 +51,26 @@ export async function surveySet(
 ): Promise<Surveyed> {
 	const { location: given, description, settings, stated, known } = set;
 	const mapper = executor && { executor, signal };
-	const surveyOf = (location: StreamedLocation) =>
+	// Starting an engine takes longer than reading a small file, so a file's passes share one.
+	const shared = new SharedEngine(given.kind === "file" ? [given] : [], limitsOf(settings));
+	const surveyOf = (location: StreamedLocation) => {
 		// A person's rows are counted together, and may be in any file.
-		surveyAt(
-			{ ...set, location },
-			signal,
-			location.kind === "folder" && description.person === undefined ? mapper : undefined,
-		);
-	if (known !== undefined) {
-		const found = given.kind === "file" ? await recognized(given, description) : given;
-		return surveyOf({ ...found, ...known });
+		const isSharded = location.kind === "folder" && description.person === undefined;
+		return surveyAt({ ...set, location }, { signal, shared }, isSharded ? mapper : undefined);
+	};
+
+	try {
+		if (known !== undefined) {
+			const found = given.kind === "file" ? await recognized(given, description) : given;
+			return await surveyOf({ ...found, ...known });
+		}
+		const how = { stated, signal, shared, except, earlier, passes: mapper && examiningPasses(set, mapper) };
+		const { location, warnings } = await examined(given, description, settings, how);
+		const surveyed = await surveyOf(location);
+		return { ...surveyed, summary: withWarnings(surveyed.summary, warnings) };
+	} finally {
+		await shared.close();
 	}
-	const passes = mapper && examiningPasses(set, mapper);
-	const { location, warnings } = await examined(given, description, settings, {
-		stated,
-		signal,
-		except,
-		earlier,
-		passes,
-	});
-	const surveyed = await surveyOf(location);
-	return { ...surveyed, summary: withWarnings(surveyed.summary, warnings) };
 }
 
 /** How the records divide into the training and test sets. */
@@ -78,12 +78,17 @@ type SplitCounts = Pick<Surveyed, "split" | "dealtBy" | "heldOutRows" | "occurre
 
 async function surveyAt(
 	set: SurveyedSet & { readonly location: StreamedLocation },
-	signal: AbortSignal,
+	{ signal, shared }: { readonly signal: AbortSignal; readonly shared: SharedEngine },
 	mapper: Mapper | undefined,
 ): Promise<Surveyed> {
 	const { location, description, splitKey: key, split: kind, settings, sketchKey } = set;
 	const local = fileSchema(description, location.mapping);
-	const source = await openLocation(location, description, settings, { raw: true, cells: true, signal });
+	const source = await openLocation(location, description, settings, {
+		raw: true,
+		cells: true,
+		signal,
+		shared,
+	});
 	try {
 		const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
 		const personSurvey = kind === "person" ? new PersonSurvey(personSplitter(split).isHeldOut) : undefined;

@@ -3,7 +3,7 @@
 const FIRST_CAPACITY = 256;
 /** Enough for a century of dates. */
 const MAX_CAPACITY = 2 ** 16;
-/** The columns of a pass share this many entries, of about 70 bytes each. */
+/** The columns of a pass share this many entries, of about 80 bytes each. */
 const SHARED_CAPACITY = 2 ** 19;
 /** The room for cells, on average. */
 const ENTRY_WORDS = 8;
@@ -44,7 +44,35 @@ export class CellDictionary {
 		const words = loadKey(bytes, start, end);
 		let hash = 0;
 		for (let i = 0; i < words; i++) hash = Math.imul(hash ^ (hash >>> 15) ^ key[i]!, 0x9e3779b1);
+		return this.#numberOfKey(words, hash);
+	}
 
+	/**
+	 * Returns the number of a cell of up to 12 bytes without looking at each. All such cells must be passed in one way.
+	 * @param words from index `at` on, the cell's length and three words with its bytes, padded with zeros
+	 */
+	numberOfShort(words: Int32Array, at: number): number {
+		const length = words[at]!;
+		const a = words[at + 1]!;
+		const b = words[at + 2]!;
+		const c = words[at + 3]!;
+		const sum = Math.imul(a, 0x85ebca6b) + Math.imul(b ^ (b >>> 16), 0xc2b2ae35) + Math.imul(c, 0x27d4eb2f);
+		const hash = Math.imul(sum ^ (sum >>> 15), 0x9e3779b1);
+		const number = this.#slots[hash >>> (Math.clz32(this.#slots.length) + 1)]! - 1;
+		if (number >= 0) {
+			const keys = this.#keys;
+			const from = this.#starts[number]!;
+			this.isNew = false;
+			if (keys[from] === length && keys[from + 1] === a && keys[from + 2] === b && keys[from + 3] === c)
+				return number;
+		}
+
+		for (let i = 0; i <= MIN_WORDS; i++) key[i] = words[at + i]!;
+		return this.#numberOfKey(1 + MIN_WORDS, hash);
+	}
+
+	#numberOfKey(words: number, hash: number): number {
+		this.isNew = true;
 		const slots = this.#slots;
 		const keys = this.#keys;
 		let slot = hash >>> (Math.clz32(slots.length) + 1);
@@ -60,7 +88,7 @@ export class CellDictionary {
 		const from = this.#starts[this.#size]!;
 		if (this.#size === this.capacity - 1 || from + words > keys.length) {
 			this.#clear();
-			return this.numberOf(bytes, start, end);
+			return this.#numberOfKey(words, hash);
 		}
 		for (let i = 0; i < words; i++) keys[from + i] = key[i]!;
 		slots[slot] = ++this.#size;
@@ -75,7 +103,7 @@ export class CellDictionary {
 			return;
 		}
 		this.capacity = Math.min(this.#maxCapacity, 4 * this.capacity || FIRST_CAPACITY);
-		this.#slots = new Int32Array(2 * this.capacity);
+		this.#slots = new Int32Array(4 * this.capacity);
 		this.#starts = new Int32Array(this.capacity);
 		this.#keys = new Int32Array(this.capacity * ENTRY_WORDS);
 	}

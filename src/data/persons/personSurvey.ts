@@ -43,14 +43,11 @@ export class PersonSurvey {
 		const { rows, persons } = chunk;
 		if (persons === undefined) throw noPerson();
 		// Persons are counted by 96 bits of their hash.
-		const half = (at: number) => persons[at]! + (persons[at + 1]! & 0xffff) * 2 ** 32;
-		const firsts = new Float64Array(rows);
-		for (let row = 0; row < rows; row++) firsts[row] = half(row * PERSON_WORDS);
-		this.#counter.prefetch(firsts, rows);
+		const counts = this.#counter.addAll(halvesOf(persons, rows, 0), halvesOf(persons, rows, 2));
+		if (this.#counter.distinct > this.#maxPersons) throw tooManyPersons(this.#maxPersons);
 
 		for (let row = 0; row < rows; row++) {
-			const earlierRows = this.#counter.add(firsts[row]!, half(row * PERSON_WORDS + 2));
-			if (this.#counter.distinct > this.#maxPersons) throw tooManyPersons(this.#maxPersons);
+			const earlierRows = counts[row]!;
 			if (earlierRows < MAX_MEDIAN_ROWS) this.#withMoreRows[earlierRows]!++;
 			this.#maxRows = Math.max(this.#maxRows, earlierRows + 1);
 			if (!this.#isHeldOut(chunk, row)) continue;
@@ -72,6 +69,14 @@ export class PersonSurvey {
 			summary: { count, medianRows, maxRows: this.#maxRows },
 		};
 	}
+}
+
+/** Returns 48 bits of each person's hash, from this word on. */
+function halvesOf(persons: Uint32Array, rows: number, word: number): Float64Array {
+	const halves = new Float64Array(rows);
+	for (let row = 0, at = word; row < rows; row++, at += PERSON_WORDS)
+		halves[row] = persons[at]! + (persons[at + 1]! & 0xffff) * 2 ** 32;
+	return halves;
 }
 
 function tooManyPersons(maxPersons: number): AlthingError {

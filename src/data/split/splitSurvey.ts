@@ -47,6 +47,9 @@ export interface SplitPart {
 	readonly rows: Float64Array;
 }
 
+/** A shard's rows are counted in chunks of this size. */
+const MERGED_ROWS = 2048;
+
 /** The content, split and reading hashes of a chunk. */
 type Room = [Float64Array, Float64Array, Float64Array];
 
@@ -85,19 +88,14 @@ export class SplitSurvey {
 
 	add(chunk: ColumnChunk): void {
 		const { rows } = chunk;
-		if (this.#room.length < 3 * rows) this.#room = new Float64Array(3 * rows);
-		const [contents, hashes, readings] = [0, 1, 2].map((i) =>
-			this.#room.subarray(i * rows, (i + 1) * rows),
-		) as Room;
+		const [contents, hashes, readings] = this.#roomFor(rows);
 		this.#hashes.contents(chunk, contents);
 		this.#hashes.firstSplits(contents, hashes);
 		this.#tally(contents, hashes);
 		if (this.#listed === undefined && this.#counted === undefined) return;
 
 		this.#hashes.readings(chunk, contents, readings);
-		this.#counted?.counter.prefetch(contents, rows);
-		this.#counted?.addAll(contents, readings, hashes);
-		if (this.#counted?.exceeds(this.#maxTrainingRows)) this.#counted = undefined;
+		this.#count(contents, readings, hashes);
 		if (this.#listed) for (let row = 0; row < rows; row++) this.#listed.push(contents[row]!, readings[row]!);
 	}
 
@@ -124,12 +122,25 @@ export class SplitSurvey {
 	merge({ heldOutRows, fingerprint, rows }: SplitPart): void {
 		this.#heldOutRows += heldOutRows;
 		this.#fingerprint = addDigests(this.#fingerprint, fingerprint);
-		for (let at = 0; at < rows.length; at += 2)
-			this.#count(rows[at]!, rows[at + 1]!, this.#hashes.split(rows[at]!, 0));
+		for (let at = 0; at < rows.length && this.#counted !== undefined; at += 2 * MERGED_ROWS) {
+			const pairs = rows.subarray(at, at + 2 * MERGED_ROWS);
+			const [contents, hashes, readings] = this.#roomFor(pairs.length / 2);
+			for (let row = 0; row < contents.length; row++) {
+				contents[row] = pairs[2 * row]!;
+				readings[row] = pairs[2 * row + 1]!;
+			}
+			this.#hashes.firstSplits(contents, hashes);
+			this.#count(contents, readings, hashes);
+		}
 	}
 
-	#count(content: number, reading: number, firstHash: number): void {
-		this.#counted?.add(content, reading, firstHash);
+	#roomFor(rows: number): Room {
+		if (this.#room.length < 3 * rows) this.#room = new Float64Array(3 * rows);
+		return [0, 1, 2].map((i) => this.#room.subarray(i * rows, (i + 1) * rows)) as Room;
+	}
+
+	#count(contents: Float64Array, readings: Float64Array, firstHashes: Float64Array): void {
+		this.#counted?.addAll(contents, readings, firstHashes);
 		if (this.#counted?.exceeds(this.#maxTrainingRows)) this.#counted = undefined;
 	}
 
@@ -175,19 +186,19 @@ class CountedRows {
 		this.#threshold = threshold;
 	}
 
+	/** @param firstHashes the split hash of each content's first occurrence */
 	addAll(contents: Float64Array, readings: Float64Array, firstHashes: Float64Array): void {
-		for (let row = 0; row < contents.length; row++)
-			this.add(contents[row]!, readings[row]!, firstHashes[row]!);
-	}
-
-	/** @param firstHash the split hash of this content's first occurrence */
-	add(content: number, reading: number, firstHash: number): void {
-		const occurrence = this.counter.add(content, reading);
-		if (occurrence > 0) this.repeatedRows++;
-		const hash = occurrence === 0 ? firstHash : this.#hashes.split(content, occurrence);
-		this.heldOutRows += Number(hash < this.#threshold);
-		this.#rows++;
-		this.readings = addDigests(this.readings, reading);
+		const occurrences = this.counter.addAll(contents, readings);
+		let sum = this.readings;
+		for (let row = 0; row < contents.length; row++) {
+			const occurrence = occurrences[row]!;
+			if (occurrence > 0) this.repeatedRows++;
+			const hash = occurrence === 0 ? firstHashes[row]! : this.#hashes.split(contents[row]!, occurrence);
+			this.heldOutRows += Number(hash < this.#threshold);
+			sum = addDigests(sum, readings[row]!);
+		}
+		this.readings = sum;
+		this.#rows += contents.length;
 	}
 
 	exceeds(maxTrainingRows: number): boolean {

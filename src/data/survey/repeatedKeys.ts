@@ -75,7 +75,11 @@ export class KeyTally {
 	}
 
 	add([firsts, seconds]: TextHashes): void {
-		this.#counter.prefetch(firsts, firsts.length);
+		if (this.#counter.distinct + firsts.length <= this.#maxKeys && allBelow(firsts, this.#threshold)) {
+			const before = this.#counter.addAll(firsts, seconds);
+			for (let i = 0; i < before.length; i++) this.#note(before[i]!, 1);
+			return;
+		}
 		for (let i = 0; i < firsts.length; i++)
 			if (firsts[i]! < this.#threshold) this.#count(firsts[i]!, seconds[i]!, 1);
 	}
@@ -91,9 +95,17 @@ export class KeyTally {
 			this.#isPartial = true;
 			return;
 		}
-		const before = this.#counter.add(first, second, times);
+		this.#note(this.#counter.add(first, second, times), times);
+	}
+
+	#note(before: number, times: number): void {
 		const rows = before + times;
 		if (before < 2 && rows >= 2) this.#repeated++;
 		this.#maxRows = Math.max(this.#maxRows, rows);
 	}
+}
+
+function allBelow(hashes: Float64Array, threshold: number): boolean {
+	for (let i = 0; i < hashes.length; i++) if (hashes[i]! >= threshold) return false;
+	return true;
 }

@@ -71,6 +71,35 @@ it("gives a known number only to the same cell", () => {
 	expect(repeated.length).toBeGreaterThan(4000);
 });
 
+it("numbers short cells by their words, and tells them from long ones", () => {
+	const dictionary = new CellDictionary(10_000);
+	const known = new Map<number, string>();
+	const cells = fc.sample(fc.string({ unit: fc.constantFrom("a", "\0"), maxLength: 14, size: "max" }), {
+		seed: 51,
+		numRuns: 20_000,
+	});
+	const repeated = cells.flatMap((cell) => {
+		const words = Int32Array.of(-1, cell.length, 0, 0, 0);
+		Buffer.from(words.buffer).write(cell, 8);
+		const number =
+			cell.length <= 12
+				? dictionary.numberOfShort(words, 1)
+				: dictionary.numberOf(Buffer.from(cell), 0, cell.length);
+		if (dictionary.isNew) known.set(number, cell);
+		return dictionary.isNew ? [] : [known.get(number) === cell];
+	});
+	expect(repeated).not.toContain(false);
+	expect(repeated.length).toBeGreaterThan(4000);
+});
+
+it("counts hashes in bulk as one by one, also while its table grows", () => {
+	const firsts = Float64Array.from({ length: 5000 }, (_, i) => ((i * i) % 3001) * 2 ** 20);
+	const seconds = firsts.map((_, i) => i % 2);
+	const single = new OccurrenceCounter();
+	const expected = Array.from(firsts, (first, i) => single.add(first, seconds[i]!));
+	expect([...new OccurrenceCounter().addAll(firsts, seconds)]).toEqual(expected);
+});
+
 it("counts hashes that share a half as a Map does", () => {
 	const half = fc.tuple(fc.nat(40), fc.nat(2)).map(([low, high]) => low + high * 2 ** 32);
 	fc.assert(

@@ -3,8 +3,10 @@ import type { Vector } from "@duckdb/node-bindings";
 import type { Floats } from "../../../../src/data/dataset.ts";
 import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
 import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
-import { visitCells, wholeText } from "../engine/chunkTexts.ts";
+import { CELL_WORDS, ChunkCells, SHORT_BYTES, wholeText } from "../engine/chunkTexts.ts";
 import { type FrozenCode, readId } from "./idCodes.ts";
+
+const idCodes = new Float64Array(2);
 
 export class TextColumn {
 	readonly #codes: readonly CellCode[];
@@ -12,6 +14,8 @@ export class TextColumn {
 	readonly #dictionary: CellDictionary;
 	/** The codes of each cell in the dictionary. */
 	#known = new Float64Array(0);
+	/** The codes of a chunk, one code after the other. Arrays of one type keep the loops fast. */
+	#decoded = new Float64Array(0);
 
 	/**
 	 * @param columns the number of text columns in the pass
@@ -28,22 +32,36 @@ export class TextColumn {
 	 * @param into one array for each code
 	 */
 	copy(vector: Vector, rows: number, into: readonly Floats[]): void {
-		const [frozen, dictionary] = [this.#frozen, this.#dictionary];
-		const idCodes = new Float64Array(2);
-		visitCells(vector, rows, (bytes, start, end, row) => {
-			if (frozen !== undefined && readId(bytes, start, end, idCodes)) {
-				for (let i = 0; i < into.length; i++) into[i]![row] = idCodes[frozen[i]!]!;
-				return;
-			}
-			const place = dictionary.numberOf(bytes, start, end) * into.length;
-			if (dictionary.isNew) this.#learn(wholeText(bytes, start, end), place);
-			for (let i = 0; i < into.length; i++) into[i]![row] = this.#known[place + i]!;
-		});
+		if (this.#decoded.length < rows * into.length) this.#decoded = new Float64Array(rows * into.length);
+		const cells = new ChunkCells(vector, rows);
+		if (this.#frozen === undefined) for (let row = 0; row < rows; row++) this.#lookUp(cells, row, rows);
+		else for (let row = 0; row < rows; row++) this.#readId(cells, row, rows);
+		for (const [i, codes] of into.entries()) codes.set(this.#decoded.subarray(i * rows, (i + 1) * rows));
 	}
 
-	#learn(text: string, place: number): void {
+	#readId(cells: ChunkCells, row: number, rows: number): void {
+		const frozen = this.#frozen!;
+		cells.seek(row);
+		if (!readId(cells.bytes, cells.start, cells.end, idCodes)) this.#lookUp(cells, row, rows);
+		else for (let i = 0; i < frozen.length; i++) this.#decoded[i * rows + row] = idCodes[frozen[i]!]!;
+	}
+
+	#lookUp(cells: ChunkCells, row: number, rows: number): void {
+		const { length } = this.#codes;
+		const isShort = cells.words[row * CELL_WORDS]! <= SHORT_BYTES;
+		if (!isShort) cells.seek(row);
+		const number = isShort
+			? this.#dictionary.numberOfShort(cells.words, row * CELL_WORDS)
+			: this.#dictionary.numberOf(cells.bytes, cells.start, cells.end);
+		if (this.#dictionary.isNew) this.#learn(cells, row, number * length);
+		for (let i = 0; i < length; i++) this.#decoded[i * rows + row] = this.#known[number * length + i]!;
+	}
+
+	#learn(cells: ChunkCells, row: number, place: number): void {
 		const size = this.#dictionary.capacity * this.#codes.length;
 		if (this.#known.length < size) this.#known = new Float64Array(size);
+		cells.seek(row);
+		const text = wholeText(cells.bytes, cells.start, cells.end);
 		for (let i = 0; i < this.#codes.length; i++) this.#known[place + i] = this.#codes[i]!(text);
 	}
 }

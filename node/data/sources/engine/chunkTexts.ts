@@ -5,54 +5,69 @@ import bindings from "@duckdb/node-bindings";
 
 /** The size of a DuckDB string cell: its length, followed by the inlined text or a pointer to it. */
 const CELL_BYTES = 16;
-const CELL_WORDS = CELL_BYTES / 4;
+export const CELL_WORDS = CELL_BYTES / 4;
 const POINTER_AT = 8;
 /** The length of the longest inlined string. */
 export const SHORT_BYTES = 12;
 /** The alignment of strings in DuckDB's memory. */
 const ALIGNED_BYTES = 8;
 
-/** Receives a cell's UTF-8 bytes in [start, end), which are valid during the call. */
-type CellVisitor = (bytes: Buffer, start: number, end: number, row: number) => void;
-
 export const wholeText = (bytes: Buffer, start: number, end: number) => bytes.toString("utf8", start, end);
 
-/**
- * Visits the cells of a chunk in order. Long strings are mostly contiguous in DuckDB's memory and are fetched
- * together, which is several times cheaper than one buffer each.
- * @param vector a VARCHAR vector without NULLs, valid as long as its chunk
- */
-export function visitCells(vector: Vector, rows: number, visit: CellVisitor): void {
-	const { buffer, byteOffset } = bindings.vector_get_data(vector, rows * CELL_BYTES);
-	const cells = Buffer.from(buffer, byteOffset, rows * CELL_BYTES);
-	const words = new Uint32Array(buffer, byteOffset, rows * CELL_WORDS);
-	let together = cells;
-	let first = 0;
-	for (let row = 0; row < rows; row++) {
-		const length = words[row * CELL_WORDS]!;
+/** The cells of a chunk as UTF-8 bytes. */
+export class ChunkCells {
+	/** After {@link seek}, the cell is `bytes` in [start, end). */
+	bytes: Buffer;
+	start = 0;
+	end = 0;
+	/** {@link CELL_WORDS} for each row: the cell's length and, up to {@link SHORT_BYTES}, its text padded with zeros. */
+	readonly words: Int32Array;
+	readonly #inlined: Buffer;
+	/** Some adjacent long strings, and their address. */
+	#run: Buffer = Buffer.alloc(0);
+	#first = Number.POSITIVE_INFINITY;
+
+	/** @param vector a VARCHAR vector without NULLs, valid as long as its chunk */
+	constructor(vector: Vector, rows: number) {
+		const { buffer, byteOffset } = bindings.vector_get_data(vector, rows * CELL_BYTES);
+		this.#inlined = Buffer.from(buffer, byteOffset, rows * CELL_BYTES);
+		this.bytes = this.#inlined;
+		this.words = new Int32Array(buffer, byteOffset, rows * CELL_WORDS);
+	}
+
+	seek(row: number): void {
+		const length = this.words[row * CELL_WORDS]!;
 		if (length <= SHORT_BYTES) {
-			visit(cells, row * CELL_BYTES + 4, row * CELL_BYTES + 4 + length, row);
-			continue;
+			this.bytes = this.#inlined;
+			this.start = row * CELL_BYTES + 4;
+		} else {
+			const address = addressOf(this.words, row);
+			if (address < this.#first || address + length > this.#first + this.#run.length) this.#fetchRun(row);
+			this.bytes = this.#run;
+			this.start = (address - this.#first) | 0;
 		}
-		const address = addressOf(words, row);
-		if (together === cells || address < first || address + length > first + together.length) {
-			first = address;
-			const size = endOfRun(words, row) - first;
-			const pointer = byteOffset + row * CELL_BYTES + POINTER_AT;
-			const found = bindings.get_data_from_pointer(buffer as ArrayBuffer, pointer, size);
-			together = Buffer.from(found.buffer, found.byteOffset, size);
-		}
-		const start = (address - first) | 0;
-		visit(together, start, start + length, row);
+		this.end = this.start + length;
+	}
+
+	/** Long strings are mostly contiguous in DuckDB's memory. One buffer for all is several times cheaper than one each. */
+	#fetchRun(row: number): void {
+		const { buffer, byteOffset } = this.words;
+		this.#first = addressOf(this.words, row);
+		const size = endOfRun(this.words, row) - this.#first;
+		const pointer = byteOffset + row * CELL_BYTES + POINTER_AT;
+		const found = bindings.get_data_from_pointer(buffer as ArrayBuffer, pointer, size);
+		this.#run = Buffer.from(found.buffer, found.byteOffset, size);
 	}
 }
 
-/** Returns the strings of a chunk. See {@link visitCells}. */
+/** Returns the strings of a chunk. See {@link ChunkCells}. */
 export function textsOf(vector: Vector, rows: number, decode = wholeText): string[] {
+	const cells = new ChunkCells(vector, rows);
 	const texts = new Array<string>(rows);
-	visitCells(vector, rows, (bytes, start, end, row) => {
-		texts[row] = decode(bytes, start, end);
-	});
+	for (let row = 0; row < rows; row++) {
+		cells.seek(row);
+		texts[row] = decode(cells.bytes, cells.start, cells.end);
+	}
 	return texts;
 }
 
@@ -68,12 +83,12 @@ export function slicingDecoder(): typeof wholeText {
 	};
 }
 
-function addressOf(words: Uint32Array, row: number): number {
-	return words[row * CELL_WORDS + 2]! + words[row * CELL_WORDS + 3]! * 2 ** 32;
+function addressOf(words: Int32Array, row: number): number {
+	return (words[row * CELL_WORDS + 2]! >>> 0) + (words[row * CELL_WORDS + 3]! >>> 0) * 2 ** 32;
 }
 
 /** The address at which the long strings from this row on stop being adjacent, or at most a gibibyte later. */
-function endOfRun(words: Uint32Array, row: number): number {
+function endOfRun(words: Int32Array, row: number): number {
 	const first = addressOf(words, row);
 	let end = first + words[row * CELL_WORDS]!;
 	for (let next = row + 1; next * CELL_WORDS < words.length; next++) {

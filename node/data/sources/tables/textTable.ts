@@ -24,6 +24,8 @@ export interface TextTableOptions {
 
 /** The engine counts the line end too. */
 const LINE_END_BYTES = 2;
+/** By default, each open text would take buffers of 32 MiB, which cost more to allocate than to fill. */
+const BUFFER_BYTES = 2 * MAX_LINE_BYTES;
 
 /** The names of a text's columns, and which of them hold row names. */
 export function textColumns(format: TextFormat): Pick<TableColumn, "name" | "isRowNames">[] {
@@ -46,7 +48,7 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 	const quote = sqlText(format.literalQuotes ? "" : '"');
 	const read =
 		`read_csv(${sqlText(copy ?? path)}, auto_detect = false, ${NO_PATH_COLUMNS}, strict_mode = ${format.oneLineEnd}, ` +
-		`max_line_size = ${MAX_LINE_BYTES + LINE_END_BYTES}, header = ${format.header !== "none"}, skip = ${format.headerRow}, delim = ${sqlText(format.separator)}, quote = ${quote}, escape = ${quote}, comment = '', nullstr = '', decimal_separator = '${format.decimal}', ` +
+		`buffer_size = ${BUFFER_BYTES}, max_line_size = ${MAX_LINE_BYTES + LINE_END_BYTES}, header = ${format.header !== "none"}, skip = ${format.headerRow}, delim = ${sqlText(format.separator)}, quote = ${quote}, escape = ${quote}, comment = '', nullstr = '', decimal_separator = '${format.decimal}', ` +
 		`${padding}compression = '${format.gzip && copy === undefined ? "gzip" : "none"}', columns = {${types.join(", ")}})`;
 	const blank = columns.map(({ sqlName: name, type }) =>
 		type === "VARCHAR" ? `coalesce(trim(${sqlName(name)}, ' \t'), '') = ''` : `${sqlName(name)} IS NULL`,
