@@ -6,7 +6,7 @@ import { collectRecords } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { uninterruptedUntilEnding } from "../../src/uninterrupted.ts";
-import { openLocation } from "./sources/openLocation.ts";
+import { closingAfter, openLocation } from "./sources/openLocation.ts";
 
 /** The package's data/ folder, relative to this file or to dist/. */
 export const SHIPPED_FOLDER = join(
@@ -46,14 +46,11 @@ export async function loadCatalogDataset(
  */
 export async function loadRecords(path: string, description: DatasetSchema): Promise<Dataset> {
 	// A forecast's thread is terminated when its caller leaves, which DuckDB does not survive.
-	const records = await uninterruptedUntilEnding(async (ending) => {
-		const source = await openLocation({ kind: "file", path }, description, LIMITS);
-		try {
-			return await collectRecords(source, description, ending);
-		} finally {
-			await source.close();
-		}
-	});
+	const records = await uninterruptedUntilEnding((ending) =>
+		closingAfter(openLocation({ kind: "file", path }, description, LIMITS), (source) =>
+			collectRecords(source, description, ending),
+		),
+	);
 
 	return {
 		...records,

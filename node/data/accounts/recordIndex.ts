@@ -1,8 +1,10 @@
 /** Finds the datasets, current or removed, whose records, persons or images a new one overlaps. */
 import { hasCode } from "../../../crypto/error.ts";
 import type { Store } from "../../store/index.ts";
+import { oneAtATime } from "../oneAtATime.ts";
+import type { Relation } from "../overlap/evidence.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
-import { MIN_OVERLAP, type Relation } from "../overlap/overlap.ts";
+import { MIN_OVERLAP } from "../overlap/overlap.ts";
 import { sharesPersons } from "../overlap/personSketch.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
@@ -54,6 +56,8 @@ export interface Related extends SketchedRecords {
 	readonly equalRows: number;
 }
 
+type Sketched = SketchedRecords & { readonly sketch: Sketch };
+
 export class RecordIndex {
 	readonly #options: RecordIndexOptions;
 	readonly #sketches: SketchStore;
@@ -61,8 +65,9 @@ export class RecordIndex {
 	 * Registrations that are not read again, because their source has changed or their records were withdrawn.
 	 */
 	readonly #closed = new Set<string>();
-	#last: Promise<unknown> = Promise.resolve();
-	#lastWrite: Promise<unknown> = Promise.resolve();
+	/** Serializes tasks, so that two datasets added concurrently are compared with each other. */
+	readonly inTurn = oneAtATime();
+	readonly #write = oneAtATime();
 
 	constructor(options: RecordIndexOptions) {
 		this.#options = options;
@@ -71,13 +76,6 @@ export class RecordIndex {
 
 	key(): Promise<Uint8Array> {
 		return this.#sketches.key();
-	}
-
-	/** Serializes tasks, so that two datasets added concurrently are compared with each other. */
-	inTurn<T>(task: () => Promise<T>): Promise<T> {
-		const result = this.#last.then(task);
-		this.#last = result.catch(() => {});
-		return result;
 	}
 
 	/**
@@ -107,7 +105,7 @@ export class RecordIndex {
 
 	/** @throws AlthingError `data.*` if the new dataset has to be read again and cannot be */
 	async find(added: RegisteredDataset, sketch: Sketch): Promise<Found> {
-		const { streams, registered, sourceOf } = this.#options;
+		const { registered } = this.#options;
 		const unsketched = await this.complete();
 		const isHeld = trainerOf(added) !== undefined;
 		// Preprocessing changes all of a trainer's digests, so only its name shows that the records are the same.
@@ -126,32 +124,18 @@ export class RecordIndex {
 			account: accountOf(other),
 		}));
 		const alike: Match[] = [];
-		const batch: (Match & { readonly sketch: Sketch })[] = [];
-		const compareBatch = async () => {
-			const compared = batch.splice(0);
-			if (compared.length === 0) return;
-			const found = await streams.overlapping({
-				key: await this.key(),
-				added: await this.#withFiles(added, sketch),
-				earlier: compared.map((one) => one.sketch),
-				set: isHeld ? undefined : sourceOf(added),
-			});
-			for (const [i, { dataset, account }] of compared.entries()) {
-				if (found[i] === "distinct") continue;
-				// A source that still has all its earlier rows has grown, however common they are.
-				if (found[i] === "overlaps" || atSource.some(({ name }) => name === dataset)) note(dataset, account);
-				else if (found[i] === "lostIds") alike.push({ dataset, account, isAlike: true });
-				else doubts.push({ dataset, account });
-			}
+		const isOpen = ({ dataset, account, sketch: other, ...records }: Sketched) => {
+			const isKnown = isSettled(account) || hasSameRecords(records, added) || sharesImages(other, sketch);
+			if (isKnown) note(dataset, account);
+			return !isKnown;
 		};
-		for await (const { content, fingerprint, ...earlier } of this.#sketches.all()) {
-			const { dataset, account } = earlier;
-			if (isSettled(account)) continue;
-			if (hasSameRecords({ content, fingerprint }, added) || sharesImages(earlier.sketch, sketch))
-				note(dataset, account);
-			else if (batch.push(earlier) === BATCH) await compareBatch();
+		for await (const [{ dataset, account }, relation] of this.#compared(added, sketch, isOpen)) {
+			if (relation === "distinct") continue;
+			// A source that still has all its earlier rows has grown, however common they are.
+			if (relation === "overlaps" || atSource.some(({ name }) => name === dataset)) note(dataset, account);
+			else if (relation === "lostIds") alike.push({ dataset, account, isAlike: true });
+			else doubts.push({ dataset, account });
 		}
-		await compareBatch();
 		for (const other of registered())
 			if (!matches.has(accountOf(other)) && (await this.#isResaved(other, added)))
 				note(other.name, accountOf(other));
@@ -165,7 +149,6 @@ export class RecordIndex {
 	 * @throws AlthingError as {@link find}
 	 */
 	async related(added: RegisteredDataset, sketch: Sketch): Promise<Related[]> {
-		const { streams, sourceOf } = this.#options;
 		await this.complete();
 		const ids = new Set(sketch.persons?.digests);
 		const personsIn = ({ persons }: Sketch) => {
@@ -173,34 +156,34 @@ export class RecordIndex {
 			return sharesPersons(persons, sketch.persons!) ? "many" : "some";
 		};
 		const related: Related[] = [];
-		const batch: (SketchedRecords & { readonly sketch: Sketch })[] = [];
-		const compareBatch = async () => {
-			const earlier = batch.map((one) => one.sketch);
-			const found = await streams.overlapping({
-				key: await this.key(),
-				added: await this.#withFiles(added, sketch),
-				earlier,
-				set: sourceOf(added),
-			});
-			for (const [i, { sketch: other, ...records }] of batch.splice(0).entries()) {
-				const equalImages = equalImagesIn(other, sketch);
-				// A few pictures that many records use can make tables overlap, but not reach this share of the records.
-				const smaller = Math.min(rowsIn(records), rowsIn(recordsOf(added)));
-				const isSame = hasSameRecords(records, added) || equalImages >= MIN_OVERLAP * smaller;
-				const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : found[i]!;
-				const isOwn = records.dataset === added.name;
-				const equalRows = isOwn
-					? Math.max(
-							equalImages,
-							equalRowsIn(other, sketch, hasIds(added.description, added.description.ignore)),
-						)
-					: 0;
-				related.push({ ...records, rows, persons: personsIn(other), equalRows });
-			}
-		};
-		for await (const earlier of this.#sketches.all()) if (batch.push(earlier) === BATCH) await compareBatch();
-		await compareBatch();
+		const isIdentified = hasIds(added.description, added.description.ignore);
+		for await (const [{ sketch: other, ...records }, relation] of this.#compared(added, sketch)) {
+			const equalImages = equalImagesIn(other, sketch);
+			// A few pictures that many records use can make tables overlap, but not reach this share of the records.
+			const smaller = Math.min(rowsIn(records), rowsIn(recordsOf(added)));
+			const isSame = hasSameRecords(records, added) || equalImages >= MIN_OVERLAP * smaller;
+			const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : relation;
+			const isOwn = records.dataset === added.name;
+			const equalRows = isOwn ? Math.max(equalImages, equalRowsIn(other, sketch, isIdentified)) : 0;
+			related.push({ ...records, rows, persons: personsIn(other), equalRows });
+		}
 		return related;
+	}
+
+	/** Yields each wanted sketch, and how the rows of a new dataset relate to it. */
+	async *#compared(added: RegisteredDataset, sketch: Sketch, isWanted = (_: Sketched) => true) {
+		const { streams, sourceOf } = this.#options;
+		const set = trainerOf(added) === undefined ? sourceOf(added) : undefined;
+		const task = { key: await this.key(), added: await this.#withFiles(added, sketch), set };
+		const compare = async (batch: readonly Sketched[]) => {
+			const found = await streams.overlapping({ ...task, earlier: batch.map((one) => one.sketch) });
+			return batch.map((one, i) => [one, found[i]!] as const);
+		};
+
+		const batch: Sketched[] = [];
+		for await (const earlier of this.#sketches.all())
+			if (isWanted(earlier) && batch.push(earlier) === BATCH) yield* await compare(batch.splice(0));
+		if (batch.length > 0) yield* await compare(batch);
 	}
 
 	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
@@ -247,12 +230,6 @@ export class RecordIndex {
 			if (dataset.name === withdrawn.dataset || accountOf(dataset) === withdrawn.account)
 				this.#closed.add(registrationId(dataset));
 		return this.#write(() => this.#sketches.erase(withdrawn));
-	}
-
-	#write(change: () => Promise<void>): Promise<void> {
-		const written = this.#lastWrite.then(change);
-		this.#lastWrite = written.catch(() => {});
-		return written;
 	}
 
 	/**

@@ -9,6 +9,7 @@ import { hash } from "node:crypto";
 /** The notation of a whole file, as it was stored at registration. */
 export interface LegacyNotation {
 	readonly decimal: "." | ",";
+	/** The order of day and month in dates with slashes. Absent if the cells do not reveal it. */
 	readonly slashDates?: "day-first" | "month-first" | undefined;
 }
 

@@ -3,12 +3,7 @@
  * that a re-registered dataset keeps its split. Columns in the schema are read with their own formats
  * (src/data/formats).
  */
-
-export interface Notation {
-	readonly decimal: "." | ",";
-	/** The order of day and month in dates with slashes. Absent if the cells do not reveal it. */
-	readonly slashDates?: "day-first" | "month-first" | undefined;
-}
+import type { LegacyNotation } from "./legacyRawCode.ts";
 
 /** Groups of three digits, and a fraction that no group can be. */
 const POINT_NUMBER = /^[+-]?(?:\d{1,3}(?:,\d{3})+|\d*)\.(?:\d*)(?:e[+-]?\d+)?$/i;
@@ -25,10 +20,10 @@ const MARK = /[.,/]/;
  * @param cells the cells of the sampled records
  * @param decimal the mark declared by the operator
  */
-export function notationOf(cells: Iterable<string>, decimal?: "." | ","): Notation {
+export function notationOf(cells: Iterable<string>, decimal?: "." | ","): LegacyNotation {
 	let point = 0;
 	let comma = 0;
-	let slashDates: Notation["slashDates"];
+	let slashDates: LegacyNotation["slashDates"];
 	for (const cell of cells) {
 		if (!MARK.test(cell)) continue;
 		const text = cell.trim();

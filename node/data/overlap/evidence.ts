@@ -3,6 +3,12 @@
  * chance.
  */
 
+/**
+ * - `lostIds`, `gainedIds`: only one table has ids, and without them enough rows are equal for an overlap, by chance or not.
+ * - `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance.
+ */
+export type Relation = "overlaps" | "lostIds" | "gainedIds" | "contains" | "distinct";
+
 /** The number of rows with each key. A key is the digest of some columns of a row. */
 export type Tally = ReadonlyMap<number, number>;
 

@@ -4,44 +4,31 @@
  */
 
 import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
-import { type Pair, pairedBy } from "./columnPairs.ts";
-import { type Lookup, sievesFor } from "./lookup.ts";
+import { pairedBy } from "./columnPairs.ts";
+import { type RowTest, sievesFor } from "./lookup.ts";
 import { Projection } from "./projection.ts";
 import { DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
 /** Returns undefined if the added table lacks a column of the earlier one. */
-export function growthTest(hash: WordsHash, earlier: Sketch, added: Sketch): GrowthTest | undefined {
+export function growthTest(hash: WordsHash, earlier: Sketch, added: Sketch): RowTest | undefined {
 	const { length } = earlier.columns;
 	const byName = pairedBy(earlier, added, "name");
 	const isRenamed = byName.length < length && added.columns.length === length;
 	const pairs = isRenamed ? pairedBy(earlier, added, "place") : byName;
-	return pairs.length === length ? new GrowthTest(hash, earlier, added, pairs) : undefined;
-}
+	if (pairs.length < length) return undefined;
 
-export class GrowthTest {
-	/** Whether the samples leave the answer open, so that {@link lookup} must be counted in the added table. */
-	readonly needsPass: boolean;
-	/** By digest, how many occurrences of the earlier table's sampled rows have not been found. */
-	readonly #missing = new Map<number, number>();
-	readonly lookup: Lookup;
-
-	constructor(hash: WordsHash, earlier: Sketch, added: Sketch, pairs: readonly Pair[]) {
-		const columns = pairs.map(([, b]) => b);
-		const { tally } = new Projection(added, hash, columns);
-		for (const [row, digest] of earlier.digests.entries())
-			if ((tally.get(digest) ?? 0) < earlier.counts[row]!) this.#missing.set(digest, earlier.counts[row]!);
-		this.lookup = { columns, digests: [...this.#missing.keys()], sieves: sievesFor(earlier, pairs) };
-		const hasSameDigests = columns.length === added.columns.length && pairs.every(([a, b]) => a === b);
-		const completeBelow = hasSameDigests || added.threshold === DIGEST_RANGE ? added.threshold : 0;
-		this.needsPass = !this.passes && [...this.#missing.keys()].every((digest) => digest >= completeBelow);
-	}
-
-	get passes(): boolean {
-		return this.#missing.size === 0;
-	}
-
-	/** @param rows all rows of the added table that have this digest */
-	add(digest: number, rows: number): void {
-		if (rows >= this.#missing.get(digest)!) this.#missing.delete(digest);
-	}
+	const columns = pairs.map(([, b]) => b);
+	const { tally } = new Projection(added, hash, columns);
+	const lacking = (found: ReadonlyMap<number, number>) =>
+		earlier.digests.filter((digest, row) => (found.get(digest) ?? 0) < earlier.counts[row]!);
+	const digests = [...lacking(tally)];
+	const hasSameDigests = columns.length === added.columns.length && pairs.every(([a, b]) => a === b);
+	const completeBelow = hasSameDigests || added.threshold === DIGEST_RANGE ? added.threshold : 0;
+	const isOpen = digests.length > 0 && digests.every((digest) => digest >= completeBelow);
+	const found = new Map(tally);
+	return {
+		found,
+		lookup: isOpen ? { columns, digests, sieves: sievesFor(earlier, pairs) } : undefined,
+		relation: () => (lacking(found).length === 0 ? "contains" : undefined),
+	};
 }

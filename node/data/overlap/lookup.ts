@@ -2,6 +2,7 @@
 import type { ColumnChunk } from "../../../src/data/columns.ts";
 import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import type { Pair } from "./columnPairs.ts";
+import type { Relation } from "./evidence.ts";
 import { rowHash, type Sketch, type SourceLayout, Tokenizer } from "./sketch.ts";
 
 export interface Lookup {
@@ -11,6 +12,15 @@ export interface Lookup {
 	readonly digests: readonly number[];
 	/** Only a row that passes all of them can match, so the others need no digest. */
 	readonly sieves: readonly Sieve[];
+}
+
+/** A comparison that the added table's rows can decide, if its sample does not. */
+export interface RowTest {
+	/** By digest, the rows of the added table that are known so far. */
+	readonly found: Map<number, number>;
+	/** What to count in all its rows, and to put in `found`. Undefined if the sample suffices. */
+	readonly lookup: Lookup | undefined;
+	relation(): Relation | undefined;
 }
 
 interface Sieve {

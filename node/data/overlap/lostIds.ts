@@ -11,7 +11,7 @@ const MIN_ID_VALUES = 0.2;
 /** Ids have been blanked or masked if this share of the rows has one value in their place. */
 const MIN_BLANK_SHARE = 0.5;
 
-export interface WithoutIds {
+interface WithoutIds {
 	/** Whether the added table has lost the ids of the earlier one, or has gained some. */
 	readonly relation: "lostIds" | "gainedIds";
 	/** The other columns that they share. */

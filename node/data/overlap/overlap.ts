@@ -5,10 +5,10 @@
 
 import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
-import { containment, countsAgree, MIN_MATCHES } from "./evidence.ts";
+import { containment, countsAgree, MIN_MATCHES, type Relation } from "./evidence.ts";
 import { growthTest } from "./growth.ts";
-import { countMatches, type Lookup, sievesFor } from "./lookup.ts";
-import { maxSharedRows, pairsWithoutIds, type WithoutIds } from "./lostIds.ts";
+import { countMatches, type Lookup, type RowTest, sievesFor } from "./lookup.ts";
+import { maxSharedRows, pairsWithoutIds } from "./lostIds.ts";
 import { Projection } from "./projection.ts";
 import { overlapByFiles } from "./sharedFiles.ts";
 import { DIGEST_RANGE, estimatedRows, rowHash, type Sketch } from "./sketch.ts";
@@ -19,12 +19,6 @@ export const MIN_OVERLAP = 0.2;
 const MIN_EXPECTED_MATCHES = 100;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
-
-/**
- * - `lostIds`, `gainedIds`: only one table has ids, and without them enough rows are equal for an overlap, by chance or not.
- * - `contains`: the added table has all rows of the earlier one, but they are so few or so common that it may be by chance.
- */
-export type Relation = "overlaps" | WithoutIds["relation"] | "contains" | "distinct";
 
 /** Reads all rows of the added table again, and answers as `lookUp` does. */
 export type Reread = (lookups: readonly Lookup[]) => Promise<Float64Array>;
@@ -43,75 +37,55 @@ export async function overlapping(
 	reread?: Reread,
 ): Promise<Relation[]> {
 	const hash = rowHash(key);
-	const screens: { readonly index: number; readonly screen: Screen }[] = [];
-	const found = earlier.map((sketch, index) => {
-		if (overlapByFiles(sketch, added) >= MIN_OVERLAP) return true;
-		const comparisons = columnPairings(sketch, added).map(
-			(pairs) => new Comparison(hash, sketch, added, pairs),
-		);
-		if (comparisons.some((comparison) => comparison.bySamples() >= MIN_OVERLAP)) return true;
-		for (const comparison of comparisons.slice(0, PAIRINGS_IN_A_PASS))
-			if (comparison.needsPass) screens.push({ index, screen: comparison.screen() });
-		return false;
-	});
-	const growth = earlier.map((sketch, index) => (found[index] ? undefined : growthTest(hash, sketch, added)));
-	const lostIds = earlier.map((sketch, index) =>
-		found[index] ? undefined : lostIdsTest(hash, sketch, added),
-	);
-	const relations = () =>
-		found.map((overlaps, index): Relation => {
-			if (overlaps) return "overlaps";
-			const test = lostIds[index];
-			if (test !== undefined && test.overlap() >= MIN_OVERLAP) return test.relation;
-			return growth[index]?.passes ? "contains" : "distinct";
-		});
-	const readers = [
-		...screens.map(({ screen }) => screen),
-		...[...growth, ...lostIds].flatMap((test) => (test?.needsPass ? [test] : [])),
-	];
-	if (readers.length === 0) return relations();
+	const tests = earlier.map((sketch) => testsOf(hash, sketch, added));
+	const open = tests.flat().filter(({ lookup }) => lookup !== undefined);
 
-	const lookups = readers.map(({ lookup }) => lookup);
-	const { allTokens, columns } = added;
-	const counts = allTokens ? countMatches(key, lookups, allTokens, columns.length) : await reread?.(lookups);
-	if (counts === undefined) return relations();
-	let at = 0;
-	for (const reader of readers) for (const digest of reader.lookup.digests) reader.add(digest, counts[at++]!);
-	for (const { index, screen } of screens) found[index] ||= screen.overlap() >= MIN_OVERLAP;
-	return relations();
+	if (open.length > 0) {
+		const lookups = open.map(({ lookup }) => lookup!);
+		const { allTokens, columns } = added;
+		const counts = allTokens
+			? countMatches(key, lookups, allTokens, columns.length)
+			: await reread?.(lookups);
+		let at = 0;
+		for (const { lookup, found } of counts ? open : [])
+			for (const digest of lookup!.digests) found.set(digest, counts![at++]!);
+	}
+	return tests.map((own) => own.map((test) => test.relation()).find(Boolean) ?? "distinct");
 }
 
-/** Looks up every row of the added table in the sample of an earlier one. */
-interface Screen {
-	readonly lookup: Lookup;
-	add(digest: number, rows: number): void;
-	overlap(): number;
+/** Returns the tests for one earlier table, the strongest relation first. */
+function testsOf(hash: WordsHash, earlier: Sketch, added: Sketch): RowTest[] {
+	const settled: RowTest = { found: new Map(), lookup: undefined, relation: () => "overlaps" };
+	if (overlapByFiles(earlier, added) >= MIN_OVERLAP) return [settled];
+	const comparisons = columnPairings(earlier, added).map(
+		(pairs) => new Comparison(hash, earlier, added, pairs),
+	);
+	if (comparisons.some((comparison) => comparison.bySamples() >= MIN_OVERLAP)) return [settled];
+
+	const open = comparisons.slice(0, PAIRINGS_IN_A_PASS).filter(({ needsPass }) => needsPass);
+	return [
+		...open.map((comparison) => comparison.byPass()),
+		lostIdsTest(hash, earlier, added),
+		growthTest(hash, earlier, added),
+	].filter((test) => test !== undefined);
 }
 
-/** Bounds the overlap from above. Returns undefined unless one table has lost its ids. */
-function lostIdsTest(
-	hash: WordsHash,
-	earlier: Sketch,
-	added: Sketch,
-): (Screen & WithoutIds & { readonly needsPass: boolean }) | undefined {
-	const found = pairsWithoutIds(earlier, added);
-	if (found === undefined) return undefined;
+/** Bounds the overlap from above. Returns undefined unless only one table has ids. */
+function lostIdsTest(hash: WordsHash, earlier: Sketch, added: Sketch): RowTest | undefined {
+	const { pairs, relation } = pairsWithoutIds(earlier, added) ?? {};
+	if (pairs === undefined) return undefined;
 
-	const { pairs } = found;
-	const columns = pairs.map(([, b]) => b);
-	const { keys, tally } = new Projection(
-		earlier,
-		hash,
-		pairs.map(([a]) => a),
-	);
-	const matches = new Map(new Projection(added, hash, columns).tally);
-	const smaller = Math.min(estimatedRows(earlier), estimatedRows(added));
+	const [own, columns] = [pairs.map(([a]) => a), pairs.map(([, b]) => b)];
+	const { keys, tally } = new Projection(earlier, hash, own);
+	const found = new Map(new Projection(added, hash, columns).tally);
+	const minRows = MIN_OVERLAP * Math.min(estimatedRows(earlier), estimatedRows(added));
 	return {
-		...found,
-		needsPass: rateOf(added) < 1,
-		lookup: { columns, digests: [...tally.keys()], sieves: sievesFor(earlier, pairs) },
-		add: (digest, rows) => matches.set(digest, rows),
-		overlap: () => maxSharedRows(earlier, keys, tally, matches) / smaller,
+		found,
+		lookup:
+			rateOf(added) < 1
+				? { columns, digests: [...tally.keys()], sieves: sievesFor(earlier, pairs) }
+				: undefined,
+		relation: () => (maxSharedRows(earlier, keys, tally, found) >= minRows ? relation : undefined),
 	};
 }
 
@@ -167,18 +141,19 @@ class Comparison {
 		return this.#canProbeEarlier ? Math.max(ofAdded, within(earlier, first, added, second)) : ofAdded;
 	}
 
-	screen(): Screen {
+	/** Looks up every row of the added table in the sample of the earlier one. */
+	byPass(): RowTest {
 		const probe = this.#projected(this.#earlier, 0).probe(this.#lacking === 0);
-		const matches = new Map([...probe.keys, ...probe.decoys].map((key) => [key, 0]));
+		const found = new Map([...probe.keys, ...probe.decoys].map((key) => [key, 0]));
+		const overlap = () => this.#ofSmaller(this.#earlier, containment(probe, found, 1));
 		return {
+			found,
 			lookup: {
 				columns: this.#columns(1),
-				digests: [...matches.keys()],
+				digests: [...found.keys()],
 				sieves: sievesFor(this.#earlier, this.#pairs),
 			},
-			add: (digest, rows) => matches.set(digest, rows),
-			overlap: () =>
-				this.#canProbeEarlier ? this.#ofSmaller(this.#earlier, containment(probe, matches, 1)) : 0,
+			relation: () => (this.#canProbeEarlier && overlap() >= MIN_OVERLAP ? "overlaps" : undefined),
 		};
 	}
 

@@ -1,4 +1,5 @@
 /** Combines the sketches of a dataset's deliveries. A sample of the dataset may overlap no single one enough. */
+import { SmallestHashes } from "../../../src/data/hashing/smallestHashes.ts";
 import { BottomK } from "./bottomK.ts";
 import { MAX_PERSONS } from "./personSketch.ts";
 import {
@@ -48,25 +49,23 @@ export function unionOf(one: Sketch, other: Sketch): Sketch {
 }
 
 function merged(...samples: (PersonSketch | undefined)[]): PersonSketch {
-	const all = new BottomK<undefined>(MAX_PERSONS, DIGEST_RANGE);
-	for (const one of samples)
-		if (one) all.merge({ ...one, entries: Array.from(one.digests, (hash) => entryOf(hash, 1)) });
-	const digests = Float64Array.from(all.sample(), ({ hash }) => hash);
+	const present = samples.filter((one) => one !== undefined);
+	const all = new SmallestHashes(MAX_PERSONS, Math.min(...present.map(({ threshold }) => threshold)));
+	for (const { digests } of present) for (const hash of digests) all.add(hash);
+	const digests = all.sample();
 	return { threshold: all.threshold, digests };
 }
 
 /** @param share the first table's fraction of all rows */
 function mixed(one: ColumnProfile, other: ColumnProfile, share: number): ColumnProfile {
 	const values = new BottomK<undefined>(PROFILE_VALUES, PROFILE_RANGE);
-	const add = ({ threshold, shares }: ColumnProfile, weight: number) =>
-		values.merge({ threshold, entries: shares.map(([hash, own]) => entryOf(hash, own * weight)) });
+	values.lower(Math.min(one.threshold, other.threshold));
+	const add = ({ shares }: ColumnProfile, weight: number) => {
+		for (const [hash, own] of shares) values.add(hash, () => undefined, own * weight);
+	};
 	add(one, share);
 	add(other, 1 - share);
 	const shares = values.sample().map(({ hash, count }) => [hash, count] as const);
 	// In a table of a few rows, any column of whole numbers looks like a counter.
 	return { threshold: values.threshold, shares, isCounter: (share < 0.5 ? other : one).isCounter };
-}
-
-function entryOf(hash: number, count: number) {
-	return { hash, count, item: undefined };
 }

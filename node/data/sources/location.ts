@@ -18,16 +18,26 @@ import { checkFile, digestOf, FileDigests } from "./fileDigest.ts";
 import type { RemoteSettings } from "./remoteSettings.ts";
 import { isOnS3 } from "./s3/endpoint.ts";
 
-/** Absent if the dataset was registered with one notation for all columns. */
-const formats = decidedFormatsSchema.optional();
-/** Part of the location, so that no pass can read the source without it. `formats` names the source's own columns. */
-const mapping = mappingShape.optional();
-/** Present if the schema has text or image columns. */
-const embeddings = z.array(storedEmbeddingsSchema).optional();
-/** The columns that every file is presented with. Absent if each has exactly those of the dataset. */
-const columns = z.array(commonColumnSchema).optional();
+/** How the cells of any source are read. */
+const ofCells = {
+	/** Absent if the dataset was registered with one notation for all columns. */
+	formats: decidedFormatsSchema.optional(),
+	/** Part of the location, so that no pass can read the source without it. `formats` names the source's own columns. */
+	mapping: mappingShape.optional(),
+	/** Present if the schema has text or image columns. */
+	embeddings: z.array(storedEmbeddingsSchema).optional(),
+};
 
-export const fileLocationSchema = z.strictObject({
+/** What all files of a folder or a delivery have in common. */
+const ofFiles = {
+	/** The indices of CSV columns that are read as text, because some cells are not plain numbers. */
+	texts: z.array(z.int()).optional(),
+	/** The columns that every file is presented with. Absent if each has exactly those of the dataset. */
+	columns: z.array(commonColumnSchema).optional(),
+	...ofCells,
+};
+
+const oneFileSchema = z.strictObject({
 	kind: z.enum(["csv", "json", "parquet", "idx"]),
 	path: z.string(),
 	/** The file's size and modification time at registration. Without a digest, they identify it. */
@@ -41,33 +51,25 @@ export const fileLocationSchema = z.strictObject({
 	records: z.int().optional(),
 	/** The dialect of a CSV file or workbook. Absent if release 0.1 registered it. */
 	format: textFormatSchema.optional(),
-	/** The indices of CSV columns that are read as text, because some cells are not plain numbers. */
-	texts: z.array(z.int()).optional(),
-	columns,
-	formats,
-	mapping,
-	embeddings,
 });
+
+export const fileLocationSchema = oneFileSchema.extend(ofFiles);
 export type FileLocation = z.infer<typeof fileLocationSchema>;
 
 /** The column names of a folder's first text file. Every file that has the same has an empty `format.columns`. */
 const header = textFormatSchema.shape.columns.optional();
 
-const folderFileSchema = fileLocationSchema
-	.omit({ texts: true, columns: true, formats: true, mapping: true, embeddings: true })
-	.required({ records: true })
-	.extend({
-		/** The file's terms in the dataset's digests of these names. They add up modulo 2^52, however the records are filed. */
-		content: z.int().optional(),
-		fingerprint: z.int().optional(),
-		/** Present for an object on S3, whose path is s3://BUCKET/KEY and whose version is its ETag. */
-		credentialsFile: z.string().optional(),
-		/** In a dataset that has grown, the values of the file's own delivery. They replace the folder's. */
-		delivery: fileLocationSchema
-			.pick({ path: true, texts: true, columns: true, formats: true, mapping: true, embeddings: true })
-			.extend({ header, numbering: z.int().nullable() })
-			.optional(),
-	});
+const folderFileSchema = oneFileSchema.required({ records: true }).extend({
+	/** The file's terms in the dataset's digests of these names. They add up modulo 2^52, however the records are filed. */
+	content: z.int().optional(),
+	fingerprint: z.int().optional(),
+	/** Present for an object on S3, whose path is s3://BUCKET/KEY and whose version is its ETag. */
+	credentialsFile: z.string().optional(),
+	/** In a dataset that has grown, the values of the file's own delivery. They replace the folder's. */
+	delivery: z
+		.strictObject({ path: z.string(), ...ofFiles, header, numbering: z.int().nullable() })
+		.optional(),
+});
 export type FolderFile = z.infer<typeof folderFileSchema>;
 
 export const folderLocationSchema = z.strictObject({
@@ -76,11 +78,7 @@ export const folderLocationSchema = z.strictObject({
 	/** The manifest: the files that had records at registration, in reading order. */
 	files: z.array(folderFileSchema).min(1),
 	header,
-	texts: fileLocationSchema.shape.texts,
-	columns,
-	formats,
-	mapping,
-	embeddings,
+	...ofFiles,
 });
 export type FolderLocation = z.infer<typeof folderLocationSchema>;
 
@@ -95,17 +93,13 @@ export const locationSchema = z.discriminatedUnion("kind", [
 		schema: z.string(),
 		table: z.string(),
 		credentialsFile: z.string(),
-		formats,
-		mapping,
-		embeddings,
+		...ofCells,
 	}),
 	z.strictObject({
 		kind: z.literal("remote"),
 		url: z.string(),
 		credentialsFile: z.string().optional(),
-		formats,
-		mapping,
-		embeddings,
+		...ofCells,
 	}),
 ]);
 export type StreamedLocation = z.infer<typeof locationSchema>;

@@ -71,6 +71,19 @@ export async function openLocation(
 	);
 }
 
+/** Reads a source, and then closes it. */
+export async function closingAfter<T>(
+	opening: Promise<RecordSource>,
+	read: (source: RecordSource) => Promise<T>,
+): Promise<T> {
+	const source = await opening;
+	try {
+		return await read(source);
+	} finally {
+		await source.close();
+	}
+}
+
 async function openReader(
 	location: StreamedLocation,
 	description: DatasetSchema,

@@ -5,9 +5,8 @@ import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
 import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import { neededFor } from "../../../src/data/split/split.ts";
 import type { HeldOutRecords } from "../../../src/techniques/evaluation/heldOutBlocks.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import { openLocation } from "../sources/openLocation.ts";
-import { type JobRecords, registeredSizes } from "./jobRecords.ts";
+import { closingAfter, openLocation } from "../sources/openLocation.ts";
+import { type JobRecords, registeredSizes, splitIn } from "./jobRecords.ts";
 import type { ShardedSet } from "./shardedSet.ts";
 import type { RegisteredStream, StreamedSet } from "./streamTasks.ts";
 
@@ -16,30 +15,20 @@ import type { RegisteredStream, StreamedSet } from "./streamTasks.ts";
  * @throws AlthingError `data.*`
  */
 function openWithSplit(set: RegisteredStream, signal?: AbortSignal): Promise<RecordSource> {
-	const { location, description, settings, split: kind, splitKey: key } = set;
+	const { location, description, settings } = set;
 	const { trainingRows, heldOutRows } = registeredSizes(set);
-	const split = {
-		kind,
-		key,
-		heldOutFraction: HELD_OUT_FRACTION,
-		rows: set.shardRows ?? trainingRows + heldOutRows,
-	};
+	const split = { ...splitIn(set), rows: set.shardRows ?? trainingRows + heldOutRows };
 	const embedded = embeddedColumnsOf(description.features);
-	return openLocation(location, description, settings, { ...neededFor(kind), split, embedded, signal });
+	return openLocation(location, description, settings, { ...neededFor(set.split), split, embedded, signal });
 }
 
 /** Runs one pass on {@link openWithSplit}'s source, and closes it. */
-export async function readingWithSplit<T>(
+export function readingWithSplit<T>(
 	set: RegisteredStream,
 	read: (source: RecordSource) => Promise<T>,
 	signal?: AbortSignal,
 ): Promise<T> {
-	const source = await openWithSplit(set, signal);
-	try {
-		return await read(source);
-	} finally {
-		await source.close();
-	}
+	return closingAfter(openWithSplit(set, signal), read);
 }
 
 /**
@@ -60,17 +49,12 @@ export async function withCohortSizes(
 }
 
 /** Runs one pass over all records, regardless of the split. */
-export async function reading<T>(
+export function reading<T>(
 	{ location, description, settings }: StreamedSet,
 	read: (source: RecordSource) => Promise<T>,
 	options: Partial<Parameters<typeof openLocation>[3]> = {},
 ): Promise<T> {
-	const source = await openLocation(location, description, settings, { raw: false, ...options });
-	try {
-		return await read(source);
-	} finally {
-		await source.close();
-	}
+	return closingAfter(openLocation(location, description, settings, { raw: false, ...options }), read);
 }
 
 export function recordsOf(set: RegisteredStream, signal: AbortSignal): JobRecords {
@@ -89,8 +73,15 @@ export function groupingOf({ settings }: StreamedSet) {
 
 /** @param source from {@link openWithSplit} */
 export function heldOutOf(set: RegisteredStream, source: RecordSource, signal: AbortSignal): HeldOutRecords {
-	const { description, splitKey: key, split: kind, heldOutRows } = set;
-	const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
+	const { description, heldOutRows } = set;
 	const isShard = set.shardRows !== undefined;
-	return { source, description, split, heldOutRows, isShard, signal, grouping: groupingOf(set) };
+	return {
+		source,
+		description,
+		split: splitIn(set),
+		heldOutRows,
+		isShard,
+		signal,
+		grouping: groupingOf(set),
+	};
 }

@@ -12,7 +12,7 @@ import { IMAGE_FAULTS, ImageError, type ImageFault } from "../../encoders/imageF
 import { decodeImage, readImage } from "../../encoders/images.ts";
 import { CellNumbers, EmbeddingWriter, MAX_CELLS, type StoredEmbeddings } from "../sources/embeddingFile.ts";
 import { imageFolderOf, type StreamedLocation, type StreamSettings } from "../sources/location.ts";
-import { openLocation } from "../sources/openLocation.ts";
+import { closingAfter, openLocation } from "../sources/openLocation.ts";
 
 interface Table {
 	readonly location: StreamedLocation;
@@ -78,7 +78,7 @@ export async function checkImages(table: Table): Promise<void> {
 	);
 }
 
-export function foldersIn({ encodersFolder, embeddingsFolder }: StreamSettings) {
+function foldersIn({ encodersFolder, embeddingsFolder }: StreamSettings) {
 	if (encodersFolder !== undefined && embeddingsFolder !== undefined)
 		return { encodersFolder, embeddingsFolder };
 	throw new AlthingError("encoder.not_found", "Text and images need a node with a data directory.");
@@ -92,8 +92,7 @@ async function readCells(
 	const byName = new Map(columns.map((cells) => [cells.column.name, cells]));
 	const schema = withCellCodes(description, ({ name }, cell) => byName.get(name)?.numberOf(cell) ?? 0);
 	const inOrder = columnsOf(description.features).map(({ name }) => byName.get(name));
-	const source = await openLocation(location, schema, settings, { raw: false, signal });
-	try {
+	await closingAfter(openLocation(location, schema, settings, { raw: false, signal }), async (source) => {
 		let record = 0;
 		for await (const chunk of chunksUntil(source, signal))
 			for (let row = 0; row < chunk.rows; row++) {
@@ -104,9 +103,7 @@ async function readCells(
 				if (progress) Atomics.store(progress, 0, record);
 			}
 		await requireImages(source, columns);
-	} finally {
-		await source.close();
-	}
+	});
 }
 
 /** One column's cells, on their way from the reader to the encoder. */

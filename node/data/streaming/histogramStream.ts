@@ -12,6 +12,7 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
 import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
+import { oneAtATime } from "../oneAtATime.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";
@@ -26,7 +27,7 @@ export class HistogramStream {
 	readonly #table: Table;
 	readonly #planned: PlannedRounds | undefined;
 	readonly #shards: ShardedSet | undefined;
-	#turn: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	constructor(records: JobRecords, spec: ResolvedTreeJob, shards?: ShardedSet) {
 		this.#shards = shards;
@@ -40,9 +41,7 @@ export class HistogramStream {
 	 * @throws AlthingError `data.*`, `training.bad_state`
 	 */
 	sums(round: number, state: Uint8Array): Promise<Float64Array> {
-		const answer = this.#turn.then(async () => (await this.#sums(round, state)).result());
-		this.#turn = answer.catch(() => {});
-		return answer;
+		return this.#inTurn(async () => (await this.#sums(round, state)).result());
 	}
 
 	async #sums(round: number, state: Uint8Array): Promise<RoundSums> {
@@ -73,7 +72,7 @@ export class HistogramStream {
 	}
 
 	async close(): Promise<void> {
-		await this.#turn;
+		await this.#inTurn(() => {});
 		await this.#planned?.close();
 	}
 }

@@ -5,8 +5,9 @@ import type { RecordSource } from "../../../src/data/columns.ts";
 import { noPerson } from "../../../src/data/persons/drawRows.ts";
 import type { PersonCounts } from "../../../src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { SplitKind } from "../../../src/data/split/split.ts";
+import type { Split, SplitKind } from "../../../src/data/split/split.ts";
 import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { closingAfter } from "../sources/openLocation.ts";
 
 /** The block size for evaluation and full gradients. */
 export const BLOCK_ROWS = 2048;
@@ -48,6 +49,10 @@ export function registeredSizes(records: StreamedRecords): Sizes {
 	return records.registered ?? records;
 }
 
+export function splitIn({ split: kind, splitKey: key }: Pick<StreamedRecords, "split" | "splitKey">): Split {
+	return { kind, key, heldOutFraction: HELD_OUT_FRACTION };
+}
+
 /** @throws AlthingError `data.no_person` */
 export function personCountsOf({ persons }: StreamedRecords): PersonCounts {
 	if (persons === undefined) throw noPerson();
@@ -55,7 +60,7 @@ export function personCountsOf({ persons }: StreamedRecords): PersonCounts {
 }
 
 /** @throws AlthingError `data.*` */
-export async function passOfJob(
+export function passOfJob(
 	{ open, records, signal }: JobRecords,
 	wanted: Pick<
 		PassRequest,
@@ -63,21 +68,8 @@ export async function passOfJob(
 	>,
 ): Promise<PassResult> {
 	const { description, splitKey, split, trainingRows, heldOutRows, float32Codes } = records;
-	const source = await open();
-	try {
-		return await passOver({
-			source,
-			description,
-			splitKey,
-			split,
-			heldOutFraction: HELD_OUT_FRACTION,
-			// The reader compares a shard with its file's own count.
-			...(records.shardRows === undefined && { knownRows: trainingRows + heldOutRows }),
-			float32Codes,
-			signal,
-			...wanted,
-		});
-	} finally {
-		await source.close();
-	}
+	// The reader compares a shard with its file's own count.
+	const known = records.shardRows === undefined && { knownRows: trainingRows + heldOutRows };
+	const request = { description, splitKey, split, heldOutFraction: HELD_OUT_FRACTION, float32Codes, signal };
+	return closingAfter(open(), (source) => passOver({ ...request, ...known, ...wanted, source }));
 }

@@ -33,6 +33,7 @@ import {
 import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
+import { oneAtATime } from "../oneAtATime.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { gradientSums, lossSums } from "./modelSums.ts";
 import { type ModelWork, PaddedModel } from "./paddedModel.ts";
@@ -58,7 +59,7 @@ export class JobStream {
 	readonly #windowRows: number;
 	#model: Promise<PaddedModel> | undefined;
 	readonly #planned: PlannedRounds | undefined;
-	#turn: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 	/** The cached test set, if it fits. */
 	#heldOut: Rows | undefined;
 	/** Present if the unit of privacy is the person. */
@@ -82,16 +83,9 @@ export class JobStream {
 			memoryMiB: batchMemoryMiB,
 		};
 		this.#roundsAPass = roundsAPass(work, { ...here, rounds: spec.training.rounds });
+		const schedule = { rounds: spec.training.rounds, roundsAPass: this.#roundsAPass };
 		if (work.kind === "batches")
-			this.#planned = new PlannedRounds(
-				options,
-				{
-					...work,
-					rounds: spec.training.rounds,
-					roundsAPass: this.#roundsAPass,
-				},
-				options.shards,
-			);
+			this.#planned = new PlannedRounds(options, { ...work, ...schedule }, options.shards);
 		this.#windowRows = work.kind === "epochs" ? shuffleRows(spec.training, here) : 0;
 	}
 
@@ -106,15 +100,11 @@ export class JobStream {
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
 	round(round: number, state: GlobalState, own: LocalState = INITIAL_LOCAL_STATE): Promise<StreamedRound> {
-		const answer = this.#turn.then(() => this.#paddedRound(round, state, own));
-		this.#turn = answer.catch(() => {});
-		return answer;
-	}
-
-	async #paddedRound(round: number, state: GlobalState, own: LocalState): Promise<StreamedRound> {
-		const work = this.#modelWork(round);
-		const compute = () => this.#round(round, state, own);
-		return work.length === 0 ? await compute() : await (await this.#openModel()).pad(work, compute);
+		return this.#inTurn(async () => {
+			const work = this.#modelWork(round);
+			const compute = () => this.#round(round, state, own);
+			return work.length === 0 ? await compute() : await (await this.#openModel()).pad(work, compute);
+		});
 	}
 
 	/** Returns the steps to which this thread pads a round. Only a private job with a cohort has any. */
@@ -145,7 +135,7 @@ export class JobStream {
 		const evaluating =
 			isFinal || evaluatesCurve(spec, plan, round) ? await this.#evaluating(state) : undefined;
 		const every = evaluating?.every ?? [];
-		const ended = async () => given({ evaluation: await evaluating?.result() });
+		const ended = async () => evaluating && { evaluation: await evaluating.result() };
 		if (isFinal) {
 			if (every.length > 0) await passOfJob(this.#options, { every });
 			return { trainingRows, batches: [], ...(await ended()) };
@@ -169,7 +159,7 @@ export class JobStream {
 
 	/** Discards planned batches and frees all memory. The signal must already have ended the passes. */
 	async close(): Promise<void> {
-		await this.#turn;
+		await this.#inTurn(() => {});
 		await this.#planned?.close();
 		this.#byPerson?.close();
 		this.#heldOut?.features.fill(0);
@@ -318,9 +308,4 @@ export class JobStream {
 			},
 		};
 	}
-}
-
-/** Drops undefined properties. */
-function given<T extends object>(parts: T): { [Key in keyof T]?: NonNullable<T[Key]> } {
-	return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined)) as never;
 }

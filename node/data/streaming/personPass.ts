@@ -7,8 +7,7 @@ import { boundedBlocks } from "../../../src/data/persons/boundedRows.ts";
 import { personGroups } from "../../../src/data/persons/personGroups.ts";
 import { labelNamesOf, prepare } from "../../../src/data/schema.ts";
 import { changed, rowsOfPart, splitterOf } from "../../../src/data/split/split.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
-import type { JobRecords } from "./jobRecords.ts";
+import { type JobRecords, splitIn } from "./jobRecords.ts";
 
 /**
  * Yields model inputs, encoded from float32 codes, with at most `rowsPerPerson` random rows of each person.
@@ -23,14 +22,11 @@ export async function* personsOfJob(
 		blockRows,
 	}: { readonly part: Part; readonly rowsPerPerson: number; readonly blockRows: number },
 ): AsyncIterable<Dataset> {
-	const { description, splitKey: key, split: kind, trainingRows, heldOutRows } = records;
+	const { description, trainingRows, heldOutRows } = records;
 	const labelNames = labelNamesOf(description.label);
 	const source = await open();
 	try {
-		const isInPart = rowsOfPart(
-			splitterOf({ kind, key, heldOutFraction: HELD_OUT_FRACTION }, source, description),
-			part,
-		);
+		const isInPart = rowsOfPart(splitterOf(splitIn(records), source, description), part);
 		let rows = 0;
 		const keep = (chunk: ColumnChunk, row: number) => {
 			rows++;

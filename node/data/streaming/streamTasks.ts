@@ -25,8 +25,8 @@ import type { TrainingPlan } from "../../../src/techniques/training/plan/trainin
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
 import type { IdScreen } from "../describing/repeatedIds.ts";
 import type { SamplePart } from "../overlap/bottomK.ts";
+import type { Relation } from "../overlap/evidence.ts";
 import type { Lookup } from "../overlap/lookup.ts";
-import type { Relation } from "../overlap/overlap.ts";
 import type { Sketch, SketchPart } from "../overlap/sketch.ts";
 import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";

@@ -7,7 +7,6 @@ import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { roundBuffers } from "../../../src/jobs/passes.ts";
 import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
 import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
@@ -16,6 +15,7 @@ import { withVersions } from "../sources/location.ts";
 import { heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
 import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
+import { splitIn } from "./jobRecords.ts";
 import type { JobStream } from "./jobStream.ts";
 import { runMapTask } from "./mapTasks.ts";
 import { ShardedSet } from "./shardedSet.ts";
@@ -85,11 +85,10 @@ async function run(
 		}
 		case "collect": {
 			const set = await withCohortSizes(task.set, signal);
-			const { description, splitKey: key, split: kind, trainingRows, heldOutRows } = set;
-			const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
+			const { description, trainingRows, heldOutRows } = set;
 			const counts = { trainingRows, heldOutRows, float32Codes: task.set.float32Codes };
 			const collect = (source: RecordSource) =>
-				collectParts({ source, description, split, ...counts, signal });
+				collectParts({ source, description, split: splitIn(set), ...counts, signal });
 			return { result: { kind: "collected", parts: await readingWithSplit(set, collect, signal) } };
 		}
 		case "records": {

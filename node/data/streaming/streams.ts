@@ -3,20 +3,17 @@
  * no task queues behind another. Sums over a folder borrow further threads.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { hasCode } from "../../../crypto/error.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
-import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { Known, StudyRound } from "../../../src/techniques/study/passes/question.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
-import type { Relation } from "../overlap/overlap.ts";
+import type { Relation } from "../overlap/evidence.ts";
 import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
 import type { EmbeddingRequest } from "./embeddingPass.ts";
@@ -37,6 +34,7 @@ import { talliesOf } from "./studyPasses.ts";
 import { IDLE_MS, ThreadPool } from "./threadPool.ts";
 
 type Location = StreamedSet["location"];
+type TaskOf<Kind> = Omit<Extract<StreamTask, { kind: Kind }>, "kind">;
 
 export class DataStreams {
 	readonly #confirm: (location: Location) => Promise<Location>;
@@ -59,18 +57,7 @@ export class DataStreams {
 	 * Computes a round's batches and sums in the job's own thread.
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
-	async round(
-		jobId: string,
-		task: {
-			readonly set: RegisteredStream;
-			readonly spec: ResolvedJobSpec;
-			readonly plan: TrainingPlan;
-			readonly backend: BackendName;
-			readonly round: number;
-			readonly state: Uint8Array;
-			readonly own?: Uint8Array | undefined;
-		},
-	): Promise<StreamedRound> {
+	async round(jobId: string, task: TaskOf<"round">): Promise<StreamedRound> {
 		return answer(await this.#ofJob(jobId, { kind: "round", ...task }), "round").round;
 	}
 
@@ -78,10 +65,7 @@ export class DataStreams {
 	 * Returns the exact histogram sums of a boosted-tree round.
 	 * @throws AlthingError `data.*`
 	 */
-	async histograms(
-		jobId: string,
-		task: Omit<Extract<StreamTask, { kind: "histograms" }>, "kind">,
-	): Promise<Float64Array> {
+	async histograms(jobId: string, task: TaskOf<"histograms">): Promise<Float64Array> {
 		return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
 	}
 
@@ -117,12 +101,7 @@ export class DataStreams {
 			return await this.#run(thread, task, jobId);
 		} catch (error) {
 			// A thread that crashed is replaced in the next round.
-			if (
-				error instanceof AlthingError &&
-				error.code === "workers.crashed" &&
-				this.#jobs.get(jobId) === thread
-			)
-				this.#jobs.delete(jobId);
+			if (hasCode(error, "workers.crashed") && this.#jobs.get(jobId) === thread) this.#jobs.delete(jobId);
 			throw error;
 		}
 	}
@@ -149,14 +128,12 @@ export class DataStreams {
 	}
 
 	/** @throws AlthingError as `embedAll` */
-	async embedCells(task: Omit<Extract<StreamTask, { kind: "embedCells" }>, "kind">): Promise<Float32Array[]> {
+	async embedCells(task: TaskOf<"embedCells">): Promise<Float32Array[]> {
 		return answer(await this.#once({ kind: "embedCells", ...task }), "embedded").embeddings;
 	}
 
 	/** The added dataset's relation to each earlier sketch. @throws AlthingError `data.*` */
-	async overlapping(
-		task: Omit<Extract<StreamTask, { kind: "overlap" }>, "kind">,
-	): Promise<readonly Relation[]> {
+	async overlapping(task: TaskOf<"overlap">): Promise<readonly Relation[]> {
 		return answer(await this.#once({ kind: "overlap", ...task }), "overlap").found;
 	}
 

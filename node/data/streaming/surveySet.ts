@@ -30,8 +30,9 @@ import { PersonSketchBuilder } from "../overlap/personSketch.ts";
 import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
-import { examined, limitsOf, openLocation } from "../sources/openLocation.ts";
+import { closingAfter, examined, limitsOf, openLocation } from "../sources/openLocation.ts";
 import { hasIds, repeatedFileWarnings, repeatedKeyWarning, wholeColumns } from "../splitWarnings.ts";
+import { splitIn } from "./jobRecords.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { withImages } from "./registration/imageSurvey.ts";
 import { examiningPasses, idSampler, validateShards } from "./registration/passes.ts";
@@ -56,7 +57,10 @@ export async function surveySet(
 	const surveyOf = (location: StreamedLocation) => {
 		// A person's rows are counted together, and may be in any file.
 		const isSharded = location.kind === "folder" && description.person === undefined;
-		return surveyAt({ ...set, location }, { signal, shared }, isSharded ? mapper : undefined);
+		const opening = openLocation(location, description, settings, { raw: true, cells: true, signal, shared });
+		return closingAfter(opening, (source) =>
+			surveyAt({ ...set, location }, source, signal, isSharded ? mapper : undefined),
+		);
 	};
 
 	try {
@@ -78,100 +82,91 @@ type SplitCounts = Pick<Surveyed, "split" | "dealtBy" | "heldOutRows" | "occurre
 
 async function surveyAt(
 	set: SurveyedSet & { readonly location: StreamedLocation },
-	{ signal, shared }: { readonly signal: AbortSignal; readonly shared: SharedEngine },
+	source: RecordSource,
+	signal: AbortSignal,
 	mapper: Mapper | undefined,
 ): Promise<Surveyed> {
-	const { location, description, splitKey: key, split: kind, settings, sketchKey } = set;
+	const { location, description, split: kind, sketchKey } = set;
 	const local = fileSchema(description, location.mapping);
-	const source = await openLocation(location, description, settings, {
-		raw: true,
-		cells: true,
-		signal,
-		shared,
-	});
-	try {
-		const split = { kind, key, heldOutFraction: HELD_OUT_FRACTION };
-		const personSurvey = kind === "person" ? new PersonSurvey(personSplitter(split).isHeldOut) : undefined;
-		const personSketch =
-			description.person === undefined ? undefined : sketchKey && new PersonSketchBuilder(sketchKey);
-		const folderRows = location.kind === "folder" ? rowsIn(location.files) : 0;
-		const totals = new SurveyTotals(set, source, folderRows);
-		if (mapper !== undefined) await validateShards(set, folderRows, totals, mapper);
-		else
-			await totals.read(signal, (chunk) => {
-				personSurvey?.add(chunk);
-				personSketch?.add(chunk);
-			});
-		const { records, keys, sketch, rawHeldOutRows } = totals;
-		const summary = await records.summary(source.columns, source.texts?.linesOf);
-		if (location.kind === "folder" && summary.rows !== folderRows) throw changed(source.name);
-		requireRecords(source, location, summary, description);
-		const found = totals.split.finish();
-		const allColumns = digestOfNames(source.allColumns);
-		const cellColumns = digestOfNames(source.cellColumns ?? source.allColumns);
-		const byPerson = personSurvey?.finish();
-		const countSplit = async (): Promise<SplitCounts> => {
-			if (byPerson !== undefined) {
-				const { heldOutRows, persons } = byPerson;
-				// The file's name for the column: a mapping that takes the persons from another one is another split.
-				return {
-					split: kind,
-					dealtBy: digestOfNames([personName(source, local.person!)]),
-					heldOutRows,
-					persons,
-				};
-			}
-			if (isLegacySplit(kind)) {
-				const heldOutRows =
-					kind === "raw" ? rawHeldOutRows : await heldOutOfScaled(source, description, key, signal);
-				return { split: kind, dealtBy: allColumns, heldOutRows };
-			}
-			const { heldOutRows, assignment, repeatedRows } = found;
+	const personSurvey =
+		kind === "person" ? new PersonSurvey(personSplitter(splitIn(set)).isHeldOut) : undefined;
+	const personSketch =
+		description.person === undefined ? undefined : sketchKey && new PersonSketchBuilder(sketchKey);
+	const folderRows = location.kind === "folder" ? rowsIn(location.files) : 0;
+	const totals = new SurveyTotals(set, source, folderRows);
+	if (mapper !== undefined) await validateShards(set, folderRows, totals, mapper);
+	else
+		await totals.read(signal, (chunk) => {
+			personSurvey?.add(chunk);
+			personSketch?.add(chunk);
+		});
+	const { records, keys, sketch, rawHeldOutRows } = totals;
+	const summary = await records.summary(source.columns, source.texts?.linesOf);
+	if (location.kind === "folder" && summary.rows !== folderRows) throw changed(source.name);
+	requireRecords(source, location, summary, description);
+	const found = totals.split.finish();
+	const allColumns = digestOfNames(source.allColumns);
+	const cellColumns = digestOfNames(source.cellColumns ?? source.allColumns);
+	const byPerson = personSurvey?.finish();
+	const countSplit = async (): Promise<SplitCounts> => {
+		if (byPerson !== undefined) {
+			const { heldOutRows, persons } = byPerson;
+			// The file's name for the column: a mapping that takes the persons from another one is another split.
 			return {
-				split: found.kind,
-				dealtBy: cellColumns,
+				split: kind,
+				dealtBy: digestOfNames([personName(source, local.person!)]),
 				heldOutRows,
-				occurrences: { assignment, repeatedRows },
+				persons,
 			};
+		}
+		if (isLegacySplit(kind)) {
+			const heldOutRows =
+				kind === "raw" ? rawHeldOutRows : await heldOutOfScaled(source, description, set.splitKey, signal);
+			return { split: kind, dealtBy: allColumns, heldOutRows };
+		}
+		const { heldOutRows, assignment, repeatedRows } = found;
+		return {
+			split: found.kind,
+			dealtBy: cellColumns,
+			heldOutRows,
+			occurrences: { assignment, repeatedRows },
 		};
-		const counted = await countSplit();
-		const sampler = mapper && idSampler(set, mapper);
-		const repetitions = totals.ids
-			? await repetitionWarnings(source, local, keys.finish(), totals.ids, signal, sampler)
-			: [];
-		const files =
-			location.kind === "folder" && location.files.map((file, i) => ({ ...file, ...totals.files[i] }));
-		if (files && totals.samples)
-			repetitions.push(
-				...repeatedFileWarnings(
-					{ ...location, files },
-					totals.samples,
-					hasIds(local, wholeColumns(location, source.cellColumns)),
-				),
-			);
-		const isNewFile = "sizeBytes" in location && set.known === undefined;
-		const version = isNewFile && (await versionOf(location));
-		const digest = isNewFile && (await digestOf(location, signal));
-		// The file must not have changed while it was counted.
-		await requireUnchanged(location);
-		const surveyed: Surveyed = {
-			location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
-			columns: source.columns,
-			...counted,
-			content: `${allColumns}/${summary.rows}/${records.content}`,
-			fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
-			trainingRows: summary.rows - counted.heldOutRows,
-			summary: {
-				...summary,
-				...(byPerson && { persons: byPerson.summary }),
-				...(repetitions.length > 0 && { repetitions }),
-			},
-			sketch: sketch && { ...sketch.finish(), ...(personSketch && { persons: personSketch.finish() }) },
-		};
-		return await withImages(surveyed, set, source, signal);
-	} finally {
-		await source.close();
-	}
+	};
+	const counted = await countSplit();
+	const sampler = mapper && idSampler(set, mapper);
+	const repetitions = totals.ids
+		? await repetitionWarnings(source, local, keys.finish(), totals.ids, signal, sampler)
+		: [];
+	const files =
+		location.kind === "folder" && location.files.map((file, i) => ({ ...file, ...totals.files[i] }));
+	if (files && totals.samples)
+		repetitions.push(
+			...repeatedFileWarnings(
+				{ ...location, files },
+				totals.samples,
+				hasIds(local, wholeColumns(location, source.cellColumns)),
+			),
+		);
+	const isNewFile = "sizeBytes" in location && set.known === undefined;
+	const version = isNewFile && (await versionOf(location));
+	const digest = isNewFile && (await digestOf(location, signal));
+	// The file must not have changed while it was counted.
+	await requireUnchanged(location);
+	const surveyed: Surveyed = {
+		location: { ...location, ...(files && { files }), ...(digest && version && { digest, version }) },
+		columns: source.columns,
+		...counted,
+		content: `${allColumns}/${summary.rows}/${records.content}`,
+		fingerprint: `${cellColumns}/${summary.rows}/${found.fingerprint}`,
+		trainingRows: summary.rows - counted.heldOutRows,
+		summary: {
+			...summary,
+			...(byPerson && { persons: byPerson.summary }),
+			...(repetitions.length > 0 && { repetitions }),
+		},
+		sketch: sketch && { ...sketch.finish(), ...(personSketch && { persons: personSketch.finish() }) },
+	};
+	return withImages(surveyed, set, source, signal);
 }
 
 /** Warns about signs that persons have several rows. It may leave a pass over the source unfinished. */

@@ -5,7 +5,7 @@ import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellC
 import { caseless, normalText } from "../../../../src/data/features/text.ts";
 import type { LineFinder } from "../../../../src/data/recordTally.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import type { Notation } from "../../files/notation.ts";
+import type { LegacyNotation } from "../../files/legacyRawCode.ts";
 import { describedColumns } from "./rowNames.ts";
 
 export interface TableColumn {
@@ -53,7 +53,7 @@ export interface Table {
 	readonly linesOf?: LineFinder;
 	readonly hasTypedFractions?: SourceTexts["hasTypedFractions"];
 	/** The notation used for raw cell codes, and for datasets that were registered without formats. */
-	readonly notation: Notation;
+	readonly notation: LegacyNotation;
 	/** Converts a DuckDB error, whose own message may quote a record. */
 	readonly explain: (error: unknown) => AlthingError;
 }

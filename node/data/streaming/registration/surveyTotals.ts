@@ -9,11 +9,11 @@ import { DIGEST_RANGE, SplitSurvey } from "../../../../src/data/split/splitSurve
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 import { hashesOfKeys, KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
 import { FileSamples } from "../../../../src/data/survey/repeatedRecords.ts";
-import { HELD_OUT_FRACTION } from "../../../../src/techniques/training/local/localData.ts";
 import { IdScreen } from "../../describing/repeatedIds.ts";
 import { SketchBuilder } from "../../overlap/sketch.ts";
 import type { FolderFile } from "../../sources/location.ts";
 import { wholeColumns } from "../../splitWarnings.ts";
+import { splitIn } from "../jobRecords.ts";
 import type { FileDigests, SurveyedSet, SurveyPart } from "../streamTasks.ts";
 
 export class SurveyTotals {
@@ -41,7 +41,7 @@ export class SurveyTotals {
 		const rows = folderRows || (source.records ?? 0);
 		// Of so many rows, far more are for training than are ever counted, so none needs to be counted or listed.
 		const kind = set.split === "occurrences" && rows > MAX_DISTINCT ? "cells" : set.split;
-		const split = { kind, key: set.splitKey, heldOutFraction: HELD_OUT_FRACTION };
+		const split = { ...splitIn(set), kind };
 		this.#set = set;
 		this.#source = source;
 		this.#rawSplitter = kind === "raw" ? splitterOf(split, source, set.description) : undefined;
