@@ -138,7 +138,7 @@ function uncomparedWarning(dataset: RegisteredDataset): string[] {
 	const others = dataset.uncompared.join(", ");
 	const why =
 		trainerOf(dataset) === undefined
-			? `It could not be compared with ${others} conclusively, and may have grown from those records: it has the same source, all of their rows or many of them with added ids, or they can no longer be read`
+			? `It could not be compared with ${others} conclusively, and may have grown from those records: it has the same source, all of their rows or many of them with other ids, or they can no longer be read`
 			: `The node cannot recognize a trainer's records after their preprocessing has changed, so it may have those of ${others}`;
 	return [
 		`${why}. It has a new privacy budget. If it has the same records, remove it and add it under a new name with \`--budget-of DATASET --reason TEXT\`.`,

@@ -139,7 +139,11 @@ export class RecordIndex {
 		for (const other of registered())
 			if (!matches.has(accountOf(other)) && (await this.#isResaved(other, added)))
 				note(other.name, accountOf(other));
-		for (const match of alike) if (!matches.has(match.account)) matches.set(match.account, match);
+		// Lost ids only keep a table from a new budget. They overrule no match, no earlier name and no declared id.
+		const { key, person } = added.description;
+		const isNew = matches.size === 0 && !registered().some(({ name }) => name === added.name);
+		if (isNew && (key ?? person) === undefined) for (const match of alike) matches.set(match.account, match);
+		else doubts.push(...alike);
 		const uncompared = doubts.filter(({ account }) => !matches.has(account));
 		return { matches: [...matches.values()], uncompared };
 	}
