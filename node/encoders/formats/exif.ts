@@ -1,27 +1,27 @@
 /** Reads the orientation from Exif metadata, which has the layout of a TIFF file. */
 
 const PREFIX = "Exif\0\0";
-const ORIENTATION_TAG = 0x112;
+export const ORIENTATION_TAG = 0x112;
 const ENTRY_BYTES = 12;
 const UPRIGHT = 1;
 
 /** Returns the orientation, from 1 to 8. Like viewers, it takes an image with broken metadata to be upright. */
 export function orientationOf(exif: Buffer = Buffer.alloc(0)): number {
 	const tiff = exif.toString("latin1", 0, PREFIX.length) === PREFIX ? exif.subarray(PREFIX.length) : exif;
-	const at = orientationAt(tiff);
-	const orientation = at === undefined ? UPRIGHT : integerAt(tiff, at, 2);
+	const entry = firstDirectoryOf(tiff).entries.find(({ tag }) => tag === ORIENTATION_TAG);
+	const orientation = entry === undefined ? UPRIGHT : integerAt(tiff, entry.at + 8, 2);
 	return orientation >= 1 && orientation <= 8 ? orientation : UPRIGHT;
 }
 
-/** Returns where the two bytes of the orientation are. */
-export function orientationAt(tiff: Buffer): number | undefined {
+/** Returns the tag and the offset of each entry, and whether another directory follows. */
+export function firstDirectoryOf(tiff: Buffer) {
 	const directory = integerAt(tiff, 4, 4);
-	const entries = integerAt(tiff, directory, 2);
-	for (let entry = 0; entry < entries; entry++) {
-		const at = directory + 2 + entry * ENTRY_BYTES;
-		if (integerAt(tiff, at, 2) === ORIENTATION_TAG) return at + 8;
-	}
-	return undefined;
+	const offsetOf = (entry: number) => directory + 2 + entry * ENTRY_BYTES;
+	const entries = Array.from({ length: integerAt(tiff, directory, 2) }, (_, entry) => ({
+		tag: integerAt(tiff, offsetOf(entry), 2),
+		at: offsetOf(entry),
+	}));
+	return { entries, hasNext: integerAt(tiff, offsetOf(entries.length), 4) !== 0 };
 }
 
 /** Returns 0 past the end. */

@@ -1,27 +1,31 @@
 /** TIFF 6.0, through the library tiff. The variants that it refuses or misreads are refused by their header. */
-import { decode, isMultiPage, type TiffIfd } from "tiff";
+import { decode, type TiffIfd } from "tiff";
 import { ImageError } from "../imageFaults.ts";
-import { orientationAt } from "./exif.ts";
+import { firstDirectoryOf, ORIENTATION_TAG } from "./exif.ts";
 import type { Header, Picture } from "./format.ts";
+import { requireWholeSegments } from "./tiffSegments.ts";
 
 const BIG_TIFF = /^(?:49492b|4d4d002b)/;
 const COLORS = { whiteIsZero: 0, blackIsZero: 1, rgb: 2, palette: 3 };
 /** None, LZW, and the two codes of Deflate. */
 const COMPRESSIONS = [1, 5, 8, 32_946];
 const UNSIGNED = 1;
+/** The library refuses a page that has yet to be turned, and follows Exif and GPS directories without a limit. */
+const HIDDEN_TAGS = [ORIENTATION_TAG, 0x8769, 0x8825];
 
 export function readHeader(file: Buffer): Header {
 	if (BIG_TIFF.test(file.toString("hex", 0, 4))) throw new ImageError("variant");
-	if (isMultiPage(file)) throw new ImageError("pages");
-	const page = decode(file, { ignoreImageData: true })[0]!;
+	if (firstDirectoryOf(file).hasNext) throw new ImageError("pages");
+	const copy = withoutHiddenTags(file);
+	const page = decode(copy, { ignoreImageData: true })[0]!;
 	if (page.sampleFormat !== UNSIGNED || page.bitsPerSample > 16) throw new ImageError("depth");
 	if (!isReadable(page)) throw new ImageError("variant");
 
-	const { width, height } = page;
-	// The library would leave the rows of missing strips black.
-	if (!page.tiled && page.stripOffsets.length !== Math.ceil(height / page.rowsPerStrip))
-		throw new ImageError("damaged");
-	return { width, height, exif: file, decode: async () => pictureOf(decode(uprightCopy(file))[0]!) };
+	const decodePage = async () => {
+		requireWholeSegments(page, copy);
+		return pictureOf(decode(copy)[0]!);
+	};
+	return { width: page.width, height: page.height, exif: file, decode: decodePage };
 }
 
 function colorChannelsOf({ type }: TiffIfd): number {
@@ -42,11 +46,13 @@ function isReadable(page: TiffIfd): boolean {
 	);
 }
 
-/** The library refuses a page that has yet to be turned, and reads a cut file's strips from the memory behind it. */
-function uprightCopy(file: Buffer): Uint8Array {
-	const at = orientationAt(file);
+/** The copy has its own memory, because the library reads a cut file's strips from the memory behind it. */
+function withoutHiddenTags(file: Buffer): Uint8Array {
 	const copy = new Uint8Array(file);
-	return at === undefined ? copy : copy.fill(0, at, at + 2);
+	// An entry of type 0 is skipped.
+	for (const { tag, at } of firstDirectoryOf(file).entries)
+		if (HIDDEN_TAGS.includes(tag)) copy.fill(0, at + 2, at + 4);
+	return copy;
 }
 
 function pictureOf(page: TiffIfd): Picture {
