@@ -84,9 +84,12 @@ export async function describeFile(
 		? await askingOnTerminal((ask) => askSchema(name, looks, ask, options, declaredFor), "cancel")
 		: unasked();
 	const copied = copiedColumns(options);
+	const exception = copied.some((column) => column === choice.label.column)
+		? `, except those of the label "${choice.label.column}"`
+		: "";
 	if (copied.length > 0)
 		out.note(
-			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} of the inspected rows are left out.`,
+			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} of the inspected rows are left out${exception}.`,
 		);
 	if (choice.person === undefined)
 		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);

@@ -177,6 +177,16 @@ describe("althing data describe", () => {
 	});
 
 	it.each([
+		["outcome", 'are left out, except those of the label "outcome".'],
+		["ward", "are left out."],
+	])("says which rare values of %s are copied", async (column, ending) => {
+		const notes: string[] = [];
+		const out = Object.assign(Object.create(quiet), { note: (text: string) => notes.push(text) });
+		await describeFile(wards(), { copyCategories: [column] }, out);
+		expect(notes).toContainEqual(expect.stringContaining(ending));
+	});
+
+	it.each([
 		[{ copyCategories: ["name"] }, /too many different values/],
 		[{ copyCategories: ["wards"] }, /no column "wards"/],
 		[{ copyCategories: ["zip"], person: "zip" }, /identifies persons/],
