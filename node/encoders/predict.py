@@ -80,9 +80,19 @@ def decode_image(path: str | BinaryIO, pixels: int) -> Any:
     from PIL import Image, ImageOps
 
     with Image.open(path) as opened:
+        is_white_zero = getattr(opened, "tag_v2", {}).get(262) == 0  # TIFF's PhotometricInterpretation
+        opened.load()
+        # The node reads the orientation from Exif only.
+        for other in ("xmp", "XML:com.adobe.xmp", "Raw profile type exif"):
+            opened.info.pop(other, None)
         image = ImageOps.exif_transpose(opened)
+
     if image.mode.startswith("I"):
-        image = Image.fromarray((np.asarray(image) >> 8).astype(np.uint8))
+        deep = np.asarray(image)
+        grey = 255 - (deep >> 8) if is_white_zero else deep >> 8
+        if "transparency" in image.info:
+            grey[deep == image.info["transparency"]] = 255
+        image = Image.fromarray(grey.astype(np.uint8))
     flat = Image.alpha_composite(Image.new("RGBA", image.size, "white"), image.convert("RGBA")).convert("RGB")
     return np.asarray(flat.resize((pixels, pixels), Image.Resampling.BICUBIC))
 

@@ -62,6 +62,12 @@ export async function describeFile(
 	const { label, person, output, force = false, embedded = [] } = options;
 	const { columns: all, cells, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
+	// Nothing then tells a header from a record, whose cells would be published as column names.
+	const isAllText = all.every(({ kind }) => kind === "category" || kind === "names");
+	if (hasHeader && isAllText && (label ?? person ?? options.headerLine ?? embedded[0]) === undefined)
+		out.note(
+			"warning: Every column holds text, so the first row was taken for the header. If it is a record, add a header to the file: a schema's column names are public.",
+		);
 	const names = embedded.map(({ name }) => name);
 	const looks = all.filter(({ name }) => !names.includes(name));
 	const absent = [label, person, ...names].find(

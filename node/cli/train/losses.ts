@@ -2,10 +2,12 @@
  * Tells the operator what an estimated schema loses of a file. The warnings hold exact counts, so they
  * must never reach a job, a model or its card.
  */
+
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
+import { MAX_NUMERIC_CLASSES } from "../../data/measuring/findings.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { shortList } from "../../data/report.ts";
 
@@ -24,6 +26,24 @@ export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail,
 		...outside(estimate, registered),
 		...misread(estimate),
 		...lostLabels(estimate),
+		...guessedLabel(estimate),
+	];
+}
+
+/** Reports how a label of a few integers was read, because counts and class codes can look alike. */
+function guessedLabel({ plan, tallies, schema: { label } }: Estimate): string[] {
+	const tally = tallies.columns.get(plan.label ?? "");
+	if (tally === undefined || plan.labelKind !== undefined || tally.kinds.text > 0) return [];
+	const values = ["0", "1", ...tally.values.keys.keys()].filter((value) => tally.countOf([value]) > 0);
+	const areIntegers = values.every((value) => /^[+-]?\d+$/.test(value));
+	if (!areIntegers || values.length <= 2 || values.length > MAX_NUMERIC_CLASSES) return [];
+
+	const [read, other] =
+		label.kind === "number"
+			? ["a quantity", "its classes with --categories"]
+			: ["classes", "its range with --bounds"];
+	return [
+		`Label "${plan.label}" holds ${values.length} different integers, and was read as ${read}. If that is wrong, run \`althing data rm\`, and declare ${other}.`,
 	];
 }
 

@@ -15,7 +15,7 @@ import { type ColumnChoice, FILL, labelChoice, proposalText } from "../../data/d
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { ColumnTally } from "../../data/measuring/columnTally.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
-import { type Findings, ROW_NUMBER_PAIRS } from "../../data/measuring/findings.ts";
+import { type Findings, MAX_NUMERIC_CLASSES, ROW_NUMBER_PAIRS } from "../../data/measuring/findings.ts";
 import { labelOf, schemaOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration, MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { printable, quoted } from "../common/text.ts";
@@ -32,7 +32,6 @@ export interface OpenColumn {
  * and if the label may be a quantity.
  */
 const MAX_UNNAMED = { apart: 0.2, merged: 0.05, ofQuantity: 0.01 };
-const MAX_NUMERIC_CLASSES = 20;
 /** A count has at least this many values, of which the largest few are rare. */
 const COUNT = { values: 6, tail: 3, rareShare: 0.01 };
 /** A label with a larger share of numbers that are not integers is suggested as a quantity. */

@@ -36,9 +36,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	requireNewToDataset(added, compared);
 	const hasRows = ({ rows }: Related) => rows === "same" || (rows === "overlaps" && !isVouched);
 	const mayHaveRows = (one: Related) => hasRows(one) || (isAlike(one) && !isVouched);
-	// A delivery that lacks the id column gets no new budget anyway.
-	const isSuspected = ({ rows, persons }: Related) =>
-		persons === "many" || (rows === "lostIds" && added.accounts.length === 0);
+	const isSuspected = ({ rows, persons }: Related) => persons === "many" || rows === "lostIds";
 	const isOwn = ({ account }: Related) => account === accountOf(dataset);
 	const foreign = related.filter((one) => !isOwn(one) && (hasRows(one) || (isSuspected(one) && !isVouched)));
 	if (foreign.length > 0) {

@@ -46,7 +46,7 @@ export type Findings = ReadonlyMap<string, Finding>;
 type Release = (histogram: SparseHistogram, selection: Selection) => SparseHistogram;
 
 /** A numeric label with more selected values than this is treated as a quantity. */
-const MAX_NUMERIC_CLASSES = 20;
+export const MAX_NUMERIC_CLASSES = 20;
 /** A numeric label is also a quantity if its selected values cover less than this share of its numbers. */
 const MIN_CLASS_COVERAGE = 0.8;
 /**
@@ -64,8 +64,8 @@ const QUANTITY_IN_SECOND_PASS = 0.1;
 const QUANTITY = { largest: 64, filledCells: 4 };
 /** If a label's range cells reach this number and some values have no name, too many classes would be lost. */
 const MANY_CODES = 16;
-/** A count's last `values` named values get rarer, down to at most this share of its mode and this many sigmas. */
-const FADING = { values: 4, ofMode: 1 / 3, sigmas: 25 };
+/** Each of a count's last `values` named values has at most `ratio` times the records of the one two before it. The last has few. */
+const FADING = { values: 4, ratio: 0.8, lastSigmas: 18 };
 /** Text that stays below this many standard deviations in the survey is too rare to hold a category. */
 const SOME_TEXT = 2;
 /** Noise alone leaves this many standard deviations of a label unexplained once in 30,000 runs. */
@@ -285,20 +285,20 @@ function labelFinding({ survey, values, valueSigma }: Measured, wanted: Measurin
 }
 
 /**
- * Whether integers run from 0 without a gap and get rarer until the noise hides them, as counts do. Taken for classes,
+ * Whether integers run from 0 or 1 without a gap and get rarer until the noise hides them, as counts do. Taken for classes,
  * the highest counts would get the label of the most frequent one.
  */
 function fadesOut(integers: Counted, sigma: number): boolean {
 	const ascending = integers.toSorted(([one], [other]) => Number(one) - Number(other));
-	const gap = ascending.findIndex(([value], place) => Number(value) !== place);
+	const first = ascending[0]?.[0] === "1" ? 1 : 0;
+	const gap = ascending.findIndex(([value], place) => Number(value) !== first + place);
 	// Near the threshold, chance decides which values are named.
 	const counts = ascending.slice(0, gap < 0 ? undefined : gap).map(([, count]) => count);
 	if (counts.length < FADING.values) return false;
 
-	const last = Math.min(FADING.ofMode * Math.max(...counts), FADING.sigmas * sigma);
 	const tail = counts.slice(-FADING.values);
-	const falls = tail.slice(1).every((count, before) => count < tail[before]! + CLEARLY_UNEXPLAINED * sigma);
-	return falls && ascending.slice(counts.length - 1).every(([, count]) => count <= last);
+	const falls = tail.slice(2).every((count, before) => count < FADING.ratio * tail[before]!);
+	return falls && ascending.slice(counts.length - 1).every(([, count]) => count <= FADING.lastSigmas * sigma);
 }
 
 /** A label has at least two classes, so a single one that implies no other leaves some unnamed. */

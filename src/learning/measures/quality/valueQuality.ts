@@ -9,6 +9,7 @@
  * longer stand out from the noise.
  */
 
+import { clamp } from "../../../statistics/clamp.ts";
 import { squared, sum } from "../arithmetic.ts";
 import { type Estimated, standsOut, Z_95 } from "../shares.ts";
 import { faintTail } from "./faintTail.ts";
@@ -200,17 +201,39 @@ function explained(errors: Moments, gains: SignedMoments, labels: SignedMoments,
 
 	const value = Math.min(1, gained.value / total);
 	const [ofGained, ofLost] = [squared(Z_95) * gained.variance, squared(Z_95) * lost.variance];
+	const ofBoth = squared(Z_95) * opposedSampling(errors, gains, labels, records.value);
 	const within = (middle: number, reach: number) => {
 		const r2: Estimated = { value, interval: [Math.min(1, middle - reach), Math.min(1, middle + reach)] };
 		return { r2, total };
 	};
-	if (!isClear)
-		return within(value, Math.sqrt(squared(1 - value) * ofGained + squared(value) * ofLost) / total);
+	if (!isClear) {
+		const variance =
+			squared(1 - value) * ofGained + squared(value) * ofLost - 2 * value * (1 - value) * ofBoth;
+		return within(value, rootOf(variance) / total);
+	}
 
-	// (gained - r total)^2 <= z^2 ((1 - r)^2 var(gained) + r^2 var(lost)), as a r^2 - 2 b r + c <= 0.
-	const a = squared(total) - ofGained - ofLost;
-	const b = gained.value * total - ofGained;
+	// (gained - r total)^2 <= z^2 var((1 - r) gained - r lost), as a r^2 - 2 b r + c <= 0.
+	const a = squared(total) - ofGained - ofLost - 2 * ofBoth;
+	const b = gained.value * total - ofGained - ofBoth;
 	return within(b / a, rootOf(b * b - a * (squared(gained.value) - ofGained)) / a);
+}
+
+/**
+ * Returns the sampling covariance of G and E if it is negative, as for an overconfident model, whose large errors are
+ * losses. A record's terms add up to its label's squared distance. A positive covariance is left out, which is cautious.
+ */
+function opposedSampling(
+	errors: Moments,
+	gains: SignedMoments,
+	labels: SignedMoments,
+	records: number,
+): number {
+	const varianceOf = (value: number, squares: number) =>
+		withSampling({ value, variance: 0 }, squares, records).variance;
+	const ofGains = varianceOf(gains.second.value, gains.fourth);
+	const ofErrors = varianceOf(errors.second.value, errors.fourth);
+	const covariance = (varianceOf(labels.squares, labels.fourth) - ofGains - ofErrors) / 2;
+	return clamp(covariance, -Math.sqrt(ofGains * ofErrors), 0);
 }
 
 /** Adds the sampling variance of a sum, from the sum of its terms' squares. */

@@ -58,16 +58,16 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 			...row(`mean absolute error${scope}`, errorText(metrics), rounded(baselineError), "a typical label"),
 			...(metrics.meanLabel === undefined
 				? row(
-						"mean of prediction less label",
+						`mean of prediction less label${scope}`,
 						estimateText(metrics.bias, metrics.biasInterval),
 						"0",
 						"no bias",
 					)
 				: row(
-						"mean prediction",
+						`mean prediction${scope && ", extremes capped"}`,
 						estimateText(metrics.meanPrediction, metrics.meanPredictionInterval),
 						estimateText(metrics.meanLabel, metrics.meanLabelInterval),
-						"the mean label",
+						`the mean label${scope && ", capped alike"}`,
 					)),
 		];
 	const risk = ofRarerClass(metrics, label);

@@ -19,3 +19,19 @@ it.each<[string, (row: number) => string]>([
 	);
 	expect(draft).not.toContain("Ann Smith");
 });
+
+it.each([
+	["warns if only text stands above text", {}, 1],
+	["does not warn if the operator names a column", { label: "diagnosis" }, 0],
+])("%s", async (_, options, warnings) => {
+	const rows = Array.from(
+		{ length: 60 },
+		(_, row) => `${["flu", "gout"][row % 2]},${["Bonn", "Ulm", "Kiel"][row % 3]}`,
+	);
+	const notes: string[] = [];
+	const out = { ...createOutput(true, process), note: (text: string) => notes.push(text) };
+
+	await describeFile(files.saved(["diagnosis,town", ...rows].join("\n")), options, out);
+
+	expect(notes.filter((note) => note.includes("taken for the header"))).toHaveLength(warnings);
+});

@@ -102,6 +102,13 @@ describe("known records get no new budget", () => {
 		expect(site.datasets.require("own").account).toBeUndefined();
 	});
 
+	it("as a delivery to another dataset, without ids", async () => {
+		const [known, other] = [cohort(600), cohort(600)];
+		await add(await file(csv(known.patients, FULL)), known.schema);
+		const name = await add(await file(csv(other.patients, FULL)), other.schema);
+		expect(await outcome(name, csv(known.patients.slice(300), BARE))).toBe("data.several_budgets");
+	});
+
 	it("if the earlier delivery is the one without ids", async () => {
 		const { patients, schema } = cohort(900);
 		const name = await add(await file(csv(patients.slice(0, 300), FULL)), schema);

@@ -138,6 +138,8 @@ describe("a label of integers", () => {
 
 	it.each([
 		["is a quantity if it fades out like a count", visits, undefined, "number"],
+		["is a quantity if it fades out from 1", [0, 2500, 1250, 625, 312, 156, 78, 39, 20], undefined, "number"],
+		["holds classes if the rarer ones are alike", [4000, 240, 260, 250, 250], undefined, "class"],
 		["holds classes if the model needs them", [2500, 1200, 700, 400, 200], "class", "class"],
 		["is a quantity if the model needs one", [2500, 2500], "number", "number"],
 		["holds classes if they are equally common", new Array(10).fill(500), undefined, "class"],

@@ -76,6 +76,18 @@ it.each([
 	}
 });
 
+it("covers the R² of an overconfident model", { tags: "slow" }, () => {
+	const overconfident: Draw = () => {
+		const label = Math.sqrt(12) * (random() - 0.5);
+		return [label + 0.75 * normal(), label];
+	};
+	const covers = () => {
+		const [low, high] = shown(drawn(0, 1000, overconfident), { width: 64, multiplier: 0 }).r2Interval!;
+		return low <= 1 - 0.75 ** 2 && 1 - 0.75 ** 2 <= high;
+	};
+	expect(shareOf(500, covers)).toBeGreaterThan(0.91);
+});
+
 it("keeps R² narrow for a label without a tail", () => {
 	const isNarrow = () => (shown(drawn(0, 1000, ordinary), { width: 12 }).r2Interval?.[0] ?? 0) > 0.5;
 	expect(shareOf(60, isNarrow)).toBeGreaterThan(0.85);
@@ -88,7 +100,7 @@ it("states the caps beside a regression's figures, unless there is no noise", ()
 	expect(measures(noisy)).toEqual([
 		"R², errors capped at 4",
 		"mean absolute error, errors capped at 4",
-		"mean prediction",
+		"mean prediction, extremes capped",
 	]);
 	expect(scoreText(noisy)).toMatch(/errors capped at 4$/);
 	expect(intervalNote({ ...noisy, gainCap: 8 }, { hasNoise: true })).toMatch(
