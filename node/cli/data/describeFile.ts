@@ -62,6 +62,12 @@ export async function describeFile(
 	const { label, person, output, force = false, embedded = [], columns } = options;
 	const { columns: all, cells, hasHeader, warnings } = await lookAt(path, options);
 	for (const warning of warnings) out.note(`warning: ${warning}`);
+	// Nothing then tells a header from a record, whose cells would be published as column names.
+	const isAllText = all.every(({ kind }) => kind === "category" || kind === "names");
+	if (hasHeader && isAllText && (label ?? person ?? options.headerLine ?? embedded[0]) === undefined)
+		out.note(
+			"warning: Every column holds text, so the first row was taken for the header. If it is a record, add a header to the file: a schema's column names are public.",
+		);
 	const names = embedded.map(({ name }) => name);
 	const looks = all.filter(({ name }) => !names.includes(name));
 	const absent = [label, person, ...names, ...(columns ?? [])].find(
@@ -89,9 +95,12 @@ export async function describeFile(
 		? await askingOnTerminal((ask) => askSchema(name, looks, ask, options, declaredFor), "cancel")
 		: unasked();
 	const copied = copiedColumns(options);
+	const exception = copied.some((column) => column === choice.label.column)
+		? `, except those of the label "${choice.label.column}"`
+		: "";
 	if (copied.length > 0)
 		out.note(
-			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} of the inspected rows are left out.`,
+			`warning: ${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} of the inspected rows are left out${exception}.`,
 		);
 	if (choice.person === undefined)
 		for (const look of looks) if (look.isRepeatedId) out.note(`warning: ${repeatedIdWarning(look.name)}`);
