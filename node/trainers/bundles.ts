@@ -16,6 +16,9 @@ import { type IsolationOptions, testedPython } from "./isolation.ts";
 import { SANDBOXES_FOLDER, Sandbox, unpack } from "./sandbox.ts";
 import { TrainerLog } from "./trainerLog.ts";
 
+/** The files that declare a bundle's requirements. */
+const DECLARATIONS = ["requirements.txt", "pyproject.toml"];
+
 export interface BundlesOptions extends Omit<IsolationOptions, "config"> {
 	/** Undefined unless the operator has enabled bundles. */
 	readonly config: BundlesConfig | undefined;
@@ -86,7 +89,9 @@ export class Bundles {
 	async requireRunnable(name: string, bundle: Bundle): Promise<void> {
 		const isolation = this.#isolationFor(name);
 		await this.#inTurn(async () => {
-			const folder = await unpack(isolation.directory, bundle);
+			// Code that is not there cannot run, whatever the operator's environment puts on Python's path.
+			const files = bundle.files.filter(({ path }) => DECLARATIONS.includes(path));
+			const folder = await unpack(isolation.directory, { files });
 			await testedPython(isolation, name, folder).finally(() => rm(folder, { recursive: true, force: true }));
 		});
 	}

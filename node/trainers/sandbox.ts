@@ -55,7 +55,7 @@ interface Running {
 }
 
 /** Writes a bundle's files into a new folder, which the caller removes. */
-export async function unpack(directory: string, { files }: Bundle): Promise<string> {
+export async function unpack(directory: string, { files }: Pick<Bundle, "files">): Promise<string> {
 	await mkdir(join(directory, SANDBOXES_FOLDER), { recursive: true, mode: 0o700 });
 	const folder = await mkdtemp(join(directory, SANDBOXES_FOLDER, "/"));
 	for (const { path, text } of files) {
@@ -150,9 +150,7 @@ export class Sandbox extends Attachments {
 		);
 		clearTimeout(this.#restart);
 
-		const isFinishing = mayFinish && this.#isFinishing;
-		if (!isFinishing) this.close();
-		this.stopProcess(name, isFinishing ? GRACE_MS : 0);
+		this.stopProcess(name, mayFinish && this.#isFinishing ? GRACE_MS : 0);
 		await this.#running?.then(
 			({ ended }) => ended,
 			() => {},

@@ -1,6 +1,8 @@
 /** The output of a trainer's isolated processes. It may reveal records, so only the operator reads it. */
-import { appendFile, readFile, rename, stat } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { appendFile, rename, stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
+import { text as textOf } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { visibleText } from "./bundle.ts";
 
@@ -34,15 +36,20 @@ export class TrainerLog {
 		return written;
 	}
 
-	/** Returns all that is kept, oldest first. */
+	/** Returns the end of the output. */
 	async read(): Promise<string> {
 		await this.#written;
-		const parts = [`${this.#path}.1`, this.#path].map((path) =>
-			readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
-				if (error.code === "ENOENT") return "";
-				throw error;
-			}),
-		);
-		return (await Promise.all(parts)).join("");
+		return (await Promise.all([`${this.#path}.1`, this.#path].map(endOf))).join("");
+	}
+}
+
+/** A process that the operator added writes its log itself, without a limit. */
+async function endOf(path: string): Promise<string> {
+	try {
+		const { size } = await stat(path);
+		return await textOf(createReadStream(path, { start: Math.max(0, size - MAX_LOG_BYTES) }));
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code === "ENOENT") return "";
+		throw error;
 	}
 }

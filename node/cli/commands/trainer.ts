@@ -87,7 +87,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 	bind(
 		trainer
 			.command("log <name>")
-			.description("show the output of the processes that the node started for a trainer"),
+			.description("show the latest output of the processes that the node started for a trainer"),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("trainer.log", { name }), ({ text }) =>
 				text

@@ -103,7 +103,7 @@ export const trainerMethods = [
 	}),
 	defineMethod({
 		name: "trainer.log",
-		summary: "Show the output of the processes that the node started for a trainer",
+		summary: "Show the latest output of the processes that the node started for a trainer",
 		// Admin only, because the output may reveal records.
 		roles: [],
 		params: named,

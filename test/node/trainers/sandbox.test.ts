@@ -239,7 +239,9 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 			"sitecustomize.py": "raise SystemExit(1)",
 			"json.py": "raise SystemExit(1)",
 		};
-		await expect(receive({}, files)).rejects.toMatchObject({
+		await expect(
+			receive({ environment: { PYTHONPATH: `/althing/code:${SDK}` } }, files),
+		).rejects.toMatchObject({
 			code: "trainer.unmet_requirements",
 			message: expect.stringContaining(
 				": numpy<1; -r more.txt (only names and versions can be checked); absent-package.",
