@@ -187,12 +187,12 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 
 		await admit(own, (await own.call("job.submit", submission).catch((thrown) => thrown)).facts.request);
 		const { id: job } = await own.call("job.submit", submission);
-		await own.untilEvent("job.approval_wanted", (event) => event.job === job);
-		const others = takers
-			.slice(1)
-			.map(async (node) => admit(node, (await requestAt(node, job)).code!.request!));
-		await Promise.all(others);
-		await Promise.all(takers.map((node) => node.call("job.approve", { job })));
+		await Promise.all(
+			takers.slice(1).map(async (node) => {
+				await admit(node, (await requestAt(node, job)).code!.request!);
+				await node.call("job.approve", { job });
+			}),
+		);
 
 		const { finalEvaluation } = await own.untilCompleted(job);
 		expect(finalEvaluation?.namedMetrics?.find(({ name }) => name === "accuracy")?.value).toBeGreaterThan(
