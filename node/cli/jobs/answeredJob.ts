@@ -52,7 +52,9 @@ export async function watchToAnswer(
 	const { out } = session;
 	const client = await session.client();
 	const { watchJob } = await import("./watch.ts");
-	const code = await watchJob(session, job, timeoutSeconds).finally(noteWaits(client, job, out));
+	// Scripts may treat any output on stderr as a failure.
+	const stopNoting = process.stderr.isTTY ? noteWaits(client, job, out) : undefined;
+	const code = await watchJob(session, job, timeoutSeconds).finally(stopNoting);
 	if (code !== exitCodes.ok || out.json) return code;
 
 	// The job has completed, even if the node has stopped since.
