@@ -6,6 +6,7 @@ import { importSafetensors } from "../src/learning/formats/safetensors.ts";
 import {
 	accuracyText,
 	informative,
+	namedText,
 	type ShownMetrics,
 } from "../src/techniques/training/evaluation/metricText.ts";
 import type { TreeJob } from "../src/techniques/trees/job/treeJob.ts";
@@ -32,7 +33,7 @@ export interface Outcome {
 	}[];
 	readonly parameters: number;
 	/** The quality on the global test set or, for a custom trainer, on the organizations' test sets. */
-	readonly privateModel: Partial<Quality> & Pick<ShownMetrics, "accuracyInterval">;
+	readonly privateModel: Partial<Quality> & Pick<ShownMetrics, "accuracyInterval" | "namedMetrics">;
 	/**
 	 * The baseline: the same model trained on the pooled records without privacy, and evaluated on the same
 	 * test set.
@@ -160,6 +161,7 @@ async function reportedQuality({ client }: Daemon, job: string): Promise<JudgedM
 		evaluationLoss: loss,
 		accuracy,
 		accuracyInterval,
+		namedMetrics,
 	} = informative(await client.call("model.show", { job }));
 	return {
 		parameters: parameterCount,
@@ -167,6 +169,7 @@ async function reportedQuality({ client }: Daemon, job: string): Promise<JudgedM
 			...(loss === undefined ? {} : { loss }),
 			...(accuracy === undefined ? {} : { accuracy }),
 			...(accuracyInterval === undefined ? {} : { accuracyInterval }),
+			...(namedMetrics === undefined ? {} : { namedMetrics }),
 		},
 	};
 }
@@ -274,6 +277,7 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 		...(pooledModel === undefined
 			? [
 					`  ${ownQuality(privateModel)}`,
+					...(privateModel.namedMetrics ? [`  metrics       ${namedText(privateModel)}`] : []),
 					`                (on the organizations' test sets${isPrivate ? ", measured with noise" : ""})`,
 				]
 			: [
