@@ -21,6 +21,11 @@ data: { set: stays, where: age >= 40 }
 privacy: { mechanism: none }
 analyses: [{ kind: cox, formula: "Surv(days, died) ~ age" }]
 `;
+const QUERY = `name: count
+technique: query
+data: { set: stays }
+query: { kind: count, privacy: { epsilon: 2, delta: 1.0e-6 } }
+`;
 
 let folder: string;
 /** The commands' temporary folder. */
@@ -152,6 +157,26 @@ describe("a real federation", () => {
 			privacy: { epsilon: 1 },
 		};
 		await expect(node!.call("job.submit", { spec })).rejects.toMatchObject(refusal);
+	});
+
+	it("lends a member's published schema to the rehearsal of a query", SLOW, async () => {
+		const [own, other] = [fleet.node(0), fleet.node(1)];
+		const description = { name: "stays", features, ignore: ["id", "site", "days", "died"] };
+		await other.call("data.add", { name: "stays", path: join(folder, "stays.csv"), description });
+		await other.call("data.publish", { name: "stays" });
+		await expect
+			.poll(async () => (await own.call("data.offers", {})).datasets, { timeout: 60_000 })
+			.toHaveLength(1);
+		await writeFile(join(folder, "query.yaml"), QUERY);
+
+		const { code, stdout, stderr } = await althing(
+			...["--data-dir", own.directory, ..."job rehearse query.yaml --rows 200 --out mock.csv".split(" ")],
+		);
+		expect(code, stderr).toBe(0);
+		expect(stderr).toContain(`${other.organization} publishes`);
+		expect(stdout).toMatch(/^MOCK RESULT.*\b(?:5[5-9]|6[0-4])\d\b/s);
+		expect(await readFile(join(folder, "mock.csv"), "utf8")).toMatch(/^.*,mock\r\n(?:.*,true\r\n)+$/);
+		expect((await other.call("job.list", {})).jobs).toEqual([]);
 	});
 
 	it("refuses a rehearsal as it refuses the submission", SLOW, async () => {

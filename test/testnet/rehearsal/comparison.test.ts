@@ -47,7 +47,7 @@ describe("a baseline", () => {
 		expect(score).toBeGreaterThan(0.85);
 	});
 
-	it.each([1, 30])("is at chance level on %i records of one class", async (rows) => {
+	it.each([1, 30, 500])("is at chance level on %i records of one class", { tags: "slow" }, async (rows) => {
 		expect(
 			(
 				await fitted(
