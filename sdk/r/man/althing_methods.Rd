@@ -355,7 +355,7 @@ error of the class that is named here.
     \code{request}: text.
     Roles: admin, privacy_officer.
     Errors: \code{inbox.not_found}.}
-  \item{\code{node$trainer$log(name)}}{Show the output of the processes that the node started for a trainer.
+  \item{\code{node$trainer$log(name)}}{Show the latest output of the processes that the node started for a trainer.
     \code{name}: text.
     Roles: admin.
     Errors: \code{trainer.not_found}.}

@@ -2838,7 +2838,7 @@ class TrainerMethods(Group):
         return self._call("trainer.reject", {"request": request})
 
     def log(self, *, name: str) -> TrainerLogResult:
-        """Show the output of the processes that the node started for a trainer.
+        """Show the latest output of the processes that the node started for a trainer.
 
         Roles: admin.
         Errors: trainer.not_found.

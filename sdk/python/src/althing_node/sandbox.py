@@ -15,9 +15,9 @@ import re
 import socket
 import struct
 import sys
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from types import ModuleType
-from typing import Iterator, Sequence
 
 _NAMESPACES = {"net": "network", "pid": "processes", "ipc": "shared memory", "mnt": "files"}
 # File systems that end with the sandbox.
