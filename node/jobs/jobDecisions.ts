@@ -86,21 +86,28 @@ export class JobDecisions {
 		if (job.paused) return;
 
 		this.#beingJudged.add(job);
-		const judged = await this.#applyPolicy(job).catch((error: unknown) => this.#refusalFor(job, error));
-		this.#beingJudged.delete(job);
+		const needsPerson = await this.#answerByPolicy(job).finally(() => this.#beingJudged.delete(job));
 
-		const verdict = this.#recounted(job, judged);
-		// A person decided, or the node began to stop, while the job was being planned.
-		if (job.agreement.ownResponse !== undefined || job.paused) return;
-		if (verdict.decision === "accept")
-			await this.#accept(job, verdict, "within our policy", { by: "policy" });
-		else if (verdict.decision === "refuse")
-			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
-		else if (job.agreement.isOpen) {
+		if (needsPerson) {
 			const { name } = job.spec;
 			const data = { message: `job ${name} is waiting for approval`, name };
 			this.#options.publish({ type: "job.approval_wanted", job: job.jobId, data });
 		}
+	}
+
+	/** @returns whether the policy has left the decision to a person */
+	async #answerByPolicy(job: JobRuntime): Promise<boolean> {
+		const judged = await this.#applyPolicy(job).catch((error: unknown) => this.#refusalFor(job, error));
+
+		const verdict = this.#recounted(job, judged);
+		// A person decided, or the node began to stop, while the job was being planned.
+		if (job.agreement.ownResponse !== undefined || job.paused) return false;
+		if (verdict.decision === "accept")
+			await this.#accept(job, verdict, "within our policy", { by: "policy" });
+		else if (verdict.decision === "refuse")
+			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
+		else return job.agreement.isOpen;
+		return false;
 	}
 
 	async #applyPolicy(job: JobRuntime): Promise<Verdict> {

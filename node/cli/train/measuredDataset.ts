@@ -27,6 +27,7 @@ import {
 	charging,
 	check,
 	checkRequest,
+	confirmRows,
 	isBySize,
 	type Prepared,
 	READING,
@@ -143,6 +144,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 		...(options.encoding && { encoding: options.encoding }),
 		formats: formatsFor(schema, tallies),
 	});
+	await confirmRows(run, added);
 	if (!isMeasured) await beforeUse();
 	run.warnings.push(
 		...rowWarnings(added),

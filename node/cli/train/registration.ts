@@ -31,7 +31,7 @@ import {
 	requireSamePersons,
 	reuseWarnings,
 } from "./reuse.ts";
-import { check, checkRequest, isBySize, type Prepared, type Run, rowWarnings } from "./run.ts";
+import { check, checkRequest, confirmRows, isBySize, type Prepared, type Run, rowWarnings } from "./run.ts";
 import { sharesOf } from "./trainingJob.ts";
 
 /**
@@ -68,6 +68,7 @@ export async function prepare(asked: Run): Promise<Prepared> {
 			...measuredClassWarnings(schema, options),
 			...rowWarnings(detail),
 		);
+		await confirmRows(run, detail);
 		const reused = await opened(run, detail, schema);
 		await stateGrounds(reused.dataset);
 		return reused;
@@ -145,6 +146,7 @@ async function addDescribed(
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
 		run.warnings.push(...(added.warnings ?? []));
+		await confirmRows(run, added);
 		return opened(run, added, datasetSchemaShape.parse(added.records));
 	};
 	if (options.stream) return add(true);

@@ -1,4 +1,5 @@
 /** State shared by the steps of `althing train`, and the node's check of a job before any charge. */
+
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { decimal } from "../../../src/privacy/budget/account.ts";
@@ -6,6 +7,8 @@ import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import type { Output } from "../common/output.ts";
+import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
+import { printable } from "../common/text.ts";
 import { cardText } from "./cardText.ts";
 import type { Allowance } from "./ledgerFit.ts";
 import type { TrainOptions } from "./options.ts";
@@ -160,4 +163,24 @@ export function rowWarnings({ summary }: DatasetDetail): string[] {
 	return (summary?.rowWarnings ?? [])
 		.filter(({ kind }) => kind !== "repeatedKey")
 		.map(({ message }) => message);
+}
+
+/**
+ * Warns of totals and repeated records before the training is paid for, because they weaken its guarantee. At a terminal,
+ * the operator must agree to go on.
+ * @throws AlthingError `train.cancelled`
+ */
+export async function confirmRows({ out }: Run, { summary }: DatasetDetail): Promise<void> {
+	const doubts = (summary?.rowWarnings ?? []).filter(
+		({ kind }) => kind === "totals" || kind === "repeatedRecords",
+	);
+	for (const { message } of doubts) out.note(`warning: ${printable(message)}`);
+	if (doubts.length === 0 || !isInteractive(out)) return;
+
+	const answer = await askingOnTerminal((ask) => ask("Train on these rows anyway? [y/N] "), "cancel");
+	if (!/^y(?:es)?$/i.test(answer.trim()))
+		throw new AlthingError(
+			"train.cancelled",
+			"Nothing was trained. Correct the files, and run the command again.",
+		);
 }

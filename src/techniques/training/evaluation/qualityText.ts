@@ -238,7 +238,7 @@ function regressionVerdict(metrics: ShownMetrics): string | undefined {
 
 function extremeVerdict({ extremeError }: ShownMetrics): string | undefined {
 	if (extremeError === undefined) return undefined;
-	return `A few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, though noise can also look like this. Without the cap, they would lower R² by a third or more. \`althing model evaluate\` measures it exactly on your own test set.`;
+	return `A few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, though noise can also look like this. Without the cap, they would lower R² by a third or more. \`althing model evaluate\` measures it exactly on this node's test records.`;
 }
 
 function biasVerdict({ bias, biasInterval, meanError }: ShownMetrics): string | undefined {

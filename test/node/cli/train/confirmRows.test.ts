@@ -1,0 +1,28 @@
+import { expect, it, vi } from "vitest";
+import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
+import { confirmRows } from "../../../../node/cli/train/run.ts";
+
+vi.mock("../../../../node/cli/common/prompt.ts");
+
+/** @param answer the operator's, if there is a terminal */
+async function notesOn(kind: string, answer?: string) {
+	vi.mocked(isInteractive).mockReturnValue(answer !== undefined);
+	vi.mocked(askingOnTerminal).mockResolvedValue(answer);
+	const notes: string[] = [];
+	const run = { out: { note: (text: string) => notes.push(text) } };
+	await confirmRows(run as never, { summary: { rowWarnings: [{ kind, message: "Look." }] } } as never);
+	return notes;
+}
+
+it.each(["totals", "repeatedRecords"])(
+	"warns of %s before training, and asks at a terminal",
+	async (kind) => {
+		expect(await notesOn(kind)).toEqual(["warning: Look."]);
+		expect(await notesOn(kind, "y")).toEqual(["warning: Look."]);
+		await expect(notesOn(kind, "")).rejects.toMatchObject({ code: "train.cancelled" });
+	},
+);
+
+it("does not ask about a footnote", async () => {
+	expect(await notesOn("notes", "")).toEqual([]);
+});
