@@ -23,6 +23,17 @@ const SYSTEM = ["/usr", "/bin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.
 const DEVICES = ["null", "zero", "full", "random", "urandom"];
 const NAMESPACES = ["net", "pid", "ipc", "mnt"];
 const TEST_MS = 50_000;
+/**
+ * Starts a command with only its standard streams open. LevelDB lets children inherit the store's files, and neither
+ * Node.js nor bubblewrap closes them. Without `--norc`, Bash reads ~/.bashrc if its input is a socket.
+ */
+const WITHOUT_OPEN_FILES = [
+	"bash",
+	"--norc",
+	"-c",
+	'cd /proc/self/fd && for fd in *; do ((fd < 3)) || exec {fd}>&-; done && cd / && exec "$@"',
+	"bash",
+];
 
 const findingsSchema = z.strictObject({ leaks: z.array(z.string()), unmet: z.array(z.string()) });
 
@@ -75,7 +86,15 @@ export async function testedPython(
 		ALTHING_DATA_DIR: BUNDLE_INSIDE,
 		ALTHING_RECORDS: recordsInside,
 	}).map(([key, value]) => `${key}=${value}`);
-	const python = [...tool, "/usr/bin/env", "-C", SCRATCH, ...environment, config.python];
+	const python = [
+		...WITHOUT_OPEN_FILES,
+		...tool,
+		"/usr/bin/env",
+		"-C",
+		SCRATCH,
+		...environment,
+		config.python,
+	];
 
 	await requireIsolated(options, python);
 	return python;
@@ -182,7 +201,7 @@ async function requireIsolated(options: IsolationOptions, python: readonly strin
 	} catch (cause) {
 		const advice = /No module named '?althing_node/.test(`${cause}`)
 			? "Python's environment lacks althing-node. Install the package of this release there"
-			: `${tool} does not start. Use Linux with bubblewrap 0.8 or later and user namespaces, or set bundles.container in node.yaml`;
+			: `${tool} does not start. Use Linux with Bash, bubblewrap 0.8 or later and user namespaces, or set bundles.container in node.yaml`;
 		throw noIsolation(options, advice, { err: cause });
 	}
 

@@ -142,6 +142,26 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		);
 	});
 
+	it.each([
+		["bubblewrap", {}],
+		["a container command", container({})],
+	])("inherits none of the store's open files under %s", async (_, settings) => {
+		await open(settings);
+		await approve();
+		const run = await started("one");
+
+		const files = await run("subprocess.getoutput('readlink /proc/[12]/fd/*')");
+		expect(files).toContain("/dev/null");
+		expect(files).not.toContain(directory);
+	});
+
+	it("is refused under a container command that leaves a file open", async () => {
+		const opening = ["sh", "-c", 'exec "$@" 9<"$0"', join(directory, "admin.token")];
+		await expect(receive({ container: [...opening, ...container({}).container] })).rejects.toThrow(
+			"the code inherits an open file",
+		);
+	});
+
 	it("shares neither its scratch folder nor its credential with another job", async () => {
 		await open();
 		await approve();

@@ -44,6 +44,8 @@ def leaks(namespaces: Sequence[str], secrets: Sequence[str], scratch_bytes: int)
         yield "the code has a network"
     if not re.search(r"^CapEff:\s*0+$", Path("/proc/self/status").read_text(), re.MULTILINE):
         yield "the code has capabilities"
+    if any(int(number) > 2 and _is_inherited(int(number)) for number in os.listdir("/proc/self/fd")):
+        yield "the code inherits an open file"
 
     mounts = {path: kind for path, kind in _mounts().items() if os.path.exists(path)}
     if any(f"{status.st_dev}:{status.st_ino}" in secrets for status in map(os.stat, mounts)):
@@ -120,6 +122,11 @@ def _mounts() -> dict[str, str]:
         path = re.sub(r"\\([0-7]{3})", lambda escape: chr(int(escape[1], 8)), fields[4])
         mounts[path] = fields[fields.index("-") + 1]
     return mounts
+
+
+def _is_inherited(descriptor: int) -> bool:
+    """What Python opens itself is not inheritable (PEP 446). The descriptor that listed the others is closed by now."""
+    return os.path.lexists(f"/proc/self/fd/{descriptor}") and os.get_inheritable(descriptor)
 
 
 def _is_writable(path: str) -> bool:
