@@ -252,6 +252,15 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		);
 	});
 
+	it("is refused with a pyproject.toml that is costly to parse", async () => {
+		const project = (dots: number, sizeBytes: number) => ({
+			"pyproject.toml": `${"a.".repeat(dots)}a = 1\n`.padEnd(sizeBytes, "#"),
+		});
+		await expect(receive({}, project(100, 2 ** 16))).resolves.toMatchObject({ name: "ward" });
+		for (const files of [project(101, 0), project(0, 2 ** 16 + 1)])
+			await expect(receive({}, files)).rejects.toThrow("more than 64 KiB, or 100 dots");
+	});
+
 	it("has its requirements checked without being run", async () => {
 		const files = {
 			"requirements.txt": "numpy>=1.0  # met\nnumpy<1\nabsent; sys_platform == 'win32'\n-r more.txt\n",

@@ -26,6 +26,9 @@ _SIOCGIFFLAGS = 0x8913
 _IFF_UP = 1
 _MAX_REQUIREMENTS = 200
 _MAX_LINE_LENGTH = 200
+# The parser's time and memory grow with the square of a key's depth, and nobody has approved the file yet.
+_MAX_PROJECT_KIB = 64
+_MAX_DOTS_PER_LINE = 100
 # A refusal's reason is short.
 _MAX_NAMED = 3
 
@@ -66,6 +69,8 @@ def leaks(namespaces: Sequence[str], secrets: Sequence[str], scratch_bytes: int)
 def unmet(folder: Path) -> list[str]:
     """Returns the first few requirements of the code in `folder` that this environment does not meet."""
     try:
+        if _is_too_large(folder / "pyproject.toml"):
+            return [f"pyproject.toml has more than {_MAX_PROJECT_KIB} KiB, or {_MAX_DOTS_PER_LINE} dots in a line"]
         lines = _declared(folder)
         if len(lines) > _MAX_REQUIREMENTS:
             return [f"there are more than {_MAX_REQUIREMENTS}"]
@@ -75,6 +80,12 @@ def unmet(folder: Path) -> list[str]:
     except (ValueError, TypeError, AttributeError, RecursionError, OSError):
         return ["requirements.txt or pyproject.toml cannot be read"]
     return found if len(found) <= _MAX_NAMED else [*found[:_MAX_NAMED], f"and {len(found) - _MAX_NAMED} more"]
+
+
+def _is_too_large(project: Path) -> bool:
+    text = project.read_bytes() if project.exists() else b""
+    dots = max(line.count(b".") for line in text.split(b"\n"))
+    return len(text) > _MAX_PROJECT_KIB * 1024 or dots > _MAX_DOTS_PER_LINE
 
 
 def _declared(folder: Path) -> list[str]:
