@@ -52,6 +52,10 @@ export function unpackMessage(body: Uint8Array): TrainerMessage {
 	const header = headerSchema.safeParse(jsonOf(view.toString("utf8", 8, dataAt)));
 	if (!header.success) throw badMessage(`its header is not valid (${header.error.issues[0]?.message})`);
 	const { __metadata__: texts, ...tensors } = header.data;
+	// Unaligned arrays are copied, so a small message could otherwise name the same bytes until memory runs out.
+	const arrayBytes = Object.values(tensors).reduce((sum, { shape }) => sum + 4 * sizeOf(shape), 0);
+	if (dataAt + arrayBytes > body.length) throw badMessage("its arrays overlap or are truncated");
+
 	const arrays = Object.entries(tensors).map(
 		([
 			name,

@@ -537,6 +537,14 @@ describe("messages and code", () => {
 			expect(() => unpackMessage(cut)).toThrow(expect.objectContaining({ code: "trainer.bad_message" }));
 	});
 
+	it("are refused if their arrays are larger than their data", () => {
+		const array = { dtype: "F32", shape: [1], data_offsets: [0, 4] };
+		const header = Buffer.from(JSON.stringify({ a: array, b: array }));
+		const body = Buffer.concat([Buffer.alloc(8), header, Buffer.alloc(4)]);
+		body.writeUInt32LE(header.length);
+		expect(() => unpackMessage(body)).toThrow("its arrays overlap");
+	});
+
 	it("hash to the same wherever the folder is, to another when a file changes, and links are refused", async () => {
 		await mkdir(join(folder, "net"));
 		await writeFile(join(folder, "net", "model.py"), "a = 1");
