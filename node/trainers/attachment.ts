@@ -13,6 +13,8 @@ import type { HeldRecords } from "./heldRecords.ts";
 const SILENCE_MS = 60_000;
 /** How long a process may take to reattach after the node restarts. */
 const BACK_MS = 60_000;
+/** The round of a job that is known only because the process says that it has worked on it. */
+const ONLY_STATED = -1;
 
 /** The facts that a process declares when it attaches. */
 export interface Attached {
@@ -119,8 +121,11 @@ export class Attachment {
 			this.#open = undefined;
 		}
 		this.#attached = attached;
+		// Otherwise a process could fill the node's memory by attaching again and again.
+		for (const [jobId, { round }] of this.#rounds) if (round === ONLY_STATED) this.#rounds.delete(jobId);
 		for (const jobId of attached.jobs ?? [])
-			if (!this.#rounds.has(jobId)) this.#rounds.set(jobId, { round: -1, questions: new AbortController() });
+			if (!this.#rounds.has(jobId))
+				this.#rounds.set(jobId, { round: ONLY_STATED, questions: new AbortController() });
 		this.#tell();
 		this.#heard();
 	}

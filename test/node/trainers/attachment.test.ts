@@ -33,6 +33,16 @@ describe("an attached process", async () => {
 		expect(attachment.progress("second", asked!.id)).toBe(false);
 	});
 
+	it("replaces the jobs that an earlier attachment stated", async () => {
+		const attachment = new Attachment("ward");
+		attachment.attach({ session: "first", ...about, jobs: ["old"] });
+		attachment.attach({ session: "second", ...about, jobs: ["new"] });
+		const parameters = vi.fn(() => Promise.reject(new Error("asked")));
+
+		await attachment.finish("old", parameters);
+		await expect(attachment.finish("new", parameters)).rejects.toThrow("asked");
+	});
+
 	it("is waited for by the latest round of a job, and not taken for there when it has left", async () => {
 		const attachment = new Attachment("ward");
 		attachment.attach({ session: "first", ...about });
