@@ -47,7 +47,7 @@ export function servicesOf(
 	const status = async () => statusOf(node, federation, jobs);
 	const resources = new Resources({ directory, pool, budgets, federation, threads: config.training.threads });
 	const forecasts = new Forecasts({ store, datasets, jobs, thread: forecastThread });
-	const registers = new Registers({ store, datasets, jobs, policy: config.policy });
+	const registers = new Registers({ store, datasets, jobs, trainers, policy: config.policy });
 	declareState(node.registry, {
 		store,
 		budgets,

@@ -1,5 +1,6 @@
 /** Code that travels with jobs: which of it this node takes, its review, and the sandboxes that run it. */
-import { mkdir, rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -163,6 +164,17 @@ export class Bundles {
 		const log = this.#logs.get(name) ?? new TrainerLog(path);
 		this.#logs.set(name, log);
 		return log;
+	}
+
+	/** Deletes the output of all trainers, also of removed ones. Stops first the processes that serve no job. */
+	async eraseLogs(): Promise<void> {
+		const serving = new Set(this.#byJob.values());
+		await Promise.all([...this.#sandboxes].filter((one) => !serving.has(one)).map((one) => this.#end(one)));
+
+		const folder = join(this.#options.directory, TRAINERS_FOLDER);
+		const files = existsSync(folder) ? await readdir(folder) : [];
+		for (const name of files.flatMap((file) => /^(.+)\.log(\.1)?$/.exec(file)?.[1] ?? []))
+			await this.logOf(name).erase();
 	}
 
 	/** @throws AlthingError `policy.bundles`, `rpc.stopping` */

@@ -1,6 +1,6 @@
 /** The output of a trainer's isolated processes. It may reveal records, so only the operator reads it. */
 import { createReadStream } from "node:fs";
-import { appendFile, rename, stat } from "node:fs/promises";
+import { appendFile, rename, rm, stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -28,18 +28,28 @@ export class TrainerLog {
 	}
 
 	write(text: string): Promise<void> {
-		const written = this.#written.then(async () => {
+		return this.#inTurn(async () => {
 			await appendFile(this.#path, text, { mode: 0o600 });
 			if ((await stat(this.#path)).size >= MAX_LOG_BYTES) await rename(this.#path, `${this.#path}.1`);
 		});
-		this.#written = written.catch(() => {});
-		return written;
+	}
+
+	erase(): Promise<void> {
+		return this.#inTurn(async () => {
+			for (const path of [`${this.#path}.1`, this.#path]) await rm(path, { force: true });
+		});
 	}
 
 	/** Returns the end of the output. */
 	async read(): Promise<string> {
 		await this.#written;
 		return (await Promise.all([`${this.#path}.1`, this.#path].map(endOf))).join("");
+	}
+
+	#inTurn(change: () => Promise<void>): Promise<void> {
+		const written = this.#written.then(change);
+		this.#written = written.catch(() => {});
+		return written;
 	}
 }
 

@@ -184,6 +184,10 @@ export class Trainers implements TrainerService {
 		return { text: await this.#bundles.logOf(name).read() };
 	}
 
+	eraseLogs(): Promise<void> {
+		return this.#bundles.eraseLogs();
+	}
+
 	#bundledView(name: string): TrainerView | undefined {
 		const latest = this.#bundles.versions.latest(name);
 		if (latest === undefined) return undefined;

@@ -199,4 +199,11 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 			0.8,
 		);
 	});
+
+	it("has its output deleted when its dataset is erased", async () => {
+		const node = fleet.node(1);
+		expect(await logOf(node)).toContain("weights");
+		expect(await althing(node, "compliance", "erase", "digits")).toMatchObject({ code: 0 });
+		expect(await logOf(node)).toBe("");
+	});
 });

@@ -11,12 +11,14 @@ import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { Collection, Store } from "../../store/index.ts";
+import type { Trainers } from "../../trainers/trainers.ts";
 import { completedDescent } from "./descent.ts";
 
 export interface ErasuresOptions {
 	readonly store: Store;
 	readonly datasets: Pick<Datasets, "get" | "latest" | "list" | "remove" | "eraseSamples">;
 	readonly jobs: Pick<AllJobs, "abort" | "show" | "submit" | "using">;
+	readonly trainers: Pick<Trainers, "eraseLogs">;
 }
 
 /** A retraining that passed every check and is about to be proposed. Without `start` it starts from random parameters. */
@@ -57,7 +59,7 @@ export class Erasures {
 		context: CallContext,
 		shared = false,
 	): Promise<Erased> {
-		const { store, datasets, jobs } = this.#options;
+		const { store, datasets, jobs, trainers } = this.#options;
 		const history = await completedDescent(store);
 		const removed = (await datasets.list())
 			.map(({ name }) => name)
@@ -72,6 +74,8 @@ export class Erasures {
 		for (const job of [...new Set([dataset, ...removed])].flatMap((name) => jobs.using(name)))
 			if (await this.#stop(job, context)) stopped.push(job);
 		await datasets.eraseSamples({ dataset, account: history.accountOf(dataset) });
+		// Any trainer may have read the same file, whatever dataset it is registered for.
+		await trainers.eraseLogs();
 		// Logged last, so that every read of these records has an earlier entry.
 		await store.audit.append({
 			type: "erasure.ordered",

@@ -208,6 +208,17 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		expect(await bundles.logOf("ward").read()).toContain("ValueError: records/ward.csv");
 	});
 
+	it("leaves no output after an erasure, even if its job has just ended", async () => {
+		await open();
+		await approve();
+		await (await started("one"))("print(open('ward.csv').read())");
+		await writeFile(join(directory, "trainers/removed.log.1"), "records/lab.csv");
+		await writeFile(join(directory, "trainers/added.token"), "");
+
+		await Promise.all([bundles.forget("one"), bundles.eraseLogs()]);
+		expect(await readdir(join(directory, "trainers"))).toEqual(["added.token"]);
+	});
+
 	it("runs under the operator's container command", async () => {
 		await open(container({}));
 		await approve();

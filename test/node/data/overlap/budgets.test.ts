@@ -133,7 +133,8 @@ const assignments = () => Array.fromAsync(store.audit.entries({ types: ["data.bu
 
 function erase(name: string, shared?: boolean) {
 	const jobs = { using: () => [] } as never;
-	return new Erasures({ store, datasets, jobs }).erase(name, undefined, context, shared);
+	const trainers = { eraseLogs: async () => {} };
+	return new Erasures({ store, datasets, jobs, trainers }).erase(name, undefined, context, shared);
 }
 
 /** Names of the sketches that hold cells of records. */
