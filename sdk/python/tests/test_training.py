@@ -183,6 +183,29 @@ class TestTraining(unittest.TestCase):
             self.assertEqual([norm.training, model[2].training], [False, True])
             numpy.testing.assert_array_equal(norm.running_mean, statistics)
 
+    def test_a_loop_that_switches_to_training_mode_keeps_frozen_statistics(self):
+        def updated(switches, compiled=lambda model: model):
+            def epoch(model, loader):
+                if switches:
+                    model.train()
+                optimizer = torch.optim.SGD(model.parameters(), 0.1)
+                for batch in loader:
+                    optimizer.zero_grad()
+                    losses(model, batch).mean().backward()
+                    optimizer.step()
+
+            records = data()
+            model = nn.Sequential(nn.Linear(6, 4), nn.BatchNorm1d(4).requires_grad_(False), nn.Linear(4, 2)).eval()
+            trained = TorchModel(compiled(model), records, losses, epoch=epoch)
+            trained.update(ALL, 1, 12, 0.1)
+            # Another job's clipped gradients would otherwise depend on all of these records.
+            numpy.testing.assert_array_equal(model[1].running_mean, numpy.zeros(4))
+            self.assertFalse(model[1]._forward_pre_hooks)
+            return trained.read()
+
+        numpy.testing.assert_allclose(updated(True), updated(False), atol=1e-6)
+        updated(True, torch.jit.script)
+
     def test_refuses_normalization_that_uses_the_batch(self):
         without_statistics = nn.Sequential(nn.BatchNorm1d(6, track_running_stats=False), nn.Linear(6, 2)).eval()
         training = nn.Sequential(nn.BatchNorm1d(6), nn.BatchNorm1d(6), nn.Linear(6, 2))

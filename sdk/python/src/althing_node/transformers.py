@@ -140,7 +140,8 @@ class _TrainerModel(TorchModel):
         _set_learning_rate(trainer, learning_rate)
         try:
             _use(trainer, _for_round(args, epochs, batch, learning_rate), Subset(everything, self._items_of(records).tolist()))
-            steps = trainer.train().global_step
+            with self._keeping_statistics():
+                steps = trainer.train().global_step
         finally:
             _use(trainer, args, everything)
         self._steps += steps

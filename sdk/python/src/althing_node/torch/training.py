@@ -259,7 +259,8 @@ class TorchModel:
             if self._epoch is None:
                 self._descend(numpy.random.default_rng().permutation(records), batch, learning_rate)
             else:
-                self._epoch(self._model, self._batches(records, batch, shuffle=True))
+                with self._keeping_statistics():
+                    self._epoch(self._model, self._batches(records, batch, shuffle=True))
         return epochs * -(-len(records) // batch)
 
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
@@ -313,6 +314,20 @@ class TorchModel:
         for layer in self._still:
             layer.training = False
 
+    @contextlib.contextmanager
+    def _keeping_statistics(self) -> Iterator[None]:
+        """Keeps frozen normalization frozen in the user's loop, which usually calls `model.train()`.
+
+        Statistics that it learned there would make each record's gradient in a private job depend on all other records.
+        """
+        with contextlib.ExitStack() as undo:
+            for layer in filter(_has_statistics, self._still):
+                undo.callback(ModelState(layer, layer.buffers()).restore)
+                # TorchScript takes no hooks, so its statistics are only restored.
+                if not isinstance(layer, torch.jit.ScriptModule):
+                    undo.enter_context(layer.register_forward_pre_hook(_switch_to_evaluation))
+            yield
+
     def _tell_of_buffers(self) -> None:
         """What a site has learned beside the parameters is its own."""
         own = [name for name, layer in self._model.named_modules() if layer.training and _has_statistics(layer)]
@@ -326,6 +341,10 @@ class TorchModel:
 
 def _has_statistics(layer: nn.Module) -> bool:
     return getattr(layer, "running_mean", None) is not None
+
+
+def _switch_to_evaluation(layer: nn.Module, _inputs: object) -> None:
+    layer.training = False
 
 
 def _parts_of(values: numpy.ndarray, parameters: Iterable[torch.Tensor]) -> Iterator[numpy.ndarray]:
