@@ -119,6 +119,38 @@ describe("a request's name", () => {
 		await expect(requestIds(session, ["B"], 60)).rejects.toMatchObject({ code: "usage.ambiguous_name" });
 	});
 
+	it("is never taken for the start of another request's id", async () => {
+		const { session } = sessionWith(request("3d".repeat(16), "expel"));
+		await expect(requestIds(session, ["3d"], undefined)).rejects.toThrow("No request named 3d is pending");
+	});
+
+	it("cannot pose as another kind of request", async () => {
+		for (const name of ["amendment", "expel A", "leave A"]) {
+			const { session } = sessionWith(request(FIRST, "join", name));
+			await expect(requestIds(session, [name], 0.01)).rejects.toMatchObject({ code: "cli.wait_timeout" });
+		}
+	});
+
+	it("is refused if a connected member has it, even while a namesake asks to join", async () => {
+		const { session } = sessionWith(request(FIRST, "join", "A"));
+		await expect(requestIds(session, ["A"], 60)).rejects.toThrow("A is already a member.");
+		expect(await requestIds(session, [FIRST], 60)).toEqual([FIRST]);
+	});
+
+	it("is refused for the expulsion of one of two namesakes", async () => {
+		const members = ["peer-a", "peer-b"].map((peer) => ({ peer, organization: "A", connected: false }));
+		const { session } = stubSession({
+			"federation.show": () => ({
+				pending: [request(FIRST, "expel"), request(SECOND, "join", "A")],
+				members,
+			}),
+		});
+		await expect(requestIds(session, ["expel A"], undefined)).rejects.toMatchObject({
+			code: "usage.ambiguous_name",
+		});
+		expect(await requestIds(session, ["A"], undefined)).toEqual([SECOND]);
+	});
+
 	it("stops the whole command if one of several is unknown", async () => {
 		const { session } = sessionWith(request(FIRST, "join", "B"));
 		await expect(requestIds(session, ["B", "C"], undefined)).rejects.toMatchObject({
