@@ -147,7 +147,8 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 				code: "trainer.needs_approval",
 			});
 			const { text } = await althing(node, "inbox", job);
-			expect(text).toMatch(/\n-.*\/ 16, .*\n\+.*\/ 8, .*# <U\+001B>\[8m/);
+			const unwrapped = text.replaceAll("\n   ...  | ", "");
+			expect(unwrapped).toMatch(/\n +-\|.*\/ 16, .*\n +\d+ \+\|.*\/ 8, .*# <U\+001B>\[8m/);
 			expect(text).not.toContain("def evaluate");
 			const command = /althing (job approve .*)/.exec(text)![1]!.split(" ");
 			expect(await althing(node, ...command)).toMatchObject({ code: 0 });

@@ -1,26 +1,29 @@
 /** Shows the code of a request in the terminal. The node has already made its control characters visible. */
+import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "../../../src/jobs/codeLines.ts";
 import type { CodeReview } from "../../api/jobs/trainers.ts";
 import type { Output } from "../common/output.ts";
 import { table } from "../common/text.ts";
 
-/** @param isWhole whether to show every file in full instead of the difference */
+/**
+ * @param isWhole whether to show every file in full instead of the difference
+ * @param columns the terminal's width. Under a pager, only stderr is still the terminal.
+ */
 export function codeText(
 	{ trainer, code, previous, files }: CodeReview,
 	{ colors }: Output,
 	isWhole = false,
+	columns = process.stdout.columns || process.stderr.columns || 80,
 ): string {
 	const compared =
 		previous === undefined
 			? "the first here"
 			: `compared with ${previous.slice(0, 12)}, the last approved here`;
-	const painted = (line: string) =>
-		line[0] === "+" ? colors.green(line) : line[0] === "-" ? colors.red(line) : line;
-	// Every line of a file is marked or numbered, so that none can pass for a heading.
-	const numbered = (line: string, index: number) => `${`${index + 1}`.padStart(5)}  ${line}`;
+	const paints = { added: colors.green, removed: colors.red };
+	const painted = (line: CodeLine) =>
+		rowsOf(line, columns).map((row) => (line.change === undefined ? row : paints[line.change](row)));
 	const blocks = files.flatMap(({ path, text, difference }) => {
-		const shown = (isWhole ? text : difference).replace(/\n$/, "");
-		const lines = shown.split("\n").map(isWhole ? numbered : painted);
-		return shown === "" ? [] : [[colors.bold(`=== ${path}`), ...lines].join("\n")];
+		const lines = isWhole ? linesOfFile(text) : linesOfDifference(difference);
+		return lines.length === 0 ? [] : [[colors.bold(`=== ${path}`), ...lines.flatMap(painted)].join("\n")];
 	});
 	const rows = files.map(({ path, change, sizeBytes }) => [path, change, sizeBytes]);
 	return [

@@ -170,7 +170,10 @@ async function reviewsCode(stage: Stage): Promise<void> {
 	await page.route("**/inbox.show", (route) => route.fulfill({ json }));
 	await page.route("**/trainer.approve", (route) => route.fulfill({ json: {} }));
 	await visit(page, `#/requests/${id}`);
-	expect(await page.locator(".code-file .added").textContent()).toBe(`+a = "${MARKUP}<U+202E>"\n`);
+	expect(await page.locator(".code-file .added").textContent()).toBe(`     1 +a = "${MARKUP}<U+202E>"\n`);
+	const gutter = (await page.locator(".added .code-gutter").boundingBox())!;
+	const text = (await page.locator(".added .code-text").boundingBox())!;
+	expect(text.x).toBeCloseTo(gutter.x + gutter.width, 0);
 	expect(await page.locator("main").textContent()).toContain("Isolation does not make hostile code private");
 	expect(await violations(page)).toEqual([]);
 

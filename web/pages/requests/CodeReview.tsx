@@ -1,16 +1,22 @@
 /** The code of a request: each file with its difference from the last approved version. */
-import { Code, Section } from "../../components/index.ts";
+import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "../../../src/jobs/codeLines.ts";
+import { Section } from "../../components/index.ts";
 import type { Request } from "./Decision.tsx";
 
-const LINE_CLASSES: Readonly<Record<string, string>> = { "+": "added", "-": "removed" };
-/** A longer difference is not colored, because an element for each line would freeze the page. */
-const MAX_COLORED_LINES = 5000;
+/** A longer review is plain text in fixed rows, because an element for each line would freeze the page. */
+const MAX_STYLED_LINES = 10_000;
+const PLAIN_COLUMNS = 80;
 
 export function CodeReview({ trainer, code, previous, files }: NonNullable<Request["code"]>) {
 	const compared =
 		previous === undefined
 			? "the first here"
 			: `compared with ${previous.slice(0, 12)}, the last approved here`;
+	const lineCount = files.reduce(
+		(sum, { text, difference }) => sum + (text + difference).split("\n").length,
+		0,
+	);
+	const Listing = lineCount > MAX_STYLED_LINES ? PlainListing : StyledListing;
 	return (
 		<Section title="Code" description={`Trainer ${trainer}, version ${code.slice(0, 12)}, ${compared}.`}>
 			{files.map(({ path, change, sizeBytes, text, difference }) => (
@@ -18,11 +24,11 @@ export function CodeReview({ trainer, code, previous, files }: NonNullable<Reque
 					<summary>
 						<code>{path}</code> {change}, {sizeBytes} bytes
 					</summary>
-					{change === "same" ? <Code>{text}</Code> : <Difference text={difference} />}
+					<Listing lines={change === "same" ? linesOfFile(text) : linesOfDifference(difference)} />
 					{change === "changed" && (
 						<details>
 							<summary>Whole file</summary>
-							<Code>{text}</Code>
+							<Listing lines={linesOfFile(text)} />
 						</details>
 					)}
 				</details>
@@ -31,14 +37,23 @@ export function CodeReview({ trainer, code, previous, files }: NonNullable<Reque
 	);
 }
 
-function Difference({ text }: { readonly text: string }) {
-	const lines = text.split("\n");
-	if (lines.length > MAX_COLORED_LINES) return <Code>{text}</Code>;
+function PlainListing({ lines }: { readonly lines: readonly CodeLine[] }) {
+	return (
+		<pre class="code-rows">
+			<code>{lines.flatMap((line) => rowsOf(line, PLAIN_COLUMNS)).join("\n")}</code>
+		</pre>
+	);
+}
+
+function StyledListing({ lines }: { readonly lines: readonly CodeLine[] }) {
 	return (
 		<pre>
 			<code>
-				{lines.map((line, index) => (
-					<span key={index} class={LINE_CLASSES[line.charAt(0)]}>{`${line}\n`}</span>
+				{lines.map(({ gutter, text, change = "" }, index) => (
+					<span key={index} class={`code-line ${change}`}>
+						<span class="code-gutter">{gutter}</span>
+						<span class="code-text">{`${text}\n`}</span>
+					</span>
 				))}
 			</code>
 		</pre>
