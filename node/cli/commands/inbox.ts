@@ -5,7 +5,7 @@ import { type AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
 import type { InboxDetail, InboxForecast, InboxItem } from "../../api/operations/inbox.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { idNamed, looksLikeId, namedJobs } from "../common/names.ts";
+import { idNamed, isWholeId, looksLikeId, namedJobs, requireNameOrId } from "../common/names.ts";
 import type { Output } from "../common/output.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
 import type { Bind, Session } from "../common/session.ts";
@@ -97,11 +97,14 @@ export async function reviewJob(session: Session, job: string, yes: boolean | un
 }
 
 async function requestNamed(rpc: RpcClient, text: string): Promise<InboxDetail | Awaited> {
-	if (looksLikeId(text)) return waitingRequest(rpc, text);
+	if (isWholeId(text)) return waitingRequest(rpc, text);
 	const { requests } = await rpc.call("inbox.list", {});
 	const hasCharter = requests.some(({ kind }) => kind === "charter");
 	const ofCharter = hasCharter ? namedRequests(await rpc.call("federation.show", {})) : [];
-	return waitingRequest(rpc, idNamed([...(await namedJobs(rpc)), ...ofCharter], text) ?? text, text);
+	const candidates = [...(await namedJobs(rpc)), ...ofCharter];
+	if (!looksLikeId(text)) return waitingRequest(rpc, idNamed(candidates, text) ?? text, text);
+	requireNameOrId(candidates, text);
+	return waitingRequest(rpc, text);
 }
 
 async function waitingRequest(

@@ -22,20 +22,48 @@ export function looksLikeId(text: string): boolean {
 	return /^[0-9a-f]{4,}$|^[0-9a-f]{12}/.test(text);
 }
 
+/** No name competes with a whole id, so that a member cannot block it by naming something after it. */
+export function isWholeId(text: string): boolean {
+	return /^[0-9a-f]{32}/.test(text);
+}
+
 /**
  * Returns the id of the only candidate with a name or id, or undefined if there is none.
  * @throws AlthingError `usage.ambiguous_name`
  */
 export function idNamed(candidates: readonly Named[], text: string): string | undefined {
+	requireNameOrId(candidates, text);
 	const found = candidates.filter(({ id, name }) =>
 		looksLikeId(text) ? id.startsWith(text) : name === text,
 	);
-	if (found.length <= 1) return found[0]?.id;
-	const choices = found.slice(0, MAX_LISTED).map(({ id, about }) => `\n  ${shortId(id)}  ${about}`);
+	if (found.length > 1) throw ambiguous(`"${text}" is ambiguous.`, found, shortId);
+	return found[0]?.id;
+}
+
+/**
+ * Refuses a text that is one candidate's name and would be read as the start of another's id.
+ * @throws AlthingError `usage.ambiguous_name`
+ */
+export function requireNameOrId(candidates: readonly Named[], text: string): void {
+	if (!looksLikeId(text) || isWholeId(text)) return;
+	const byId = candidates.filter(({ id }) => id.startsWith(text));
+	const byName = candidates.filter(({ id, name }) => name === text && !id.startsWith(text));
+	if (byId.length === 0 || byName.length === 0) return;
+
+	const meanings = [
+		...byId,
+		...byName.map((named) => ({ ...named, about: `named ${text}, ${named.about}` })),
+	];
+	// A short id could be the very text that is refused.
+	throw ambiguous(`"${text}" is both a name and the start of another ID.`, meanings, (id) => id);
+}
+
+function ambiguous(problem: string, found: readonly Named[], idText: (id: string) => string): AlthingError {
+	const choices = found.slice(0, MAX_LISTED).map(({ id, about }) => `\n  ${idText(id)}  ${about}`);
 	const more = found.length > MAX_LISTED ? `\n  and ${found.length - MAX_LISTED} more` : "";
-	throw new AlthingError(
+	return new AlthingError(
 		"usage.ambiguous_name",
-		`"${text}" is ambiguous. Use one of these IDs:${choices.join("")}${more}`,
+		`${problem} Use one of these IDs:${choices.join("")}${more}`,
 		{
 			ids: found.map(({ id }) => id),
 		},
@@ -82,8 +110,11 @@ export function takingJobNames(bind: Bind, { list = namedJobs, canWait = false }
 		bind<Options & { job?: string; wait?: number }>(command, async (session, args, options) => {
 			const text = isFirst ? args[0] : options.job;
 			const timeoutSeconds = isFirst && canWait ? options.wait : undefined;
-			if (text === undefined || (looksLikeId(text) && timeoutSeconds === undefined))
+			if (text === undefined) return handler(session, args, options);
+			if (looksLikeId(text) && timeoutSeconds === undefined) {
+				if (!isWholeId(text)) requireNameOrId(await list(await session.client()), text);
 				return handler(session, args, options);
+			}
 
 			const node = await session.client();
 			const job = await waitFor(session.out, timeoutSeconds, async () => {

@@ -1,7 +1,7 @@
 /** The names of requests to change the charter: an organization that asks to join, `expel NAME`, or `amendment`. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { FederationView } from "../../api/federation/membership.ts";
-import { idNamed, looksLikeId, type Named } from "../common/names.ts";
+import { idNamed, isWholeId, looksLikeId, type Named } from "../common/names.ts";
 import type { Session } from "../common/session.ts";
 import { timeText } from "../common/text.ts";
 import { Awaited, waitFor } from "../common/waiting.ts";
@@ -34,7 +34,7 @@ export async function requestIds(
 	texts: readonly string[],
 	timeoutSeconds: number | undefined,
 ): Promise<readonly string[]> {
-	if (timeoutSeconds === undefined && texts.every(looksLikeId)) return texts;
+	if (timeoutSeconds === undefined && texts.every(isWholeId)) return texts;
 	const node = await client();
 	return waitFor(out, timeoutSeconds, async () => {
 		const view = await node.call("federation.show", {});

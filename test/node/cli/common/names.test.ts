@@ -49,9 +49,28 @@ describe("a job's name", () => {
 	});
 
 	it("cannot pose as another job's id", async () => {
-		const jobs = [job(FIRST, "honest"), job(SECOND, "aaaa")];
+		const jobs = [job(FIRST, "honest"), job(SECOND, FIRST)];
+		expect(await jobFor([FIRST], jobs)).toBe(FIRST);
+		expect(await jobFor([FIRST, "--wait", "1"], jobs)).toBe(FIRST);
+		await expect(jobFor(["cccc", "--wait", "0.01"], [job(SECOND, "cccc")])).rejects.toMatchObject({
+			code: "cli.wait_timeout",
+		});
+	});
+
+	it.each(["aaaa", FIRST.slice(0, 12)])("is refused if another job's id starts with it: %s", async (name) => {
+		const jobs = [job(FIRST, "other"), job(SECOND, name)];
+		for (const words of [[name], [name, "--wait", "1"]])
+			await expect(jobFor(words, jobs)).rejects.toMatchObject({
+				code: "usage.ambiguous_name",
+				message: expect.stringMatching(/a{32} +study.*\n +b{32} +named a+, study/),
+			});
+	});
+
+	it("leaves other prefixes of ids working", async () => {
+		const jobs = [job(FIRST, "aaaa"), job(SECOND, "fit")];
 		expect(await jobFor(["aaaa"], jobs)).toBe("aaaa");
-		expect(await jobFor(["aaaa", "--wait", "1"], jobs)).toBe(FIRST);
+		expect(await jobFor(["bbbb"], jobs)).toBe("bbbb");
+		expect(await jobFor(["bbbb", "--wait", "1"], jobs)).toBe(SECOND);
 	});
 
 	it("can be waited for", async () => {
@@ -122,6 +141,14 @@ describe("a request's name", () => {
 	it("is never taken for the start of another request's id", async () => {
 		const { session } = sessionWith(request("3d".repeat(16), "expel"));
 		await expect(requestIds(session, ["3d"], undefined)).rejects.toThrow("No request named 3d is pending");
+	});
+
+	it("is refused if another request's id starts with it", async () => {
+		const { session } = sessionWith(request(FIRST, "expel"), request(SECOND, "join", "aaaa"));
+		await expect(requestIds(session, ["aaaa"], undefined)).rejects.toMatchObject({
+			code: "usage.ambiguous_name",
+		});
+		expect(await requestIds(session, ["aaaaa"], undefined)).toEqual(["aaaaa"]);
 	});
 
 	it("cannot pose as another kind of request", async () => {
