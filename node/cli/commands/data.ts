@@ -117,7 +117,13 @@ export function registerData(program: Command, bind: Bind): void {
 					out.note(`Scanning all of ${path} once. The node continues if you interrupt this command.`),
 				);
 			const adding = options.schemaFrom === undefined ? add(mapped) : addToPublished(add, mapped, out);
-			const added = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, adding));
+			let added = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, adding));
+			if (options.schemaFrom !== undefined && typeof description !== "string") {
+				const { publishedWarnings, unitText } = await import("../data/publishedUnit.ts");
+				out.note(unitText(description, options.schemaFrom));
+				const warnings = publishedWarnings(added, description, options.schemaFrom);
+				if (warnings.length > 0) added = { ...added, warnings };
+			}
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
 			if (options.publish) await publishAdded(node, name, out);
 			await printDataset(added, out);

@@ -49,6 +49,11 @@ function hintOf(name: string): "person" | "other" | "id" | undefined {
 	return ID_NAME.test(words) ? "id" : undefined;
 }
 
+/** Whether a column's name alone suggests that it identifies persons. */
+export function suggestsPerson(name: string): boolean {
+	return hintOf(name) === "person";
+}
+
 function hasIdValues(texts: readonly string[]): boolean {
 	const present = texts.filter((text) => !matchesNobody(text));
 	return present.filter((text) => ID_VALUE.test(text.trim())).length > 0.9 * present.length;
@@ -68,6 +73,14 @@ export function isRepeatedId(name: string, cells: ReadonlyMap<string, number>): 
 export function personAdvice(column: string): string {
 	const written = /^[A-Za-z_]\w*$/.test(column) ? column : JSON.stringify(column);
 	return `Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows. To protect persons, write \`person: ${written}\` in the schema, or pass --person ${written}.`;
+}
+
+/** Replaces the steps that {@link personAdvice} gives, for a user who cannot edit the schema. Other warnings stay. */
+export function withPersonSteps(warning: string, steps: (column: string) => string): string {
+	return warning.replace(
+		/To protect persons, write `person: (.+)` in the schema, or pass --person \1\.$/,
+		(_, column: string) => steps(column),
+	);
 }
 
 export function repeatedIdWarning(column: string): string {
