@@ -195,7 +195,7 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 function flowerItems({ privacy, aggregation, training }: ResolvedJobSpec): DisclosedItem[] {
 	const summed = summedOver(aggregation);
 	const update = `the global model and the update of each round, ${summed}; a participant can subtract its own part; ${OWNS_ITS_LOOP}`;
-	const metrics = `the app's metrics ${metricList(training)} in each round, weighted by num-examples and ${summed}`;
+	const metrics = `the app's metrics ${metricList(training)} in each round, weighted by num-examples and ${summed}; if only one of them reports a metric, that organization's exact value and num-examples are revealed`;
 	const counts = `the num-examples that the app reports for training and for each metric, ${summed}${OWN_COUNT}`;
 	return [
 		aggregated("aggregate", update, privacy),

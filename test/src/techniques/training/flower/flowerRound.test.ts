@@ -67,7 +67,7 @@ it("completes a job file with the app's strategy, and lets the file's keys win",
 it("states its guarantee and its metrics", () => {
 	const job = flowerJob({ training: { ...FEDAVG, metrics: { acc: [0, 1] } } });
 	expect(JSON.stringify(training.disclosure(job))).toMatch(
-		/no record-level privacy.*acc \(0 to 1\).*num-examples/,
+		/no record-level privacy.*acc \(0 to 1\).*num-examples.*only one of them reports a metric, that organization's exact value/,
 	);
 	expect(training.capabilities!(job)).toEqual(["flower-apps", "named-metrics"]);
 });
