@@ -40,8 +40,11 @@ describe("a published schema", () => {
 		);
 	});
 
-	it("is refused if it would read columns by position", async () => {
-		const positional = { name: "s", features: { scale: "unit", count: 3, bounds: [0, 1] } };
+	it.each([
+		["a count", { name: "s", features: { scale: "unit", count: 3, bounds: [0, 1] } }],
+		["columnOrder", { ...SCHEMA, columnOrder: ["age"] }],
+		["V1", { name: "s", features: { scale: "unit", columns: { V1: SCHEMA.features.columns.age } } }],
+	])("is refused if it would read columns by position: %s", async (_, positional) => {
 		await expect(publishedSchema(sessionWith(positional), "patients", "A", undefined)).rejects.toMatchObject({
 			code: "data.bad_description",
 		});
