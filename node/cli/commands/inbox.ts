@@ -71,19 +71,18 @@ export async function reviewRequests(
 	yes: boolean | undefined,
 	otherwise: (id: string) => Promise<string>,
 ): Promise<void> {
-	if (ids.length === 0 || out.json) return;
+	if (ids.length === 0) return;
 	const rpc = await client();
 	for (const id of ids) {
 		const detail = await waitingRequest(rpc, id);
 		const isListed = !(detail instanceof Awaited);
-		out.note(`${isListed ? requestText({ ...detail, keys: undefined }, out) : await otherwise(id)}\n`);
+		out.alwaysNote(`${isListed ? requestText({ ...detail, keys: undefined }, out) : await otherwise(id)}\n`);
 	}
 	if (!yes) await confirmOnTerminal(out, "Approve?");
 }
 
 /** As {@link reviewRequests}. A job that has just arrived enters the inbox only after the node has checked it. */
 export async function reviewJob(session: Session, job: string, yes: boolean | undefined): Promise<void> {
-	if (session.out.json) return;
 	const rpc = await session.client();
 	await waitFor({ note: () => undefined }, JOB_CHECK_SECONDS, async () => {
 		const { decision, now } = await rpc.call("job.status", { job });

@@ -17,6 +17,8 @@ export interface Output {
 	write(text: string): Promise<void>;
 	/** Prints a note on stderr. Does nothing with `--json`. */
 	note(text: string): void;
+	/** Prints a note on stderr, even with `--json`. */
+	alwaysNote(text: string): void;
 	/**
 	 * Prints the error that ends the command: a problem document on stdout with `--json`, otherwise a message
 	 * on stderr.
@@ -49,6 +51,7 @@ export function createOutput(json: boolean, streams: Streams): Output {
 		note: (text) => {
 			if (!json) stderr.write(`${text}\n`);
 		},
+		alwaysNote: (text) => void stderr.write(`${text}\n`),
 		error: (error) => {
 			const { code, message, facts } = describe(error);
 			if (json) {

@@ -1,9 +1,10 @@
 import { Command } from "commander";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { reviewJob } from "../../../../node/cli/commands/inbox.ts";
 import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
 import { takingJobNames } from "../../../../node/cli/common/names.ts";
+import { createOutput } from "../../../../node/cli/common/output.ts";
 import { requestIds } from "../../../../node/cli/federation/requestNames.ts";
 import { stubSession } from "../stubSession.ts";
 
@@ -100,6 +101,25 @@ describe("a job's name", () => {
 		await reviewJob(session, FIRST, true);
 
 		expect(printed.join("")).toMatch(/Warning: +Exact\./);
+	});
+
+	it("shows the request with --json too, on standard error", async () => {
+		const request = {
+			id: FIRST,
+			kind: "job",
+			title: "fit",
+			facts: [],
+			stated: [],
+			warnings: ["Exact."],
+			decisions: [],
+		};
+		const { session } = stubSession({ "job.status": () => ({}), "inbox.show": () => request });
+		const [stdout, stderr] = [{ write: vi.fn() }, { write: vi.fn() }];
+
+		await reviewJob({ ...session, out: createOutput(true, { stdout, stderr }) }, FIRST, undefined);
+
+		expect(stderr.write).toHaveBeenCalledWith(expect.stringMatching(/Warning: +Exact\./));
+		expect(stdout.write).not.toHaveBeenCalled();
 	});
 });
 
