@@ -213,8 +213,10 @@ export class AttachedJobs {
 		spec: ResolvedSpecification,
 		content: string | undefined,
 	): Promise<void> {
-		const attached = await this.bundles.inspect(version, (found) => found);
-		requireSame(spec as ResolvedJobSpec, attached);
+		const attached = await this.bundles.inspect(version, (found, sandbox) => {
+			requireSame(spec as ResolvedJobSpec, found, sandbox);
+			return found;
+		});
 		if (attached.records.content === content) return;
 		const { set } = spec.data;
 		throw new AlthingError(
@@ -316,7 +318,7 @@ export class AttachedJobs {
 		const { participants } = plan;
 		const attached = await attachments.forRound(name, { jobId, round, participants });
 		if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);
-		requireSame(spec, attached);
+		requireSame(spec, attached, attachments);
 		const { records } = attached;
 		if (records.content !== dataset.content)
 			throw new AlthingError(

@@ -141,6 +141,11 @@ export class Attachments implements TrainerRequests {
 		}
 	}
 
+	/** Returns what an error may say in place of text that the process chose. */
+	quote(text: string): string {
+		return text;
+	}
+
 	/** Resolves when a process next attaches, even if one is attached now or the trainer is approved anew. */
 	nextAttachment(name: string): Promise<void> {
 		const arrival = this.#arrivals.get(name) ?? Promise.withResolvers<void>();

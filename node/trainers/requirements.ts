@@ -6,6 +6,7 @@ import { flowerOf, OWNS_ITS_LOOP } from "../../src/techniques/training/job/flowe
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../../src/techniques/training/job/privacyChoice.ts";
 import type { Attached } from "./attachment.ts";
+import type { Attachments } from "./attachments.ts";
 import type { HeldRecords, HeldUnit } from "./heldRecords.ts";
 
 /** Returns the unit that a job requires of a trainer. */
@@ -54,10 +55,14 @@ function otherMetricsError(
  * Checks the process's own report on whether its layers support per-record clipping.
  * @throws AlthingError `trainer.not_clipped`
  */
-export function requireClipping(attached: Pick<Attached, "unclipped" | "flower">): void {
-	const unclipped = attached.flower === undefined ? attached.unclipped : OWNS_ITS_LOOP;
-	if (unclipped === undefined) return;
-	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${unclipped}`;
+export function requireClipping(
+	attached: Pick<Attached, "unclipped" | "flower">,
+	source: Pick<Attachments, "quote">,
+): void {
+	const { flower, unclipped } = attached;
+	if (flower === undefined && unclipped === undefined) return;
+	const why = flower === undefined ? source.quote(unclipped!) : OWNS_ITS_LOOP;
+	const message = `the trainer's model cannot be trained with DP-SGD, because it does not support per-record clipping: ${why}`;
 	throw new AlthingError("trainer.not_clipped", message);
 }
 
@@ -65,7 +70,11 @@ export function requireClipping(attached: Pick<Attached, "unclipped" | "flower">
  * @throws AlthingError `trainer.other_layout` with the first difference, `trainer.other_base`, `trainer.no_layers`,
  *   `trainer.other_unit`, `trainer.not_clipped`, `trainer.no_metric`, `trainer.other_trainer`
  */
-export function requireSame(spec: ResolvedJobSpec, attached: Attached): void {
+export function requireSame(
+	spec: ResolvedJobSpec,
+	attached: Attached,
+	source: Pick<Attachments, "quote">,
+): void {
 	const mismatch = otherKindError(spec, attached);
 	if (mismatch !== undefined) throw mismatch;
 	const { model, privacy } = spec;
@@ -77,10 +86,8 @@ export function requireSame(spec: ResolvedJobSpec, attached: Attached): void {
 		if (JSON.stringify(wanted) === JSON.stringify(here)) continue;
 		const text = (tensor: readonly [string, readonly number[]] | undefined) =>
 			tensor === undefined ? "nothing" : `${tensor[0]} [${tensor[1].join(", ")}]`;
-		throw new AlthingError(
-			"trainer.other_layout",
-			`the job exchanges ${text(wanted)}, but this node's trainer has ${text(here)}`,
-		);
+		const why = source.quote(`the job exchanges ${text(wanted)}, but this node's trainer has ${text(here)}`);
+		throw new AlthingError("trainer.other_layout", `the models differ: ${why}`);
 	}
 	if (![base, formerBase].flat().includes(model.base))
 		throw new AlthingError(
@@ -88,7 +95,7 @@ export function requireSame(spec: ResolvedJobSpec, attached: Attached): void {
 			"the frozen parameters and buffers differ from the submitter's; load the same base model",
 		);
 	if (privacy.mechanism === "none" || !clipsExamples(privacy)) return;
-	requireClipping(attached);
+	requireClipping(attached, source);
 	if (privacy.clipping === "per_layer" && !clipsLayers)
 		throw new AlthingError(
 			"trainer.no_layers",

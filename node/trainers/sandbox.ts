@@ -13,7 +13,7 @@ import type { JobCode } from "../../src/jobs/traits.ts";
 import { TRAINERS_FOLDER } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import { Attachments } from "./attachments.ts";
-import type { Bundle } from "./bundle.ts";
+import { type Bundle, visibleText } from "./bundle.ts";
 import {
 	BUNDLE_INSIDE,
 	CODE_FOLDER,
@@ -121,6 +121,15 @@ export class Sandbox extends Attachments {
 		throw new AlthingError("trainer.away", message, { name });
 	}
 
+	/** The code can put records in any text, and not only admins read errors, so the text goes to the trainer's log. */
+	override quote(text: string): string {
+		const { name } = this.version;
+		this.#note(visibleText(text).replaceAll("\n", " ")).catch((err: unknown) =>
+			this.#options.log.warn({ err, trainer: name }, "could not write a trainer's log"),
+		);
+		return `the operator sees why with \`althing trainer log ${name}\``;
+	}
+
 	/** Ends the process, which is restarted unless the sandbox is closed. */
 	override stopProcess(_name?: string, graceMs = 0): void {
 		const stop = ({ child, ended }: Running) => {
@@ -212,17 +221,13 @@ export class Sandbox extends Attachments {
 
 	/** Logs a process's start, output and end. A log that cannot be written does not stop the supervision. */
 	async #watch(child: ChildProcess): Promise<void> {
-		const { version, purpose, output } = this.#options;
-		const note = (what: string) =>
-			output.write(
-				`--- ${new Date().toISOString()} version ${version.code.slice(0, 12)} ${purpose}: ${what}\n`,
-			);
+		const { output } = this.#options;
 		const exited = new Promise<string>((resolve) => {
 			child.once("exit", (code, signal) => resolve(signal === null ? `exit code ${code}` : "stopped"));
 			child.on("error", ({ message }) => resolve(message));
 		});
 		const copied = Promise.allSettled([
-			note("started"),
+			this.#note("started"),
 			output.follow(child.stdout!),
 			output.follow(child.stderr!),
 		]);
@@ -232,6 +237,13 @@ export class Sandbox extends Attachments {
 		const cut = setTimeout(() => child.stdio.map((stream) => stream?.destroy()), GRACE_MS);
 		await copied;
 		clearTimeout(cut);
-		await note(how);
+		await this.#note(how);
+	}
+
+	#note(what: string): Promise<void> {
+		const { version, purpose, output } = this.#options;
+		return output.write(
+			`--- ${new Date().toISOString()} version ${version.code.slice(0, 12)} ${purpose}: ${what}\n`,
+		);
 	}
 }

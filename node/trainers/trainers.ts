@@ -120,7 +120,7 @@ export class Trainers implements TrainerService {
 
 	async #check(name: string, attached: Attached, attachments: Attachments): Promise<Influence> {
 		if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);
-		requireClipping(attached);
+		requireClipping(attached, attachments);
 		const parameters = attachments.parametersOf(name, attached);
 		const numbers = Uint32Array.from(
 			{ length: Math.min(TESTED_RECORDS, attached.records.count) },

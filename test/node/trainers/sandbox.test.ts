@@ -12,7 +12,9 @@ import { openStore, type Store } from "../../../node/store/index.ts";
 import { bundleOf } from "../../../node/trainers/bundle.ts";
 import { Bundles } from "../../../node/trainers/bundles.ts";
 import { MAX_WAITING_PER_MEMBER } from "../../../node/trainers/bundleVersions.ts";
+import { requireClipping, requireSame } from "../../../node/trainers/requirements.ts";
 import { TrainerLog } from "../../../node/trainers/trainerLog.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 
 const SDK = join(import.meta.dirname, "../../../sdk/python/src");
 const OFFICER = { tokenId: "1", tokenName: "ann", role: "privacy_officer" } as Caller;
@@ -206,6 +208,28 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		const error = await bundles.inspect(version, () => {}).catch((thrown) => thrown);
 		expect(error).toMatchObject({ code: "trainer.away", message: expect.not.stringContaining("ward.csv") });
 		expect(await bundles.logOf("ward").read()).toContain("ValueError: records/ward.csv");
+	});
+
+	it("has the texts that it states written to its log, and not to errors", async () => {
+		await open();
+		const stated = '[["Ann", [1]]], "unclipped": "Bob" + chr(27)';
+		const version = await approve({ "train.py": OBEDIENT.replace('[["w", [1]]]', stated) });
+		const spec = {
+			model: { kind: "trainer", layout: [["w", [1]]] },
+			data: { description: {} },
+			training: {},
+			privacy: { mechanism: "none" },
+		} as unknown as ResolvedJobSpec;
+
+		await bundles.inspect(version, (attached, sandbox) => {
+			expect(() => requireSame(spec, attached, sandbox)).toThrow(
+				/^the models differ: the operator sees why with `althing trainer log ward`$/,
+			);
+			expect(() => requireClipping(attached, sandbox)).toThrow(
+				/clipping: the operator sees why with `althing trainer log ward`$/,
+			);
+		});
+		expect(await bundles.logOf("ward").read()).toMatch(/trainer has Ann \[1\]\n.*: Bob<U\+001B>\n/);
 	});
 
 	it("leaves no output after an erasure, even if its job has just ended", async () => {

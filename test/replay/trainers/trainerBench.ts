@@ -149,7 +149,7 @@ async function round(
 		onFailure: ({ code }) => course.push(code),
 	});
 	try {
-		requireClipping(attached);
+		requireClipping(attached, attachments);
 		const clipping = { mode: "flat", norm: CLIPPING_NORM } as const;
 		const { sum, withinNorm } = await trainer.clippedGradientSum(parameters, batch, clipping);
 		const gradient = Array.from(sum, (value) => value / CLIPPING_NORM);
