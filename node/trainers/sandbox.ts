@@ -10,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
+import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { TRAINERS_FOLDER } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import { Attachments } from "./attachments.ts";
@@ -23,6 +24,7 @@ import {
 	toolEnvironment,
 } from "./isolation.ts";
 import type { TrainerLog } from "./trainerLog.ts";
+import { MAX_HEADER_BYTES } from "./trainerMessage.ts";
 import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
 
 /** The folder in the data directory with one folder for each process. */
@@ -35,6 +37,8 @@ const RESTART_MS = { first: 1000, longest: 300_000 };
 const GRACE_MS = 10_000;
 /** The SDK uses two at a time. */
 const MAX_CONNECTIONS = 8;
+/** The largest message crosses a local socket in seconds. */
+const UPLOAD_MS = 300_000;
 
 export interface SandboxOptions extends IsolationOptions {
 	readonly version: JobCode;
@@ -43,7 +47,7 @@ export interface SandboxOptions extends IsolationOptions {
 	/** @throws AlthingError `trainer.not_approved` */
 	readonly approved: () => Promise<Bundle>;
 	readonly output: TrainerLog;
-	/** The maximum size of a message from the process. */
+	/** The maximum size of the message with which the process attaches. */
 	readonly largestBytes: number;
 	readonly onAttached: () => void;
 }
@@ -75,6 +79,8 @@ export class Sandbox extends Attachments {
 	#restart: NodeJS.Timeout | undefined;
 	#restartMs = RESTART_MS.first;
 	#isFinishing = false;
+	/** The size of the model that the process last attached with. No answer has more values. */
+	#modelBytes = 0;
 
 	constructor(options: SandboxOptions) {
 		const [token, closed] = [toHex(randomBytes(32)), new AbortController()];
@@ -119,6 +125,12 @@ export class Sandbox extends Attachments {
 		this.stopProcess();
 		const message = `the code of trainer ${name} ended, or did not attach within ${START_MS / 1000} s; the operator sees why with \`althing trainer log ${name}\``;
 		throw new AlthingError("trainer.away", message, { name });
+	}
+
+	override async attach(name: string, message: TrainerMessage): Promise<string> {
+		const session = await super.attach(name, message);
+		this.#modelBytes = message.arrays.parameters!.byteLength;
+		return session;
 	}
 
 	/** The code can put records in any text, and not only admins read errors, so the text goes to the trainer's log. */
@@ -189,7 +201,11 @@ export class Sandbox extends Attachments {
 		const { config, version, approved, directory, largestBytes, log } = this.#options;
 		const bundle = await approved();
 		const folder = await unpack(directory, bundle);
-		const server = new TrainerServer(join(folder, TRAINER_SOCKET), this, largestBytes, MAX_CONNECTIONS);
+		const server = new TrainerServer(join(folder, TRAINER_SOCKET), this, largestBytes, {
+			connections: MAX_CONNECTIONS,
+			uploadMs: UPLOAD_MS,
+			answerBytes: () => MAX_HEADER_BYTES + this.#modelBytes,
+		});
 		const remove = async () => {
 			await server.stop();
 			await rm(folder, { recursive: true, force: true });

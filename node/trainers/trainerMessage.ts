@@ -7,7 +7,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { sizeOf } from "../../src/learning/shapes.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 
-const MAX_HEADER_BYTES = 2 ** 22;
+export const MAX_HEADER_BYTES = 2 ** 22;
 const headerSchema = z.object({ __metadata__: z.record(z.string(), z.string()).default({}) }).catchall(
 	z.strictObject({
 		dtype: z.enum(["F32", "U32"]),

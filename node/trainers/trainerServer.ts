@@ -32,24 +32,29 @@ export interface TrainerRequests {
 	left(name: string, session: string): void;
 }
 
+/** The limits for a process that the node does not trust. Its messages are also read one at a time. */
+export interface IsolatedLimits {
+	readonly connections: number;
+	/** The time for one message, from the start of its turn. */
+	readonly uploadMs: number;
+	/** Returns the maximum size of an answer. */
+	answerBytes(): number;
+}
+
 export class TrainerServer {
 	readonly #path: string;
 	readonly #requests: TrainerRequests;
 	readonly #largestBytes: number;
-	readonly #maxConnections: number;
+	readonly #isolated: IsolatedLimits | undefined;
+	#turn: Promise<unknown> = Promise.resolve();
 	#server: Promise<Server> | undefined;
 
 	/** @param largestBytes the maximum size of a request body */
-	constructor(
-		path: string,
-		requests: TrainerRequests,
-		largestBytes: number,
-		maxConnections = Number.POSITIVE_INFINITY,
-	) {
+	constructor(path: string, requests: TrainerRequests, largestBytes: number, isolated?: IsolatedLimits) {
 		this.#path = path;
 		this.#requests = requests;
 		this.#largestBytes = largestBytes;
-		this.#maxConnections = maxConnections;
+		this.#isolated = isolated;
 	}
 
 	/**
@@ -70,9 +75,9 @@ export class TrainerServer {
 		checkSocketPath(this.#path);
 		// Remove a socket left by a killed node. Only one node runs per data directory.
 		await rm(this.#path, { force: true });
-		// Uploads have no time limit.
+		// Only the uploads of isolated code have a time limit, which excludes the wait for their turn.
 		const server = createServer({ requestTimeout: 0 }, (request, response) => this.#serve(request, response));
-		server.maxConnections = this.#maxConnections;
+		server.maxConnections = this.#isolated?.connections ?? Number.POSITIVE_INFINITY;
 		await new Promise<void>((listening, failed) =>
 			server.once("error", failed).listen(this.#path, listening),
 		);
@@ -105,7 +110,9 @@ export class TrainerServer {
 			);
 		this.#requests.authenticate(name, request.headers.authorization?.replace(/^Bearer /, "") ?? "");
 		if (action === "attach") {
-			const session = await this.#requests.attach(name, unpackMessage(await this.#body(request)));
+			const session = await this.#inTurn(async () =>
+				this.#requests.attach(name, unpackMessage(await this.#body(request, this.#largestBytes))),
+			);
 			response.setHeader("althing-session", session);
 			// RFC 7240. A process that submits the job itself can do so only once this request is answered.
 			const waitMs = request.headers.prefer === "wait=0" ? 0 : WAIT_MS;
@@ -123,8 +130,9 @@ export class TrainerServer {
 			return;
 		}
 		if (action === "answer") {
-			const message = await this.#readAnswer(request);
-			const isLast = this.#requests.answer(name, session, Number(question), message);
+			const isLast = await this.#inTurn(async () =>
+				this.#requests.answer(name, session, Number(question), await this.#readAnswer(request)),
+			);
 			if (isLast) return void response.writeHead(204).end();
 		} else if (action !== "next")
 			throw new AlthingError(
@@ -157,7 +165,7 @@ export class TrainerServer {
 	 * hanging.
 	 */
 	async #readAnswer(request: IncomingMessage): Promise<TrainerMessage> {
-		const body = await this.#body(request);
+		const body = await this.#body(request, this.#isolated?.answerBytes() ?? this.#largestBytes);
 		try {
 			return unpackMessage(body);
 		} catch {
@@ -165,19 +173,38 @@ export class TrainerServer {
 		}
 	}
 
-	async #body(request: IncomingMessage): Promise<Uint8Array> {
+	/** Isolated code could otherwise make the node hold a whole message for each connection. */
+	#inTurn<T>(receive: () => Promise<T>): Promise<T> {
+		if (this.#isolated === undefined) return receive();
+		const received = this.#turn.then(receive);
+		this.#turn = received.catch(() => {});
+		return received;
+	}
+
+	async #body(request: IncomingMessage, limitBytes: number): Promise<Uint8Array> {
 		const size = Number(request.headers["content-length"] ?? Number.NaN);
-		if (!(size <= this.#largestBytes))
+		if (!(size <= limitBytes)) {
+			const advice =
+				limitBytes === this.#largestBytes
+					? "For larger models, raise policy.maximumParameters"
+					: "Answer with at most one value for each parameter";
 			throw new AlthingError(
 				"rpc.too_large",
-				`A trainer's message must declare its length and have at most ${this.#largestBytes} bytes. For larger models, raise policy.maximumParameters.`,
-				{ limitBytes: this.#largestBytes },
+				`A trainer's message must declare its length and have at most ${limitBytes} bytes. ${advice}.`,
+				{ limitBytes },
 			);
+		}
+
 		const body = new Uint8Array(size);
+		const deadline = this.#isolated && setTimeout(() => request.destroy(), this.#isolated.uploadMs);
 		let at = 0;
-		for await (const piece of request) {
-			body.set(piece as Buffer, at);
-			at += (piece as Buffer).length;
+		try {
+			for await (const piece of request) {
+				body.set(piece as Buffer, at);
+				at += (piece as Buffer).length;
+			}
+		} finally {
+			clearTimeout(deadline);
 		}
 		if (at !== size) throw new AlthingError("trainer.bad_message", "The message was truncated in transit.");
 		return body;

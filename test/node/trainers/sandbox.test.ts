@@ -232,6 +232,17 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		expect(await bundles.logOf("ward").read()).toMatch(/trainer has Ann \[1\]\n.*: Bob<U\+001B>\n/);
 	});
 
+	it("can send no answer that is much larger than its model", async () => {
+		await open();
+		await approve();
+		const run = await started("one");
+
+		const send = (sizeBytes: number) => run(`node._send("answer/0", [bytes(${sizeBytes})])[0].status`);
+		expect(await send(2 ** 22 + 4)).toBe(200);
+		// The node may close the connection before the process has sent everything.
+		expect([413, "node.unreachable"]).toContain(await send(2 ** 22 + 5));
+	});
+
 	it("leaves no output after an erasure, even if its job has just ended", async () => {
 		await open();
 		await approve();
