@@ -12,7 +12,12 @@ import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import type { Bundle } from "./bundle.ts";
 import { reviewedFiles } from "./bundleReview.ts";
-import { BundleVersions, type VersionStore, type WaitingVersion } from "./bundleVersions.ts";
+import {
+	BundleVersions,
+	MAX_WAITING_PER_MEMBER,
+	type VersionStore,
+	type WaitingVersion,
+} from "./bundleVersions.ts";
 import { type IsolationOptions, testedPython } from "./isolation.ts";
 import { SANDBOXES_FOLDER, Sandbox, unpack } from "./sandbox.ts";
 import { TrainerLog } from "./trainerLog.ts";
@@ -36,6 +41,10 @@ export class Bundles {
 	readonly #sandboxes = new Set<Sandbox>();
 	readonly #byJob = new Map<string, Sandbox>();
 	readonly #logs = new Map<string, TrainerLog>();
+	/** By submitter and version: the code that is being fetched or awaits its trial. */
+	readonly #arriving = new Map<PeerId, Map<string, Promise<WaitingVersion>>>();
+	/** By version: the trials that are queued or running. */
+	readonly #trials = new Map<string, Promise<void>>();
 	#turn: Promise<unknown> = Promise.resolve();
 	#isStopped = false;
 
@@ -86,8 +95,29 @@ export class Bundles {
 		return this.versions.keep(name, bundle, submitter);
 	}
 
+	/**
+	 * Fetches a member's version and receives it. Takes one of the member's places first, so that proposals cannot fill the
+	 * memory or the queue of trials.
+	 * @throws AlthingError `job.no_code` if the member has no free place, or as `fetch` and {@link receive}
+	 */
+	async obtain(version: JobCode, submitter: PeerId, fetch: () => Promise<Bundle>): Promise<WaitingVersion> {
+		const own = this.#arriving.get(submitter) ?? new Map<string, Promise<WaitingVersion>>();
+		this.#arriving.set(submitter, own);
+		if (own.size >= MAX_WAITING_PER_MEMBER && !own.has(keyOf(version)))
+			throw new AlthingError(
+				"job.no_code",
+				`the node is still checking ${MAX_WAITING_PER_MEMBER} other versions of code from the job's submitter. Try again later`,
+			);
+
+		return shareWork(own, version, async () => this.receive(version.name, await fetch(), submitter));
+	}
+
 	/** @throws AlthingError as {@link receive} */
 	async requireRunnable(name: string, bundle: Bundle): Promise<void> {
+		await shareWork(this.#trials, { name, code: bundle.code }, () => this.#runTrial(name, bundle));
+	}
+
+	async #runTrial(name: string, bundle: Bundle): Promise<void> {
 		const isolation = this.#isolationFor(name);
 		await this.#inTurn(async () => {
 			// Code that is not there cannot run, whatever the operator's environment puts on Python's path.
@@ -216,6 +246,22 @@ export class Bundles {
 		this.#turn = done.catch(() => {});
 		return done;
 	}
+}
+
+function keyOf({ name, code }: JobCode): string {
+	return `${name}/${code}`;
+}
+
+/** Starts `work` for a version, or joins the one that is under way. */
+function shareWork<T>(
+	underWay: Map<string, Promise<T>>,
+	version: JobCode,
+	work: () => Promise<T>,
+): Promise<T> {
+	const key = keyOf(version);
+	const result = underWay.get(key) ?? work().finally(() => underWay.delete(key));
+	underWay.set(key, result);
+	return result;
 }
 
 /** @param request the id under which the version waits, if it does */

@@ -130,7 +130,7 @@ export class TravelingCode {
 
 		const waiting =
 			bundles.versions.waiting(code) ??
-			(await bundles.receive(code.name, await this.#fetch(job, code), job.proposal.submitter));
+			(await bundles.obtain(code, job.proposal.submitter, () => this.#fetch(job, code)));
 		waiting.isListed ||= this.#options.datasets.get(job.spec.data.set) === undefined;
 		return waiting.bundle;
 	}

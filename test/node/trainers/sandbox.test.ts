@@ -307,6 +307,16 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 			await expect(receive({}, files)).rejects.toThrow("more than 64 KiB, or 100 dots");
 	});
 
+	it("has one trial for all who ask at once", async () => {
+		const counted = ["sh", "-c", 'echo trial >>"$0"; exec "$@"', join(base, "trials")];
+		await open({ container: [...counted, ...container({}).container] });
+
+		await Promise.all(["a", "b", "c"].map((member) => bundles.receive("ward", bundleWith(), member)));
+		expect(await readFile(join(base, "trials"), "utf8")).toBe("trial\n");
+		await bundles.requireRunnable("ward", bundleWith());
+		expect(await readFile(join(base, "trials"), "utf8")).toBe("trial\ntrial\n");
+	});
+
 	it("has its requirements checked without being run", async () => {
 		const files = {
 			"requirements.txt": "numpy>=1.0  # met\nnumpy<1\nabsent; sys_platform == 'win32'\n-r more.txt\n",
@@ -355,6 +365,23 @@ describe("versions of code", () => {
 		await versions.approve(next!.id, OFFICER);
 		await versions.reject(other.id, OFFICER);
 		await expect(versions.approve(other.id, OFFICER)).rejects.toMatchObject({ code: "inbox.not_found" });
+	});
+
+	it("take a member's place before they are fetched, and free it afterward", async () => {
+		await open();
+		const fetched = Promise.withResolvers<never>();
+		const fetch = vi.fn(() => fetched.promise);
+		const obtain = (place: number, member: string) =>
+			bundles.obtain({ name: "ward", code: `${place}` }, member, fetch).catch((thrown) => thrown);
+
+		const arriving = Array.from({ length: MAX_WAITING_PER_MEMBER }, (_, place) => obtain(place, "a"));
+		expect(await obtain(-1, "a")).toMatchObject({ code: "job.no_code" });
+		arriving.push(obtain(0, "a"), obtain(-1, "b"));
+		expect(fetch).toHaveBeenCalledTimes(MAX_WAITING_PER_MEMBER + 1);
+
+		fetched.reject("away");
+		expect(new Set(await Promise.all(arriving))).toEqual(new Set(["away"]));
+		expect(await obtain(-1, "a")).toBe("away");
 	});
 
 	it.each(["other", "constructor"])("are refused for the unlisted trainer %s", async (name) => {
