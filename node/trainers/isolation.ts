@@ -1,6 +1,6 @@
 /**
  * Isolates a bundle's process with bubblewrap or the operator's container command, and tests the result. Other members
- * read these errors as the reason of a refusal, so paths and a tool's output go only to the log.
+ * read `trainer.no_isolation` as the reason of a refusal, so paths and a tool's output go only to the log.
  */
 import { execFile } from "node:child_process";
 import { readlink, realpath, stat } from "node:fs/promises";

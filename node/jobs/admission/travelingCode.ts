@@ -70,8 +70,8 @@ export class TravelingCode {
 	}
 
 	/**
-	 * Completes the policy's verdict. A job is refused if its code cannot run here, and is accepted without a person only
-	 * if a person has approved that version.
+	 * Completes the policy's verdict. A job is refused if this node cannot isolate its code, and is accepted without a
+	 * person only if a person has approved that version.
 	 */
 	async verdictOn<Verdict extends Acceptance>(
 		job: Proposed,
@@ -86,8 +86,9 @@ export class TravelingCode {
 			const bundle = await this.#bundleOf(job, code);
 			if (this.#bundles.versions.isApproved(code)) await this.#bundles.requireRunnable(code.name, bundle);
 		} catch (error) {
-			if (!hasCode(error, "job.no_code")) return refusalBy(error);
-			return { decision: "ask" };
+			// Even a refusal without a reason would tell the submitter whether a requirement of its choice holds here.
+			const waits = hasCode(error, "job.no_code") || hasCode(error, "trainer.unmet_requirements");
+			return waits ? { decision: "ask" } : refusalBy(error);
 		}
 		if (verdict.decision !== "accept") return { decision: "ask" };
 

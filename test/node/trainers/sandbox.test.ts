@@ -8,13 +8,14 @@ import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { Caller } from "../../../node/api/call.ts";
 import { bundlesConfig } from "../../../node/config/bundles.ts";
+import { TravelingCode } from "../../../node/jobs/admission/travelingCode.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
-import { bundleOf } from "../../../node/trainers/bundle.ts";
+import { bundleOf, encodeBundle } from "../../../node/trainers/bundle.ts";
 import { Bundles } from "../../../node/trainers/bundles.ts";
 import { MAX_WAITING_PER_MEMBER } from "../../../node/trainers/bundleVersions.ts";
 import { requireClipping, requireSame } from "../../../node/trainers/requirements.ts";
 import { TrainerLog } from "../../../node/trainers/trainerLog.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 
 const SDK = join(import.meta.dirname, "../../../sdk/python/src");
 const OFFICER = { tokenId: "1", tokenName: "ann", role: "privacy_officer" } as Caller;
@@ -69,6 +70,29 @@ const bundleWith = (files: Record<string, string> = {}) =>
 	bundleOf(Object.entries({ "train.py": OBEDIENT, ...files }).map(([path, text]) => ({ path, text })));
 const receive = async (settings: object, files?: Record<string, string>) =>
 	(await open(settings)).receive("ward", bundleWith(files), "a");
+
+function jobWith(code: string) {
+	const hash = "0".repeat(64);
+	const label = { kind: "class", column: "y", classes: ["a", "b"] };
+	return resolveJobSpec(
+		checkJobSpec({
+			name: "ward",
+			technique: "federated_learning",
+			data: { set: "ward", description: { name: "ward-v1", label, features: { heldBy: "trainer" } } },
+			model: {
+				kind: "trainer",
+				name: "ward",
+				code,
+				bundle: true,
+				base: hash,
+				start: hash,
+				layout: [["w", [1]]],
+			},
+			training: { rounds: 1, expectedBatch: 10 },
+			privacy: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6, samplingRate: 0.2 },
+		}),
+	);
+}
 
 function approve(files?: Record<string, string>) {
 	return bundles.versions.approve(bundles.versions.keep("ward", bundleWith(files), "a").id, OFFICER);
@@ -214,12 +238,7 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		await open();
 		const stated = '[["Ann", [1]]], "unclipped": "Bob" + chr(27)';
 		const version = await approve({ "train.py": OBEDIENT.replace('[["w", [1]]]', stated) });
-		const spec = {
-			model: { kind: "trainer", layout: [["w", [1]]] },
-			data: { description: {} },
-			training: {},
-			privacy: { mechanism: "none" },
-		} as unknown as ResolvedJobSpec;
+		const spec = jobWith(version.code);
 
 		await bundles.inspect(version, (attached, sandbox) => {
 			expect(() => requireSame(spec, attached, sandbox)).toThrow(
@@ -315,6 +334,27 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		expect(await readFile(join(base, "trials"), "utf8")).toBe("trial\n");
 		await bundles.requireRunnable("ward", bundleWith());
 		expect(await readFile(join(base, "trials"), "utf8")).toBe("trial\ntrial\n");
+	});
+
+	it("tells its submitter nothing about the packages here", async () => {
+		const admit = async (requirement: string, settings?: object) => {
+			const bundle = bundleWith({ "requirements.txt": requirement });
+			const code = new TravelingCode({
+				network: { peers: () => [], request: async () => ({ blob: encodeBundle(bundle) }) },
+				datasets: { attachedJobs: { bundles: await open(settings) }, get: () => undefined },
+			} as never);
+			const spec = jobWith(bundle.code);
+			const job = { jobId: "1", spec, proposal: { submitter: "a" } } as never;
+			return { verdict: await code.verdictOn(job, { decision: "accept" }), review: () => code.review(job) };
+		};
+
+		expect((await admit("numpy>=1")).verdict).toEqual({ decision: "ask" });
+		const unmet = await admit("numpy<1");
+		expect(unmet.verdict).toEqual({ decision: "ask" });
+		await expect(unmet.review()).rejects.toThrow("numpy<1");
+		expect((await admit("numpy<1", { environment: {} })).verdict).toMatchObject({
+			code: "trainer.no_isolation",
+		});
 	});
 
 	it("has its requirements checked without being run", async () => {

@@ -1,7 +1,7 @@
 """Examines the sandbox in which a node is about to start a job's code, and runs none of that code.
 
 The node runs this module with its own namespaces and secrets as the argument, and reads the findings as JSON. Other
-members may read them too, so they name no path and no installed version.
+members may read the leaks too, so they name no path. Unmet requirements are shown only at this node.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _MAX_LINE_LENGTH = 200
 # The parser's time and memory grow with the square of a key's depth, and nobody has approved the file yet.
 _MAX_PROJECT_KIB = 64
 _MAX_DOTS_PER_LINE = 100
-# A refusal's reason is short.
+# An error's message is short.
 _MAX_NAMED = 3
 
 
