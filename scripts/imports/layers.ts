@@ -56,6 +56,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/charts/colors.ts",
 	"src/charts/svgTree.ts",
 	"src/compliance/actorText.ts",
+	"src/jobs/codeLines.ts",
 	"src/jobs/results/reportFormats.ts",
 	"src/jobs/results/presentation.ts",
 	"src/jobs/results/digits.ts",
