@@ -1,4 +1,5 @@
 /** The disclosure statement of a study. */
+
 import {
 	aggregated,
 	assuming,
@@ -9,7 +10,8 @@ import {
 import type { DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
 import { listText } from "../../jobs/results/methods.ts";
 import type { AnalysisSpec } from "./contract/kind.ts";
-import { kindOf } from "./job/analyses.ts";
+import type { StudySetting } from "./contract/table.ts";
+import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
 import { usesSite } from "./kinds/fitDisclosures.ts";
@@ -32,7 +34,8 @@ const COARSE_TOTALS =
 
 type Numbered = readonly [index: number, spec: AnalysisSpec];
 
-export function studyDisclosure({ privacy, analyses, aggregation }: ResolvedStudyJob): Disclosure {
+export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
+	const { privacy, analyses, aggregation } = job;
 	const item = (id: string, what: string, details: readonly string[]): DisclosedItem => ({
 		...aggregated(id, what, privacy),
 		details,
@@ -43,6 +46,7 @@ export function studyDisclosure({ privacy, analyses, aggregation }: ResolvedStud
 		const what = `noisy sums over the participants for ${count}, and the results that follow from them`;
 		return statementOf([item("aggregate", what, listed), DECLARED_SIZE], ["privateStudies"]);
 	}
+	const setting = settingOf(job);
 	const isWide = aggregation.sumBits !== undefined;
 	const families = [...Map.groupBy(analyses.entries(), ([, spec]) => familyOf(spec))];
 	const rounds = "the number of rounds, which shows how fast the fits converge or whether one is refused";
@@ -50,7 +54,10 @@ export function studyDisclosure({ privacy, analyses, aggregation }: ResolvedStud
 		[
 			item("aggregate", `sums over the participants for ${count}, which can reveal single records`, listed),
 			...families.map(([family, members]) =>
-				assuming(item(`${family}_sums`, HEADLINES[family](members), factsOf(members)), NO_FALSE_TOTALS),
+				assuming(
+					item(`${family}_sums`, HEADLINES[family](members), factsOf(members, setting)),
+					NO_FALSE_TOTALS,
+				),
 			),
 			item(
 				"indirect",
@@ -88,10 +95,10 @@ const HEADLINES = {
 };
 
 /** States each fact once, and names its analyses unless it holds for all of these. */
-function factsOf(members: readonly Numbered[]): string[] {
+function factsOf(members: readonly Numbered[], setting: StudySetting): string[] {
 	const all = members.flatMap(([index, spec]) =>
 		kindOf(spec)
-			.reveals(spec)
+			.reveals(spec, setting)
 			.map((fact) => ({ fact, number: String(index + 1) })),
 	);
 	return [...Map.groupBy(all, ({ fact }) => fact)].map(([fact, uses]) => {

@@ -4,7 +4,7 @@ import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { capabilitiesWhere } from "../../jobs/capabilities.ts";
+import { capabilitiesWhere, type JobCapability } from "../../jobs/capabilities.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
@@ -14,7 +14,8 @@ import { exp } from "../../statistics/elementary.ts";
 import { studyDisclosure } from "./disclosure.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
 import { analysisLabel } from "./job/analysisText.ts";
-import { boundsOf, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
+import { isReleased } from "./job/released.ts";
+import { boundsOf, REVISION, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { presentStudy } from "./presentation/presentStudy.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
@@ -37,13 +38,13 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	},
 	hash: studyHash,
 	traits: traitsOf,
-	// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
-	proposed: (spec) =>
-		spec.privacy.mechanism === "none"
-			? { ...spec, aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }
-			: spec,
-	capabilities: ({ aggregation: { sumBits, contributionTimeoutMs } }) =>
-		capabilitiesWhere({ studies: true, "large-studies": (sumBits ?? contributionTimeoutMs) !== undefined }),
+	proposed,
+	capabilities: ({ revision, aggregation: { sumBits, contributionTimeoutMs } }) =>
+		capabilitiesWhere({
+			studies: true,
+			"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
+			"revised-studies": revision !== undefined,
+		}),
 	disclosure: studyDisclosure,
 	present: presentStudy,
 	reporting: async () => ({
@@ -56,6 +57,16 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	unfit: schemaMismatch,
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
+
+function proposed(spec: StudyJob, allSupport: (capability: JobCapability) => boolean): StudyJob {
+	const isRevised = allSupport("revised-studies") || !isReleased(spec);
+	return {
+		...spec,
+		...(isRevised && { revision: REVISION }),
+		// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
+		...(spec.privacy.mechanism === "none" && { aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }),
+	};
+}
 
 function studyHash(spec: ResolvedStudyJob): Uint8Array {
 	return hashFields("althing/study-job/1", encodeCanonical(spec as never));

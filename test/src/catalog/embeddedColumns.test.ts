@@ -31,6 +31,8 @@ it("finds a study's columns behind the text", () => {
 		columns: [],
 		recordColumns: ["note", "age", "urgent"],
 		hasPersons: false,
+		smallestCell: 10,
+		isRevised: true,
 		organizations: [],
 	};
 	expect(placeInRecord(setting, "age")).toBe(1);

@@ -59,7 +59,7 @@ export interface AnalysisKind<
 	 */
 	private?(spec: Spec, setting: StudySetting, bounds: PersonBounds | undefined): PrivateAnalysis<Result>;
 	/** Returns noun phrases for the disclosure statement: precisely what the exact sums reveal. */
-	reveals(spec: Spec): readonly string[];
+	reveals(spec: Spec, setting: StudySetting): readonly string[];
 	/** Returns warnings about what the noise will leave of the result, before any budget is spent. */
 	foresee?(spec: Spec, setting: StudySetting, prospect: Prospect): readonly AnswerWarning[];
 }

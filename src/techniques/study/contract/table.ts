@@ -37,4 +37,8 @@ export interface StudySetting {
 	readonly hasPersons: boolean;
 	/** The participants' peer ids, in the same order at every node. */
 	readonly organizations: readonly string[];
+	/** The fewest records or persons that a revealed sum may single out. */
+	readonly smallestCell: number;
+	/** False if the job has no `revision`. It must then take the sums of release 0.3, which may be running it too. */
+	readonly isRevised: boolean;
 }

@@ -4,7 +4,6 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { readableColumns } from "../../../data/derivation/compile.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { dayBounds, type PlainColumn } from "../../../data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
 import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
@@ -13,7 +12,7 @@ import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, columnOf, findColumn } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { KINDS } from "./kinds.ts";
-import { boundsOf, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
+import { boundsOf, DEFAULT_SMALLEST_CELL, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
 
 export type BuiltAnalysis = {
 	readonly spec: AnalysisSpec;
@@ -59,7 +58,7 @@ export function studyContradiction({ privacy, analyses }: StudyJob): string | un
  * @throws AlthingError `job.invalid`, which names the analysis
  */
 export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] = PLACEHOLDERS): Study {
-	const setting = settingOf(job.data.description, organizations);
+	const setting = settingOf(job, organizations);
 	const analyses = job.analyses.map((spec, index) => {
 		try {
 			return built(job, index, setting);
@@ -113,7 +112,11 @@ function weightSource(
 }
 
 /** Lists the features in the order of the records' codes, and then the label, if there is one. */
-function settingOf(schema: DatasetSchema, organizations: readonly string[]): StudySetting {
+export function settingOf(
+	job: ResolvedStudyJob,
+	organizations: readonly string[] = PLACEHOLDERS,
+): StudySetting {
+	const schema = job.data.description;
 	if ("heldBy" in schema.features)
 		throw new AlthingError(
 			"job.invalid",
@@ -127,6 +130,8 @@ function settingOf(schema: DatasetSchema, organizations: readonly string[]): Stu
 		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),
 		hasPersons: schema.person !== undefined,
 		organizations,
+		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
+		isRevised: job.revision !== undefined,
 	};
 }
 

@@ -21,6 +21,9 @@ import type { AnalysisKind } from "../contract/kind.ts";
 import { KINDS } from "./kinds.ts";
 
 const MAX_ANALYSES = 32;
+export const REVISION = 2;
+/** DataSHIELD's default is 3. */
+export const DEFAULT_SMALLEST_CELL = 10;
 
 const exact = z.strictObject({
 	mechanism: z
@@ -57,6 +60,18 @@ export const studyJobSchema = z.strictObject({
 		.min(1)
 		.max(MAX_ANALYSES)
 		.describe("The analyses, in the order of the answer. One approval covers all of them."),
+	smallestCell: z
+		.int()
+		.min(3)
+		.max(1000)
+		.optional()
+		.describe(
+			"The fewest records or persons that a group, level or cell of an exact study may have. The default, and the least that members accept, is the charter's, or 10 if it has none.",
+		),
+	revision: z
+		.literal(REVISION)
+		.optional()
+		.describe("The revision of the study's sums. The node fills it in, unless a member runs release 0.3."),
 	aggregation: z
 		.strictObject({
 			minimumSurvivors: minimumSurvivors.describe(

@@ -2,9 +2,9 @@
 
 import type { CoxFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
 import { privateCox } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
-import { MIN_COUNT } from "../regression/smallCounts.ts";
 import { exactCox } from "../survival/cox.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
 import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
@@ -20,12 +20,12 @@ export const coxKind: AnalysisKind<CoxSpec, CoxFit> = {
 	reveals,
 };
 
-function reveals(spec: CoxSpec): string[] {
+function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 	const { baseline, step, weights } = spec;
 	const weighted =
 		weights === undefined ? "" : ", the events' total weight and the number of fractional weights";
 	return [
-		...guardsReveal(spec),
+		...guardsReveal(spec, setting),
 		`the numbers of events and of persons with one${weighted}`,
 		"at every step of the fit, how well it fits (the log partial likelihood) and weighted sums of the terms and of the products of any two terms, which reveal more than the coefficients do",
 		"with robust errors, the same products of the records' or persons' residuals",
@@ -33,7 +33,7 @@ function reveals(spec: CoxSpec): string[] {
 		...(baseline === "common"
 			? [
 					`for each stratum and interval of ${step}, the numbers of events, of censorings and of their persons (even small ones that stop the fit) and the events' weight, and the number of times off that grid`,
-					`at every step, the risk-weighted sum of every term over each interval's events and over its censorings (each has at least ${MIN_COUNT} records or persons, but the sums can single out one with a rare level and reveal its values)`,
+					`at every step, the risk-weighted sum of every term over each interval's events and over its censorings (each has at least ${setting.smallestCell} records or persons, but the sums can single out one with a rare level and reveal its values)`,
 				]
 			: [
 					"the number of pairs of records whose order of events is known, and of those that the model orders correctly",

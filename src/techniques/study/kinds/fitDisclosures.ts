@@ -1,6 +1,6 @@
 /** What the sums of exact fits reveal, as noun phrases for the disclosure statement. */
+import type { StudySetting } from "../contract/table.ts";
 import { tokensOf } from "../formula/tokens.ts";
-import { MIN_COUNT } from "../regression/smallCounts.ts";
 
 interface Keys {
 	readonly formula: string;
@@ -8,9 +8,9 @@ interface Keys {
 }
 
 /** The sums of regression/guards.ts. */
-export function guardsReveal({ weights }: Keys): string[] {
+export function guardsReveal({ weights }: Keys, { smallestCell }: StudySetting): string[] {
 	return [
-		`the number of complete records or persons, and nothing more if it is below ${MIN_COUNT}`,
+		`the number of complete records or persons, and nothing more if it is below ${smallestCell}`,
 		"the numbers of dropped records, of values outside the schema, and of records or persons with each level or combination of levels, even a small one that stops the fit",
 		"the mean, the variance and the numbers of zeros and of values above the mean for each term, outcome, offset and weight (with the sum of the values on each side of the mean, if a side has few)",
 		...(weights === undefined ? [] : ["how unevenly the weights are spread over records or persons"]),
@@ -23,9 +23,9 @@ export function usesSite(formula: string): boolean {
 }
 
 /** The sums of regression/glmFit.ts. */
-export function glmReveals(keys: Keys): string[] {
+export function glmReveals(keys: Keys, setting: StudySetting): string[] {
 	return [
-		...guardsReveal(keys),
+		...guardsReveal(keys, setting),
 		"the numbers of outcomes that are fractions or outside the family's range",
 		"at every step of the fit, how well it fits (the deviance) and weighted sums of the products of any two terms and of each term with the outcome, which include the count of every pair of levels, however small",
 		"with robust errors, the same products weighted by the records' or persons' residuals",

@@ -12,8 +12,8 @@ export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	budgetWeight: 4,
 	resolved: withFamily,
 	columns: (spec, setting) => glmDesign(spec, setting).columns,
-	reveals: (spec) => [
-		...glmReveals(spec),
+	reveals: (spec, setting) => [
+		...glmReveals(spec, setting),
 		"the same sums for the model with only an intercept, and the part of the log likelihood that depends on the outcomes and weights alone",
 	],
 	private: (spec, setting, bounds) =>

@@ -9,8 +9,8 @@ export const propensityKind: AnalysisKind<PropensitySpec, Propensity> = {
 	keys: propensityKeys,
 	budgetWeight: 1,
 	columns: (spec, setting) => propensityDesign(spec, setting).columns,
-	reveals: (spec) => [
-		...glmReveals(spec),
+	reveals: (spec, setting) => [
+		...glmReveals(spec, setting),
 		"for each treatment group, its size, its total weight, how unevenly that is spread over records and persons, the number of extreme propensities, and each term's mean, variance and weighted mean",
 	],
 	exact: exactPropensity,

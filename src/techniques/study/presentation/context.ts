@@ -4,7 +4,7 @@ import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import type { DesignOptions } from "../formula/types.ts";
-import { studyOf } from "../job/analyses.ts";
+import { settingOf } from "../job/analyses.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { countText } from "./numbers.ts";
 
@@ -26,13 +26,9 @@ export interface Context {
 
 export type SectionBody = Pick<ResultSection, "summary" | "tables" | "notes">;
 
-/** Clients poll a job, and building its analyses parses every formula. */
-const settings = new WeakMap<ResolvedStudyJob, StudySetting>();
-
 /** Returns one context for each analysis. */
 export function contextsOf(job: ResolvedStudyJob, nameOf: Context["nameOf"]): Context[] {
-	const setting = settings.get(job) ?? studyOf(job).setting;
-	settings.set(job, setting);
+	const setting = settingOf(job);
 	const isPrivate = job.privacy.mechanism !== "none";
 	return job.analyses.map((spec) => ({
 		spec,

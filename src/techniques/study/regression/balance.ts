@@ -6,7 +6,7 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Propensity } from "../contract/answer.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
-import { type Guarded, MIN_COUNT } from "./guards.ts";
+import type { Guarded } from "./guards.ts";
 import { preciseSum } from "./preciseSum.ts";
 import { disclosive } from "./smallCounts.ts";
 
@@ -50,9 +50,9 @@ export function* balanceOf(
 	weightedOf: WeightedOf,
 ): Steps<ExactSum, Pick<Propensity, "groups" | "balance" | "warnings">> {
 	const groups = yield* groupsOf(data, estimand, weightedOf);
-	if (groups.some(({ effectiveUnits }) => effectiveUnits < MIN_COUNT - 1e-6))
+	if (groups.some(({ effectiveUnits }) => effectiveUnits < data.smallestCell - 1e-6))
 		throw disclosive(
-			`The weights leave a treatment group with an effective sample size below ${MIN_COUNT}. Use \`estimand: overlap\`, or restrict the cohort to records that could have had either treatment.`,
+			`The weights leave a treatment group with an effective sample size below ${data.smallestCell}. Use \`estimand: overlap\`, or restrict the cohort to records that could have had either treatment.`,
 		);
 	const balance = yield* differences(data, estimand, groups, weightedOf);
 	const names = data.design.response.levels!;

@@ -4,7 +4,7 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { type Contribution, type CountFamily, type Loss, logCountLoss, squaredLoss } from "./families.ts";
-import { type Guarded, MIN_COUNT } from "./guards.ts";
+import type { Guarded } from "./guards.ts";
 import {
 	diagonalBasis,
 	firstStep,
@@ -16,6 +16,7 @@ import {
 } from "./newton.ts";
 
 const LARGE_COUNT = 10;
+const FEW_EVENTS = 10;
 
 export interface GlmModel {
 	readonly name: string;
@@ -44,7 +45,7 @@ export function glmModel(data: Guarded, family: CountFamily | undefined, ridge =
 	const { design, records, response, weight } = data;
 	const shift = design.hasIntercept && !family ? response.mean : 0;
 	// Newton's test for separation assumes that the outcomes add up to at least a few events.
-	const weightUnit = weight.mean * (family ? Math.min(1, (records * response.mean) / MIN_COUNT) : 1);
+	const weightUnit = weight.mean * (family ? Math.min(1, (records * response.mean) / FEW_EVENTS) : 1);
 	const outcomesBound = (records * rootMeanSquare(weight) * rootMeanSquare(response)) / weightUnit;
 	return {
 		name: "fit",

@@ -13,7 +13,6 @@ import {
 	disclosive,
 	factorPartitions,
 	isSmall,
-	MIN_COUNT,
 	nonzeroPartition,
 	refuseFewUnits,
 	refuseManyParameters,
@@ -27,8 +26,6 @@ import {
 	refuseConcentratedWeights,
 	refuseRareValues,
 } from "./valueGuards.ts";
-
-export { MIN_COUNT };
 
 export const MAX_GUARD_SUMS = 3 + MAX_VALUE_GUARD_SUMS;
 
@@ -90,6 +87,7 @@ function* applyRules(
 	const pool: Pool = {
 		records: counts.records,
 		organizations: options.setting.organizations.length,
+		smallestCell: options.setting.smallestCell,
 		frameOf: (table) => design.frame(table, options.weights),
 	};
 	const all = listOf(variables);
@@ -112,10 +110,10 @@ function* applyRules(
 }
 
 /** Is a sum of its own, because the counts of levels would describe each member of a tiny cohort. */
-function* countUnits({ design, weights }: GuardOptions): Steps<ExactSum, number> {
+function* countUnits({ design, weights, setting }: GuardOptions): Steps<ExactSum, number> {
 	const local = (table: StudyTable) => Float64Array.of(design.frame(table, weights).unitStarts.length - 1);
 	const [units = 0] = yield { name: "units", length: 1, span: "counts", local };
-	refuseFewUnits(units);
+	refuseFewUnits(units, setting.smallestCell);
 	return units;
 }
 
@@ -143,8 +141,9 @@ function* count(options: GuardOptions) {
 		return total.slice(end - one, end);
 	});
 	const [records = 0, dropped = 0] = head!;
-	const failed = partitions.find((_, p) => parts[p]!.some(isSmall));
-	if (failed) throw disclosive(failed.reason, failed.subject);
+	const { smallestCell } = options.setting;
+	const failed = partitions.find((_, p) => parts[p]!.some((units) => isSmall(units, smallestCell)));
+	if (failed) throw disclosive(failed.reason(smallestCell), failed.subject);
 	const nonzero = partitions.filter((_, p) => p >= factors.length && parts[p]![0]! > 0);
 	return {
 		records,
@@ -186,7 +185,7 @@ function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
 	const fault =
 		first === 0
 			? "has too few records or persons for this model"
-			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${MIN_COUNT} records or persons`;
+			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${options.setting.smallestCell} records or persons`;
 	throw disclosive(
 		`With site(), each organization's own totals are revealed, and an organization ${fault}. Remove site(), or simplify the model.`,
 	);

@@ -1,9 +1,7 @@
-/** The disclosure rules on counts: DataSHIELD's (dsBase 6.3), with 10 in place of 3. With persons, they count persons. */
+/** The disclosure rules on counts: DataSHIELD's (dsBase 6.3), with the study's smallest cell. With persons, they count persons. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Bounds, Design, Frame } from "../formula/types.ts";
 
-/** The fewest records or persons that a revealed sum may single out. */
-export const MIN_COUNT = 10;
 const MAX_PARAMETERS_PER_100_UNITS = 33;
 
 /** A column of a frame: a term, the response, the offset or the weights. */
@@ -19,13 +17,13 @@ export interface Partition {
 	readonly subject: string;
 	readonly parts: number;
 	/** What is wrong if a part is small, and what to do. */
-	readonly reason: string;
+	reason(smallestCell: number): string;
 	/** Returns -1 for a row that is in no part. */
 	partOf(frame: Frame, row: number): number;
 }
 
-export function isSmall(count: number): boolean {
-	return count > 0 && count < MIN_COUNT;
+export function isSmall(count: number, smallestCell: number): boolean {
+	return count > 0 && count < smallestCell;
 }
 
 /** @param subject the term or column at fault */
@@ -63,7 +61,8 @@ export function factorPartitions({ factors, terms }: Design): Partition[] {
 		return {
 			subject,
 			parts: set.reduce((cells, f) => cells * factors[f]!.levels.length, 1),
-			reason: `A ${part} of "${subject}" has fewer than ${MIN_COUNT} records or persons. Merge levels, exclude the rare ones with \`where\`, or ${remedy}.`,
+			reason: (smallestCell) =>
+				`A ${part} of "${subject}" has fewer than ${smallestCell} records or persons. Merge levels, exclude the rare ones with \`where\`, or ${remedy}.`,
 			partOf: (frame, row) =>
 				set.reduce((cell, f) => cell * factors[f]!.levels.length + frame.levels[f]![row]!, 0),
 		};
@@ -75,19 +74,19 @@ export function nonzeroPartition({ name, isIndicator, at }: Variable): Partition
 	return {
 		subject: name,
 		parts: isIndicator ? 2 : 1,
-		reason: rareValueReason(name),
+		reason: (smallestCell) => rareValueReason(name, smallestCell),
 		partOf: (frame, row) => (at(frame, row) !== 0 ? 0 : isIndicator ? 1 : -1),
 	};
 }
 
-export function rareValueReason(name: string): string {
-	return `"${name}" has the same value for all but fewer than ${MIN_COUNT} records or persons, so the sums would reveal them. Leave it out, or widen the cohort.`;
+export function rareValueReason(name: string, smallestCell: number): string {
+	return `"${name}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal them. Leave it out, or widen the cohort.`;
 }
 
-export function refuseFewUnits(units: number): void {
-	if (units >= MIN_COUNT) return;
+export function refuseFewUnits(units: number, smallestCell: number): void {
+	if (units >= smallestCell) return;
 	throw disclosive(
-		`Fewer than ${MIN_COUNT} records or persons have a value in every column of the model. Widen the cohort, or remove columns with many missing values.`,
+		`Fewer than ${smallestCell} records or persons have a value in every column of the model. Widen the cohort, or remove columns with many missing values.`,
 	);
 }
 

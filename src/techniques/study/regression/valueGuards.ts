@@ -6,14 +6,7 @@ import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { type Moments, momentsOf } from "./moments.ts";
 import { preciseSum } from "./preciseSum.ts";
-import {
-	disclosive,
-	isSmall,
-	MIN_COUNT,
-	rareValueReason,
-	unitsByPart,
-	type Variable,
-} from "./smallCounts.ts";
+import { disclosive, isSmall, rareValueReason, unitsByPart, type Variable } from "./smallCounts.ts";
 
 /** A term such as `exp(x)` can have bounds that are far wider than its values. */
 const MAX_MOMENT_SUMS = 8;
@@ -23,6 +16,7 @@ export const MAX_VALUE_GUARD_SUMS = MAX_MOMENT_SUMS + 3;
 export interface Pool {
 	readonly records: number;
 	readonly organizations: number;
+	readonly smallestCell: number;
 	frameOf(table: StudyTable): Frame;
 }
 
@@ -64,7 +58,9 @@ export function* refuseRareValues(variables: readonly Measured[], pool: Pool): S
 		span: "counts",
 		local: (table) => Float64Array.from(numbers.flatMap((one) => sidesOf(pool.frameOf(table), one))),
 	};
-	const lopsided = numbers.filter((_, j) => isSmall(sides[2 * j]!) || isSmall(sides[2 * j + 1]!));
+	const lopsided = numbers.filter((_, j) =>
+		sides.subarray(2 * j, 2 * j + 2).some((side) => isSmall(side, pool.smallestCell)),
+	);
 	if (lopsided.length === 0) return;
 
 	const local = (table: StudyTable) =>
@@ -74,7 +70,7 @@ export function* refuseRareValues(variables: readonly Measured[], pool: Pool): S
 	for (const [j, { name }] of lopsided.entries()) {
 		const above = Math.round(total[2 * j]!);
 		const shareBetween = total[2 * j + 1]! ** 2 / (above * (pool.records - above));
-		if (shareBetween > 1 - 1e-4) throw disclosive(rareValueReason(name), name);
+		if (shareBetween > 1 - 1e-4) throw disclosive(rareValueReason(name, pool.smallestCell), name);
 	}
 }
 
@@ -90,7 +86,7 @@ function upperSide(frame: Frame, { at, mean, spread }: Measured): [number, numbe
 	return [count, sum];
 }
 
-/** Refuses weights under which Kish's effective number of units is below {@link MIN_COUNT}. */
+/** Refuses weights under which Kish's effective number of units is below the smallest cell. */
 export function* refuseConcentratedWeights({ name, mean }: Measured, pool: Pool): Steps<ExactSum, void> {
 	const local = (table: StudyTable) => {
 		const { unitStarts, weight } = pool.frameOf(table);
@@ -103,9 +99,9 @@ export function* refuseConcentratedWeights({ name, mean }: Measured, pool: Pool)
 		return Float64Array.of(squares);
 	};
 	const { total } = yield* preciseSum({ name: "weights", length: 1, span: 2, local }, pool.organizations);
-	if (total[0]! * MIN_COUNT <= 1 + 1e-9) return;
+	if (total[0]! * pool.smallestCell <= 1 + 1e-9) return;
 	throw disclosive(
-		`The weights put nearly all of their mass on a few records or persons: the effective sample size is below ${MIN_COUNT}. Cap the weights, or for a propensity model use \`estimand: overlap\`.`,
+		`The weights put nearly all of their mass on a few records or persons: the effective sample size is below ${pool.smallestCell}. Cap the weights, or for a propensity model use \`estimand: overlap\`.`,
 		name,
 	);
 }

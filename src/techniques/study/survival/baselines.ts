@@ -9,7 +9,7 @@ import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { disclosive, isSmall, MIN_COUNT, unitsByPart } from "../regression/smallCounts.ts";
+import { disclosive, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import type { CellTotals } from "./efron.ts";
 import {
 	groupSums,
@@ -111,7 +111,7 @@ export function* commonBaseline(pool: Guarded, grid: TimeGrid): Steps<ExactSum, 
 
 /** Returns the number of rows in each group, and the number of rounded times. */
 function* guardCells(
-	{ frameOf }: Guarded,
+	{ frameOf, smallestCell }: Guarded,
 	grid: TimeGrid,
 	cells: number,
 	cellOf: (frame: Frame, row: number) => number,
@@ -127,11 +127,11 @@ function* guardCells(
 		return counts;
 	};
 	const total = yield { name: "cells", length: 2 * parts + 1, span: "counts", local };
-	const small = total.subarray(0, parts).findIndex(isSmall);
+	const small = total.subarray(0, parts).findIndex((units) => isSmall(units, smallestCell));
 	if (small < 0) return { rows: total.subarray(parts, 2 * parts), rounded: total[2 * parts]! };
 	const [ends, time] = [small % 2 === 0 ? "events" : "censorings", grid.timeOf((small >> 1) % grid.cells)];
 	throw disclosive(
-		`The ${ends} of the interval that ends at ${time} belong to fewer than ${MIN_COUNT} records or persons, whose columns a common baseline would reveal. Use a coarser step, an earlier horizon or \`baseline: per_site\`.`,
+		`The ${ends} of the interval that ends at ${time} belong to fewer than ${smallestCell} records or persons, whose columns a common baseline would reveal. Use a coarser step, an earlier horizon or \`baseline: per_site\`.`,
 	);
 }
 

@@ -18,7 +18,7 @@ import {
 	type Solution,
 } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { disclosive, MIN_COUNT, unitsByPart } from "../regression/smallCounts.ts";
+import { disclosive, unitsByPart } from "../regression/smallCounts.ts";
 import { type Baselines, commonBaseline, commonLength, type LocalRisks, ownBaselines } from "./baselines.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
@@ -54,9 +54,9 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 	const local = (frame: Frame) => eventCounts(censored(frame, spec.horizon));
 	const guarded = yield* guard({ design, setting, weights, extra: { length: EXTRA_COUNTS, local } });
 	const [events = 0, eventUnits = 0, fractions = 0] = guarded.extra;
-	if (eventUnits < MIN_COUNT)
+	if (eventUnits < setting.smallestCell)
 		throw disclosive(
-			`Fewer than ${MIN_COUNT} records or persons have an event, so the sums could reveal them. Widen the cohort or the horizon.`,
+			`Fewer than ${setting.smallestCell} records or persons have an event, so the sums could reveal them. Widen the cohort or the horizon.`,
 		);
 	// With a mean weight of 1, every sum has a known size. The result undoes the scaling.
 	const frameOf = (table: StudyTable) => {

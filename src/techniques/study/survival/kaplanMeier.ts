@@ -4,7 +4,7 @@ import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { outsideWarnings } from "../regression/guards.ts";
-import { disclosive, isSmall, MIN_COUNT } from "../regression/smallCounts.ts";
+import { disclosive, isSmall } from "../regression/smallCounts.ts";
 import { curveOf, logRankTest } from "./curves.ts";
 import type { KaplanMeierSpec } from "./survivalKeys.ts";
 import { type SurvivalRecords, survivalRecordsOf } from "./survivalRecords.ts";
@@ -21,6 +21,7 @@ interface Plan {
 	readonly records: SurvivalRecords;
 	readonly grid: TimeGrid;
 	readonly hasPersons: boolean;
+	readonly smallestCell: number;
 }
 
 /** @throws AlthingError `job.invalid` for an unfit column, or a step that is too small for the time's bounds */
@@ -34,7 +35,8 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 	return {
 		maxSums: 2,
 		maxLength: 2 * groups.length * grid.cells + 3 + columns.length,
-		steps: () => stepsOf({ spec, records, grid, hasPersons: setting.hasPersons }),
+		steps: () =>
+			stepsOf({ spec, records, grid, hasPersons: setting.hasPersons, smallestCell: setting.smallestCell }),
 	};
 }
 
@@ -103,13 +105,13 @@ function unitsByGroup(records: SurvivalRecords, table: StudyTable): Float64Array
 	return sizes;
 }
 
-function guardGroups({ spec, records, hasPersons }: Plan, sizes: Float64Array): void {
-	const few = `fewer than ${MIN_COUNT} ${hasPersons ? "persons" : "records"} with a time and an event status`;
-	if (sizes.every((size) => size < MIN_COUNT))
+function guardGroups({ spec, records, hasPersons, smallestCell }: Plan, sizes: Float64Array): void {
+	const few = `fewer than ${smallestCell} ${hasPersons ? "persons" : "records"} with a time and an event status`;
+	if (sizes.every((size) => size < smallestCell))
 		throw disclosive(
 			`${spec.by === undefined ? "The cohort" : `Every group of "${spec.by}"`} has ${few}. Widen the cohort.`,
 		);
-	const small = records.groups.filter((_, group) => isSmall(sizes[group]!));
+	const small = records.groups.filter((_, group) => isSmall(sizes[group]!, smallestCell));
 	if (small.length > 0)
 		throw disclosive(
 			`These groups of "${spec.by}" have ${few}: ${small.join(", ")}. Merge them with others in a derived column, or leave them out with data.where.`,

@@ -24,6 +24,7 @@ export interface Layout {
 	readonly columns: readonly (NumberColumn | LevelColumn)[];
 	readonly numbers: readonly NumberColumn[];
 	readonly categories: readonly LevelColumn[];
+	readonly smallestCell: number;
 }
 
 /** @throws AlthingError `job.invalid` for an unknown or repeated column, or one with too many levels */
@@ -50,5 +51,6 @@ export function layoutOf(
 		columns,
 		numbers: columns.filter((column) => column.kind !== "category"),
 		categories: columns.filter((column) => column.kind === "category"),
+		smallestCell: setting.smallestCell,
 	};
 }

@@ -28,7 +28,7 @@ import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 /** A column with one code per row: a number, 0 or 1, or the index of a level. NaN is a missing value. */
 export type FilledColumn = StudyColumn & { readonly values: ArrayLike<number> };
 
-export interface Split {
+export interface Split extends Partial<Pick<StudySetting, "smallestCell" | "isRevised">> {
 	/** The number of participants. The default is 3. */
 	readonly sites?: number;
 	/** Returns a row's participant. By default, rows or persons are dealt out in turn. */
@@ -40,7 +40,13 @@ export interface Split {
 /** Splits pooled columns among participants. Values are clamped to their bounds, as at a node. */
 export function splitStudy(
 	filled: readonly FilledColumn[],
-	{ sites = 3, persons, siteOf = (row) => (persons?.[row] ?? row) % sites }: Split = {},
+	{
+		sites = 3,
+		smallestCell = 10,
+		isRevised = true,
+		persons,
+		siteOf = (row) => (persons?.[row] ?? row) % sites,
+	}: Split = {},
 ): { readonly setting: StudySetting; readonly tables: StudyTable[] } {
 	const columns = filled.map(({ values: _, ...column }) => column as StudyColumn);
 	const rowsAt = Array.from({ length: sites }, (): number[] => []);
@@ -55,7 +61,10 @@ export function splitStudy(
 		return studyTable({ rows: rows.length, personStarts, codesOf }, columns, site);
 	});
 	const organizations = tables.map((_, site) => `site-${site}`);
-	return { setting: { columns, hasPersons: persons !== undefined, organizations }, tables };
+	return {
+		setting: { columns, hasPersons: persons !== undefined, organizations, smallestCell, isRevised },
+		tables,
+	};
 }
 
 function startsOf(sortedIds: readonly number[]): Uint32Array {

@@ -79,7 +79,10 @@ describe("an exact study of 40 billion records", { tags: "slow" }, () => {
 	test("is refused if it was signed with 32-bit sums", async () => {
 		const spec = jobOf([TABLE]);
 		const narrow = { ...spec, aggregation: { phaseTimeoutMs: 5000 } };
-		expect([spec, narrow].map(studies.capabilities!)).toEqual([["studies", "large-studies"], ["studies"]]);
+		expect([spec, narrow].map(studies.capabilities!)).toEqual([
+			["studies", "large-studies", "revised-studies"],
+			["studies", "revised-studies"],
+		]);
 		expect(await answersTo(narrow)).toMatchObject([{ refused: { code: "study.overflow" } }]);
 	});
 });

@@ -5,11 +5,10 @@ import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/sca
 import type { StudyTable } from "../../contract/table.ts";
 import { sumOf } from "../../noisyCounts/estimates.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
-import { disclosive, isSmall, MIN_COUNT, unitsByPart } from "../../regression/smallCounts.ts";
+import { disclosive, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
 
 export const MAX_COUNT_SUMS = 3;
-const FEW = `1 to ${MIN_COUNT - 1} records or persons`;
 
 type Column = NumberColumn | LevelColumn;
 
@@ -44,7 +43,7 @@ export interface Counts {
  * number of participants at which it has three distinct values.
  */
 function* tally(
-	{ groups, groupsOf }: Layout,
+	{ groups, groupsOf, smallestCell }: Layout,
 	name: string,
 	divisions: readonly Division[],
 	extra: readonly ((table: StudyTable) => number)[] = [],
@@ -76,9 +75,13 @@ function* tally(
 		const [own, size] = [totals, groups.length * parts];
 		totals = totals.subarray(2 * size);
 		const rows = groups.map((_, g) => [...own.subarray(g * parts, (g + 1) * parts)]);
-		return { rows, hasSmall: own.subarray(size, 2 * size).some(isSmall) };
+		return { rows, hasSmall: own.subarray(size, 2 * size).some((units) => isSmall(units, smallestCell)) };
 	});
 	return { tallies, extra: [...totals] };
+}
+
+function fewText({ smallestCell }: Layout): string {
+	return `1 to ${smallestCell - 1} records or persons`;
 }
 
 /** @param partOf is not called for a missing value */
@@ -135,18 +138,18 @@ function* countValues(layout: Layout) {
 		),
 	);
 	const [units = 0, dropped = 0, ...flags] = extra;
-	if (units < MIN_COUNT)
-		throw disclosive(`The table has fewer than ${MIN_COUNT} records or persons. Widen the cohort.`);
+	if (units < layout.smallestCell)
+		throw disclosive(`The table has fewer than ${layout.smallestCell} records or persons. Widen the cohort.`);
 	if (tallies[0]!.hasSmall)
 		throw disclosive(
-			`A group of "${by}" has ${FEW}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
+			`A group of "${by}" has ${fewText(layout)}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
 			by,
 		);
 	const counted = tallies.slice(1).map(
 		({ rows, hasSmall }): ColumnCounts => ({
 			values: rows.flat(),
 			...(hasSmall && {
-				withheld: `In a group, only ${FEW} have a value. Use fewer groups, or widen the cohort.`,
+				withheld: `In a group, only ${fewText(layout)} have a value. Use fewer groups, or widen the cohort.`,
 			}),
 		}),
 	);
@@ -195,8 +198,8 @@ export function* guardedCounts(layout: Layout, participants: number): Steps<Exac
 		if (!own?.hasSmall) return { ...countsOf(column), ...(own && { cells: own.rows }) };
 		const withheld =
 			column.kind === "category"
-				? `A level has ${FEW} in a group. Merge levels in a derived column, or use fewer groups.`
-				: `The column has very few distinct values, and ${FEW} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
+				? `A level has ${fewText(layout)} in a group. Merge levels in a derived column, or use fewer groups.`
+				: `The column has very few distinct values, and ${fewText(layout)} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
 		return { ...countsOf(column), withheld };
 	});
 	return { ...counts, columns };

@@ -30,7 +30,7 @@ export function category(name: string, ...levels: string[]): StudyColumn {
 }
 
 export function settingOf(...columns: StudyColumn[]): StudySetting {
-	return { columns, hasPersons: false, organizations: ["A", "B", "C"] };
+	return { columns, hasPersons: false, organizations: ["A", "B", "C"], smallestCell: 10, isRevised: true };
 }
 
 export function tableOf(cells: Cells, unitStarts?: readonly number[]): StudyTable {

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { glmKind } from "../../../../../src/techniques/study/kinds/glmKind.ts";
 import type { GlmSpec } from "../../../../../src/techniques/study/regression/keys.ts";
+import { splitStudy } from "../harness.ts";
 import { CASES, number, RIDGE, ROWS, simulated } from "./cases.ts";
 import { codesOf, expectAgreement, fitted, refusalOf } from "./fitting.ts";
 
@@ -130,7 +131,7 @@ describe("an exact GLM", () => {
 
 	it("discloses each organization's totals only with site()", () => {
 		const revealed = (formula: string) =>
-			glmKind.reveals({ kind: "glm", family: "gaussian", formula }).join();
+			glmKind.reveals({ kind: "glm", family: "gaussian", formula }, splitStudy([]).setting).join();
 		expect(revealed("y ~ x + site ( )")).toContain("each organization's own");
 		expect(revealed("y ~ x + site")).not.toContain("each organization's own");
 	});

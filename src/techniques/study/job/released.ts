@@ -1,0 +1,26 @@
+/** The studies that release 0.3 reads. One of these need not shut out a member that runs it. */
+import type { StudyJob } from "./studyJob.ts";
+
+const FIT_KEYS = ["formula", "reference", "weights", "errors", "ridge"];
+const RELEASED_KEYS = new Map([
+	["table_one", ["by", "columns"]],
+	["glm", [...FIT_KEYS, "family", "offset"]],
+	["kaplan_meier", ["time", "event", "by", "step", "horizon"]],
+	["cox", [...FIT_KEYS, "baseline", "step", "horizon"]],
+	["propensity", ["formula", "reference", "estimand", "stabilized"]],
+]);
+const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy", "analyses", "aggregation"];
+
+export function isReleased(job: StudyJob): boolean {
+	return (
+		hasOnly(job, RELEASED_JOB_KEYS) &&
+		job.analyses.every((spec) => {
+			const keys = RELEASED_KEYS.get(spec.kind);
+			return keys !== undefined && hasOnly(spec, ["kind", "name", ...keys]);
+		})
+	);
+}
+
+function hasOnly(object: object, keys: readonly string[]): boolean {
+	return Object.entries(object).every(([key, value]) => value === undefined || keys.includes(key));
+}

@@ -1,0 +1,42 @@
+/** A study without `revision` may have a participant that runs release 0.3. */
+import { createHash } from "node:crypto";
+import { expect, it } from "vitest";
+import { checkAnyJob } from "../../../../src/catalog/specification.ts";
+import { asProposed } from "../../../../src/catalog/techniques.ts";
+import { CURVES, GLMS, jobOf, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
+import { runStudy } from "./wholeStudy.ts";
+
+const ANALYSES = [
+	{ kind: "table_one", by: "smoker", columns: ["age", "stage", "status"] },
+	GLMS[0]!,
+	CURVES,
+	{ kind: "propensity", name: "ipw", formula: "smoker ~ age" },
+	{ kind: "cox", formula: `Surv(days, status) ${TERMS}`, weights: "ipw" },
+	{ kind: "cox", formula: "Surv(days, status) ~ age", baseline: "common", step: 2500 },
+];
+
+function revisionOf(keys: object, allSupport: boolean) {
+	const job = { name: "s", technique: "study", data: { set: "trial" }, privacy: { mechanism: "none" } };
+	const proposed = asProposed(checkAnyJob({ ...job, analyses: ANALYSES, ...keys }), () => allSupport);
+	return (proposed as { revision?: number }).revision;
+}
+
+it("revises a study unless that would shut out a member", () => {
+	expect(revisionOf({}, true)).toBe(2);
+	expect(revisionOf({}, false)).toBeUndefined();
+	expect(revisionOf({ smallestCell: 20 }, false)).toBe(2);
+});
+
+it("keeps the plan and the sums of a study without a revision", async () => {
+	const { revision: _, ...spec } = jobOf(ANALYSES);
+	const plan = planOf(spec);
+	const sums = createHash("sha256");
+	const { rounds } = await runStudy(spec, plan, await recordsOfSites(spec), (sum) => sums.update(sum));
+	expect([Buffer.from(plan.hash).toString("hex"), rounds, sums.digest("hex")]).toMatchInlineSnapshot(`
+		[
+		  "4c6f9655e61a229d00ecf15a5c2485d58597116ef1739d4aa9d6e9e9da50e993",
+		  20,
+		  "a247623ea23044e28f8bd85bfedb1c508b84b2355ae1b5061bccaead7c3c1423",
+		]
+	`);
+});
