@@ -1,0 +1,98 @@
+/** Builds exact analyses from others: on a view of the records, and several in the same rounds. */
+import type { ExactSum, Steps } from "./analysis.ts";
+import { type Scan, type Scans, scansOf } from "./scan.ts";
+import type { StudyTable } from "./table.ts";
+
+/** Derives a table from a participant's records, or from a block of them. A unit's rows must depend on no other unit. */
+export type View = (table: StudyTable) => StudyTable;
+
+/** Returns the same view, which derives each table once, so that the frames of its designs stay cached. */
+export function cachedView(view: View): View {
+	const derived = new WeakMap<StudyTable, StudyTable>();
+	return (table) => {
+		if (!derived.has(table)) derived.set(table, view(table));
+		return derived.get(table)!;
+	};
+}
+
+/** Takes every sum of `steps` over a view of the records. */
+export function* overView<Result>(steps: Steps<ExactSum, Result>, view: View): Steps<ExactSum, Result> {
+	const viewOf = cachedView(view);
+	let step = steps.next();
+	while (!step.done) {
+		const sum = step.value;
+		const scanOf = (scan: Scan): Scan => ({ ...scan, add: (block, tally) => scan.add(viewOf(block), tally) });
+		step = steps.next(
+			yield {
+				...sum,
+				local: (table) => sum.local(viewOf(table)),
+				...(sum.scans && { scans: () => mappedScans(scansOf(sum), scanOf) }),
+			},
+		);
+	}
+	return step.value;
+}
+
+/**
+ * Advances several computations in shared sums, which are as long as all of theirs together. Counts are summed apart
+ * from other values, so a computation waits while another one counts.
+ * @throws whatever the first of them throws
+ */
+export function* together<Result>(all: readonly Steps<ExactSum, Result>[]): Steps<ExactSum, Result[]> {
+	const steps = all.map((one) => one.next());
+	for (;;) {
+		const pending = steps.flatMap((step, index) => (step.done ? [] : [{ index, sum: step.value }]));
+		if (pending.length === 0) return steps.map(({ value }) => value as Result);
+
+		const counts = pending.filter(({ sum }) => sum.span === "counts");
+		const parts = counts.length > 0 ? counts : pending;
+		const totals = yield joinedSum(parts);
+
+		let start = 0;
+		for (const { index, sum } of parts) {
+			steps[index] = all[index]!.next(totals.slice(start, start + sum.length));
+			start += sum.length;
+		}
+	}
+}
+
+function joinedSum(parts: readonly { readonly index: number; readonly sum: ExactSum }[]): ExactSum {
+	const sums = parts.map(({ sum }) => sum);
+	const spanOf = ({ span, length }: ExactSum) =>
+		span instanceof Float64Array ? span : new Float64Array(length).fill(span as number);
+	function* scans(): Scans<Float64Array> {
+		const values: Float64Array[] = [];
+		for (const { index, sum } of parts) {
+			const scanOf = (scan: Scan) => (scan.lasting ? { ...scan, lasting: `${index} ${scan.lasting}` } : scan);
+			values.push(yield* mappedScans(scansOf(sum), scanOf));
+		}
+		return concatenated(values);
+	}
+	return {
+		name: `${sums[0]!.name} and ${sums.length - 1} more`,
+		length: sums.reduce((all, { length }) => all + length, 0),
+		span: sums[0]!.span === "counts" ? "counts" : concatenated(sums.map(spanOf)),
+		precise: sums.some(({ precise }) => precise),
+		widened(factor) {
+			for (const sum of sums) sum.widened?.(factor);
+		},
+		local: (table) => concatenated(sums.map((sum) => sum.local(table))),
+		...(sums.some((sum) => sum.scans) && { scans }),
+	};
+}
+
+function* mappedScans<Result>(scans: Scans<Result>, scanOf: (scan: Scan) => Scan): Scans<Result> {
+	let step = scans.next();
+	while (!step.done) step = scans.next(yield scanOf(step.value));
+	return step.value;
+}
+
+function concatenated(parts: readonly Float64Array[]): Float64Array {
+	const all = new Float64Array(parts.reduce((sum, { length }) => sum + length, 0));
+	let start = 0;
+	for (const part of parts) {
+		all.set(part, start);
+		start += part.length;
+	}
+	return all;
+}
