@@ -43,6 +43,8 @@ export interface Attached {
 export interface Question {
 	readonly id: number;
 	readonly message: TrainerMessage;
+	/** How many sockets are still sending the message. They read its arrays in place. */
+	writers: number;
 }
 
 /** A request that owns its arrays. */
@@ -52,8 +54,6 @@ export interface OwnedMessage extends TrainerMessage {
 }
 
 interface OpenRequest extends Question {
-	/** How many times the request was sent. */
-	sent: number;
 	readonly settle: PromiseWithResolvers<TrainerMessage>;
 	silence: NodeJS.Timeout;
 }
@@ -132,12 +132,6 @@ export class Attachment {
 
 	/** Returns the open request or waits for the next one. Returns undefined after `waitMs`. */
 	async next(session: string, waitMs: number): Promise<Question | undefined> {
-		const question = await this.#next(session, waitMs);
-		if (question !== undefined && question === this.#open) this.#open.sent++;
-		return question;
-	}
-
-	async #next(session: string, waitMs: number): Promise<Question | undefined> {
 		this.#require(session);
 		if (this.#open !== undefined) return this.#open;
 		this.#waiting?.(undefined);
@@ -260,7 +254,7 @@ export class Attachment {
 			id: ++this.#lastId,
 			message,
 			settle,
-			sent: 0,
+			writers: 0,
 			silence: setTimeout(() => this.#silent(), SILENCE_MS),
 		};
 		this.#open = question;
@@ -269,8 +263,8 @@ export class Attachment {
 		over?.addEventListener("abort", end);
 		try {
 			const answer = await settle.promise;
-			// Free the arrays only if they were sent once. A second process may still be reading them.
-			if (question.sent === 1) message.free?.();
+			// A process that answers before it has read the request would get whatever reuses the freed memory.
+			if (question.writers === 0) message.free?.();
 			return answer;
 		} finally {
 			over?.removeEventListener("abort", end);

@@ -4,6 +4,7 @@
  */
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { problemReply } from "../api/http/problems.ts";
@@ -34,6 +35,7 @@ export interface TrainerRequests {
 
 /** The limits for a process that the node does not trust. Its messages are also read one at a time. */
 export interface IsolatedLimits {
+	/** Each carries one request. */
 	readonly connections: number;
 	/** The time for one message, from the start of its turn. */
 	readonly uploadMs: number;
@@ -46,6 +48,7 @@ export class TrainerServer {
 	readonly #requests: TrainerRequests;
 	readonly #largestBytes: number;
 	readonly #isolated: IsolatedLimits | undefined;
+	readonly #usedSockets = new WeakSet<Socket>();
 	#turn: Promise<unknown> = Promise.resolve();
 	#server: Promise<Server> | undefined;
 
@@ -93,6 +96,13 @@ export class TrainerServer {
 	}
 
 	async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+		if (this.#isolated !== undefined) {
+			// Pipelined requests would pile up without limit, and `maxRequestsPerSocket` ignores those of HTTP/1.0.
+			if (this.#usedSockets.has(request.socket)) return void request.socket.destroy();
+			this.#usedSockets.add(request.socket);
+			response.setHeader("connection", "close");
+		}
+
 		try {
 			await this.#route(request, response);
 		} catch (error) {
@@ -155,6 +165,8 @@ export class TrainerServer {
 		}
 		const pieces = packMessage(question.message);
 		const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
+		question.writers++;
+		response.once("close", () => question.writers--);
 		response.writeHead(200, { "althing-question": question.id, "content-length": length });
 		for (const piece of pieces) response.write(piece);
 		response.end();

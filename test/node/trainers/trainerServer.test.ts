@@ -2,16 +2,19 @@
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { type IncomingMessage, request } from "node:http";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
-import { packMessage } from "../../../node/trainers/trainerMessage.ts";
-import { TrainerServer } from "../../../node/trainers/trainerServer.ts";
+import { buffer } from "node:stream/consumers";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { type Attached, Attachment } from "../../../node/trainers/attachment.ts";
+import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
+import { type TrainerRequests, TrainerServer } from "../../../node/trainers/trainerServer.ts";
 
 const MESSAGE = Buffer.concat(packMessage({ facts: {}, arrays: { values: new Float32Array(8) } }));
 
-/** Returns a function that starts an upload, and resolves once the server has its headers. */
-async function serve(uploadMs: number, answerBytes = MESSAGE.length) {
+/** Starts a server, and returns the path of its socket. */
+async function listen(own: Partial<TrainerRequests>, uploadMs = 60_000, answerBytes = MESSAGE.length) {
 	const folder = await mkdtemp(join(tmpdir(), "althing-server-"));
 	const socketPath = join(folder, "s");
 	const requests = {
@@ -22,12 +25,18 @@ async function serve(uploadMs: number, answerBytes = MESSAGE.length) {
 		progress: () => true,
 		failed: () => {},
 		left: () => {},
+		...own,
 	};
 	const limits = { connections: 8, uploadMs, answerBytes: () => answerBytes };
 	const server = new TrainerServer(socketPath, requests, MESSAGE.length, limits);
 	await server.start();
 	onTestFinished(() => server.stop().then(() => rm(folder, { recursive: true })));
+	return socketPath;
+}
 
+/** Returns a function that starts an upload, and resolves once the server has its headers. */
+async function serve(uploadMs: number, answerBytes?: number) {
+	const socketPath = await listen({}, uploadMs, answerBytes);
 	return async (action: string, body: Buffer = MESSAGE) => {
 		const headers = { "content-length": MESSAGE.length, expect: "100-continue" };
 		const upload = request({
@@ -75,4 +84,38 @@ it("allows the larger limit only to an attachment", async () => {
 	const send = await serve(60_000, MESSAGE.length - 1);
 	expect(await (await send("attach")).status).toBe(204);
 	expect(await (await send("answer/1", Buffer.alloc(0))).status).toBe(413);
+});
+
+it.each(["1.0", "1.1"])("cuts off pipelined requests of HTTP/%s, so that none pile up", async (version) => {
+	const authenticate = vi.fn();
+	const socket = connect(await listen({ authenticate }));
+	socket.write(
+		`POST /trainers/w/next HTTP/${version}\r\nhost: node\r\nconnection: keep-alive\r\n\r\n`.repeat(100),
+	);
+
+	await once(socket.resume(), "close");
+	expect(authenticate).toHaveBeenCalledOnce();
+});
+
+it.each([
+	["frees a request that was read before its answer", true],
+	["keeps a request that is answered early, and sends no freed memory", false],
+])("%s", async (_, isReadFirst) => {
+	const attachment = new Attachment("w");
+	attachment.attach({ session: "" } as Attached);
+	const socketPath = await listen({ next: (_name, session, waitMs) => attachment.next(session, waitMs) });
+	// Much more than a socket buffers.
+	const parameters = new Float32Array(2 ** 20).fill(1);
+	const free = vi.fn(() => void parameters.buffer.transfer(0));
+	const answered = attachment.ask({ facts: {}, arrays: { parameters }, free });
+
+	const poll = request({ socketPath, method: "POST", path: "/trainers/w/next", agent: false }).end();
+	const [response] = (await once(poll, "response")) as [IncomingMessage];
+	const early = isReadFirst ? await buffer(response) : undefined;
+	attachment.answer("", 1, { facts: {}, arrays: {} });
+	await answered;
+
+	expect(free).toHaveBeenCalledTimes(isReadFirst ? 1 : 0);
+	const { arrays } = unpackMessage(early ?? (await buffer(response)));
+	expect(arrays.parameters!.every((value) => value === 1)).toBe(true);
 });
