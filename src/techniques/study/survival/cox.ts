@@ -19,7 +19,8 @@ import {
 } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { disclosive, unitsByPart } from "../regression/smallCounts.ts";
-import { type Baselines, commonBaseline, commonLength, type LocalRisks, ownBaselines } from "./baselines.ts";
+import { type Baselines, type LocalRisks, ownBaselines } from "./baselines.ts";
+import { commonBaseline, commonLength } from "./commonBaseline.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
 import { localDerivatives, localSummary } from "./coxSums.ts";
