@@ -7,6 +7,8 @@ export type StudyColumn = { readonly name: string } & (
 			readonly kind: "number" | "date";
 			readonly bounds: readonly [number, number];
 			readonly unit?: string | undefined;
+			/** The values that the job lists under `levels`. */
+			readonly listed?: readonly number[];
 	  }
 	| { readonly kind: "yes-no" }
 	| { readonly kind: "category"; readonly levels: readonly string[] }
@@ -20,6 +22,8 @@ export interface StudyTable {
 	 * value or an unlisted category.
 	 */
 	values(column: string): Float64Array;
+	/** Returns the values as the records have them: numbers are not clamped, and an unlisted category is -1. */
+	codes(column: string): Float64Array;
 	/** Returns how many of a column's values were outside its bounds, or were unlisted categories. */
 	outside(column: string): number;
 	/** Unit u has the rows from `unitStarts[u]` up to `unitStarts[u + 1]`. A unit is a person if the schema names one, and otherwise a row. */

@@ -93,6 +93,7 @@ function unitOf(table: StudyTable, start: number, end: number): StudyTable {
 	return {
 		rows: end - start,
 		values: (column) => table.values(column).subarray(start, end),
+		codes: (column) => table.codes(column).subarray(start, end),
 		// A count over the table would make this unit depend on the others.
 		outside: () => 0,
 		unitStarts: Uint32Array.of(0, end - start),

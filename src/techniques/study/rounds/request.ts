@@ -39,6 +39,7 @@ export type Requests<Result> = Generator<Request, Result, Uint32Array>;
 const NO_RECORDS: StudyTable = {
 	rows: 0,
 	values: () => new Float64Array(0),
+	codes: () => new Float64Array(0),
 	outside: () => 0,
 	unitStarts: Uint32Array.of(0),
 	organization: 0,

@@ -53,6 +53,7 @@ export function studyTable(
 	return {
 		rows,
 		values: (name) => columnOf(name).values,
+		codes: (name) => columnOf(name).codes,
 		outside: (name) => columnOf(name).outside,
 		unitStarts: records.personStarts ?? new Uint32Array(rows + 1).map((_, row) => row),
 		organization,
@@ -62,7 +63,7 @@ export function studyTable(
 function readColumn(
 	records: StudyRecords,
 	column: StudyColumn,
-): { readonly values: Float64Array; readonly outside: number } {
+): { readonly values: Float64Array; readonly codes: Float64Array; readonly outside: number } {
 	const codeAt = records.codesOf(column.name);
 	const inDomain = domainOf(column);
 	const values = new Float64Array(records.rows);
@@ -72,7 +73,7 @@ function readColumn(
 		values[row] = inDomain(code);
 		if (values[row] !== code && !Number.isNaN(code)) outside++;
 	}
-	return { values, outside };
+	return { values, codes: outside === 0 ? values : values.map((_, row) => codeAt(row)), outside };
 }
 
 /** Returns a function that clamps a number to its bounds, and turns an unlisted category into NaN. */

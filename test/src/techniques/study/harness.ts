@@ -186,6 +186,7 @@ function scanBlocks(scans: Scans<Float64Array>, table: StudyTable, blockUnits: n
 		blocks.push({
 			rows: end - start,
 			values: (name) => table.values(name).subarray(start, end),
+			codes: (name) => table.codes(name).subarray(start, end),
 			outside: (name) => (unit === 0 ? table.outside(name) : 0),
 			unitStarts: starts.map((row) => row - start),
 			organization: table.organization,

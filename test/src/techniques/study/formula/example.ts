@@ -35,9 +35,11 @@ export function settingOf(...columns: StudyColumn[]): StudySetting {
 
 export function tableOf(cells: Cells, unitStarts?: readonly number[]): StudyTable {
 	const rows = Object.values(cells)[0]!.length;
+	const values = (column: string) => Float64Array.from(cells[column]!, (value) => value ?? Number.NaN);
 	return {
 		rows,
-		values: (column) => Float64Array.from(cells[column]!, (value) => value ?? Number.NaN),
+		values,
+		codes: values,
 		outside: () => 0,
 		unitStarts: Uint32Array.from(unitStarts ?? Array(rows + 1).keys()),
 		organization: 1,
