@@ -36,9 +36,13 @@ export function* overView<Result>(steps: Steps<ExactSum, Result>, view: View): S
 /**
  * Advances several computations in shared sums, which are as long as all of theirs together. Counts are summed apart
  * from other values, so a computation waits while another one counts.
+ * @param scope keeps their lasting scans apart from those of the analysis's other calls
  * @throws whatever the first of them throws
  */
-export function* together<Result>(all: readonly Steps<ExactSum, Result>[]): Steps<ExactSum, Result[]> {
+export function* together<Result>(
+	all: readonly Steps<ExactSum, Result>[],
+	scope = "",
+): Steps<ExactSum, Result[]> {
 	const steps = all.map((one) => one.next());
 	for (;;) {
 		const pending = steps.flatMap((step, index) => (step.done ? [] : [{ index, sum: step.value }]));
@@ -46,7 +50,7 @@ export function* together<Result>(all: readonly Steps<ExactSum, Result>[]): Step
 
 		const counts = pending.filter(({ sum }) => sum.span === "counts");
 		const parts = counts.length > 0 ? counts : pending;
-		const totals = yield joinedSum(parts);
+		const totals = yield joinedSum(parts, scope);
 
 		let start = 0;
 		for (const { index, sum } of parts) {
@@ -56,16 +60,16 @@ export function* together<Result>(all: readonly Steps<ExactSum, Result>[]): Step
 	}
 }
 
-function joinedSum(parts: readonly { readonly index: number; readonly sum: ExactSum }[]): ExactSum {
+function joinedSum(
+	parts: readonly { readonly index: number; readonly sum: ExactSum }[],
+	scope: string,
+): ExactSum {
 	const sums = parts.map(({ sum }) => sum);
 	const spanOf = ({ span, length }: ExactSum) =>
 		span instanceof Float64Array ? span : new Float64Array(length).fill(span as number);
 	function* scans(): Scans<Float64Array> {
 		const values: Float64Array[] = [];
-		for (const { index, sum } of parts) {
-			const scanOf = (scan: Scan) => (scan.lasting ? { ...scan, lasting: `${index} ${scan.lasting}` } : scan);
-			values.push(yield* mappedScans(scansOf(sum), scanOf));
-		}
+		for (const { index, sum } of parts) values.push(yield* scopedScans(scansOf(sum), `${scope}${index}`));
 		return concatenated(values);
 	}
 	return {
@@ -79,6 +83,13 @@ function joinedSum(parts: readonly { readonly index: number; readonly sum: Exact
 		local: (table) => concatenated(sums.map((sum) => sum.local(table))),
 		...(sums.some((sum) => sum.scans) && { scans }),
 	};
+}
+
+/** Renames the lasting scans, so that they are not taken for those of another computation. */
+export function scopedScans<Result>(scans: Scans<Result>, scope: string): Scans<Result> {
+	return mappedScans(scans, (scan) =>
+		scan.lasting ? { ...scan, lasting: `${scope} ${scan.lasting}` } : scan,
+	);
 }
 
 function* mappedScans<Result>(scans: Scans<Result>, scanOf: (scan: Scan) => Scan): Scans<Result> {
