@@ -20,6 +20,7 @@ import { noisyCurve, noisyLogRank } from "./noisyCurves.ts";
 interface Plan {
 	readonly spec: KaplanMeierSpec;
 	readonly records: SurvivalRecords;
+	readonly isRevised: boolean;
 	/** Present if the job gives both `step` and `horizon`. */
 	readonly grid: TimeGrid | undefined;
 	/** The share of mu² of each sum. A sum that is not taken has none. */
@@ -34,7 +35,13 @@ function planOf(spec: KaplanMeierSpec, setting: StudySetting, hasPersons: boolea
 	const { step, horizon } = spec;
 	const grid = step === undefined || horizon === undefined ? undefined : gridUpTo(endOf(records, spec), step);
 	const [choice, persons] = [grid === undefined ? 0.12 : 0, hasPersons ? 0.18 : 0];
-	return { spec, records, grid, shares: { grid: choice, counts: 1 - choice - persons, persons } };
+	return {
+		spec,
+		records,
+		isRevised: setting.isRevised,
+		grid,
+		shares: { grid: choice, counts: 1 - choice - persons, persons },
+	};
 }
 
 function placing(records: SurvivalRecords, { cells, cellOf, timeOf }: TimeGrid) {
@@ -83,12 +90,13 @@ function* countsOn(grid: TimeGrid, summing: Summing, { records, shares }: Plan) 
 }
 
 function warningsOf(
-	{ records }: Plan,
+	{ records, isRevised }: Plan,
 	grid: TimeGrid,
 	noise: number,
 	hidden: readonly string[],
 ): AnswerWarning[] {
-	const negative = records.bounds[0] < 0 ? " Negative times count as 0." : "";
+	const rule = isRevised ? " Records with a negative time are dropped." : " Negative times count as 0.";
+	const negative = records.bounds[0] < 0 ? rule : "";
 	const noisy = {
 		code: "study.noisy_curves",
 		message: `Each interval's counts have noise with a standard deviation of about ${Math.ceil(noise)}, which the bands include. A curve ends at ${grid.timeOf(grid.cells - 1)}, or earlier where the noise hides the number at risk, and its median is interpolated.${negative}`,

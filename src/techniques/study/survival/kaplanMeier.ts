@@ -34,7 +34,7 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 	const grid = timeGridOf(bounds, { step, horizon }, Math.floor(MAX_TOTAL_INTERVALS / groups.length) + 1);
 	return {
 		maxSums: 2,
-		maxLength: 2 * groups.length * grid.cells + 3 + columns.length,
+		maxLength: 2 * groups.length * grid.cells + 3 + columns.length + records.faults.length,
 		steps: () =>
 			stepsOf({ spec, records, grid, hasPersons: setting.hasPersons, smallestCell: setting.smallestCell }),
 	};
@@ -52,7 +52,7 @@ function* stepsOf(plan: Plan): Steps<ExactSum, KaplanMeier> {
 	const countsLength = 2 * records.groups.length * grid.cells;
 	const totals = yield {
 		name: "events and censorings",
-		length: countsLength + 3 + records.columns.length,
+		length: countsLength + 3 + records.columns.length + records.faults.length,
 		span: "counts",
 		local: (table) => localCounts(plan, table),
 	};
@@ -78,7 +78,12 @@ function* stepsOf(plan: Plan): Steps<ExactSum, KaplanMeier> {
 		...(logRank === undefined ? {} : { logRank }),
 		warnings: [
 			...roundedTimes(rounded, grid),
-			...outsideWarnings(records.columns.filter((_, column) => outside[column]! > 0)),
+			...records.faults.warnings(outside.slice(records.columns.length)),
+			...outsideWarnings(
+				records.columns.filter(
+					(name, column) => outside[column]! > 0 && !records.faults.columns.includes(name),
+				),
+			),
 			...(units < rows ? [REPEATED_PERSONS] : []),
 		],
 	};
@@ -125,7 +130,7 @@ function guardGroups({ spec, records, hasPersons, smallestCell }: Plan, sizes: F
 function localCounts({ records, grid }: Plan, table: StudyTable): Float64Array {
 	const { time, event, group } = records.read(table);
 	const countsLength = 2 * records.groups.length * grid.cells;
-	const counts = new Float64Array(countsLength + 3 + records.columns.length);
+	const counts = new Float64Array(countsLength + 3 + records.columns.length + records.faults.length);
 	let [units, dropped, rounded, lastUnit] = [0, table.rows, 0, -1];
 	for (let row = 0, unit = 0; row < table.rows; row++) {
 		while (row >= table.unitStarts[unit + 1]!) unit++;
@@ -136,6 +141,15 @@ function localCounts({ records, grid }: Plan, table: StudyTable): Float64Array {
 		dropped -= 1;
 		rounded += Number(grid.isRounded(time[row]!));
 	}
-	counts.set([units, dropped, rounded, ...records.columns.map((name) => table.outside(name))], countsLength);
+	counts.set(
+		[
+			units,
+			dropped,
+			rounded,
+			...records.columns.map((name) => table.outside(name)),
+			...records.faults.local(table),
+		],
+		countsLength,
+	);
 	return counts;
 }

@@ -2,6 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { binaryOf, columnOf, groupingOf } from "../formula/columns.ts";
+import { followUpOf, type TimeFaults } from "./followUp.ts";
 import type { KaplanMeierSpec } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
 
@@ -14,6 +15,7 @@ export interface SurvivalRecords {
 	readonly eventLevel: string;
 	/** The levels of `by`, or `all`. */
 	readonly groups: readonly string[];
+	readonly faults: TimeFaults;
 	/** Returns values by row. `group` is NaN if the row lacks any value, and `event` is 0 beyond the horizon. */
 	read(table: StudyTable): Record<"time" | "event" | "group", Float64Array>;
 }
@@ -28,17 +30,17 @@ export function survivalRecordsOf(spec: KaplanMeierSpec, setting: StudySetting):
 		);
 	const outcome = binaryOf(columnOf(setting, spec.event));
 	const by = spec.by === undefined ? undefined : groupingOf(columnOf(setting, spec.by));
+	const { name, bounds } = duration;
+	const time = { name, bounds, columns: [name], values: (table: StudyTable) => table.values(name) };
+	const followUp = followUpOf(time, outcome.values, setting);
 	return {
+		faults: followUp.faults,
 		columns: [...new Set([duration.name, outcome.name, ...(by === undefined ? [] : [by.name])])],
-		bounds: duration.bounds,
+		bounds,
 		eventLevel: outcome.levels[1],
 		groups: by?.levels ?? ["all"],
 		read(table) {
-			const [time, happened, levels] = [
-				table.values(duration.name),
-				outcome.values(table),
-				by?.values(table),
-			];
+			const [time, happened, levels] = [followUp.time(table), followUp.event(table), by?.values(table)];
 			return {
 				time,
 				event: happened.map((value, row) => (isBeyond(time[row]!, spec.horizon) ? 0 : value)),

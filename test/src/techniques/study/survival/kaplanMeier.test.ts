@@ -68,11 +68,11 @@ describe("Kaplan-Meier curves", () => {
 		]);
 	});
 
-	test("drop incomplete rows, and warn about clamped times", () => {
+	test("drop incomplete rows, and warn about late times", () => {
 		const result = curves(small([...oneTo(10), Number.NaN, 5, 101], [...Array(11).fill(1), Number.NaN, 1]));
 		expect(result).toMatchObject({ records: 11, dropped: 2 });
 		expect(result.warnings.map(({ message }) => message)).toEqual([
-			expect.stringContaining('"t" are outside'),
+			expect.stringContaining('"t" is above its upper bound in 1 record'),
 		]);
 	});
 

@@ -1,0 +1,79 @@
+/**
+ * How a survival analysis reads its time. Clamping would move a late event to the bound and hide a negative time, so the
+ * time is computed from the values as recorded. It is censored at its upper bound, and missing if it is negative.
+ */
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { type StudySetting, type StudyTable, unclamped } from "../contract/table.ts";
+import { isBeyond } from "./timeGrid.ts";
+
+type Values = (table: StudyTable) => Float64Array;
+
+interface Time {
+	readonly name: string;
+	readonly bounds: readonly [number, number];
+	/** The columns of the schema that it is computed from. */
+	readonly columns: readonly string[];
+	readonly values: Values;
+}
+
+/** Counts that an exact analysis adds to one of its sums, to report the times that it censored or dropped. */
+export interface TimeFaults {
+	/** The warnings replace the general one about values outside these columns' bounds. */
+	readonly columns: readonly string[];
+	readonly length: number;
+	local(table: StudyTable): number[];
+	warnings(totals: ArrayLike<number>): AnswerWarning[];
+}
+
+interface FollowUp {
+	/** By row, and at most the upper bound. */
+	readonly time: Values;
+	/** By row, and 0 if the time is above its bound. */
+	readonly event: Values;
+	readonly faults: TimeFaults;
+}
+
+export const NO_FAULTS: TimeFaults = { columns: [], length: 0, local: () => [], warnings: () => [] };
+
+/**
+ * Each row's values depend on that row alone, so a private analysis keeps its sensitivity. A study without a revision
+ * keeps negative times, because its sums have no room to report them.
+ */
+export function followUpOf(time: Time, event: Values, { isRevised }: StudySetting): FollowUp {
+	const [lower, upper] = time.bounds;
+	const recorded: Values = (table) =>
+		time.values({ ...table, values: (column) => table.values(unclamped(column)) });
+	const bounded = isRevised
+		? (value: number) => (value < 0 ? Number.NaN : Math.min(value, upper))
+		: (value: number) => Math.max(lower, Math.min(value, upper));
+	return {
+		time: (table) => recorded(table).map(bounded),
+		event(table) {
+			const times = recorded(table);
+			// A missing status stays missing.
+			return event(table).map((value, row) => value * Number(!isBeyond(times[row]!, upper)));
+		},
+		faults: isRevised ? faultsOf(time, recorded) : NO_FAULTS,
+	};
+}
+
+function faultsOf({ name, bounds: [, upper], columns }: Time, recorded: Values): TimeFaults {
+	const records = (count: number) => (count === 1 ? "1 record" : `${count} records`);
+	const negative = (count: number) => ({
+		code: "study.negative_times",
+		message: `The time "${name}" is negative in ${records(count)}, which the analysis dropped. That is an error in the data, such as swapped dates. Correct it, or exclude such records with \`where\`.`,
+	});
+	const late = (count: number) => ({
+		code: "study.late_times",
+		message: `The time "${name}" is above its upper bound in ${records(count)}, so follow-up was censored at ${Number(upper.toPrecision(6))}. Raise the bound to use all of it.`,
+	});
+	return {
+		columns,
+		length: 2,
+		local(table) {
+			const times = recorded(table);
+			return [times.filter((time) => time < 0).length, times.filter((time) => isBeyond(time, upper)).length];
+		},
+		warnings: (totals) => [negative, late].flatMap((warning, at) => (totals[at] ? warning(totals[at]) : [])),
+	};
+}
