@@ -32,14 +32,6 @@ export interface StudyTable {
 	readonly organization: number;
 }
 
-/**
- * Returns the name under which {@link StudyTable.values} has a column's numbers as recorded, even outside their bounds.
- * It is a name, and not a method, so that every view of a table passes it on.
- */
-export function unclamped(column: string): string {
-	return `\0${column}`;
-}
-
 /** The public facts from which every participant derives the same analyses. */
 export interface StudySetting {
 	readonly columns: readonly StudyColumn[];

@@ -1,7 +1,7 @@
 /** A participant's records as the analyses see them. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Dataset, Floats } from "../../../data/dataset.ts";
-import { type StudyColumn, type StudySetting, type StudyTable, unclamped } from "../contract/table.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 
 /** One participant's records in the codes of src/data/features/featureEncoder.ts. */
 export interface StudyRecords {
@@ -44,17 +44,7 @@ export function studyTable(
 	organization: number,
 ): StudyTable {
 	const { rows } = records;
-	const read = new Map<string, { readonly values: Float64Array; readonly outside: number }>();
-	for (const column of columns) {
-		const own = readColumn(records, column);
-		const isClamped = own.outside > 0 && "bounds" in column;
-		const codeAt = records.codesOf(column.name);
-		read.set(column.name, own);
-		read.set(
-			unclamped(column.name),
-			isClamped ? { ...own, values: own.values.map((_, row) => codeAt(row)) } : own,
-		);
-	}
+	const read = new Map(columns.map((column) => [column.name, readColumn(records, column)]));
 	const columnOf = (name: string) => {
 		const column = read.get(name);
 		if (column === undefined) throw new RangeError(`No analysis of the study lists the column "${name}".`);

@@ -3,7 +3,7 @@
  * time is computed from the values as recorded. It is censored at its upper bound, and missing if it is negative.
  */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { type StudySetting, type StudyTable, unclamped } from "../contract/table.ts";
+import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { isBeyond } from "./timeGrid.ts";
 
 type Values = (table: StudyTable) => Float64Array;
@@ -41,8 +41,7 @@ export const NO_FAULTS: TimeFaults = { columns: [], length: 0, local: () => [], 
  */
 export function followUpOf(time: Time, event: Values, { isRevised }: StudySetting): FollowUp {
 	const [lower, upper] = time.bounds;
-	const recorded: Values = (table) =>
-		time.values({ ...table, values: (column) => table.values(unclamped(column)) });
+	const recorded: Values = (table) => time.values({ ...table, values: table.codes });
 	const bounded = isRevised
 		? (value: number) => (value < 0 ? Number.NaN : Math.min(value, upper))
 		: (value: number) => Math.max(lower, Math.min(value, upper));

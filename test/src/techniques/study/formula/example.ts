@@ -1,10 +1,9 @@
 /** The synthetic table of test/vectors/formulas, with its schema and R's design matrices. */
 import { readFileSync } from "node:fs";
-import {
-	type StudyColumn,
-	type StudySetting,
-	type StudyTable,
-	unclamped,
+import type {
+	StudyColumn,
+	StudySetting,
+	StudyTable,
 } from "../../../../../src/techniques/study/contract/table.ts";
 
 type Cells = Readonly<Record<string, readonly (number | null)[]>>;
@@ -36,11 +35,7 @@ export function settingOf(...columns: StudyColumn[]): StudySetting {
 
 export function tableOf(cells: Cells, unitStarts?: readonly number[]): StudyTable {
 	const rows = Object.values(cells)[0]!.length;
-	const all = {
-		...cells,
-		...Object.fromEntries(Object.entries(cells).map(([name, one]) => [unclamped(name), one])),
-	};
-	const values = (column: string) => Float64Array.from(all[column]!, (value) => value ?? Number.NaN);
+	const values = (column: string) => Float64Array.from(cells[column]!, (value) => value ?? Number.NaN);
 	return {
 		rows,
 		values,
