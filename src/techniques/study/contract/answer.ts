@@ -27,7 +27,31 @@ interface Counted {
 	/** The number of rows dropped for missing values. */
 	readonly dropped: number;
 	readonly persons?: number;
+	/** The number of organizations with a complete record. Like `flow`, it is only in a revised exact study. */
+	readonly contributors?: number;
+	readonly flow?: CohortFlow;
 	readonly warnings: readonly AnswerWarning[];
+}
+
+/** How the study's cohort becomes the records of an analysis. A count below the smallest cell is joined with others. */
+export interface CohortFlow {
+	/** The size of the study's cohort. It is null if it would give away a hidden count. */
+	readonly records: number | null;
+	/**
+	 * Each covers the next few `steps`, which are the conditions of `where` and then `onePerPerson`. A count is null if
+	 * all steps together exclude fewer units than the smallest cell.
+	 */
+	readonly exclusions: readonly { readonly steps: number; readonly records: number | null }[];
+	/** The number of records after the exclusions. */
+	readonly selected: number;
+	/** The selected records that were not used, each under its first reason. */
+	readonly dropped: readonly { readonly reasons: readonly DropReason[]; readonly records: number }[];
+}
+
+export interface DropReason {
+	readonly cause: "missing" | "unlisted" | "not_a_level" | "not_finite" | "no_weight" | "other";
+	/** A column, or a term as R prints it. The cause `other` has none. */
+	readonly subject?: string;
 }
 
 /** `null` means that the data cannot support the value. */

@@ -3,8 +3,8 @@ import { z } from "zod";
 import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, PrivateAnalysis, RowWeights } from "./analysis.ts";
-import type { AnalysisResult } from "./answer.ts";
-import type { StudySetting } from "./table.ts";
+import type { AnalysisResult, DropReason } from "./answer.ts";
+import type { StudySetting, StudyTable } from "./table.ts";
 
 /** The key `name` of every analysis. */
 export const analysisName = z
@@ -18,6 +18,18 @@ export interface AnalysisSpec {
 	readonly name?: string | undefined;
 	/** A column, or the name of an earlier propensity analysis. The study ensures that it is exactly one of them. */
 	readonly weights?: string | undefined;
+	/** ../cohort/withCohort.ts adds these two to every kind, and applies them. */
+	readonly where?: string | readonly string[] | undefined;
+	readonly onePerPerson?: { readonly first: string } | { readonly last: string } | undefined;
+}
+
+/** A value that must be finite, or else the analysis drops the row. */
+export interface Need extends Required<DropReason> {
+	/** The columns that it is computed from; by default, all. If one has no value, that is the cause instead. */
+	readonly columns?: readonly string[];
+	/** Whether the values are the levels of the column `subject`. */
+	readonly isGrouping?: boolean;
+	values(table: StudyTable): Float64Array;
 }
 
 /**
@@ -50,6 +62,8 @@ export interface AnalysisKind<
 	resolved?(spec: Spec, setting: StudySetting): Spec;
 	/** Returns the columns that the analysis reads. Its tables have no others. */
 	columns(spec: Spec, setting: StudySetting): readonly string[];
+	/** Returns what a row must have, for the cohort flow. By default, it needs a value in every column. */
+	needs?(spec: Spec, setting: StudySetting): readonly Need[];
 	/** @throws AlthingError `job.invalid` for a bad formula, column or combination of keys */
 	exact(spec: Spec, setting: StudySetting): ExactAnalysis<WithWeights<Result>>;
 	/**

@@ -7,6 +7,8 @@ import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts
 
 /** The most levels of a factor or a grouping, as in DataSHIELD. */
 export const MAX_LEVELS = 40;
+/** Stands for the organization, in a formula or under `by`. */
+export const SITE = "site()";
 const MAX_LISTED_NAMES = 12;
 /** The levels that name an event or a treatment, besides the words for yes, and those that name its absence. */
 const EVENT = /^(dead|death|deceased|died|event|case|treated|treatment)$/;
@@ -32,7 +34,10 @@ export function choicesFor(name: string, known: readonly string[]): string {
 	return `Choose from ${known.slice(0, MAX_LISTED_NAMES).join(", ")}${more}.`;
 }
 
-export function findColumn({ columns }: StudySetting, name: string): StudyColumn | undefined {
+export function findColumn(
+	{ columns }: Pick<StudySetting, "columns">,
+	name: string,
+): StudyColumn | undefined {
 	return (
 		columns.find((column) => column.name === name) ??
 		columns.find((column) => normalText(column.name) === normalText(name))
@@ -40,7 +45,7 @@ export function findColumn({ columns }: StudySetting, name: string): StudyColumn
 }
 
 /** @throws AlthingError `job.invalid` if the schema has no such column */
-export function columnOf(setting: StudySetting, name: string): StudyColumn {
+export function columnOf(setting: Pick<StudySetting, "columns">, name: string): StudyColumn {
 	const column = findColumn(setting, name);
 	if (column !== undefined) return column;
 	const known = setting.columns.map((one) => one.name);
@@ -48,8 +53,51 @@ export function columnOf(setting: StudySetting, name: string): StudyColumn {
 }
 
 /**
- * Views a column as groups: a category's levels, `no` and `yes`, or the integers within a number's bounds. A number
- * that is not an integer is missing.
+ * Applies the job's key `levels`.
+ * @throws AlthingError `job.invalid` unless each list holds distinct values of a numeric column
+ */
+export function withListedLevels(
+	columns: readonly StudyColumn[],
+	levels: Readonly<Record<string, readonly number[]>> = {},
+): StudyColumn[] {
+	const changed = [...columns];
+	for (const [name, listed] of Object.entries(levels)) {
+		const invalid = (problem: string) =>
+			new AlthingError("job.invalid", `levels.${name}: ${problem}`, { key: "levels" });
+		const column = findColumn({ columns }, name);
+		if (column?.kind !== "number") {
+			const numbers = columns.flatMap((one) => (one.kind === "number" ? one.name : []));
+			throw invalid(`the schema has no such numeric column. ${choicesFor(name, numbers)}`);
+		}
+		const [least, largest] = column.bounds;
+		if (new Set(listed).size < listed.length || listed.some((value) => value < least || value > largest))
+			throw invalid(`list each level once, and within the bounds ${least} to ${largest}.`);
+		changed[columns.indexOf(column)] = { ...column, listed };
+	}
+	return changed;
+}
+
+/**
+ * Returns the groups of the key `by`: a column's levels, or with `site()` the participants' peer ids.
+ * @throws AlthingError as {@link columnOf} and {@link groupingOf}
+ */
+export function groupsBy(
+	setting: StudySetting,
+	by: string,
+): Grouping & { readonly columns: readonly string[] } {
+	if (by !== SITE) {
+		const grouping = groupingOf(columnOf(setting, by));
+		return { ...grouping, columns: [grouping.name] };
+	}
+	if (setting.organizations.length > MAX_LEVELS)
+		throw new AlthingError("job.invalid", `site() allows at most ${MAX_LEVELS} organizations. Remove it.`);
+	const values = ({ rows, organization }: StudyTable) => new Float64Array(rows).fill(organization);
+	return { name: SITE, levels: setting.organizations, values, columns: [] };
+}
+
+/**
+ * Views a column as groups: a category's levels, `no` and `yes`, a number's listed levels, or the integers within its
+ * bounds. Any other number has no level.
  * @throws AlthingError `job.invalid` for a date, or for more than {@link MAX_LEVELS} levels
  */
 export function groupingOf(column: StudyColumn): Grouping {
@@ -63,12 +111,18 @@ export function groupingOf(column: StudyColumn): Grouping {
 			`"${name}" has ${column.levels.length} levels, and the limit is ${MAX_LEVELS}. Merge levels in a derived column.`,
 		);
 	}
+	const { listed } = column;
+	if (listed !== undefined) {
+		const indices = new Map(listed.map((value, index) => [value, index]));
+		const levelsOf = (table: StudyTable) => values(table).map((value) => indices.get(value) ?? Number.NaN);
+		return { name, levels: listed.map(String), values: levelsOf };
+	}
 	const first = Math.ceil(column.bounds[0]);
 	const count = Math.floor(column.bounds[1]) - first + 1;
 	if (column.kind === "date" || !(count >= 1 && count <= MAX_LEVELS))
 		throw new AlthingError(
 			"job.invalid",
-			`"${name}" cannot form groups: it must be a category, a yes-no column, or a number whose bounds span at most ${MAX_LEVELS} integers. Group its values in a derived column.`,
+			`"${name}" cannot form groups: it must be a category, a yes-no column, or a number whose bounds span at most ${MAX_LEVELS} integers. List its values under \`levels\`, or group them in a derived column.`,
 		);
 	return {
 		name,
@@ -98,6 +152,7 @@ export function binaryOf(column: StudyColumn): Binary {
 function hasTwoValues(column: StudyColumn): boolean {
 	if (column.kind === "yes-no") return true;
 	if (column.kind === "category") return column.levels.length === 2;
+	if (column.listed !== undefined) return column.listed.length === 2;
 	const [low, high] = column.bounds;
 	return column.kind === "number" && (low === 0 || low === 1) && high === low + 1;
 }

@@ -5,11 +5,12 @@ import { readableColumns } from "../../../data/derivation/compile.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { dayBounds, type PlainColumn } from "../../../data/features/featureColumns.ts";
 import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
+import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
-import type { AnalysisKind, AnalysisSpec, WithWeights } from "../contract/kind.ts";
+import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
-import { choicesFor, columnOf, findColumn } from "../formula/columns.ts";
+import { choicesFor, columnOf, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { KINDS } from "./kinds.ts";
 import { boundsOf, DEFAULT_SMALLEST_CELL, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
@@ -36,7 +37,7 @@ const MAX_VALUES = 2 ** 18;
 /** Stand for the participants until they are known. */
 const PLACEHOLDERS = ["first", "second", "third"];
 
-export function kindOf({ kind }: AnalysisSpec): AnalysisKind {
+export function kindOf({ kind }: AnalysisSpec): KindWithCohort {
 	return KINDS[kind];
 }
 
@@ -87,6 +88,7 @@ function built(job: ResolvedStudyJob, index: number, setting: StudySetting): Bui
 			"A column has the same name, so `weights` could mean either. Rename the analysis.",
 		);
 	const weightsFrom = weightSource(spec, job.analyses.slice(0, index), setting);
+	if (weightsFrom !== undefined) requireWithin(spec, job.analyses[weightsFrom]!, setting);
 	const mode =
 		job.privacy.mechanism === "none"
 			? ({ mode: "exact", analysis: kind.exact(spec, setting) } as const)
@@ -124,7 +126,8 @@ export function settingOf(
 			{ key: "data.set" },
 		);
 	const all = readableColumns(schema);
-	const columns = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
+	const plain = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
+	const columns = withListedLevels(plain, job.levels);
 	return {
 		columns,
 		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),

@@ -1,4 +1,5 @@
 /** The kinds of analysis that a study can contain. */
+import { type KindWithCohort, withCohort } from "../cohort/withCohort.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import { coxKind } from "../kinds/coxKind.ts";
 import { glmKind } from "../kinds/glmKind.ts";
@@ -6,11 +7,15 @@ import { kaplanMeierKind } from "../kinds/kaplanMeierKind.ts";
 import { propensityKind } from "../kinds/propensityKind.ts";
 import { tableOneKind } from "../kinds/tableOneKind.ts";
 
-/** By the value of `kind`. */
-export const KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
+const PLAIN_KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
 	cox: coxKind,
 	glm: glmKind,
 	kaplan_meier: kaplanMeierKind,
 	propensity: propensityKind,
 	table_one: tableOneKind,
 };
+
+/** By the value of `kind`. */
+export const KINDS = Object.fromEntries(
+	Object.entries(PLAIN_KINDS).map(([name, kind]) => [name, withCohort(kind)]),
+) as Readonly<Record<AnalysisSpec["kind"], KindWithCohort>>;

@@ -18,6 +18,7 @@ import {
 import { sumBits } from "../../../jobs/keys/sumBits.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import { MAX_LEVELS } from "../formula/columns.ts";
 import { KINDS } from "./kinds.ts";
 
 const MAX_ANALYSES = 32;
@@ -60,6 +61,12 @@ export const studyJobSchema = z.strictObject({
 		.min(1)
 		.max(MAX_ANALYSES)
 		.describe("The analyses, in the order of the answer. One approval covers all of them."),
+	levels: z
+		.record(z.string().min(1).max(256), z.array(z.number()).min(2).max(MAX_LEVELS))
+		.optional()
+		.describe(
+			"The levels of numeric columns, for `factor()`, `by` and Table 1, such as `{dose: [0.5, 1, 2]}`. The first is the reference. By default, they are the integers within the column's bounds.",
+		),
 	smallestCell: z
 		.int()
 		.min(3)

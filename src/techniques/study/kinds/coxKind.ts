@@ -1,5 +1,6 @@
 /** The analysis `cox`. */
 
+import { needsOf } from "../cohort/needs.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -14,6 +15,7 @@ export const coxKind: AnalysisKind<CoxSpec, CoxFit> = {
 	keys: coxKeys,
 	budgetWeight: 4,
 	columns: (spec, setting) => coxDesignOf(spec, setting).columns,
+	needs: (spec, setting) => needsOf(coxDesignOf(spec, setting), setting),
 	private: (spec, setting, bounds) => privateCox(spec, coxDesignOf(spec, setting), setting, bounds),
 	foresee: (spec, setting, prospect) => foreseeIntervals(coxDesignOf(spec, setting), prospect),
 	exact: exactCox,

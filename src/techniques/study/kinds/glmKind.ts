@@ -1,4 +1,5 @@
 /** The analysis `glm`. */
+import { needsOf } from "../cohort/needs.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
@@ -12,6 +13,7 @@ export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	budgetWeight: 4,
 	resolved: withFamily,
 	columns: (spec, setting) => glmDesign(spec, setting).columns,
+	needs: (spec, setting) => needsOf(glmDesign(spec, setting), setting, spec.offset),
 	reveals: (spec, setting) => [
 		...glmReveals(spec, setting),
 		"the same sums for the model with only an intercept, and the part of the log likelihood that depends on the outcomes and weights alone",

@@ -1,6 +1,8 @@
 /** The analysis `kaplan_meier`. */
+import { levelIn, valueIn } from "../cohort/needs.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import { binaryOf, columnOf, groupsBy } from "../formula/columns.ts";
 import { foreseeKaplanMeier, privateKaplanMeier } from "../privateSurvival/privateKaplanMeier.ts";
 import { exactKaplanMeier } from "../survival/kaplanMeier.ts";
 import { type KaplanMeierSpec, kaplanMeierKeys } from "../survival/survivalKeys.ts";
@@ -10,6 +12,11 @@ export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	keys: kaplanMeierKeys,
 	budgetWeight: 1,
 	columns: (spec, setting) => survivalRecordsOf(spec, setting).columns,
+	needs: ({ time, event, by }, setting) => [
+		valueIn(columnOf(setting, time).name),
+		{ ...levelIn(binaryOf(columnOf(setting, event))), isGrouping: false },
+		...(by === undefined ? [] : [levelIn(groupsBy(setting, by))]),
+	],
 	exact: exactKaplanMeier,
 	private: privateKaplanMeier,
 	foresee: foreseeKaplanMeier,

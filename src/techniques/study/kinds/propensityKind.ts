@@ -1,4 +1,5 @@
 /** The analysis `propensity`. */
+import { needsOf } from "../cohort/needs.ts";
 import type { Propensity } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { type PropensitySpec, propensityKeys } from "../regression/keys.ts";
@@ -9,6 +10,7 @@ export const propensityKind: AnalysisKind<PropensitySpec, Propensity> = {
 	keys: propensityKeys,
 	budgetWeight: 1,
 	columns: (spec, setting) => propensityDesign(spec, setting).columns,
+	needs: (spec, setting) => needsOf(propensityDesign(spec, setting), setting),
 	reveals: (spec, setting) => [
 		...glmReveals(spec, setting),
 		"for each treatment group, its size, its total weight, how unevenly that is spread over records and persons, the number of extreme propensities, and each term's mean, variance and weighted mean",

@@ -1,7 +1,9 @@
 /** The analysis `table_one`. */
 import { z } from "zod";
+import { levelIn } from "../cohort/needs.ts";
 import type { TableOne } from "../contract/answer.ts";
 import { type AnalysisKind, analysisName } from "../contract/kind.ts";
+import { groupsBy } from "../formula/columns.ts";
 import { exactTable } from "../tableOne/exact/exactTable.ts";
 import { layoutOf } from "../tableOne/layout.ts";
 import { foreseeTable, privateTable } from "../tableOne/private/privateTable.ts";
@@ -38,6 +40,7 @@ export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 		const { by, columns } = layoutOf(spec, setting);
 		return [...(by === undefined ? [] : [by]), ...columns.map(({ name }) => name)];
 	},
+	needs: ({ by }, setting) => (by === undefined ? [] : [levelIn(groupsBy(setting, by))]),
 	exact: (spec, setting) => exactTable(layoutOf(spec, setting), setting),
 	private: (spec, setting, bounds) => privateTable(layoutOf(spec, setting), bounds),
 	foresee: (spec, setting, prospect) => foreseeTable(layoutOf(spec, setting), setting.hasPersons, prospect),

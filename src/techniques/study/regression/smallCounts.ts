@@ -26,6 +26,11 @@ export function isSmall(count: number, smallestCell: number): boolean {
 	return count > 0 && count < smallestCell;
 }
 
+/** Returns the fewest units that several cells can have together. A person may be in all of them. */
+export function unitsTogether(cells: readonly number[], hasPersons: boolean): number {
+	return cells.reduce((all, units) => (hasPersons ? Math.max(all, units) : all + units), 0);
+}
+
 /** @param subject the term or column at fault */
 export function disclosive(reason: string, subject?: string): AlthingError {
 	return new AlthingError("study.disclosive", reason, subject === undefined ? {} : { subject });

@@ -1,0 +1,196 @@
+/** The last sum of an exact analysis. It counts the rows that were left out, by step and by cause. */
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { addTerms } from "../../../statistics/exactSummation.ts";
+import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { CohortFlow, DropReason } from "../contract/answer.ts";
+import type { Need } from "../contract/kind.ts";
+import { type Scans, valuesFrom } from "../contract/scan.ts";
+import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { sumOf } from "../noisyCounts/estimates.ts";
+import { isSmall, unitsByPart, unitsTogether } from "../regression/smallCounts.ts";
+import { KEPT, type Selection } from "./selection.ts";
+
+export interface Cohort {
+	readonly setting: StudySetting;
+	readonly selection: Selection;
+	/** The columns that the analysis reads. */
+	readonly columns: readonly string[];
+	readonly needs: readonly Need[];
+}
+
+/** The rows that one step or cause leaves out. */
+interface Part {
+	readonly index: number;
+	readonly records: number;
+	readonly units: number;
+}
+
+/** The numbers of complete rows, of ties and of organizations with a complete row. */
+const CLOSING_COUNTS = 3;
+
+export function flowLength(cohort: Cohort): number {
+	return 2 * (cohort.selection.stepCount + reasonsOf(cohort).length) + CLOSING_COUNTS;
+}
+
+/** @param analyzed the number of records in the analysis's result */
+export function* countFlow(
+	cohort: Cohort,
+	analyzed: number,
+): Steps<ExactSum, { flow: CohortFlow; contributors: number; warnings: AnswerWarning[] }> {
+	const { setting, selection } = cohort;
+	const length = flowLength(cohort);
+	function* scans(): Scans<Float64Array> {
+		const { sums } = yield {
+			sums: length - 1,
+			add: (block, tally) => addTerms(tally.sums, countsIn(cohort, block)),
+		};
+		return Float64Array.from([...sums, Number(sums.at(-2)! > 0)]);
+	}
+	const totals = yield { name: "cohort flow", length, span: "counts", ...valuesFrom(scans) };
+
+	const [complete = 0, ties = 0, contributors = 0] = totals.subarray(-CLOSING_COUNTS);
+	const steps = partsIn(totals.subarray(0, 2 * selection.stepCount));
+	const causes = partsIn(totals.subarray(2 * selection.stepCount, -CLOSING_COUNTS));
+	const selected = complete + recordsIn(causes);
+	const reasons = [...reasonsOf(cohort), { cause: "other" } as const];
+	// A method may drop further rows, or keep incomplete ones.
+	const explained = analyzed <= complete ? causes : [];
+	const other = selected - recordsIn(explained) - analyzed;
+	const found = [
+		...explained,
+		{ index: reasons.length - 1, records: other, units: setting.hasPersons ? 1 : other },
+	].filter(({ records }) => records > 0);
+
+	const exclusions = withoutSmall(steps, setting).map((group) => ({
+		steps: group.length,
+		records: isFew(group, setting) ? null : recordsIn(group),
+	}));
+	const ascending = found.toSorted((a, b) => a.records - b.records);
+	const dropped = withoutSmall(ascending, setting)
+		.reverse()
+		.map((group) => ({
+			reasons: found.filter((part) => group.includes(part)).map(({ index }) => reasons[index]!),
+			records: recordsIn(group),
+		}));
+	const isHidden = exclusions.some(({ records }) => records === null);
+	return {
+		flow: { records: isHidden ? null : selected + recordsIn(steps), exclusions, selected, dropped },
+		contributors,
+		warnings: [
+			...absenceWarnings(contributors, setting.organizations.length),
+			...found.flatMap(({ index }) => lossWarnings(reasons[index]!)),
+			...(ties > 0 ? [TIED_ROWS] : []),
+		],
+	};
+}
+
+/** Two for each column, and then one for each need. */
+function reasonsOf({ columns, needs }: Cohort): DropReason[] {
+	return [
+		...columns.flatMap((subject): DropReason[] => [
+			{ cause: "missing", subject },
+			{ cause: "unlisted", subject },
+		]),
+		...needs.map(({ cause, subject }) => ({ cause, subject })),
+	];
+}
+
+function countsIn(cohort: Cohort, block: StudyTable): number[] {
+	const { selection } = cohort;
+	const { steps, ties } = selection.stepsOf(block);
+	const selected = selection.view(block);
+	const reasons = reasonsIn(cohort, selected);
+	return [
+		...rowsAndUnits(block, steps, selection.stepCount),
+		...rowsAndUnits(selected, reasons, reasonsOf(cohort).length),
+		reasons.filter((reason) => reason === KEPT).length,
+		ties,
+	];
+}
+
+/** Returns the index of each row's reason, or {@link KEPT}. A row counts under the first need that it fails. */
+function reasonsIn({ columns, needs }: Cohort, table: StudyTable): Int32Array {
+	const reasons = new Int32Array(table.rows).fill(KEPT);
+	const values = columns.map((name) => table.values(name));
+	const codes = columns.map((name) => table.codes(name));
+	for (const [index, need] of needs.entries()) {
+		const own = need.values(table);
+		const sources = [...columns.keys()].filter((at) => need.columns?.includes(columns[at]!) ?? true);
+		for (let row = 0; row < table.rows; row++) {
+			if (reasons[row] !== KEPT || Number.isFinite(own[row])) continue;
+			const empty = sources.find((at) => Number.isNaN(values[at]![row]));
+			if (empty === undefined) reasons[row] = 2 * columns.length + index;
+			else reasons[row] = 2 * empty + Number(!Number.isNaN(codes[empty]![row]));
+		}
+	}
+	return reasons;
+}
+
+function rowsAndUnits(table: StudyTable, partOfRow: Int8Array | Int32Array, parts: number): number[] {
+	const rows = new Float64Array(parts);
+	for (const part of partOfRow) if (part !== KEPT) rows[part]!++;
+	return [...rows, ...unitsByPart(table, { parts, partOf: (_, row) => partOfRow[row]! })];
+}
+
+function partsIn(totals: Float64Array): Part[] {
+	const length = totals.length / 2;
+	return Array.from({ length }, (_, index) => ({
+		index,
+		records: totals[index]!,
+		units: totals[length + index]!,
+	}));
+}
+
+function recordsIn(parts: readonly Part[]): number {
+	return sumOf(parts.map(({ records }) => records));
+}
+
+function isFew(parts: readonly Part[], setting: StudySetting): boolean {
+	const units = parts.map((part) => part.units);
+	return isSmall(unitsTogether(units, setting.hasPersons), setting.smallestCell);
+}
+
+/** Joins each small part with its neighbors. A group stays small only if it holds all parts. */
+function withoutSmall(parts: readonly Part[], setting: StudySetting): Part[][] {
+	const groups: Part[][] = [];
+	for (const part of parts) {
+		if (isFew(groups.at(-1) ?? [], setting)) groups.at(-1)!.push(part);
+		else groups.push([part]);
+	}
+	while (groups.length > 1 && isFew(groups.at(-1)!, setting)) groups.push(groups.splice(-2).flat());
+	return groups;
+}
+
+function absenceWarnings(contributors: number, organizations: number): AnswerWarning[] {
+	if (contributors >= organizations) return [];
+	return [
+		{
+			code: "study.absent_organizations",
+			message: `Only ${contributors} of ${organizations} organizations contributed records, so the result says nothing about the others. They have no selected record with all values, as when a column was not collected. A Table 1 with \`by: site()\` shows where values are missing.`,
+		},
+	];
+}
+
+/** Warns of rows that had all their values. */
+function lossWarnings({ cause, subject }: DropReason): AnswerWarning[] {
+	if (cause === "not_a_level")
+		return [
+			{
+				code: "study.not_a_level",
+				message: `Records were dropped whose "${subject}" is not a level. ${levelsAdvice(subject!)}`,
+			},
+		];
+	if (cause !== "not_finite") return [];
+	const message = `Records were dropped in which ${subject} is not finite, as the logarithm of 0 is. Change the term, or exclude them with \`where\`.`;
+	return [{ code: "study.not_finite", message }];
+}
+
+export function levelsAdvice(column: string): string {
+	return `The levels of a number are the integers within its bounds, unless the job lists them, as in \`levels: {${column}: [0, 0.5, 1]}\`.`;
+}
+
+const TIED_ROWS: AnswerWarning = {
+	code: "study.tied_rows",
+	message:
+		"Some persons have several different rows with the first or last value of `onePerPerson`. One was chosen arbitrarily, and another analysis may have chosen another. Order the rows by a finer column.",
+};

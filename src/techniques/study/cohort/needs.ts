@@ -1,0 +1,44 @@
+/** What an analysis needs of a row, from which the cohort flow tells why a row was dropped. */
+import type { Need } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import type { Grouping } from "../formula/columns.ts";
+import { modelOf } from "../formula/model.ts";
+import type { Design } from "../formula/types.ts";
+
+export function valueIn(column: string): Need {
+	return { subject: column, columns: [column], cause: "not_finite", values: (table) => table.values(column) };
+}
+
+export function levelIn({ name, values }: Grouping): Need {
+	return { subject: name, columns: [name], cause: "not_a_level", values, isGrouping: true };
+}
+
+export function weightIn(subject: string, weightsOf: Need["values"]): Need {
+	const values: Need["values"] = (table) => weightsOf(table).map((weight) => (weight > 0 ? 1 : Number.NaN));
+	return { subject, columns: [subject], cause: "no_weight", values };
+}
+
+/** Follows the rules of formula/frame.ts. */
+export function needsOf(design: Design, setting: StudySetting, statedOffset?: string): Need[] {
+	const { response, time, variables, strata, offset, weights, removed } = modelOf(design.formula, setting, {
+		survival: design.time !== undefined,
+		binary: design.response.levels !== undefined,
+		weights: design.weights?.name,
+		offset: statedOffset,
+	});
+	const finite = ({ name, values }: { name: string; values: Need["values"] }): Need => ({
+		subject: name,
+		cause: "not_finite",
+		values,
+	});
+	return [
+		...(time ? [finite(time)] : []),
+		{ ...finite(response), ...(response.levels && { cause: "not_a_level" }) },
+		...[...variables, ...strata].map((one) =>
+			"column" in one && one.column ? levelIn({ ...one, name: one.column.name }) : finite(one),
+		),
+		...(offset ? [finite(offset)] : []),
+		...(weights ? [weightIn(weights.name, weights.values)] : []),
+		...removed.map(({ values }) => finite({ name: "a removed term", values })),
+	];
+}

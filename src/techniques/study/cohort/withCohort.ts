@@ -1,0 +1,164 @@
+/** Gives any kind of analysis the keys `where` and `onePerPerson`, and a cohort flow. */
+import type { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { isSameValue } from "../../../data/schemaDifferences.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { ExactAnalysis, NoisedSum, PrivateAnalysis } from "../contract/analysis.ts";
+import type { AnalysisResult } from "../contract/answer.ts";
+import { overView } from "../contract/composition.ts";
+import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { findColumn } from "../formula/columns.ts";
+import { type Cohort, countFlow, flowLength, levelsAdvice } from "./flow.ts";
+import { valueIn, weightIn } from "./needs.ts";
+import { conditionsOf, type Selection, selectionKeys, selectionOf } from "./selection.ts";
+
+export interface KindWithCohort extends AnalysisKind {
+	/**
+	 * Returns the rows that an analysis selects, and what it needs of each.
+	 * @throws AlthingError `job.invalid`
+	 */
+	cohort(spec: AnalysisSpec, setting: StudySetting): Cohort;
+}
+
+export function withCohort(kind: AnalysisKind): KindWithCohort {
+	const cohortOf = (spec: AnalysisSpec, setting: StudySetting): Cohort => {
+		const columns = kind.columns(spec, setting);
+		const needs = kind.needs?.(spec, setting) ?? columns.map(valueIn);
+		return { setting, columns, needs, selection: selectionOf(spec, setting, columns) };
+	};
+	const keys = (kind.keys as unknown as z.ZodObject).safeExtend(selectionKeys);
+	return {
+		...kind,
+		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as AnalysisKind["keys"],
+		cohort: cohortOf,
+		resolved: (spec, setting) => withCanonicalWhere(kind.resolved?.(spec, setting) ?? spec, setting),
+		columns(spec, setting) {
+			const columns = kind.columns(spec, setting);
+			return [...new Set([...columns, ...selectionOf(spec, setting, columns).columns])];
+		},
+		exact(spec, setting) {
+			const analysis = kind.exact(spec, setting);
+			return setting.isRevised ? exactOver(analysis, spec, cohortOf(spec, setting)) : analysis;
+		},
+		...(kind.private && {
+			private(spec, setting, bounds) {
+				const analysis = kind.private!(spec, setting, bounds);
+				return setting.isRevised ? privateOver(analysis, cohortOf(spec, setting)) : analysis;
+			},
+		}),
+		reveals: (spec, setting) => [
+			...kind.reveals(spec, setting),
+			...(setting.isRevised ? flowReveals(spec) : []),
+		],
+	};
+}
+
+/** Approvers read the canonical text, in which comments and layout cannot hide anything. */
+function withCanonicalWhere(spec: AnalysisSpec, setting: StudySetting): AnalysisSpec {
+	if (spec.where === undefined) return spec;
+	const texts = conditionsOf(spec, setting).map(({ text }) => text);
+	return { ...spec, where: typeof spec.where === "string" ? texts[0]! : texts };
+}
+
+function flowReveals({ where, onePerPerson }: AnalysisSpec): string[] {
+	return [
+		"how many organizations have a complete record, and the numbers of records and persons that are dropped for each column and cause, however small (the answer joins small ones with others)",
+		...(where === undefined
+			? []
+			: [
+					"the numbers of records and persons that each condition of `where` excludes, however small (the answer joins or hides small ones), so that a condition can test one person's values",
+				]),
+		...(onePerPerson === undefined
+			? []
+			: ["the numbers of further rows, of the persons who have them, and of those whose rows are tied"]),
+	];
+}
+
+/** The flow is counted last, so that an analysis which a guard refuses reveals none of it. */
+function exactOver<Result extends AnalysisResult>(
+	analysis: ExactAnalysis<Result>,
+	spec: AnalysisSpec,
+	cohort: Cohort,
+): ExactAnalysis<Result> {
+	const weightedBy = (weights: Parameters<typeof weightIn>[1]): Cohort => ({
+		...cohort,
+		needs: [...cohort.needs, weightIn(spec.weights ?? "weights", weights)],
+	});
+	return {
+		maxSums: analysis.maxSums + 1,
+		maxLength: Math.max(analysis.maxLength, flowLength(weightedBy(() => new Float64Array()))),
+		*steps(weights) {
+			const result = yield* overView(analysis.steps(weights), cohort.selection.view);
+			const { warnings, ...counted } = yield* countFlow(
+				weights ? weightedBy(weights) : cohort,
+				result.records,
+			);
+			return { ...result, ...counted, warnings: [...warnings, ...result.warnings] };
+		},
+	};
+}
+
+/** A private analysis has no flow, which would cost budget. */
+function privateOver<Result extends AnalysisResult>(
+	analysis: PrivateAnalysis<Result>,
+	cohort: Cohort,
+): PrivateAnalysis<Result> {
+	const { selection } = cohort;
+	return {
+		shares: analysis.shares,
+		maxLength: analysis.maxLength,
+		*steps(mu) {
+			const steps = analysis.steps(mu);
+			let step = steps.next();
+			while (!step.done)
+				step = steps.next(yield selection.stepCount === 0 ? step.value : sumOver(step.value, selection));
+
+			const result = step.value;
+			return {
+				...result,
+				warnings: [...result.warnings, ...(result.dropped > 0 ? levelWarnings(cohort) : [])],
+			};
+		},
+	};
+}
+
+/** A unit without a selected row adds zeros. */
+function sumOver(sum: NoisedSum, { view, placesOf }: Selection): NoisedSum {
+	return {
+		...sum,
+		local(table) {
+			const write = sum.local(view(table));
+			const places = placesOf(table);
+			return (start, end, vector) => {
+				if (places[start]! < places[end]!) write(places[start]!, places[end]!, vector);
+			};
+		},
+	};
+}
+
+function levelWarnings({ needs, setting }: Cohort): AnswerWarning[] {
+	const grouped = new Set(needs.flatMap(({ subject, isGrouping }) => (isGrouping ? [subject] : [])));
+	return [...grouped].flatMap((name) => {
+		const column = findColumn(setting, name);
+		if (column?.kind !== "number" || column.listed !== undefined) return [];
+		const message = `If "${name}" has values that are not integers, their records are among the dropped ones. ${levelsAdvice(name)}`;
+		return [{ code: "study.not_a_level", message }];
+	});
+}
+
+/**
+ * Weights are valid only for the rows that their model was fitted to.
+ * @throws AlthingError `job.invalid` unless `spec` selects those rows, or a subgroup of them
+ */
+export function requireWithin(spec: AnalysisSpec, propensity: AnalysisSpec, setting: StudySetting): void {
+	const [own, theirs] = [spec, propensity].map(
+		(one) => new Set(conditionsOf(one, setting).map(({ text }) => text)),
+	);
+	const hasSameRow = own!.size === theirs!.size && isSameValue(spec.onePerPerson, propensity.onePerPerson);
+	if (theirs!.isSubsetOf(own!) && (propensity.onePerPerson === undefined || hasSameRow)) return;
+	throw new AlthingError(
+		"job.invalid",
+		`The weights "${spec.weights}" are estimated from other rows. Repeat that analysis's \`where\` and \`onePerPerson\` here. Further conditions are allowed only without \`onePerPerson\`.`,
+	);
+}
