@@ -7,6 +7,7 @@ import {
 	FLUSH_RIGHT,
 	horizontalAxis,
 	LABEL,
+	type Point,
 	pagesOf,
 	polygon,
 	segment,
@@ -16,13 +17,16 @@ import { element, rectangle, svgDocument, text } from "./svg.ts";
 
 export interface ForestRow {
 	readonly label: string;
-	/** A heading has only a label, and the rows under it are indented. */
-	readonly role: "heading" | "reference" | "level" | "single";
+	/** A heading has only a label, and the rows under it are indented. A pooled row is a diamond, and a range a bar. */
+	readonly role: "heading" | "reference" | "level" | "single" | "pooled" | "range";
 	/** For ratios, the logarithms, which cannot overflow. */
 	readonly estimate?: number | undefined;
 	readonly interval?: Interval | undefined;
 	readonly effectText?: string;
+	/** For the last column. */
 	readonly pText?: string;
+	/** From 0 to 1. It sets the area of the square. */
+	readonly weight?: number;
 }
 
 export interface Forest {
@@ -30,6 +34,10 @@ export interface Forest {
 	readonly effect: string;
 	readonly isRatio: boolean;
 	readonly rows: readonly ForestRow[];
+	/** The titles of the first and last columns. The defaults are `Variable` and `p`. */
+	readonly titles?: readonly [string, string];
+	/** The place of the dashed line. The default is 0. */
+	readonly neutral?: number;
 }
 
 const ROWS_PER_PAGE = 40;
@@ -40,8 +48,14 @@ const MAX_LOG_RATIO = Math.log(1e4);
 const COLOR = SERIES[0];
 
 /** Returns one SVG document for each page of rows. All pages have the same axis. */
-export function forestPlots({ effect, isRatio, rows }: Forest): string[] {
-	const range = rangeOf(rows, isRatio);
+export function forestPlots({
+	effect,
+	isRatio,
+	rows,
+	titles = ["Variable", "p"],
+	neutral = 0,
+}: Forest): string[] {
+	const range = rangeOf(rows, isRatio, neutral);
 	const x = linearScale(range, [LEFT_PX, RIGHT_PX]);
 	const ticks = isRatio ? ratioTicks(range) : numberTicks(range);
 	const bold = { ...LABEL, isBold: true };
@@ -59,11 +73,11 @@ export function forestPlots({ effect, isRatio, rows }: Forest): string[] {
 			...page.flatMap((_, at) =>
 				at % 2 ? [element("rect", { ...stripe(at), fill: GRID, "fill-opacity": 0.5 })] : [],
 			),
-			text(EDGE_PX, 19, "Variable", bold),
+			text(EDGE_PX, 19, titles[0], bold),
 			text(EFFECT_PX, 19, `${effect} (95% CI)`, bold),
-			text(FIGURE_WIDTH_PX - EDGE_PX, 19, "p", { ...bold, anchor: "end" }),
+			text(FIGURE_WIDTH_PX - EDGE_PX, 19, titles[1], { ...bold, anchor: "end" }),
 			segment([0, HEAD_PX], [FIGURE_WIDTH_PX, HEAD_PX]),
-			dashed([x(0), plot.y], [x(0), bottom], MUTED),
+			dashed([x(neutral), plot.y], [x(neutral), bottom], MUTED),
 			...page.flatMap((row, at) => [...rowTexts(row, middleOf(at) + 4), ...rowMarks(row, x, middleOf(at))]),
 			...horizontalAxis(plot, x, ticks, isRatio ? `${effect} (log scale)` : effect),
 		]);
@@ -71,10 +85,10 @@ export function forestPlots({ effect, isRatio, rows }: Forest): string[] {
 }
 
 /** Covers no effect and every estimate that has an interval. One huge interval does not squeeze the others. */
-function rangeOf(rows: readonly ForestRow[], isRatio: boolean): Interval {
+function rangeOf(rows: readonly ForestRow[], isRatio: boolean, neutral: number): Interval {
 	const intervals = rows.flatMap(({ interval }) => (interval ? [interval] : []));
 	const trusted = intervals.length === 0 ? rows : rows.filter(({ interval }) => interval);
-	const estimates = [0, ...trusted.map(({ estimate = 0 }) => estimate)];
+	const estimates = [neutral, ...trusted.map(({ estimate = neutral }) => estimate)];
 	const [least, largest] = [Math.min(...estimates), Math.max(...estimates)];
 	const widths = intervals.map(([low, high]) => high - low).sort((a, b) => a - b);
 	const reach = Math.max(largest - least, 2 * (widths[(widths.length - 1) >> 1] ?? 0), isRatio ? 1 : 0);
@@ -105,7 +119,7 @@ function rowTexts({ label, role, effectText, pText }: ForestRow, y: number): str
 	const indent = EDGE_PX + (role === "level" || role === "reference" ? 14 : 0);
 	const color = role === "reference" ? MUTED : INK;
 	return [
-		text(indent, y, label, { ...LABEL, widthPx: LEFT_PX - indent - 4 }),
+		text(indent, y, label, { ...LABEL, isBold: role === "pooled", widthPx: LEFT_PX - indent - 4 }),
 		...(effectText
 			? [text(EFFECT_PX, y, effectText, { sizePx: effectText.length > 27 ? 9.5 : 12, color, widthPx: 196 })]
 			: []),
@@ -113,7 +127,7 @@ function rowTexts({ label, role, effectText, pText }: ForestRow, y: number): str
 	];
 }
 
-function rowMarks({ role, estimate, interval }: ForestRow, x: Scale, y: number): string[] {
+function rowMarks({ role, estimate, interval, weight }: ForestRow, x: Scale, y: number): string[] {
 	if (role === "reference") return [element("circle", { cx: x(0), cy: y, r: 2.5, fill: MUTED })];
 	if (estimate === undefined) return [];
 	const [from, to] = (interval ?? [estimate, estimate]).map(x) as [number, number];
@@ -127,14 +141,30 @@ function rowMarks({ role, estimate, interval }: ForestRow, x: Scale, y: number):
 			],
 			{ fill: COLOR },
 		);
-	const square = { x: x(estimate) - 3.5, y: y - 3.5, width: 7, height: 7 };
+	const arrows = [
+		...(from < LEFT_PX ? [arrow(LEFT_PX - 1, 8)] : []),
+		...(to > RIGHT_PX ? [arrow(RIGHT_PX + 1, -8)] : []),
+	];
+	if (role === "range") return [segment([inside(from), y], [inside(to), y], SERIES[1], 3), ...arrows];
+	if (role === "pooled" && interval) {
+		const middle = inside(x(estimate));
+		const corners: Point[] = [
+			[inside(from), y],
+			[middle, y - 6],
+			[inside(to), y],
+			[middle, y + 6],
+		];
+		return [polygon(corners, { fill: INK }), ...arrows];
+	}
+
+	const side = weight === undefined ? 7 : Math.max(3, 18 * Math.sqrt(weight));
+	const square = { x: x(estimate) - side / 2, y: y - side / 2, width: side, height: side };
 	const mark = interval
 		? rectangle(square, COLOR)
 		: element("rect", { ...square, fill: "none", stroke: COLOR });
 	return [
 		segment([inside(from), y], [inside(to), y], COLOR, 1.5),
-		...(from < LEFT_PX ? [arrow(LEFT_PX - 1, 8)] : []),
-		...(to > RIGHT_PX ? [arrow(RIGHT_PX + 1, -8)] : []),
+		...arrows,
 		...(inside(x(estimate)) === x(estimate) ? [mark] : []),
 	];
 }

@@ -22,10 +22,12 @@ export interface QualityCurves {
 				readonly points: readonly {
 					readonly predicted: number;
 					readonly observed: number;
-					readonly interval: Interval;
+					readonly interval?: Interval | undefined;
 				}[];
 				readonly predictedTitle: string;
 				readonly observedTitle: string;
+				/** Whether the values are on an outcome's own scale, instead of shares. */
+				readonly isOutcome?: boolean;
 		  }
 		| undefined;
 }
@@ -48,7 +50,11 @@ export function qualityCurves({ roc, calibration }: QualityCurves): string {
 }
 
 function rocPlot(plot: Box, { points, note }: NonNullable<QualityCurves["roc"]>): string[] {
-	const { place, frame } = square(plot, 1, ["ROC curve", "False-positive rate", "True-positive rate"]);
+	const { place, frame } = square(plot, shareAxis(1), [
+		"ROC curve",
+		"False-positive rate",
+		"True-positive rate",
+	]);
 	return [
 		polygon([...points, [1, 0] as const].map(place), { fill: SERIES[0], "fill-opacity": 0.1 }),
 		...frame,
@@ -59,34 +65,58 @@ function rocPlot(plot: Box, { points, note }: NonNullable<QualityCurves["roc"]>)
 
 function calibrationPlot(plot: Box, curve: NonNullable<QualityCurves["calibration"]>): string[] {
 	const { points, predictedTitle, observedTitle } = curve;
-	const largest = Math.max(1e-3, ...points.flatMap(({ predicted, interval }) => [predicted, interval[1]]));
-	const { place, frame } = square(plot, Math.min(1, 1.1 * largest), [
-		"Calibration",
-		predictedTitle,
-		observedTitle,
+	const values = points.flatMap(({ predicted, observed, interval = [] }) => [
+		predicted,
+		observed,
+		...interval,
 	]);
+	const axis = curve.isOutcome
+		? outcomeAxis(values)
+		: shareAxis(Math.min(1, 1.1 * Math.max(1e-3, ...values)));
+	const { place, frame } = square(plot, axis, ["Calibration", predictedTitle, observedTitle]);
 	const centres = points.map(({ predicted, observed }) => place([predicted, observed]));
 	return [
 		...frame,
-		...points.map(({ predicted, interval: [low, high] }) =>
-			segment(place([predicted, low]), place([predicted, high]), SERIES[0]),
+		...points.flatMap(({ predicted, interval }) =>
+			interval ? [segment(place([predicted, interval[0]]), place([predicted, interval[1]]), SERIES[0])] : [],
 		),
 		line(centres, SERIES[0], 2),
 		...centres.map(([cx, cy]) => element("circle", { cx, cy, r: 3.5, fill: SERIES[0] })),
 	];
 }
 
-/** Returns the axes and the diagonal of a plot whose shares both run from 0 to `largest`. */
-function square(plot: Box, largest: number, [title, across, upward]: readonly [string, string, string]) {
-	const x = linearScale([0, largest], [plot.x, plot.x + plot.width]);
-	const y = linearScale([0, largest], [plot.y + plot.height, plot.y]);
+interface Axis {
+	readonly range: Interval;
+	readonly ticks: readonly Tick[];
+}
+
+function shareAxis(largest: number): Axis {
+	const percents = numberTicks([0, 100 * largest], 5);
+	return {
+		range: [0, largest],
+		ticks: percents.map(({ value, label }) => ({ value: value / 100, label: `${label}%` })),
+	};
+}
+
+function outcomeAxis(values: readonly number[]): Axis {
+	const [least, largest] = [Math.min(...values), Math.max(...values)];
+	const margin = 0.05 * (largest - least) || 1;
+	const range = [least - margin, largest + margin] as const;
+	return { range, ticks: numberTicks(range) };
+}
+
+/** Returns the axes and the diagonal of a plot whose two axes are alike. */
+function square(
+	plot: Box,
+	{ range, ticks }: Axis,
+	[title, across, upward]: readonly [string, string, string],
+) {
+	const x = linearScale(range, [plot.x, plot.x + plot.width]);
+	const y = linearScale(range, [plot.y + plot.height, plot.y]);
 	const place = ([a, b]: Point): Point => [x(a), y(b)];
-	const ticks = numberTicks([0, 100 * largest], 5).map(
-		({ value, label }): Tick => ({ value: value / 100, label: `${label}%` }),
-	);
 	const frame = [
 		text(plot.x, plot.y - 14, title, { sizePx: 13, isBold: true }),
-		dashed(place([0, 0]), place([largest, largest]), MUTED),
+		dashed(place([range[0], range[0]]), place([range[1], range[1]]), MUTED),
 		...horizontalAxis(plot, x, ticks, across),
 		...verticalAxis(plot, y, ticks, upward),
 	];

@@ -2,7 +2,7 @@
 import type { RiskSets } from "./riskSets.ts";
 
 /** A Fenwick tree of weights by rank. */
-class RankedWeights {
+export class RankedWeights {
 	readonly #sums: Float64Array;
 
 	constructor(ranks: number) {
