@@ -24,6 +24,8 @@ import { TrainerLog } from "./trainerLog.ts";
 
 /** The files that declare a bundle's requirements. */
 const DECLARATIONS = ["requirements.txt", "pyproject.toml"];
+/** How long code may work outside a job, once it has attached. All other code waits meanwhile. */
+const INSPECT_MS = 120_000;
 
 export interface BundlesOptions extends Omit<IsolationOptions, "config"> {
 	/** Undefined unless the operator has enabled bundles. */
@@ -144,14 +146,23 @@ export class Bundles {
 
 	/**
 	 * Runs an approved version outside any job, until `read` is done.
-	 * @throws AlthingError as {@link Sandbox.require}
+	 * @throws AlthingError `trainer.silent` if `read` takes longer than `limitMs`, or as {@link Sandbox.require}
 	 */
-	inspect<T>(version: JobCode, read: (attached: Attached, sandbox: Sandbox) => T | Promise<T>): Promise<T> {
+	inspect<T>(
+		version: JobCode,
+		read: (attached: Attached, sandbox: Sandbox) => T | Promise<T>,
+		limitMs = INSPECT_MS,
+	): Promise<T> {
 		return this.#inTurn(async () => {
 			const sandbox = this.#sandbox(version, "outside a job");
+			const late = Promise.withResolvers<never>();
+			let timer: NodeJS.Timeout | undefined;
 			try {
-				return await read(await sandbox.require(version.name), sandbox);
+				const attached = await sandbox.require(version.name);
+				timer = setTimeout(() => late.reject(unfinished(version, limitMs)), limitMs);
+				return await Promise.race([read(attached, sandbox), late.promise]);
 			} finally {
+				clearTimeout(timer);
 				await this.#end(sandbox);
 			}
 		});
@@ -246,6 +257,11 @@ export class Bundles {
 		this.#turn = done.catch(() => {});
 		return done;
 	}
+}
+
+function unfinished({ name }: JobCode, limitMs: number): AlthingError {
+	const message = `the code of trainer ${name} did not finish within ${limitMs / 1000} s, and was stopped; the operator sees its output with \`althing trainer log ${name}\``;
+	return new AlthingError("trainer.silent", message, { trainer: name });
 }
 
 function keyOf({ name, code }: JobCode): string {

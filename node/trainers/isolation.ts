@@ -3,15 +3,16 @@
  * read `trainer.no_isolation` as the reason of a refusal, so paths and a tool's output go only to the log.
  */
 import { execFile } from "node:child_process";
-import { readlink, realpath, stat } from "node:fs/promises";
-import { homedir } from "node:os";
-import { basename, dirname } from "node:path";
+import { readlink, realpath, stat, writeFile } from "node:fs/promises";
+import { homedir, totalmem } from "node:os";
+import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { BundlesConfig } from "../config/bundles.ts";
 import type { Logger } from "../logging/logger.ts";
 import { type Bundle, kindOf, SCRIPT } from "./bundle.ts";
+import { systemCallFilter } from "./systemCalls.ts";
 
 /** Where the process finds its code, socket and token. */
 export const BUNDLE_INSIDE = "/althing";
@@ -23,6 +24,10 @@ const SYSTEM = ["/usr", "/bin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.
 const DEVICES = ["null", "zero", "full", "random", "urandom"];
 const NAMESPACES = ["net", "pid", "ipc", "mnt"];
 const TEST_MS = 50_000;
+/** Threads count too. Linux exempts root. */
+const MAX_PROCESSES = 512;
+/** When memory runs out, the kernel ends the code before the node. The code cannot undo this, as /proc is read-only. */
+const YIELDING = ["choom", "-n", "1000", "--", "nice", "-n", "19"];
 /**
  * Starts a command with only its standard streams open. LevelDB lets children inherit the store's files, and neither
  * Node.js nor bubblewrap closes them. Without `--norc`, Bash reads ~/.bashrc if its input is a socket.
@@ -51,6 +56,11 @@ export function toolEnvironment({ container }: BundlesConfig): NodeJS.ProcessEnv
 	return container === undefined ? { PATH } : { PATH, HOME, XDG_RUNTIME_DIR };
 }
 
+/** Returns the memory of the machine, or of the node's control group if that has less. */
+export function memoryBytes(): number {
+	return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+}
+
 /**
  * Returns the command that starts an isolated Python, once a trial has shown that it is isolated and has the packages
  * that the code declares. The trial runs none of the code.
@@ -73,7 +83,7 @@ export async function testedPython(
 		config.container?.map((part) =>
 			part.replace(/\{(bundle|records|recordsInside)\}/g, (_, key) => places[key]!),
 		) ??
-		bubblewrap(config, [
+		bubblewrap(config, await writeFilter(options, folder), [
 			...shared.map((path) => [path, path]),
 			[folder, BUNDLE_INSIDE],
 			[records, recordsInside],
@@ -115,9 +125,30 @@ function recordsInsideOf({ records }: BundlesConfig, name: string): string {
 	return `${SCRATCH}/${basename(records[name]!)}`;
 }
 
+/** Writes the filter on system calls into a folder, and returns its path. */
+async function writeFilter(options: IsolationOptions, folder: string): Promise<string> {
+	const filter = systemCallFilter();
+	if (filter === undefined)
+		throw noIsolation(
+			options,
+			"bubblewrap is used only on x64 and arm64. Set bundles.container in node.yaml",
+			{},
+		);
+
+	const path = join(folder, "seccomp");
+	await writeFile(path, filter);
+	return path;
+}
+
 /** @param mounts pairs of a path on this machine and the path inside */
-function bubblewrap({ scratchMiB }: BundlesConfig, mounts: readonly string[][]): string[] {
+function bubblewrap(
+	{ scratchMiB }: BundlesConfig,
+	filterPath: string,
+	mounts: readonly string[][],
+): string[] {
 	return [
+		YIELDING,
+		["sh", "-c", 'exec "$@" 3<"$0"', filterPath],
 		[
 			"bwrap",
 			"--unshare-all",
@@ -134,7 +165,9 @@ function bubblewrap({ scratchMiB }: BundlesConfig, mounts: readonly string[][]):
 		DEVICES.flatMap((device) => ["--dev-bind", `/dev/${device}`, `/dev/${device}`]),
 		["--symlink", SCRATCH, "/dev/shm", "--symlink", "/proc/self/fd", "/dev/fd"],
 		mounts.flatMap((mount) => ["--ro-bind", ...mount]),
-		["--remount-ro", "/proc", "--remount-ro", "/", "--"],
+		["--remount-ro", "/proc", "--remount-ro", "/", "--seccomp", "3", "--"],
+		// Set inside the user namespace, so that only the code's own processes count.
+		["prlimit", `--nproc=${MAX_PROCESSES}`, `--data=${Math.floor(memoryBytes() / 2)}`, "--core=0", "--"],
 	].flat();
 }
 
@@ -201,7 +234,7 @@ async function requireIsolated(options: IsolationOptions, python: readonly strin
 	} catch (cause) {
 		const advice = /No module named '?althing_node/.test(`${cause}`)
 			? "Python's environment lacks althing-node. Install the package of this release there"
-			: `${tool} does not start. Use Linux with Bash, bubblewrap 0.8 or later and user namespaces, or set bundles.container in node.yaml`;
+			: `${tool} does not start. Use Linux with Bash, util-linux, bubblewrap 0.8 or later and user namespaces, or set bundles.container in node.yaml`;
 		throw noIsolation(options, advice, { err: cause });
 	}
 

@@ -20,6 +20,7 @@ import {
 	CODE_FOLDER,
 	entryOf,
 	type IsolationOptions,
+	memoryBytes,
 	testedPython,
 	toolEnvironment,
 } from "./isolation.ts";
@@ -39,6 +40,8 @@ const GRACE_MS = 10_000;
 const MAX_CONNECTIONS = 8;
 /** The largest message crosses a local socket in seconds. */
 const UPLOAD_MS = 300_000;
+/** The share of the memory for one attachment. The node also holds the previous one, and tables of their records. */
+const ATTACHMENT_SHARE = 1 / 16;
 
 export interface SandboxOptions extends IsolationOptions {
 	readonly version: JobCode;
@@ -47,7 +50,7 @@ export interface SandboxOptions extends IsolationOptions {
 	/** @throws AlthingError `trainer.not_approved` */
 	readonly approved: () => Promise<Bundle>;
 	readonly output: TrainerLog;
-	/** The maximum size of the message with which the process attaches. */
+	/** The maximum size of the message with which the process attaches, if the memory allows it. */
 	readonly largestBytes: number;
 	readonly onAttached: () => void;
 }
@@ -201,7 +204,8 @@ export class Sandbox extends Attachments {
 		const { config, version, approved, directory, largestBytes, log } = this.#options;
 		const bundle = await approved();
 		const folder = await unpack(directory, bundle);
-		const server = new TrainerServer(join(folder, TRAINER_SOCKET), this, largestBytes, {
+		const attachBytes = Math.min(largestBytes, Math.floor(ATTACHMENT_SHARE * memoryBytes()));
+		const server = new TrainerServer(join(folder, TRAINER_SOCKET), this, attachBytes, {
 			connections: MAX_CONNECTIONS,
 			uploadMs: UPLOAD_MS,
 			answerBytes: () => MAX_HEADER_BYTES + this.#modelBytes,

@@ -196,9 +196,11 @@ export class TrainerServer {
 	async #body(request: IncomingMessage, limitBytes: number): Promise<Uint8Array> {
 		const size = Number(request.headers["content-length"] ?? Number.NaN);
 		if (!(size <= limitBytes)) {
+			const room =
+				this.#isolated === undefined ? "" : " and give the node 16 times the message's size in memory";
 			const advice =
 				limitBytes === this.#largestBytes
-					? "For larger models, raise policy.maximumParameters"
+					? `For larger models, raise policy.maximumParameters${room}`
 					: "Answer with at most one value for each parameter";
 			throw new AlthingError(
 				"rpc.too_large",

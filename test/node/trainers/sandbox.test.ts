@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
+import { tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -21,13 +21,15 @@ const SDK = join(import.meta.dirname, "../../../sdk/python/src");
 const OFFICER = { tokenId: "1", tokenName: "ann", role: "privacy_officer" } as Caller;
 /** Attaches, and answers each request with what its `run` evaluates to, or with the error. */
 const OBEDIENT = `
-import errno, os, socket, subprocess, numpy
-from althing_node.trainer import _Node
+import ctypes, errno, mmap, os, resource, socket, subprocess, time, numpy
+from althing_node.trainer import _Node, SocketConnection as Link
 def attach(token=None, name="ward"):
     node = _Node("ward", None)
     node._token, node._path = token or node._token, f"/trainers/{name}/"
     arrays = {"digests": numpy.zeros(8, "u4"), "parameters": numpy.zeros(1, "f4")}
     return node, node.say("attach", {"protocol": 1, "layout": [["w", [1]]], "base": "0" * 64}, arrays)
+def call(number, *given):
+    return ctypes.CDLL(None, use_errno=True).syscall(number, *given) >= 0 or errno.errorcode[ctypes.get_errno()]
 node, question = attach()
 while True:
     if question is None:
@@ -45,7 +47,7 @@ let directory: string;
 let store: Store;
 let bundles: Bundles;
 
-async function open(settings: object = {}): Promise<Bundles> {
+async function open(settings: object = {}, largestBytes = 2 ** 20): Promise<Bundles> {
 	const config = bundlesConfig.parse({
 		records: { ward: join(base, "records/ward.csv"), lab: join(base, "records/lab.csv") },
 		readOnly: [SDK],
@@ -60,7 +62,7 @@ async function open(settings: object = {}): Promise<Bundles> {
 		secretFiles: [join(base, "secrets/passphrase")],
 		log: { warn: () => {} },
 		added: { get: () => undefined },
-		largestBytes: 2 ** 20,
+		largestBytes,
 		onAttached: () => {},
 	});
 	return bundles;
@@ -137,6 +139,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
 	vi.unstubAllEnvs();
+	vi.restoreAllMocks();
 	await bundles?.stop();
 	await store.close();
 	await rm(base, { recursive: true });
@@ -166,6 +169,65 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		expect(await run("[open(f'/proc/{pid}/environ').read() for pid in (1, 2)]")).not.toEqual(
 			expect.arrayContaining([expect.stringContaining("hidden")]),
 		);
+	});
+
+	it("has limits that it cannot raise, and yields memory and time to the node", async () => {
+		await open();
+		await approve();
+		const run = await started("one");
+
+		// The memory is never touched.
+		const reserve = (sizeBytes: number) => run(`mmap.mmap(-1, ${sizeBytes}, mmap.MAP_PRIVATE).close()`);
+		const halfBytes = Math.floor(Math.min(totalmem(), process.constrainedMemory() || totalmem()) / 2);
+		expect(await reserve(2 ** 26)).toBe(null);
+		expect(await reserve(halfBytes)).toBe("ENOMEM");
+		expect(await run("resource.getrlimit(resource.RLIMIT_DATA)")).toEqual([halfBytes, halfBytes]);
+		expect(await run("resource.getrlimit(resource.RLIMIT_NPROC)")).toEqual([512, 512]);
+		expect(await run("resource.getrlimit(resource.RLIMIT_CORE)")).toEqual([0, 0]);
+
+		expect(await run("[int(open(f'/proc/{n}/oom_score_adj').read()) for n in (1, 2)]")).toEqual([1000, 1000]);
+		expect(await run("open('/proc/self/oom_score_adj', 'w').close()")).toBe("EROFS");
+		expect(await run("os.nice(0)")).toBe(19);
+	});
+
+	it("cannot use what namespaces leave shared", async () => {
+		await open();
+		await approve();
+		const run = await started("one");
+
+		const [ptrace, writeMemory, addKey, requestKey, keyctl] =
+			process.arch === "x64" ? [101, 311, 248, 249, 250] : [117, 271, 217, 218, 219];
+		const ringSetup = 425;
+		// With these arguments, the kernel itself would do nothing, and give another answer.
+		for (const number of [ptrace, writeMemory, addKey, requestKey, keyctl, ringSetup])
+			expect(await run(`call(${number}, 2, 0, 0, 0, 0, 0)`), `${number}`).toBe("EPERM");
+		expect(await run("socket.socket(socket.AF_VSOCK).close()")).toBe("EPERM");
+		expect(await run("socket.socket().close() or socket.if_nameindex()[0][1]")).toBe("lo");
+	});
+
+	it("is stopped if it never finishes outside a job, so that other code gets its turn", async () => {
+		await open();
+		const version = await approve();
+
+		const endless = { facts: { run: "time.sleep(1e6)" }, arrays: {} };
+		const stuck = bundles.inspect(version, (_, sandbox) => sandbox.of("ward").ask(endless), 500);
+		const next = bundles.inspect(version, ({ layout }) => layout);
+		await expect(stuck).rejects.toThrow("did not finish within 0.5 s");
+		expect(await next).toEqual([["w", [1]]]);
+	});
+
+	it("cannot attach with more than a sixteenth of the memory", async () => {
+		vi.spyOn(process, "constrainedMemory").mockReturnValue(2 ** 34);
+		await open({}, 2 ** 32);
+		await approve();
+		const run = await started("one");
+
+		const limitBytes = Math.floor(Math.min(totalmem(), 2 ** 34) / 16);
+		const headers = `{"authorization": "Bearer " + node._token, "content-length": ${limitBytes + 1}}`;
+		const announce = `link.request("POST", node._path + "attach", headers=${headers})`;
+		expect(
+			await run(`[${announce} or link.getresponse().read().decode() for link in [Link(node._socket, 9)]][0]`),
+		).toContain(`at most ${limitBytes} bytes`);
 	});
 
 	it.each([
@@ -199,7 +261,12 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 
 		expect(await other(`attach("${await one("node._token")}")`)).toBe("trainer.bad_token");
 		expect(await other("attach(name='lab')")).toBe("trainer.bad_token");
-		expect(await other("sorted(os.listdir('/althing'))")).toEqual(["code", "trainer.sock", "trainers"]);
+		expect(await other("sorted(os.listdir('/althing'))")).toEqual([
+			"code",
+			"seccomp",
+			"trainer.sock",
+			"trainers",
+		]);
 
 		await Promise.all([bundles.forget("one"), bundles.forget("other")]);
 		expect(await readdir(join(directory, "sandboxes"))).toEqual([]);
