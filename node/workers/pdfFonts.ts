@@ -4,7 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import type { Fonts } from "../../src/documents/typesetter.ts";
+import type { Fonts } from "../../src/documents/textRuns.ts";
 
 /** The build copies the fonts next to the bundle's scripts. */
 function readFont(name: string): Promise<Buffer> {

@@ -1,4 +1,5 @@
 /** A document as tagged PDF (ISO 32000-1, 14.8), with an outline and embedded fonts. The same document gives the same bytes. */
+
 import PDFDocument from "pdfkit";
 import { GRID, INK, MUTED, SERIES } from "../charts/colors.ts";
 import { svgTree } from "../charts/svgTree.ts";
@@ -16,7 +17,8 @@ import {
 } from "./blocks.ts";
 import { columnWidths } from "./columnWidths.ts";
 import { drawSvg } from "./pdfFigure.ts";
-import { AREA, type Cell, type Fonts, type Style, Typesetter } from "./typesetter.ts";
+import { type Fonts, Glyphs } from "./textRuns.ts";
+import { AREA, type Cell, type Style, Typesetter } from "./typesetter.ts";
 
 const STYLES = {
 	title: { font: "bold", sizePt: 20 },
@@ -40,6 +42,12 @@ const HEADED_PT = 120;
 const [MAX_FIGURE_PT, CAPTION_PT] = [600, 50];
 const INDENT = "\u00a0".repeat(4);
 
+/** Returns the warning that the document's PDF opens with, if the fonts lack some of its characters. */
+export function fontWarning(document: Document, fonts: Fonts): string | undefined {
+	return new Glyphs(fonts).warningAbout(JSON.stringify(document));
+}
+
+/** @throws AlthingError `usage.bad_font` */
 export async function pdfOf(document: Document, fonts: Fonts): Promise<Uint8Array> {
 	const pdf = new PDFDocument({
 		size: "A4",
@@ -60,7 +68,7 @@ export async function pdfOf(document: Document, fonts: Fonts): Promise<Uint8Arra
 			CreationDate: new Date(document.at),
 		},
 	});
-	new Pages(pdf, fonts).set(document);
+	new Pages(pdf, fonts).set(document, fontWarning(document, fonts));
 	pdf.end();
 	const chunks: Buffer[] = [];
 	for await (const chunk of pdf) chunks.push(chunk as Buffer);
@@ -79,11 +87,12 @@ class Pages {
 		pdf.addStructure(this.#root);
 	}
 
-	set(document: Document): void {
+	set(document: Document, warning: string | undefined): void {
 		const { title, subtitle, sections } = document;
 		const setter = this.#setter;
 		this.#text("H1", title, STYLES.title);
 		this.#text("P", { text: subtitle, tone: "muted" }, STYLES.subtitle);
+		if (warning !== undefined) this.#text("P", { text: warning, tone: "gap" }, STYLES.marked);
 		for (const [i, section] of sections.entries()) {
 			const numbered = sectionHeading(document, i);
 			setter.yPt += 12;

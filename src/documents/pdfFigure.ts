@@ -1,9 +1,7 @@
 /** Draws a chart's SVG on a PDF page, as vectors and real text. */
 import type { SvgNode } from "../charts/svgTree.ts";
-import type { Style, Typesetter } from "./typesetter.ts";
+import { ASCENT, type Style, type Typesetter } from "./typesetter.ts";
 
-/** The height of the fonts above the baseline, in ems. */
-const ASCENT = 0.928;
 const ANCHORS: Readonly<Record<string, number>> = { middle: 0.5, end: 1 };
 
 /** Draws a node in the current coordinates, where one unit is a pixel of the chart. */
@@ -14,18 +12,20 @@ export function drawSvg(pdf: PDFKit.PDFDocument, setter: Typesetter, node: SvgNo
 	const [first = 0, second = 0, third = 0] = numbersIn(transform);
 	if (transform.startsWith("translate")) pdf.translate(first, second);
 	if (transform.startsWith("rotate")) pdf.rotate(first, { origin: [second, third] });
-	if (node.name === "text") drawText(pdf, setter, node);
+	if (node.name === "text") drawText(setter, node);
 	else if (node.name === "g" || node.name === "svg")
 		for (const child of node.children) drawSvg(pdf, setter, child);
 	else drawShape(pdf, node);
 	pdf.restore();
 }
 
-function drawText(pdf: PDFKit.PDFDocument, setter: Typesetter, { attributes, children }: SvgNode): void {
+function drawText(setter: Typesetter, { attributes, children }: SvgNode): void {
 	const font = attributes["font-weight"] === "bold" ? "bold" : "regular";
 	const style: Style = { font, sizePt: Number(attributes["font-size"]) };
-	const [line = ""] = setter.lines({ text: children.join(""), widthPt: Number.POSITIVE_INFINITY, style });
-	const shift = (ANCHORS[attributes["text-anchor"] ?? ""] ?? 0) * pdf.widthOfString(line);
+	// A chart has no room for code points.
+	const text = setter.drawable(children.join(""), () => "\uFFFD");
+	const [line = ""] = setter.lines({ text, widthPt: Number.POSITIVE_INFINITY, style });
+	const shift = (ANCHORS[attributes["text-anchor"] ?? ""] ?? 0) * setter.widthPt(line, style);
 	setter.write(
 		line,
 		Number(attributes.x) - shift,

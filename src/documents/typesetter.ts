@@ -1,13 +1,10 @@
 /** Lays out text on PDF pages: breaks lines and pages, and tags each text with its structure element. */
-import { create, type Font } from "fontkit";
 import { INK, SHADE } from "../charts/colors.ts";
 import { linesOf, type Text, TONES, toneOf } from "./blocks.ts";
-
-/** TrueType files. */
-export type Fonts = Readonly<Record<"regular" | "bold", Uint8Array>>;
+import { codePointText, type Fonts, Glyphs, type Run } from "./textRuns.ts";
 
 export interface Style {
-	readonly font: keyof Fonts;
+	readonly font: "regular" | "bold";
 	readonly sizePt: number;
 	readonly paddingPt?: number;
 	readonly paper?: string;
@@ -26,21 +23,24 @@ export const AREA = { leftPt: 48, topPt: 50, widthPt: 499, bottomPt: 785 } as co
 const LEADING = 1.35;
 /** A row taller than this is split across pages. A shorter one moves to the next page whole. */
 const UNBROKEN_PT = 220;
-const RIGHT_TO_LEFT =
-	/([\p{sc=Hebrew}\p{sc=Arabic}](?:[\p{sc=Hebrew}\p{sc=Arabic}\p{M} ]*[\p{sc=Hebrew}\p{sc=Arabic}])?)/u;
+/** The height of the regular and the bold font above the baseline, in ems. */
+export const ASCENT = 0.928;
 
 export class Typesetter {
 	readonly #pdf: PDFKit.PDFDocument;
-	readonly #fonts: readonly Font[];
+	readonly #glyphs: Glyphs;
 	/** The position of the next row, from the top of the page. */
 	yPt: number = AREA.topPt;
 
 	constructor(pdf: PDFKit.PDFDocument, fonts: Fonts) {
 		this.#pdf = pdf;
-		this.#fonts = Object.entries(fonts).map(([name, bytes]) => {
-			pdf.registerFont(name, Buffer.from(bytes));
-			return create(Buffer.from(bytes)) as Font;
-		});
+		this.#glyphs = new Glyphs(fonts);
+		for (const name of ["regular", "bold"] as const) pdf.registerFont(name, Buffer.from(fonts[name]));
+		for (const [index, font] of this.#glyphs.fallbacks.entries()) {
+			const bytes = Buffer.from(fonts.fallbacks![index]!);
+			const isCollection = bytes.subarray(0, 4).toString() === "ttcf";
+			pdf.registerFont(`fallback ${index}`, bytes, (isCollection && font.postscriptName) || undefined);
+		}
 	}
 
 	/**
@@ -94,36 +94,51 @@ export class Typesetter {
 
 	/** Wraps a cell's text between words, and inside any word that is wider than the cell. */
 	lines({ text, widthPt, style }: Cell): string[] {
-		const pdf = this.#pdf.font(style.font).fontSize(style.sizePt);
 		const roomPt = widthPt - 2 * (style.paddingPt ?? 0);
-		const fits = (part: string) => pdf.widthOfString(part.trimEnd()) <= roomPt;
+		const fits = (part: string) => this.widthPt(part.trimEnd(), style) <= roomPt;
 		return linesOf(text).flatMap((whole) => {
 			const lines = [""];
 			let usedPt = 0;
-			for (const word of this.#drawable(whole).split(/(?<=[ \]])/))
+			for (const word of this.drawable(whole, codePointText).split(/(?<=[ \]])/))
 				for (const piece of fits(word) ? [word] : word) {
-					if (usedPt + pdf.widthOfString(piece.trimEnd()) > roomPt && piece !== " ") {
+					if (usedPt + this.widthPt(piece.trimEnd(), style) > roomPt && piece !== " ") {
 						lines.push("");
 						usedPt = 0;
 					}
 					lines[lines.length - 1] += piece;
-					usedPt += pdf.widthOfString(piece);
+					usedPt += this.widthPt(piece, style);
 				}
 			return lines;
 		});
 	}
 
 	/** Draws one of {@link lines}. */
-	write(line: string, xPt: number, yPt: number, { font, sizePt }: Style, color: string = INK): void {
-		const pdf = this.#pdf.font(font).fontSize(sizePt).fillColor(color);
+	write(line: string, xPt: number, yPt: number, style: Style, color: string = INK): void {
+		this.#pdf.fillColor(color);
 		let atPt = xPt;
-		for (const [i, run] of line.split(RIGHT_TO_LEFT).entries()) {
+		for (const run of this.#glyphs.runsOf(line)) {
+			const pdf = this.#withFontOf(run, style);
 			// Passing `features` shapes the run as a whole. Shaped word by word, Hebrew and Arabic would appear in
 			// the wrong order.
-			const options = { lineBreak: false, ...(i % 2 === 1 ? { features: [] } : {}) };
-			if (run !== "") pdf.text(run, atPt, yPt, options);
-			atPt += pdf.widthOfString(run, options);
+			const options = { lineBreak: false, ...(run.isRightToLeft ? { features: [] } : {}) };
+			if (run.fallback === undefined) pdf.text(run.text, atPt, yPt, options);
+			else pdf.text(run.text, atPt, yPt + ASCENT * style.sizePt, { ...options, baseline: "alphabetic" });
+			atPt += pdf.widthOfString(run.text, options);
 		}
+	}
+
+	widthPt(line: string, style: Style): number {
+		const runs = this.#glyphs.runsOf(line);
+		return runs.reduce((sum, run) => sum + this.#withFontOf(run, style).widthOfString(run.text), 0);
+	}
+
+	/** Replaces the characters that the fonts lack. */
+	drawable(text: string, replacementOf: (letter: string) => string): string {
+		return text.replace(/[^ -~]/gu, (letter) => (this.#glyphs.has(letter) ? letter : replacementOf(letter)));
+	}
+
+	#withFontOf({ fallback }: Run, { font, sizePt }: Style): PDFKit.PDFDocument {
+		return this.#pdf.font(fallback === undefined ? font : `fallback ${fallback}`).fontSize(sizePt);
 	}
 
 	#cell(
@@ -142,18 +157,6 @@ export class Typesetter {
 		};
 		if (element === undefined) this.artifact(draw);
 		else element.add(draw);
-	}
-
-	/**
-	 * Replaces characters that the fonts lack with their code points. With empty boxes, different names could
-	 * look the same.
-	 */
-	#drawable(text: string): string {
-		return text.replace(/[^ -~]/gu, (letter) => {
-			const point = letter.codePointAt(0)!;
-			const isThere = this.#fonts.every((font) => font.hasGlyphForCodePoint(point));
-			return isThere ? letter : `[U+${point.toString(16).toUpperCase().padStart(4, "0")}]`;
-		});
 	}
 }
 

@@ -1,11 +1,11 @@
 /** The report of a job on mock rows, marked as such in every format and on every part that may be copied out of it. */
+
 import type { Block, Document } from "../../../src/documents/blocks.ts";
 import { htmlOf } from "../../../src/documents/html.ts";
 import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import { jobDocument } from "../../jobs/reporting/jobDocument.ts";
-import { learningFigures } from "../../jobs/reporting/learning.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { fetchDocument, typeset } from "./localReport.ts";
 
 export const MOCK_NOTICE =
 	"MOCK RESULT: computed from random rows that fit the schema. It says nothing about any real record.";
@@ -20,14 +20,8 @@ export async function mockReport(
 		return Buffer.from(markedCsv(Buffer.from(base64, "base64").toString()));
 	}
 
-	const { figures } = await client.call("job.figures", { job: job.id });
-	const document = markedDocument(jobDocument(job, [...learningFigures(job), ...figures]));
-	if (format === "html") return Buffer.from(htmlOf(document));
-	const [{ pdfOf }, { readFonts }] = await Promise.all([
-		import("../../../src/documents/pdf.ts"),
-		import("../../workers/pdfFonts.ts"),
-	]);
-	return Buffer.from(await pdfOf(document, await readFonts()));
+	const document = markedDocument(await fetchDocument(client, job));
+	return Buffer.from(format === "html" ? htmlOf(document) : (await typeset(document)).bytes);
 }
 
 /** Adds a last column `mock`. A quoted cell may hold a line break. */

@@ -1,8 +1,12 @@
 /** `althing job report`: writes a job's report to a file. */
+import { readFile } from "node:fs/promises";
 import { basename, extname } from "node:path";
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { JOB_REPORT_FORMATS, type JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import { repeated } from "../common/arguments.ts";
+import { unreadableFile } from "../common/inputFile.ts";
 import { writeOutput } from "../common/outputFile.ts";
 import type { Bind } from "../common/session.ts";
 import { printable } from "../common/text.ts";
@@ -12,6 +16,7 @@ export interface ReportOptions {
 	readonly out?: string;
 	readonly output?: string;
 	readonly force?: true;
+	readonly font?: readonly string[];
 }
 
 export function registerJobReport(job: Command, bind: Bind): void {
@@ -26,16 +31,34 @@ export function registerJobReport(job: Command, bind: Bind): void {
 			)
 			.option("--out <file>", "output file (default: named after the job, in the current directory)")
 			.addOption(new Option("--output <file>", "the same as --out").conflicts("out"))
+			.option("--font <file>", "a font for the characters that a PDF's own lacks; repeatable", repeated)
 			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [id = ""], options) => {
 			const path = options.out ?? options.output;
 			const format = options.format ?? formatOf(path);
-			const { name, mediaType, base64 } = await (await client()).call("job.report", { job: id, format });
-			const file = path ?? basename(name);
+			if (options.font !== undefined && format !== "pdf")
+				throw new AlthingError(
+					"usage.bad_font",
+					"--font applies to PDF only. Remove it, or name the file .pdf.",
+				);
+
+			const made = await (await client()).call("job.report", { job: id, format });
+			const { base64, warning } = options.font ? await withFonts(await client(), id, options.font) : made;
+
+			const file = path ?? basename(made.name);
 			await writeOutput(file, base64, options.force);
-			out.result({ file, format, mediaType }, () => printable(`Wrote ${file}.`));
+			if (warning !== undefined) out.note(`Warning: ${warning}`);
+			out.result({ file, format, mediaType: made.mediaType, warning }, () => printable(`Wrote ${file}.`));
 		},
 	);
+}
+
+async function withFonts(client: RpcClient, job: string, paths: readonly string[]) {
+	const read = (path: string) => readFile(path).catch((cause) => Promise.reject(unreadableFile(path, cause)));
+	const { fetchDocument, typeset } = await import("./localReport.ts");
+	const document = await fetchDocument(client, await client.call("job.show", { job }));
+	const { bytes, warning } = await typeset(document, await Promise.all(paths.map(read)));
+	return { base64: Buffer.from(bytes).toString("base64"), warning };
 }
 
 export function formatOf(path = ""): JobReportFormat {

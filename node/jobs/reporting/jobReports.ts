@@ -1,4 +1,5 @@
 /** Makes a job's figures and report from what `job.show` returns, so that they reveal nothing more about its result. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
@@ -15,6 +16,7 @@ import { createWorkerPool } from "../../workers/workerPool.ts";
 import { fieldRows } from "./fieldRows.ts";
 import { jobDocument, namesIn, specOf } from "./jobDocument.ts";
 import { learningFigures } from "./learning.ts";
+import type { ReportContent } from "./pdfWorker.ts";
 
 const MEDIA_TYPES = { html: "text/html", pdf: "application/pdf", csv: "text/csv" };
 const THREAD_MEMORY_MIB = 1024;
@@ -43,18 +45,23 @@ export class JobReports implements JobReportService {
 				`Only a completed job has a report, and the state of this one is ${job.state}. See \`althing job status\`.`,
 				{ job: job.id, state: job.state },
 			);
-		const content = Buffer.from(await this.#content(job, format, context));
+		const { bytes, warning } = await this.#content(job, format, context);
 		const name = `${job.name.replace(/[^\w.-]/g, "-")}-${job.id.slice(0, 8)}.${format}`;
-		return { name, mediaType: MEDIA_TYPES[format], base64: content.toString("base64") };
+		return {
+			name,
+			mediaType: MEDIA_TYPES[format],
+			base64: Buffer.from(bytes).toString("base64"),
+			...(warning && { warning }),
+		};
 	}
 
-	async #content(job: JobDetail, format: JobReportFormat, context: CallContext): Promise<Uint8Array> {
+	async #content(job: JobDetail, format: JobReportFormat, context: CallContext): Promise<ReportContent> {
 		if (format === "csv") {
 			const rows = (await reportingOf(job))?.tidyRows() ?? fieldRows(job);
-			return Buffer.from(rows.map((row) => `${csvLine(row)}\r\n`).join(""));
+			return { bytes: Buffer.from(rows.map((row) => `${csvLine(row)}\r\n`).join("")) };
 		}
 		const document = jobDocument(job, [...learningFigures(job), ...(await this.figures(job, context))]);
-		if (format === "html") return Buffer.from(htmlOf(document));
+		if (format === "html") return { bytes: Buffer.from(htmlOf(document)) };
 		const made = this.#lastPdf.then(() => pdfInThread(document, context.signal));
 		this.#lastPdf = Promise.allSettled([made]).then(() => undefined);
 		return made;
@@ -74,9 +81,9 @@ async function reportingOf(job: JobDetail) {
 	};
 }
 
-async function pdfInThread(document: Document, signal: AbortSignal): Promise<Uint8Array> {
+async function pdfInThread(document: Document, signal: AbortSignal): Promise<ReportContent> {
 	const script = new URL("./pdfWorker.ts", import.meta.url);
-	const pool = createWorkerPool<Document, Uint8Array>({
+	const pool = createWorkerPool<Document, ReportContent>({
 		script,
 		threads: 1,
 		maximumMemoryMiB: THREAD_MEMORY_MIB,

@@ -1,7 +1,15 @@
 /** The worker thread that typesets a job's report. */
 import type { Document } from "../../../src/documents/blocks.ts";
-import { pdfOf } from "../../../src/documents/pdf.ts";
+import { fontWarning, pdfOf } from "../../../src/documents/pdf.ts";
 import { readFonts } from "../../workers/pdfFonts.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";
 
-serveTasks<Document, Uint8Array>(async (document) => ({ result: await pdfOf(document, await readFonts()) }));
+export interface ReportContent {
+	readonly bytes: Uint8Array;
+	readonly warning?: string | undefined;
+}
+
+serveTasks<Document, ReportContent>(async (document) => {
+	const fonts = await readFonts();
+	return { result: { bytes: await pdfOf(document, fonts), warning: fontWarning(document, fonts) } };
+});

@@ -120,7 +120,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		model *answer presentation{ ${PRESENTATION} }`,
 	// Both are made from what `job.show` gives the caller.
 	"job.figures": "figures{ title caption svg section }",
-	"job.report": "name mediaType base64",
+	"job.report": "name mediaType base64 warning",
 	"job.status": `${JOB} now{ step message round seconds coordinator members{ ${MEMBER} connected awaited part } }`,
 	"job.rounds": `${ROUNDS} ownFigures`,
 	"job.abort": JOB,

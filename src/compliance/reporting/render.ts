@@ -1,7 +1,7 @@
 /** Renders a report in the format that its recipe names. */
 
 import { htmlOf } from "../../documents/html.ts";
-import type { Fonts } from "../../documents/typesetter.ts";
+import type { Fonts } from "../../documents/textRuns.ts";
 import { csvOf } from "./csv.ts";
 import { dpvOf } from "./dpv.ts";
 import { oscalOf } from "./oscal.ts";
