@@ -29,6 +29,8 @@ privacyFloor:
   # How to treat jobs that reveal anything exactly, such as a PSI intersection: allow (the default),
   # require_approval (manual approval at every participant) or refuse.
   # exactDisclosures: require_approval
+  # The fewest records or persons in a group, level or cell of an exact study. Default: 10.
+  # smallestCell: 5
   # What differential privacy must protect: record (the default, which allows every unit) or person.
   # privacyUnit: person
   # Number of organizations at which a job must assume that one person has records. Default: 1.

@@ -22,6 +22,7 @@ export function proposedJob(
 	const notices: string[] = [];
 	const descriptionOf = (name: string) => datasets.get(name)?.description;
 	const checked = checkAnyJob(job, (notice) => notices.push(notice), descriptionOf);
-	const chosen = withChosenPrivacy(checked, job, descriptionOf(checked.data.set), charter.rules.privacyFloor);
-	return { spec: asProposed(chosen, supportAmong(charter, network)), notices };
+	const floor = charter.rules.privacyFloor;
+	const chosen = withChosenPrivacy(checked, job, descriptionOf(checked.data.set), floor);
+	return { spec: asProposed(chosen, supportAmong(charter, network), floor.smallestCell), notices };
 }

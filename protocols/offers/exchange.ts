@@ -8,7 +8,13 @@ import type { Effects, Machine, PeerId } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type { Capability } from "../version.ts";
 import type { OfferMessage } from "./messages.ts";
-import { decodeOffers, encodeOffers, type OfferList, withoutEmbeddings } from "./offerList.ts";
+import {
+	decodeOffers,
+	encodeOffers,
+	type OfferList,
+	readableWithout,
+	SCHEMA_CAPABILITIES,
+} from "./offerList.ts";
 
 /** Repairs lost messages. Changes and new links are acted on without waiting for it. */
 export const REFRESH_MS = 300_000;
@@ -46,7 +52,8 @@ export class OfferExchange implements Machine<OfferMessage, never, never, Offers
 	readonly #lacks: Lacks;
 	readonly #members = new Map<PeerId, Member>();
 	#own = withHash(encodeOffers(new Map()));
-	#ownWithoutEmbeddings = this.#own;
+	/** The part of the list that a build can read, by the capabilities that it lacks. */
+	readonly #readable = new Map<string, ReturnType<typeof withHash>>();
 	#serial = 0;
 
 	/** @param run a number that differs from that of this node's earlier runs, such as the start time */
@@ -68,11 +75,21 @@ export class OfferExchange implements Machine<OfferMessage, never, never, Offers
 		return {};
 	}
 
+	#listFor(peer: PeerId): ReturnType<typeof withHash> {
+		const lacked = SCHEMA_CAPABILITIES.filter((capability) => this.#lacks(peer, capability));
+		if (lacked.length === 0) return this.#own;
+
+		const key = lacked.join();
+		if (!this.#readable.has(key))
+			this.#readable.set(key, withHash(encodeOffers(readableWithout(decodeOffers(this.#own.list), lacked))));
+		return this.#readable.get(key)!;
+	}
+
 	/** Replaces this node's offers. @param list the result of `encodeOffers` */
 	publish(list: Uint8Array): Step {
 		if (equalBytes(list, this.#own.list)) return {};
 		this.#own = withHash(list);
-		this.#ownWithoutEmbeddings = withHash(encodeOffers(withoutEmbeddings(decodeOffers(list))));
+		this.#readable.clear();
 		return { send: [...this.#members.keys()].map((to) => ({ to, message: { kind: "changed" } })) };
 	}
 
@@ -149,7 +166,7 @@ export class OfferExchange implements Machine<OfferMessage, never, never, Offers
 			return;
 		}
 		const { request, held } = member.unanswered;
-		const own = this.#lacks(peer, "embeddings") ? this.#ownWithoutEmbeddings : this.#own;
+		const own = this.#listFor(peer);
 		const list = held !== undefined && equalBytes(held, own.hash) ? undefined : own.list;
 		member.unanswered = undefined;
 		member.mayAnswerAtMs = nowMs + pauseMsAfter(list);

@@ -55,9 +55,16 @@ export function decodeOffers(encoded: Uint8Array): OfferList {
 	return new Map(list.map(({ name, schema }) => [name, sharedSchema(schema)]));
 }
 
-/** Returns the offers that a build without the capability `embeddings` can read. It would refuse a list with any other. */
-export function withoutEmbeddings(offers: OfferList): OfferList {
-	return new Map([...offers].filter(([, { features }]) => embeddedColumnsOf(features).length === 0));
+/** Whether a schema needs a capability. A build without it would refuse the whole list. */
+const NEEDS = {
+	embeddings: ({ features }: RegisteredSchema) => embeddedColumnsOf(features).length > 0,
+	"disclosure-control": ({ identifying }: RegisteredSchema) => identifying !== undefined,
+};
+export const SCHEMA_CAPABILITIES = Object.keys(NEEDS) as (keyof typeof NEEDS)[];
+
+/** Returns the offers that a build without these capabilities can read. */
+export function readableWithout(offers: OfferList, lacked: typeof SCHEMA_CAPABILITIES): OfferList {
+	return new Map([...offers].filter(([, schema]) => !lacked.some((capability) => NEEDS[capability](schema))));
 }
 
 function requireSmall(root: unknown): void {

@@ -45,8 +45,9 @@ export function techniqueOf({ technique, model }: { technique: string; model?: u
 export function asProposed(
 	spec: Specification,
 	allSupport: (capability: JobCapability) => boolean = () => true,
+	smallestCell?: number,
 ): Specification {
-	return techniqueOf(spec).proposed?.(spec, allSupport) ?? spec;
+	return techniqueOf(spec).proposed?.(spec, allSupport, smallestCell) ?? spec;
 }
 
 export function traitsOf(spec: Specification): JobTraits {
@@ -59,6 +60,7 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 	const common = capabilitiesWhere({
 		"small-federations": spec.aggregation.assumedCorrupt !== undefined,
 		embeddings: schema !== undefined && embeddedColumnsOf(registeredSchemaOf(schema).features).length > 0,
+		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
 	});
 	return [...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common];
 }

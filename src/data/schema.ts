@@ -12,6 +12,7 @@ import { derivedColumns, expressionKey } from "./features/derivationKeys.ts";
 import type { Embeddings } from "./features/embeddedColumns.ts";
 import { boundsSchema, featuresSchema, requirePlainColumns } from "./features/featureColumns.ts";
 import { FeatureEncoder, scaledLabel } from "./features/featureEncoder.ts";
+import { identifyingKey, unfitBins } from "./features/identifyingColumns.ts";
 import { keyColumnsOf } from "./features/keyColumns.ts";
 import { requireFeatureCount } from "./features/sourceColumns.ts";
 import { normalizedText, normalText, publicText } from "./features/text.ts";
@@ -87,6 +88,7 @@ export const registeredSchemaShape = z
 			.min(1)
 			.optional()
 			.describe("Columns that a file may contain but that jobs do not use."),
+		identifying: identifyingKey.optional(),
 		columnOrder: z
 			.array(normalizedText)
 			.min(1)
@@ -96,7 +98,7 @@ export const registeredSchemaShape = z
 			),
 		features: featuresSchema.describe("The columns that models use as inputs."),
 	})
-	.superRefine(({ label, key, person, ignore = [], features }, { addIssue }) => {
+	.superRefine(({ label, key, person, ignore = [], identifying = {}, features }, { addIssue }) => {
 		if (label.kind === "class" && label.otherwise !== undefined && !label.classes.includes(label.otherwise))
 			addIssue({ code: "custom", path: ["label", "otherwise"], message: "must be one of the classes" });
 		// Refinements also run after other checks fail, so `columns` may not have been transformed yet.
@@ -124,6 +126,12 @@ export const registeredSchemaShape = z
 				path: ["person"],
 				message: `column "${person}" identifies persons, so it cannot be a feature or the label`,
 			});
+
+		const readable = label.kind === "none" ? columns : [...columns, { ...label, name: label.column }];
+		for (const [name, bins] of Object.entries(identifying)) {
+			const message = unfitBins(readable.find((one) => normalText(one.name) === name)?.kind, bins);
+			if (message !== undefined) addIssue({ code: "custom", path: ["identifying", name], message });
+		}
 	});
 
 const derivationSchema = z.strictObject({

@@ -14,6 +14,8 @@ export const JOB_CAPABILITIES = {
 	studies: { what: "the technique `study`" },
 	"large-studies": { what: "studies with 64-bit sums or a contribution timeout" },
 	"revised-studies": { what: "revision 2 of studies" },
+	// It also covers the charter's `smallestCell`.
+	"disclosure-control": { what: "a schema with identifying columns" },
 	"automatic-optimizer": { what: "the automatic optimizer", avoid: "set another training.optimizer" },
 	"declared-batch": { what: "a batch size from declared sizes", avoid: "set training.expectedBatch" },
 	"implied-input-shape": { what: "an input shape from the schema", avoid: "set model.inputShape" },

@@ -62,8 +62,13 @@ export interface Technique<
 	 * Fills in the defaults that only new jobs get. Signed jobs are resolved again whenever they are loaded, so a default
 	 * in {@link resolved} would change them.
 	 * @param allSupport whether no member is known to lack a capability. A default must not shut a member out
+	 * @param smallestCell the charter's, if it states one
 	 */
-	proposed?(spec: Submitted, allSupport: (capability: JobCapability) => boolean): Submitted;
+	proposed?(
+		spec: Submitted,
+		allSupport: (capability: JobCapability) => boolean,
+		smallestCell?: number,
+	): Submitted;
 	/**
 	 * Fills in what the file leaves out, above all the dataset schema.
 	 * @param own this organization's schema of the dataset, used if the submitter gave none

@@ -79,6 +79,8 @@ export interface JobTraits {
 	readonly samplesAligned?: boolean;
 	/** Whether the result is exact, so that two jobs whose inputs differ in one record reveal that record. */
 	readonly isExact?: boolean;
+	/** Present in an exact study: the fewest records or persons that its guards allow in a cell. */
+	readonly smallestCell?: number;
 	/** Whether the job compares codes derived from the records' keys, however well it hides them. */
 	readonly comparesKeys?: boolean;
 	/** How a job without an alignment normalizes keys. */
@@ -96,6 +98,9 @@ export interface JobTraits {
 	/** Settings of the job file that are copied into the records for auditors. */
 	readonly recorded: { readonly privacy: object; readonly mechanism: string; readonly model: object };
 }
+
+/** For a study and a charter that state none. DataSHIELD's default is 3. */
+export const DEFAULT_SMALLEST_CELL = 10;
 
 /** The traits of a job whose rounds aggregate all participants and keep no local state. */
 export const PLAIN_ROUNDS = {

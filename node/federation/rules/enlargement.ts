@@ -35,6 +35,8 @@ export function requireUpgradedMembers(
 
 /** Returns a rule that an amendment adds and that earlier releases refuse. */
 function newRuleOf(before: Charter["rules"], after: Charter["rules"]) {
+	if (after.privacyFloor.smallestCell !== undefined && before.privacyFloor.smallestCell === undefined)
+		return { key: "privacyFloor.smallestCell", capability: "disclosure-control" } as const;
 	if (after.sumsOfTwo && !before.sumsOfTwo)
 		return { key: "sumsOfTwo", capability: "small-federations" } as const;
 	return enlarges(before, after)

@@ -5,6 +5,7 @@ import {
 	type Rules,
 } from "../../../protocols/federation/charter/rules.ts";
 import { DEFAULT_REFRESH_DAYS } from "../../../protocols/threshold/plan.ts";
+import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
 
 export type RuleValue = number | boolean | string | readonly string[];
 
@@ -43,6 +44,10 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 		"privacyFloor.exactDisclosures": {
 			unstated: "allow",
 			risk: ifLooser(EXACT_DISCLOSURE_RULES, "Jobs with an exact disclosure face fewer checks."),
+		},
+		"privacyFloor.smallestCell": {
+			unstated: DEFAULT_SMALLEST_CELL,
+			risk: ifLower("Exact studies can report on smaller groups of records."),
 		},
 		"privacyFloor.privacyUnit": {
 			unstated: "record",

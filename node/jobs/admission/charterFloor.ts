@@ -9,6 +9,7 @@ import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import { exactItems } from "../../../src/jobs/disclosure.ts";
 import { unitMismatch, unmetUnitRule } from "../../../src/jobs/keys/unitRules.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
 import { minSafeSurvivors } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { requireFederationSize } from "./federationSize.ts";
@@ -60,7 +61,7 @@ export function floorViolation(
 	floor: Charter["rules"]["privacyFloor"],
 ): AlthingError | undefined {
 	const by = (rule: string, why: string, key?: string) => refusalBy(`privacyFloor.${rule}`, why, key);
-	const { promise } = traitsOf(spec);
+	const { promise, smallestCell } = traitsOf(spec);
 	if (promise === undefined && floor.requireDifferentialPrivacy)
 		return by(
 			"allowExactResults",
@@ -87,6 +88,13 @@ export function floorViolation(
 		const why = `mechanism ${mechanism} is not among ${floor.techniques.join(", ")} (privacyFloor.techniques)`;
 		return by(promise === undefined ? "allowExactResults" : "techniques", why, "privacy.mechanism");
 	}
+	const { smallestCell: leastCell = DEFAULT_SMALLEST_CELL } = floor;
+	if (smallestCell !== undefined && smallestCell < leastCell)
+		return by(
+			"smallestCell",
+			`smallestCell ${smallestCell} is below the minimum of ${leastCell}`,
+			"smallestCell",
+		);
 	const exact = floor.exactDisclosures === "refuse" ? exactDisclosureOf(spec) : undefined;
 	if (exact === undefined) return undefined;
 	return by("exactDisclosures", `it reveals ${exact} without differential privacy`, "technique");

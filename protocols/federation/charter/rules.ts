@@ -75,6 +75,14 @@ export const rulesSchema = z.strictObject({
 				.enum(EXACT_DISCLOSURE_RULES)
 				.optional()
 				.describe("How members treat a job that reveals exact results. Defaults to `allow`."),
+			smallestCell: z
+				.int()
+				.min(3)
+				.max(1000)
+				.optional()
+				.describe(
+					"The fewest records or persons that a group, level or cell of an exact study may have. A study takes this value unless it states a larger one. Defaults to 10.",
+				),
 			...unitRuleKeys,
 		})
 		.prefault({})

@@ -58,7 +58,13 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
 
-function proposed(spec: StudyJob, allSupport: (capability: JobCapability) => boolean): StudyJob {
+function proposed(
+	written: StudyJob,
+	allSupport: (capability: JobCapability) => boolean,
+	smallestCell?: number,
+): StudyJob {
+	const takesCell = smallestCell !== undefined && written.privacy.mechanism === "none";
+	const spec = takesCell ? { ...written, smallestCell: written.smallestCell ?? smallestCell } : written;
 	const isRevised = allSupport("revised-studies") || !isReleased(spec);
 	return {
 		...spec,
@@ -91,7 +97,7 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 		finishesEarly: true,
 		fixedSet: true,
 		...(privacy.mechanism === "none"
-			? { isExact: true, promise: undefined }
+			? { isExact: true, promise: undefined, smallestCell: study.setting.smallestCell }
 			: { isQuery: true, promise: guaranteeOf(privacy, boundsOf(spec)) }),
 		// The names of positional columns match no file's header.
 		columns: () => ("count" in data.description.features ? undefined : names),

@@ -5,6 +5,7 @@ import { readableColumns } from "../../../data/derivation/compile.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { dayBounds, type PlainColumn } from "../../../data/features/featureColumns.ts";
 import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
+import { DEFAULT_SMALLEST_CELL } from "../../../jobs/traits.ts";
 import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
@@ -13,7 +14,7 @@ import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, columnOf, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { KINDS } from "./kinds.ts";
-import { boundsOf, DEFAULT_SMALLEST_CELL, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
+import { boundsOf, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
 
 export type BuiltAnalysis = {
 	readonly spec: AnalysisSpec;

@@ -23,8 +23,6 @@ import { KINDS } from "./kinds.ts";
 
 const MAX_ANALYSES = 32;
 export const REVISION = 2;
-/** DataSHIELD's default is 3. */
-export const DEFAULT_SMALLEST_CELL = 10;
 
 const exact = z.strictObject({
 	mechanism: z
