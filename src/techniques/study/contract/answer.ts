@@ -1,5 +1,9 @@
 /** A study's answer, as `job.show` returns it. Intervals are at 95 %, and values are on the columns' own scale. */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { Estimate, HypothesisTest } from "./estimates.ts";
+import type { ModelTerms, ProportionalHazards } from "./modelTerms.ts";
+
+export type { Estimate, HypothesisTest };
 
 export interface StudyAnswer {
 	/** In the order of the job file. */
@@ -54,13 +58,6 @@ export interface DropReason {
 	readonly subject?: string;
 }
 
-/** `null` means that the data cannot support the value. */
-export interface Estimate {
-	readonly estimate: number | null;
-	readonly lower: number | null;
-	readonly upper: number | null;
-}
-
 export interface Coefficient extends Estimate {
 	/** As R names it, such as `(Intercept)`, `stageII` or `age:armB`. */
 	readonly term: string;
@@ -74,15 +71,7 @@ export interface Coefficient extends Estimate {
 	readonly withheld?: string;
 }
 
-export interface HypothesisTest {
-	/** Such as "Welch's t-test", "chi-squared" or "log-rank". */
-	readonly name: string;
-	readonly statistic: number;
-	readonly degreesOfFreedom: readonly number[];
-	readonly pValue: number;
-}
-
-export interface Fit extends Counted {
+export interface Fit extends Counted, ModelTerms {
 	readonly formula: string;
 	/** The intercept first, then in the formula's order, with interactions after main effects. */
 	readonly coefficients: readonly Coefficient[];
@@ -118,6 +107,7 @@ export interface CoxFit extends Fit {
 	/** Harrell's C, over pairs within a stratum. A common baseline has none. */
 	readonly concordance?: number;
 	readonly tests?: readonly HypothesisTest[];
+	readonly proportionalHazards?: ProportionalHazards;
 }
 
 export interface SurvivalPoint extends Estimate {

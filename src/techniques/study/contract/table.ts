@@ -45,4 +45,6 @@ export interface StudySetting {
 	readonly smallestCell: number;
 	/** False if the job has no `revision`. It must then take the sums of release 0.3, which may be running it too. */
 	readonly isRevised: boolean;
+	/** The knots that earlier sums have placed, with the boundary knots, by the text of a formula's `ns()`. */
+	readonly knots?: ReadonlyMap<string, readonly number[]>;
 }

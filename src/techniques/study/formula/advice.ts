@@ -1,10 +1,10 @@
 /** What to write instead of a function that formulas do not have, or not in that place. */
 import { invalid, type SyntaxOf } from "./syntax.ts";
 
-const POWERS = "Write powers, as in age + I(age^2).";
 const ADVICE: readonly (readonly [readonly string[], string])[] = [
-	[["poly", "polym"], POWERS],
-	[["ns", "bs", "s", "te", "rcs", "pspline"], `Splines are not available. ${POWERS}`],
+	[["poly", "polym"], "Write powers, as in age + I(age^2), or a spline, as in ns(age, df = 3)."],
+	[["bs", "s", "te", "rcs", "pspline"], "Write a natural spline, as in ns(age, df = 3)."],
+	[["ns"], "It makes several columns, so use it as a term, outside any calculation."],
 	[["cbind"], "Give each trial its own row, or use a 0/1 response with a column of counts as `weights`."],
 	[["scale"], "Write the constants, as in I((age - 60) / 10)."],
 	[["cut"], "Write comparisons, as in I(age >= 50), or group the values in a derived column."],

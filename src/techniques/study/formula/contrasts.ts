@@ -1,12 +1,14 @@
 /** Turns terms into the columns of R's `model.matrix`, with treatment contrasts. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Model } from "./model.ts";
+import type { BasisFunction } from "./splineBasis.ts";
 import { MAX_PARAMETERS } from "./terms.ts";
 
-/** A variable's value, or with `level`, the indicator of one of its levels. */
+/** A variable's value, the indicator of one of its levels, or one function of its spline's basis. */
 export interface Part {
 	readonly variable: number;
 	readonly level?: number;
+	readonly basis?: BasisFunction;
 }
 
 /**
@@ -46,7 +48,8 @@ function choicesOf({ variables, terms, hasIntercept }: Model): Part[][][] {
 		const lacking = sets.slice(0, rank).map((earlier) => term.filter((variable) => !earlier.has(variable)));
 		return term.map((variable) => {
 			const factor = variables[variable]!;
-			if (!("levels" in factor)) return [{ variable }];
+			if (!("levels" in factor))
+				return factor.spline?.basis.map((basis) => ({ variable, basis })) ?? [{ variable }];
 			const hasMargin =
 				term.length === 1 || lacking.some((absent) => absent.every((one) => one === variable));
 			const first = hasMargin && spansIntercept ? 1 : 0;

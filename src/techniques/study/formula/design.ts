@@ -1,6 +1,7 @@
 /** Turns an R formula into a design. docs/reference/formulas.md has the language. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { RowWeights } from "../contract/analysis.ts";
+import type { Expression } from "../contract/modelTerms.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { combinations, type Part, productsOf } from "./contrasts.ts";
 import { frameOf } from "./frame.ts";
@@ -19,7 +20,7 @@ export function designOf(formula: string, setting: StudySetting, options: Design
 }
 
 function designFrom(model: Model): Design {
-	const { formula, response, time, offset, weights, columns } = model;
+	const { formula, response, time, start, offset, weights, columns } = model;
 	const products = productsOf(model);
 	const factors = model.variables.filter((variable) => "levels" in variable);
 	const strata = model.strata.map(({ name, levels }) => levels.map((level) => `${name}=${level}`));
@@ -29,6 +30,7 @@ function designFrom(model: Model): Design {
 		hasIntercept: products[0]!.length === 0,
 		response: described(response),
 		...(time && { time: described(time) }),
+		...(start && { start: described(start) }),
 		...(offset && { offset: described(offset) }),
 		...(weights && { weights: described(weights) }),
 		factors: factors.map(({ name, levels }) => ({ name, levels })),
@@ -68,30 +70,49 @@ function termOf(
 	variables: readonly Variable[],
 	factors: readonly Variable[],
 ): DesignTerm {
-	const pieces = parts.map(({ variable, level }) => pieceOf(variables[variable]!, level ?? 0, factors));
+	const pieces = parts.map((part) => pieceOf(variables[part.variable]!, part, factors));
+	const [first = 1, ...others] = pieces.map(({ expression }) => expression);
 	return {
 		name: parts.length === 0 ? "(Intercept)" : pieces.map(({ name }) => name).join(":"),
 		bounds: pieces.reduce<Bounds>((product, { bounds }) => productBounds(product, bounds), [1, 1]),
 		isIndicator: parts.length > 0 && pieces.every(({ isIndicator }) => isIndicator),
 		levels: pieces.flatMap(({ levels }) => levels),
 		columns: [...new Set(pieces.flatMap(({ columns }) => columns))],
+		label: pieces.map(({ label }) => label).join(":"),
+		expression: others.reduce((product, one) => ({ call: "*", of: [product, one] }), first),
 	};
 }
 
-function pieceOf(variable: Variable, level: number, factors: readonly Variable[]): DesignTerm {
+function pieceOf(variable: Variable, { level = 0, basis }: Part, factors: readonly Variable[]): DesignTerm {
 	const { name, columns } = variable;
-	if ("levels" in variable) {
-		const levels = [{ factor: factors.indexOf(variable), level }];
-		return { name: name + variable.levels[level], bounds: [0, 1], isIndicator: true, levels, columns };
-	}
-	const { bounds, type } = variable;
+	const piece = { name, label: name, columns, levels: [], isIndicator: false };
+	if ("levels" in variable)
+		return {
+			...piece,
+			name: name + variable.levels[level],
+			bounds: [0, 1],
+			isIndicator: true,
+			levels: [{ factor: factors.indexOf(variable), level }],
+			expression: indicatorOf(variable, level),
+		};
+
+	const { bounds, type, expression, spline } = variable;
+	if (spline === undefined || basis === undefined)
+		return { ...piece, bounds, expression, isIndicator: type !== "real" && bounds[0] >= 0 && bounds[1] <= 1 };
+
+	// R does not number the only column of a matrix.
+	const { knots, basis: all } = spline;
 	return {
-		name,
-		bounds,
-		isIndicator: type !== "real" && bounds[0] >= 0 && bounds[1] <= 1,
-		levels: [],
-		columns,
+		...piece,
+		name: all.length === 1 ? name : name + (all.indexOf(basis) + 1),
+		bounds: basis.boundsWithin(bounds),
+		expression: { spline: expression, knots, values: knots.map((knot) => basis.at(knot)) },
 	};
+}
+
+function indicatorOf({ name, column, levels, expression }: Factor, level: number): Expression {
+	if (expression === undefined) return { call: "==", of: [{ column: column?.name ?? name, levels }, level] };
+	return { call: "==", of: [expression, Number(["1", "TRUE"].includes(levels[level]!))] };
 }
 
 function occupied(factor: Variable & Factor, counts: ArrayLike<number>): Variable {

@@ -15,11 +15,21 @@ export function frameOf(
 	const variables = model.variables.map(({ values }) => values(table));
 	const y = model.response.values(table);
 	const time = model.time?.values(table) ?? zeros;
+	const start = model.start?.values(table);
 	const offset = model.offset?.values(table) ?? zeros;
 	const weight = weightOf(model, table, rowWeights);
 	const stratum = stratumOf(model, table);
 	const removed = model.removed.map(({ values }) => values(table));
-	const complete = finiteRows(table.rows, [...variables, ...removed, y, time, offset, weight, stratum]);
+	const complete = finiteRows(table.rows, [
+		...variables,
+		...removed,
+		y,
+		time,
+		start ?? zeros,
+		offset,
+		weight,
+		stratum,
+	]);
 	const { x, sourceRows } = matrixOf(products, variables, complete);
 	const kept = (values: Float64Array) => gathered(values, sourceRows);
 	const tableUnitStarts = startsAmong(sourceRows, table.unitStarts);
@@ -29,6 +39,7 @@ export function frameOf(
 		x,
 		y: kept(y),
 		time: kept(time),
+		...(start && { start: kept(start) }),
 		offset: kept(offset),
 		weight: kept(weight),
 		stratum: new Uint32Array(kept(stratum)),
@@ -98,9 +109,10 @@ function matrixOf(
 		let isFiniteRow = true;
 		for (let column = 0; column < products.length; column++) {
 			let product = 1;
-			for (const { variable, level } of products[column]!) {
+			for (const { variable, level, basis } of products[column]!) {
 				const value = variables[variable]![row]!;
-				product *= level === undefined ? value : Number(value === level);
+				if (basis !== undefined) product *= basis.at(value);
+				else product *= level === undefined ? value : Number(value === level);
 			}
 			x[kept * products.length + column] = product;
 			isFiniteRow &&= Number.isFinite(product);

@@ -2,12 +2,13 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { columnOf, findColumn } from "./columns.ts";
+import { expressionOf } from "./expressions.ts";
 import { columnAt, combined, type Numeric, numericColumn, numericOf } from "./numbers.ts";
 import { parseExpression, parseFormula } from "./parse.ts";
 import { type Computed, type Outcome, outcomeOf } from "./response.ts";
 import { argumentsOf, invalid, isCall, type Syntax, textOf } from "./syntax.ts";
 import { expand } from "./terms.ts";
-import type { DesignOptions, Quantity } from "./types.ts";
+import type { Design, DesignOptions, Quantity } from "./types.ts";
 import { columnsIn, type Factor, factorOf, type Variable, variableOf, withReferences } from "./variables.ts";
 
 /** Combinations of the levels in `strata()`. */
@@ -21,7 +22,7 @@ export interface Model extends Outcome {
 	readonly terms: readonly (readonly number[])[];
 	/** A survival model's baseline hazard counts as an intercept. */
 	readonly hasIntercept: boolean;
-	readonly offset?: Computed<Quantity>;
+	readonly offset?: Computed<NonNullable<Design["offset"]>>;
 	readonly weights?: Computed<Quantity>;
 	readonly strata: readonly Factor[];
 	/** Variables that `-` removed. As in R, their missing values still drop rows. */
@@ -99,10 +100,13 @@ function offsetsOf(variables: readonly Syntax[], setting: StudySetting, { offset
 	return [...written, { key: "offset", position: 1, kind: "name", name: offset }];
 }
 
-function totalOf(offsets: readonly Syntax[], setting: StudySetting): Computed<Quantity> {
+function totalOf(offsets: readonly Syntax[], setting: StudySetting): Model["offset"] {
 	const parts = offsets.map((node) => numericOf(node, setting));
 	const { bounds, values } = parts.reduce((sum, part) => combined("+", sum, part));
-	return { name: offsets.map(textOf).join(" + "), bounds, values };
+	const expression = offsets
+		.map((node) => expressionOf(node, setting))
+		.reduce((sum, part) => ({ call: "+", of: [sum, part] }));
+	return { name: offsets.map(textOf).join(" + "), bounds, values, expression };
 }
 
 function weightsOf(name: string, setting: StudySetting): Computed<Quantity> {

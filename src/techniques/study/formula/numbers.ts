@@ -148,7 +148,7 @@ function operationOf(node: SyntaxOf<"binary">, setting: StudySetting): Numeric {
 }
 
 /** If a column with levels meets a literal, returns the indices of the rows' levels and of the literal. */
-function levelComparison(
+export function levelComparison(
 	node: Syntax,
 	literal: Syntax,
 	setting: StudySetting,

@@ -1,4 +1,4 @@
-/** Compiles the left side of a formula: a number, a value with two levels, or `Surv(time, event)`. */
+/** Compiles the left side of a formula: a number, a value with two levels, or `Surv()`. */
 import type { StudySetting } from "../contract/table.ts";
 import { binaryOf, type Grouping } from "./columns.ts";
 import { columnAt, type Numeric, numericOf } from "./numbers.ts";
@@ -12,18 +12,47 @@ export type Computed<Described> = Described & Pick<Numeric, "values">;
 export interface Outcome {
 	readonly response: Computed<Response>;
 	readonly time?: Computed<Response>;
+	readonly start?: Computed<Response>;
 }
 
-const SURV_USAGE = "Write Surv(time, event). Only right censoring is supported, without start times.";
+const SURV_USAGE = "Write Surv(time, event) or Surv(start, stop, event). Only right censoring is supported.";
 
 /** @throws AlthingError `job.invalid` */
 export function outcomeOf(node: Syntax, setting: StudySetting, { survival, binary }: DesignOptions): Outcome {
 	if (!survival) return { response: binary ? eventOf(node, setting) : responseOf(node, setting) };
 	if (!isCall(node, "Surv")) throw invalid(node, `A survival model needs a time and an event. ${SURV_USAGE}`);
-	const [time, event] = argumentsOf(node, ["time", "event"], SURV_USAGE) as [Syntax, Syntax];
-	const { bounds, type, values } = numericOf(time, setting);
-	if (type !== "real") throw invalid(time, `The time must be a number column. ${SURV_USAGE}`);
-	return { response: eventOf(event, setting), time: { name: textOf(time), bounds, values } };
+
+	const parameters = hasStart(node) ? ["time", "time2", "event"] : ["time", "event"];
+	const [event, stop, start] = argumentsOf(node, parameters, SURV_USAGE).reverse();
+	const time = timeOf(stop!, setting);
+	return { response: eventOf(event!, setting), time, ...(start && { start: startOf(start, time, setting) }) };
+}
+
+/** Whether a response is `Surv(start, stop, event)`. */
+export function hasStart(node: Syntax): boolean {
+	return isCall(node, "Surv") && node.args.length === 3;
+}
+
+function timeOf(node: Syntax, setting: StudySetting): Computed<Response> {
+	const { bounds, type, values } = numericOf(node, setting);
+	if (type !== "real") throw invalid(node, `The time must be a number column. ${SURV_USAGE}`);
+	return { name: textOf(node), bounds, values };
+}
+
+/**
+ * As in R, a start that is not before the stop is missing. So is a negative one, and one above its bound: clamping it
+ * would put the row at risk before it was.
+ */
+function startOf(node: Syntax, stop: Computed<Response>, setting: StudySetting): Computed<Response> {
+	const start = timeOf(node, setting);
+	const values: Numeric["values"] = (table) => {
+		const [stops, recorded] = [stop.values(table), start.values({ ...table, values: table.codes })];
+		return start.values(table).map((value, row) => {
+			const isUsable = recorded[row]! >= 0 && recorded[row]! <= value && value < stops[row]!;
+			return isUsable ? value : Number.NaN;
+		});
+	};
+	return { ...start, values };
 }
 
 function responseOf(node: Syntax, setting: StudySetting): Computed<Response> {

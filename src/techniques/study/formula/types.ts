@@ -1,5 +1,6 @@
 /** A design is what a formula means under the public schema. A frame holds one participant's values of it. */
 import type { RowWeights } from "../contract/analysis.ts";
+import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyTable } from "../contract/table.ts";
 
 /** The least and the greatest possible value. Either may be infinite, as for `log(x)` if x can be 0. */
@@ -32,6 +33,9 @@ export interface DesignTerm extends Quantity {
 	readonly levels: readonly { readonly factor: number; readonly level: number }[];
 	/** The columns of the schema that it is computed from. */
 	readonly columns: readonly string[];
+	/** R's label of the formula's term that it belongs to, such as `stage` for `stageII`. The intercept's is empty. */
+	readonly label: string;
+	readonly expression: Expression;
 }
 
 export interface DesignFactor {
@@ -55,7 +59,9 @@ export interface Design {
 	readonly response: Response;
 	/** Present in a survival design. */
 	readonly time?: Quantity;
-	readonly offset?: Quantity;
+	/** Present with `Surv(start, stop, event)`, whose `stop` is `time`. */
+	readonly start?: Quantity;
+	readonly offset?: Quantity & { readonly expression: Expression };
 	readonly weights?: Quantity;
 	/** The factors among the terms, without those of `strata()`. */
 	readonly factors: readonly DesignFactor[];
@@ -91,6 +97,8 @@ export interface Frame {
 	readonly y: Float64Array;
 	/** Zeros unless the design is for survival. */
 	readonly time: Float64Array;
+	/** With {@link Design.start}: a row is at risk after this time, which is less than `time`. */
+	readonly start?: Float64Array;
 	/** Zeros without an offset. */
 	readonly offset: Float64Array;
 	/** Ones without weights. */

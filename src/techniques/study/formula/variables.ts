@@ -1,8 +1,11 @@
 /** Compiles the variables of a formula into numbers and factors. */
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, findColumn, type Grouping, groupingOf, MAX_LEVELS } from "./columns.ts";
+import { expressionOf } from "./expressions.ts";
 import { columnAt, levelIndex, type Numeric, numericOf } from "./numbers.ts";
+import { type Spline, splineOf } from "./splines.ts";
 import {
 	argumentsOf,
 	invalid,
@@ -21,9 +24,20 @@ export interface Factor extends Grouping {
 	/** Whether the job chose the first level as the reference. */
 	readonly isChosen?: boolean;
 	readonly isSite?: boolean;
+	/** Present if the levels stand for the values 0 and 1 of a calculation. */
+	readonly expression?: Expression;
 }
 
-export type Variable = { readonly name: string; readonly columns: readonly string[] } & (Numeric | Factor);
+/** For a spline, the number that it is a function of. */
+interface NumberVariable extends Numeric {
+	readonly expression: Expression;
+	readonly spline?: Spline;
+}
+
+export type Variable = { readonly name: string; readonly columns: readonly string[] } & (
+	| NumberVariable
+	| Factor
+);
 
 export const FACTOR_FUNCTIONS = ["factor", "as.factor", "C"] as const;
 const RELEVEL_USAGE = 'Write relevel(x, ref = "level"), with the level in quotes.';
@@ -44,10 +58,16 @@ export function variableOf(node: Syntax, setting: StudySetting): Variable {
 	return { ...compiled, name: textOf(node), columns };
 }
 
-function numberOrLogical(node: Syntax, setting: StudySetting): Numeric | Factor {
+function numberOrLogical(node: Syntax, setting: StudySetting): NumberVariable | Factor {
+	if (isCall(node, "ns")) {
+		const spline = splineOf(node, setting);
+		return { ...spline.x, expression: expressionOf(spline.argument, setting), spline };
+	}
+
 	const numeric = numericOf(node, setting);
-	if (numeric.type !== "logical") return numeric;
-	return { name: textOf(node), levels: ["FALSE", "TRUE"], values: numeric.values };
+	const expression = expressionOf(node, setting);
+	if (numeric.type !== "logical") return { ...numeric, expression };
+	return { name: textOf(node), levels: ["FALSE", "TRUE"], values: numeric.values, expression };
 }
 
 /**
@@ -58,7 +78,8 @@ export function factorOf(node: Syntax, setting: StudySetting): Factor {
 	if (node.kind === "name") {
 		const column = columnAt(node, setting);
 		const grouping = located(node, () => groupingOf(column));
-		return { ...grouping, column, ...(column.kind === "yes-no" && { levels: ["0", "1"] }) };
+		if (column.kind !== "yes-no") return { ...grouping, column };
+		return { ...grouping, column, levels: ["0", "1"], expression: expressionOf(node, setting) };
 	}
 	if (isCall(node, "site")) return organizationsOf(node, setting);
 	if (isCall(node, "relevel")) return releveled(node, setting);

@@ -6,6 +6,7 @@ import { glmKind } from "../kinds/glmKind.ts";
 import { kaplanMeierKind } from "../kinds/kaplanMeierKind.ts";
 import { propensityKind } from "../kinds/propensityKind.ts";
 import { tableOneKind } from "../kinds/tableOneKind.ts";
+import { withTerms } from "../terms/withTerms.ts";
 
 const PLAIN_KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
 	cox: coxKind,
@@ -17,5 +18,5 @@ const PLAIN_KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
 
 /** By the value of `kind`. */
 export const KINDS = Object.fromEntries(
-	Object.entries(PLAIN_KINDS).map(([name, kind]) => [name, withCohort(kind)]),
+	Object.entries(PLAIN_KINDS).map(([name, kind]) => [name, withCohort(withTerms(kind))]),
 ) as Readonly<Record<AnalysisSpec["kind"], KindWithCohort>>;

@@ -1,4 +1,8 @@
 /** The studies that release 0.3 reads. One of these need not shut out a member that runs it. */
+import { hasCode } from "../../../../crypto/error.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { hasStart } from "../formula/response.ts";
+import { splineCalls } from "../formula/splines.ts";
 import type { StudyJob } from "./studyJob.ts";
 
 const FIT_KEYS = ["formula", "reference", "weights", "errors", "ridge"];
@@ -16,9 +20,21 @@ export function isReleased(job: StudyJob): boolean {
 		hasOnly(job, RELEASED_JOB_KEYS) &&
 		job.analyses.every((spec) => {
 			const keys = RELEASED_KEYS.get(spec.kind);
-			return keys !== undefined && hasOnly(spec, ["kind", "name", ...keys]);
+			return keys !== undefined && hasOnly(spec, ["kind", "name", ...keys]) && hasReleasedFormula(spec);
 		})
 	);
+}
+
+function hasReleasedFormula(spec: object): boolean {
+	if (!("formula" in spec)) return true;
+	try {
+		const { response, predictors } = parseFormula(spec.formula as string);
+		return !hasStart(response) && splineCalls(predictors).length === 0;
+	} catch (error) {
+		// Building the analysis reports this, with the analysis's name.
+		if (hasCode(error, "job.invalid")) return true;
+		throw error;
+	}
 }
 
 function hasOnly(object: object, keys: readonly string[]): boolean {

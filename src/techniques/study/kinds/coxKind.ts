@@ -32,6 +32,11 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 		"at every step of the fit, how well it fits (the log partial likelihood) and weighted sums of the terms and of the products of any two terms, which reveal more than the coefficients do",
 		"with robust errors, the same products of the records' or persons' residuals",
 		"possibly the values of a single record that dominates these sums, such as an extreme outlier",
+		...(spec.proportionalHazardsTest
+			? [
+					"to test proportional hazards, the mean and the variance of the events' times (or of their logarithms, and the number at time 0), and the fit's last sums again, weighted by that time and by its square, which can show when the few events of a level occurred",
+				]
+			: []),
 		...(baseline === "common"
 			? [
 					`for each stratum and interval of ${step}, the numbers of events, of censorings and of their persons (even small ones that stop the fit) and the events' weight, and the number of times off that grid`,

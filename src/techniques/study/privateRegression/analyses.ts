@@ -80,6 +80,8 @@ export function privateCox(
 ): PrivateAnalysis<CoxFit> {
 	if (keys.baseline === "per_site") refuse("`baseline: per_site`", "Remove it to fit one common baseline");
 	if (keys.step !== undefined) refuse("`step`, because it chooses its own intervals", "Remove it");
+	if (keys.proportionalHazardsTest) refuse("`proportionalHazardsTest`", "Remove it");
+	if (design.start !== undefined) refuse("start times", "Write Surv(time, event)");
 	if (design.terms.length === 0) refuse("a survival model without terms", "Use kaplan_meier");
 	const { horizon } = keys;
 	checkHorizon(design.time!.bounds, horizon);

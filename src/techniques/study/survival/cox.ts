@@ -24,6 +24,7 @@ import { commonBaseline, commonLength } from "./commonBaseline.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
 import { localDerivatives, localSummary } from "./coxSums.ts";
+import { hazardsTestLength, MAX_HAZARDS_TEST_SUMS, testHazards } from "./proportionalHazards.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
 
@@ -38,11 +39,13 @@ export function exactCox(spec: CoxSpec, setting: StudySetting): ExactAnalysis<Co
 	const { design, grid } = model;
 	const p = design.terms.length;
 	const cells = (grid?.cells ?? 0) * Math.max(1, design.strata.length);
+	const testSums = spec.proportionalHazardsTest ? MAX_HAZARDS_TEST_SUMS : 0;
 	return {
-		maxSums: MAX_GUARD_SUMS + (MAX_NEWTON_SUMS + 1) * (grid ? 2 : 1) + (grid ? 2 : 0),
+		maxSums: MAX_GUARD_SUMS + (MAX_NEWTON_SUMS + 1) * (grid ? 2 : 1) + (grid ? 2 : 0) + testSums,
 		maxLength: Math.max(
 			guardLength(design, EXTRA_COUNTS),
 			newtonLength(p),
+			testSums && hazardsTestLength(p),
 			commonLength(cells, p),
 			2 * (SUMMARY_VALUES + packedLength(p)),
 		),
@@ -72,7 +75,12 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 	const fit: Fitting = { model, pool, baselines, events };
 	const { solution, initial } = yield* maximize(fit);
 	const summary = yield* summarize(fit, solution, initial, isRobust);
-	return coxResult({ ...fit, solution, summary, hasCaseWeights, warnings: baselines.warnings });
+	const result = coxResult({ ...fit, solution, summary, hasCaseWeights, warnings: baselines.warnings });
+	if (!spec.proportionalHazardsTest) return result;
+
+	const transform = spec.proportionalHazardsTest === "log" ? "log" : "identity";
+	const test = yield* testHazards({ ...fit, solution, risks: yield* risksAt(fit, solution) }, transform);
+	return { ...result, ...test, warnings: [...result.warnings, ...test.warnings] };
 }
 
 function censored(frame: Frame, horizon: number | undefined): Frame {

@@ -38,6 +38,14 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 		throw invalid(
 			"A Cox model cannot use site() in this way. Remove it: with `baseline: per_site`, the default, each organization has its own baseline hazard.",
 		);
+	if (design.start !== undefined && spec.baseline === "common")
+		throw invalid(
+			"Surv(start, stop, event) needs each organization's own baseline. Remove `baseline: common`.",
+		);
+	if (spec.proportionalHazardsTest && (spec.baseline === "common" || spec.ridge))
+		throw invalid(
+			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
+		);
 	checkHorizon(design.time!.bounds, spec.horizon);
 	return { spec, setting, design, grid: gridOf(spec, design) };
 }

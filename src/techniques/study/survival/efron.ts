@@ -17,6 +17,8 @@ export interface CellTotals {
 	readonly eventWeight: Float64Array;
 	/** By cell: the factor that converts the next cell's risks to this cell's scale, or 0 at the end of a stratum. */
 	readonly carry: Float64Array;
+	/** By cell: the time of its events. Only a participant's own baseline has it. */
+	readonly times?: Float64Array | undefined;
 }
 
 /** What the risk sets contribute to the partial likelihood. A row of `means` or `drift` has p values. */

@@ -81,7 +81,7 @@ export function ownRisks(
 			later = largest;
 		}
 	const risks = risksOf(sets, logRisk, basis);
-	return [risks, { sums: groupSums(risks), events, eventWeight, carry }];
+	return [risks, { sums: groupSums(risks), events, eventWeight, carry, times: sets.times }];
 }
 
 /** Returns the rows' term of the log partial likelihood. */

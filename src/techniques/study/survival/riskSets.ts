@@ -31,10 +31,43 @@ export interface RiskSets extends RiskRows {
 	readonly events: Float64Array;
 	/** By cell: the sum of the events' weights. */
 	readonly eventWeight: Float64Array;
+	/** By cell, if each has one time. */
+	readonly times?: Float64Array;
+}
+
+type TimedRows = Pick<Frame, "rows" | "x" | "y" | "time" | "offset" | "weight" | "stratum" | "unitStarts">;
+
+/**
+ * Follows each row that has a start with a copy that is censored then and has the opposite weight. The two cancel in
+ * every risk set up to the start, so sums, residuals and pairs need no other rule for late entry.
+ */
+export function withEntries(frame: Frame): TimedRows {
+	const { rows, start, x, y, time, offset, weight, stratum, unitStarts } = frame;
+	if (start === undefined || rows === 0) return frame;
+
+	const p = x.length / rows;
+	const paired = (own: ArrayLike<number>, copy = own) =>
+		new Float64Array(2 * rows).map((_, at) => (at % 2 === 0 ? own : copy)[at >> 1]!);
+	const doubled = new Float64Array(2 * x.length);
+	for (let at = 0; at < 2 * rows; at++)
+		for (let j = 0; j < p; j++) doubled[at * p + j] = x[(at >> 1) * p + j]!;
+	return {
+		rows: 2 * rows,
+		x: doubled,
+		y: paired(y, new Float64Array(rows)),
+		time: paired(time, start),
+		offset: paired(offset),
+		weight: paired(
+			weight,
+			weight.map((own) => -own),
+		),
+		stratum: new Uint32Array(paired(stratum)),
+		unitStarts: unitStarts.map((row) => 2 * row),
+	};
 }
 
 /** Returns one cell for each distinct time in each stratum. */
-function distinctTimes({ rows, stratum, time }: Frame): Cells {
+function distinctTimes({ rows, stratum, time }: TimedRows): Cells {
 	const order = Uint32Array.from({ length: rows }, (_, row) => row).sort(
 		(one, other) => stratum[one]! - stratum[other]! || time[one]! - time[other]!,
 	);
@@ -52,7 +85,7 @@ function distinctTimes({ rows, stratum, time }: Frame): Cells {
 }
 
 /** Returns each row's unit. */
-export function unitsOfRows({ rows, unitStarts }: Frame): Uint32Array {
+export function unitsOfRows({ rows, unitStarts }: TimedRows): Uint32Array {
 	const units = new Uint32Array(rows);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++)
 		units.fill(unit, unitStarts[unit], unitStarts[unit + 1]);
@@ -60,7 +93,11 @@ export function unitsOfRows({ rows, unitStarts }: Frame): Uint32Array {
 }
 
 /** @param center is subtracted from the p terms, and its last value from the offset */
-export function riskSetsOf(frame: Frame, { strataStarts, cellOfRow }: Cells, center: Float64Array): RiskSets {
+export function riskSetsOf(
+	frame: TimedRows,
+	{ strataStarts, cellOfRow }: Cells,
+	center: Float64Array,
+): RiskSets {
 	const [p, cells, { rows }] = [center.length - 1, strataStarts.at(-1)!, frame];
 	const groupOf = cellOfRow.map((cell, row) => 2 * cell + 1 - frame.y[row]!);
 	const groupStarts = new Uint32Array(2 * cells + 1);
@@ -85,10 +122,15 @@ export function riskSetsOf(frame: Frame, { strataStarts, cellOfRow }: Cells, cen
 
 /**
  * Returns the risk sets of a participant that has its own baseline hazards. Each stratum is centered on its last row,
- * which is in all its risk sets. A term that is constant within them becomes exactly 0 there.
+ * which is in all its risk sets unless it enters late. A term that is constant within them becomes exactly 0 there.
  */
 export function ownRiskSets(frame: Frame, p: number): RiskSets {
-	const sets = riskSetsOf(frame, distinctTimes(frame), new Float64Array(p + 1));
+	const rows = withEntries(frame);
+	const cells = distinctTimes(rows);
+	const sets = riskSetsOf(rows, cells, new Float64Array(p + 1));
+	const times = new Float64Array(sets.events.length);
+	for (const [row, cell] of cells.cellOfRow.entries()) times[cell] = rows.time[row]!;
+
 	const { x, groupStarts, strataStarts } = sets;
 	for (let stratum = 0; stratum + 1 < strataStarts.length; stratum++) {
 		const [start, end] = [
@@ -98,5 +140,5 @@ export function ownRiskSets(frame: Frame, p: number): RiskSets {
 		const center = x.slice((end - 1) * p, end * p);
 		for (let at = start * p; at < end * p; at++) x[at]! -= center[at % p]!;
 	}
-	return sets;
+	return { ...sets, times };
 }

@@ -10,7 +10,7 @@ import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import { predictorsOf, risksOf, type StreamedRisks } from "./partialLikelihood.ts";
-import { type RiskRows, unitsOfRows } from "./riskSets.ts";
+import { type RiskRows, unitsOfRows, withEntries } from "./riskSets.ts";
 
 /** The limit on event times × strata × (terms + 2), which bounds a reader's memory. */
 export const MAX_STREAMED_CELL_VALUES = 2 ** 19;
@@ -52,11 +52,12 @@ export function* streamedOwnRisks(pool: Guarded, { beta, basis }: Point): Scans<
 	};
 	const { sums } = yield { sums: 2 * cells * (p + 2), add };
 	const [events, eventWeight] = [sums.subarray(0, cells), sums.subarray(cells, 2 * cells)];
+	const times = events.map((_, cell) => layout.times[(cell % (layout.times.length + 1)) - 1] ?? 0);
 	return {
 		p,
 		risksIn,
 		ownWeight: eventWeight,
-		totals: { sums: sums.subarray(2 * cells), events, eventWeight, carry },
+		totals: { sums: sums.subarray(2 * cells), events, eventWeight, carry, times },
 	};
 }
 
@@ -136,7 +137,7 @@ function rowsOf(
 	{ times, centers }: Layout,
 	block: StudyTable,
 ): RiskRows {
-	const frame = frameOf(block);
+	const frame = withEntries(frameOf(block));
 	const { stratum, time, y } = frame;
 	const p = terms.length;
 	const x = frame.x.slice();

@@ -35,7 +35,9 @@ export const coxKeys = z
 			.string()
 			.min(1)
 			.max(4096)
-			.describe("The model as in R, such as `Surv(months, died) ~ arm + age + strata(stage)`."),
+			.describe(
+				"The model as in R, such as `Surv(months, died) ~ arm + age + strata(stage)`. `Surv(start, stop, event)` allows late entry and terms that change.",
+			),
 		weights: column
 			.optional()
 			.describe("A column of case weights, or the name of an earlier `propensity` analysis."),
@@ -59,6 +61,14 @@ export const coxKeys = z
 				"With `baseline: common`, times are rounded up to multiples of this. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
 			),
 		horizon,
+		proportionalHazardsTest: z
+			.literal([true, false, "identity", "log"], {
+				error: "must be true, false, identity or log (R's km and rank would reveal every event's time)",
+			})
+			.optional()
+			.describe(
+				"Tests for each term, and for all together, whether the hazard ratio changes with time, as R's `cox.zph` does. `true` means `identity`, a change in proportion to the time, and `log` one in proportion to its logarithm.",
+			),
 	})
 	.describe("Hazard ratios from Cox's model, with Efron's method for ties.");
 

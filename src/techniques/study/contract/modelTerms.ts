@@ -1,0 +1,53 @@
+/** What an answer says about the terms of a formula. Answers of release 0.3 have none of it. */
+import type { Estimate, HypothesisTest } from "./estimates.ts";
+
+export interface ModelTerms {
+	/** The terms as R labels them, such as `stage` or `age:arm`, without the intercept. */
+	readonly terms?: readonly TermTest[];
+	readonly splines?: readonly SplineTerm[];
+	/** The linear predictor of a row is the sum of each coefficient times its column, plus the offset. */
+	readonly predictor?: { readonly columns: readonly Expression[]; readonly offset?: Expression };
+}
+
+export interface TermTest {
+	readonly term: string;
+	/** That all its coefficients are 0. Absent with a ridge, or if their covariance is withheld or singular. */
+	readonly test?: HypothesisTest;
+}
+
+export interface SplineTerm {
+	/** Such as `ns(age, 3)`. */
+	readonly term: string;
+	/** Such as `age`. */
+	readonly variable: string;
+	readonly knots: readonly number[];
+	readonly boundaryKnots: readonly [number, number];
+	/** What placed the interior knots: the formula, the pooled records' quantiles, or an even division of the range. */
+	readonly placement: "formula" | "quantiles" | "even";
+	/** That the main effect is a straight line. */
+	readonly nonlinearity?: HypothesisTest;
+	/** The main effect between the boundary knots, on the coefficients' scale, minus the effect at `reference`. */
+	readonly curve?: {
+		readonly reference: number;
+		readonly points: readonly (Estimate & { readonly value: number })[];
+	};
+}
+
+/** A calculation on one row, with R's rules for missing values. True is 1, and false is 0. */
+export type Expression =
+	| number
+	/** A column's number, or the index of its value among `levels`. The column `site()` holds peer ids. */
+	| { readonly column: string; readonly levels?: readonly string[] }
+	/** An operator or function of formulas. `%in%` looks for its first operand among the others. */
+	| { readonly call: string; readonly of: readonly Expression[] }
+	/** The natural cubic spline that has these values at these knots. */
+	| { readonly spline: Expression; readonly knots: readonly number[]; readonly values: readonly number[] };
+
+/** Score tests that effects do not change with time, as R's `cox.zph` computes them. */
+export interface ProportionalHazards {
+	/** The function of time with which the effects might change. */
+	readonly transform: "identity" | "log";
+	readonly terms: readonly TermTest[];
+	/** Absent if the event times cannot tell all terms' changes apart. */
+	readonly global?: HypothesisTest;
+}

@@ -1,0 +1,113 @@
+/** Gives every kind of analysis that has a formula its splines' knots beforehand, and its terms' tests afterward. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { AnalysisResult, Fit } from "../contract/answer.ts";
+import { together } from "../contract/composition.ts";
+import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { designOf } from "../formula/design.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { hasStart } from "../formula/response.ts";
+import { type Spline, splineCalls, splineOf } from "../formula/splines.ts";
+import { isCall, textOf } from "../formula/syntax.ts";
+import type { DesignOptions } from "../formula/types.ts";
+import { describeTerms, knotsOf, splineEffect } from "./describeTerms.ts";
+import { MAX_KNOT_LENGTH, MAX_KNOT_SUMS, placeKnots, SPLIT_CELLS } from "./knots.ts";
+
+interface Keys extends AnalysisSpec, Pick<DesignOptions, "reference" | "offset"> {
+	readonly formula?: string;
+	readonly ridge?: number;
+}
+
+export function withTerms(kind: AnalysisKind): AnalysisKind {
+	const noised: AnalysisKind["private"] = (spec, setting, bounds) => {
+		const analysis = kind.private!(spec, setting, bounds);
+		refuseOpenRanges(unplacedSplines(spec, setting));
+		return {
+			...analysis,
+			*steps(mu) {
+				return described(yield* analysis.steps(mu), spec, setting);
+			},
+		};
+	};
+	return {
+		...kind,
+		exact: (spec, setting) => exactWithTerms(kind, spec, setting),
+		...(kind.private && { private: noised }),
+		reveals: (spec, setting) => [...knotsReveal(spec, setting), ...kind.reveals(spec, setting)],
+	};
+}
+
+function exactWithTerms(
+	kind: AnalysisKind,
+	spec: Keys,
+	setting: StudySetting,
+): ReturnType<AnalysisKind["exact"]> {
+	refuseStart(spec);
+	const analysis = kind.exact(spec, setting);
+	const unplaced = unplacedSplines(spec, setting);
+	return {
+		...analysis,
+		maxSums: analysis.maxSums + (unplaced.length > 0 ? MAX_KNOT_SUMS : 0),
+		maxLength: Math.max(analysis.maxLength, unplaced.length * MAX_KNOT_LENGTH),
+		*steps(weights) {
+			if (unplaced.length === 0) return described(yield* analysis.steps(weights), spec, setting);
+
+			const knots = yield* together(unplaced.map((spline) => placeKnots(spline, setting)));
+			const placed = { ...setting, knots: new Map(unplaced.map(({ name }, at) => [name, knots[at]!])) };
+			return described(yield* kind.exact(spec, placed).steps(weights), spec, placed);
+		},
+	};
+}
+
+function splinesOf({ formula }: Keys, setting: StudySetting): Spline[] {
+	if (formula === undefined) return [];
+	return splineCalls(parseFormula(formula).predictors).map((call) => splineOf(call, setting));
+}
+
+function unplacedSplines(spec: Keys, setting: StudySetting): Spline[] {
+	return splinesOf(spec, setting).filter(({ states }) => !states.interior);
+}
+
+function described<Result extends AnalysisResult>(result: Result, spec: Keys, setting: StudySetting): Result {
+	const { formula, reference, offset, ridge } = spec;
+	if (formula === undefined || !setting.isRevised) return result;
+
+	const fit = "covariance" in result ? (result as Fit) : undefined;
+	const survival = isCall(parseFormula(formula).response, "Surv");
+	const design = fit && designOf(formula, setting, { survival, reference, offset });
+	const splines = splinesOf(spec, setting).map((spline) => ({
+		...knotsOf(spline, setting.knots !== undefined),
+		...(design && splineEffect(spline, design, fit, !ridge)),
+	}));
+	return {
+		...(design && describeTerms(design, fit, !ridge)),
+		...(splines.length > 0 && { splines }),
+		...result,
+	};
+}
+
+function knotsReveal(spec: Keys, setting: StudySetting): string[] {
+	const variables = new Set(unplacedSplines(spec, setting).map(({ argument }) => textOf(argument)));
+	return [...variables].map(
+		(variable) =>
+			`to place a spline's knots, the numbers of records and persons with a value of ${variable}, and a histogram of it between round numbers (a bin at a knot is split in ten if it has about ${SPLIT_CELLS * setting.smallestCell} records or persons or more, and a part may hold a single record)`,
+	);
+}
+
+/** Any other kind would put each row at risk from time 0. */
+function refuseStart({ kind, formula }: Keys): void {
+	if (kind === "cox" || formula === undefined || !hasStart(parseFormula(formula).response)) return;
+	throw new AlthingError(
+		"job.invalid",
+		"Only a cox analysis supports Surv(start, stop, event). Use kind: cox.",
+	);
+}
+
+function refuseOpenRanges(splines: readonly Spline[]): void {
+	const open = splines.find(({ x, states }) => !states.boundary && !x.bounds.every(Number.isFinite));
+	if (open === undefined) return;
+	throw new AlthingError(
+		"job.invalid",
+		`${textOf(open.argument)} has no finite bounds, and a differentially private study does not place knots by the records. Give ${open.name} its Boundary.knots.`,
+	);
+}
