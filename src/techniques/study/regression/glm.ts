@@ -1,4 +1,5 @@
 /** An exact GLM with its measures of fit, and what the keys of `glm` mean under the public schema. */
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { log } from "../../../statistics/elementary.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
@@ -22,7 +23,7 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 		maxSums: MAX_FIT_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + 1,
 		maxLength: fitLength(design),
 		*steps(weights) {
-			const fitted = yield* fitGlm(spec, design, setting, weights);
+			const fitted = yield* advisingStrata(fitGlm(spec, design, setting, weights), setting);
 			const hasCriterion = fitted.hasLikelihood && weights === undefined && !spec.ridge;
 			const { logLikelihood, aic, ...measures } = yield* measuresOf(fitted, weights !== undefined);
 			const criterion = hasCriterion && { logLikelihood, aic };
@@ -30,6 +31,21 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 			return { kind: "glm", family: spec.family, ...event, ...fitted.fit, ...measures, ...criterion };
 		},
 	};
+}
+
+/** An organization without events has no finite intercept, which only `strata(site())` can do without. */
+function* advisingStrata(
+	steps: Steps<ExactSum, FittedGlm>,
+	{ isRevised }: StudySetting,
+): Steps<ExactSum, FittedGlm> {
+	try {
+		return yield* steps;
+	} catch (error) {
+		if (!isRevised || !hasCode(error, "study.separation")) throw error;
+		if (!(error.facts.terms as string[]).some((term) => term.startsWith("site()"))) throw error;
+		const message = `${error.message} If an organization has no events, write strata(site()) instead of site().`;
+		throw new AlthingError("study.separation", message, error.facts);
+	}
 }
 
 /** @throws AlthingError `job.invalid` for a bad formula or column */

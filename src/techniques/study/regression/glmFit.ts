@@ -1,5 +1,5 @@
 /** An exact GLM from its guards to its table of coefficients. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { identity, multiply, multiplyVector, transpose } from "../../../statistics/matrices.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
@@ -12,6 +12,7 @@ import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "./guards.ts";
 import type { GlmSpec } from "./keys.ts";
 import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength, type Solution, whitenedPenalty } from "./newton.ts";
 import { MAX_ROBUST_SUMS, robustCovariance } from "./robustErrors.ts";
+import { disclosive } from "./smallCounts.ts";
 import { waldTable } from "./wald.ts";
 
 export const MAX_FIT_SUMS = MAX_GUARD_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + MAX_ROBUST_SUMS;
@@ -42,21 +43,51 @@ export function* fitGlm(
 	setting: StudySetting,
 	weights?: RowWeights,
 ): Steps<ExactSum, FittedGlm> {
-	const family = spec.family === "gaussian" ? undefined : COUNT_FAMILIES[spec.family];
-	const needsRobust = setting.hasPersons || weights !== undefined;
-	const isRobust = spec.errors === undefined ? needsRobust : spec.errors === "robust";
-	const extra = { length: 2, local: (frame: Frame) => unfitOutcomes(frame, family, weights !== undefined) };
-	const data = yield* guard({ design, setting, weights, extra });
-	refuseOutcome(data, spec, family, isRobust);
+	const model = yield* guardGlm(spec, design, setting, weights);
+	return yield* fitModel(model, spec, setting, weights);
+}
 
-	const model = glmModel(data, family, spec.ridge);
+/** @throws AlthingError `study.outcome`, and as {@link guard} */
+export function* guardGlm(
+	spec: FitSpec,
+	design: Design,
+	setting: StudySetting,
+	weights?: RowWeights,
+): Steps<ExactSum, GlmModel> {
+	const family = spec.family === "gaussian" ? undefined : COUNT_FAMILIES[spec.family];
+	const extra = { length: 2, local: (frame: Frame) => unfitOutcomes(frame, family, weights !== undefined) };
+	try {
+		const data = yield* guard({ design, setting, weights, extra });
+		refuseOutcome(data, spec, family, errorsOf(spec, setting, weights).isRobust);
+		return glmModel(data, family, spec.ridge);
+	} catch (error) {
+		const { name } = design.response;
+		if (!setting.isRevised || !hasCode(error, "study.disclosive") || error.facts.subject !== name)
+			throw error;
+		// The usual advice is to leave the column out.
+		throw disclosive(
+			`The outcome "${name}" has the same value for all but fewer than ${setting.smallestCell} records or persons, so the sums would reveal them. Widen the cohort, or define a more balanced outcome. For a time to an event, use a cox analysis.`,
+			name,
+		);
+	}
+}
+
+/** @throws AlthingError as `newton` */
+export function* fitModel(
+	model: GlmModel,
+	spec: FitSpec,
+	setting: StudySetting,
+	weights?: RowWeights,
+): Steps<ExactSum, FittedGlm> {
+	const { data, family, strata } = model;
+	const { needsRobust, isRobust } = errorsOf(spec, setting, weights);
 	const solution = yield* solve(model);
-	const toOwnScale = uncentering(model);
+	const toOwnScale = strata ? identity(solution.beta.length) : uncentering(model);
 	const estimates = multiplyVector(toOwnScale, solution.beta);
-	estimates[0]! += model.shift;
+	if (!strata) estimates[0]! += model.shift;
 	const bread = multiply(toOwnScale, solution.basis);
 	const inverse = multiply(bread, transpose(bread));
-	const residualDegrees = data.records - effectiveParameters(model, solution);
+	const residualDegrees = data.records - effectiveParameters(model, solution) - (strata?.count ?? 0);
 	const scatter = family ? 1 / model.weightUnit : (2 * Math.abs(solution.logLikelihood)) / residualDegrees;
 	const isPerfect = !family && Math.abs(solution.logLikelihood) < 1e-26 * lossSize(model);
 	const { covariance, error } =
@@ -78,7 +109,7 @@ export function* fitGlm(
 		weights !== undefined && KNOWN_WEIGHTS,
 	];
 	const fit: Fit = {
-		formula: design.formula,
+		formula: data.design.formula,
 		records: data.records,
 		dropped: data.dropped,
 		...(setting.hasPersons && { persons: data.units }),
@@ -91,6 +122,11 @@ export function* fitGlm(
 	};
 	const hasLikelihood = data.extra[1] === 0 && !isPerfect;
 	return { fit, model, solution, dispersion: scatter * model.weightUnit, hasLikelihood };
+}
+
+function errorsOf({ errors }: FitSpec, { hasPersons }: StudySetting, weights: RowWeights | undefined) {
+	const needsRobust = hasPersons || weights !== undefined;
+	return { needsRobust, isRobust: errors === undefined ? needsRobust : errors === "robust" };
 }
 
 /** Counts the outcomes outside the family's range, and those that are not whole counts. */
@@ -128,7 +164,7 @@ function refuseOutcome(
 }
 
 /** Returns the matrix that maps the coefficients of centered columns to those of the columns themselves. */
-function uncentering({ centers }: GlmModel): Float64Array {
+export function uncentering({ centers }: GlmModel): Float64Array {
 	const matrix = identity(centers.length);
 	for (let j = 1; j < centers.length; j++) matrix[j] = -centers[j]!;
 	return matrix;

@@ -1,6 +1,7 @@
 /** A GLM on centered columns and weights of mean 1, and its maximum likelihood estimate. */
 import { addOuterProduct, packedLength } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { type LocalValues, type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { type Contribution, type CountFamily, type Loss, logCountLoss, squaredLoss } from "./families.ts";
@@ -33,6 +34,12 @@ export interface GlmModel {
 	/** No record's weighted mean comes near this at a Poisson model's estimate. */
 	readonly maxExpected: number;
 	readonly penalty: Float64Array;
+	/** Present if each organization has an intercept of its own, which is not among the terms. */
+	readonly strata?: {
+		readonly count: number;
+		/** Returns the model of this organization's records, or undefined if they say nothing about the terms. */
+		ownModel(model: GlmModel, beta: Float64Array): Scans<GlmModel | undefined>;
+	};
 }
 
 /** Is overwritten for each record. Its contribution is weighted. */
@@ -85,10 +92,27 @@ export function rowReader(model: GlmModel, frame: Frame, beta: Float64Array): (r
 	};
 }
 
-/** Returns the coefficients that predict the unweighted mean outcome, or zeros without an intercept. */
-export function meanOnly({ data, family, centers }: GlmModel): Float64Array {
+/** Returns a participant's values at some coefficients. They must add up over blocks of records. */
+export function valuesAt(
+	model: GlmModel,
+	beta: Float64Array,
+	length: number,
+	valuesOf: (own: GlmModel, table: StudyTable) => Float64Array,
+): LocalValues {
+	const { strata } = model;
+	if (strata === undefined) return { local: (table) => valuesOf(model, table) };
+	return valuesFrom(function* () {
+		const own = yield* strata.ownModel(model, beta);
+		if (own === undefined) return new Float64Array(length);
+		return yield* sumOverBlocks(length, (block) => valuesOf(own, block));
+	});
+}
+
+/** Returns the coefficients that predict the unweighted mean outcome, or zeros without a shared intercept. */
+export function meanOnly({ data, family, centers, strata }: GlmModel): Float64Array {
 	const beta = new Float64Array(centers.length);
-	if (data.design.hasIntercept) beta[0] = (family?.link(data.response.mean) ?? 0) - data.offset.mean;
+	if (data.design.hasIntercept && !strata)
+		beta[0] = (family?.link(data.response.mean) ?? 0) - data.offset.mean;
 	return beta;
 }
 
@@ -131,7 +155,7 @@ export function* solve(model: GlmModel): Steps<ExactSum, Solution> {
 		penalty: model.penalty,
 		isQuadratic: !family,
 		standardError: (logLikelihood) => errorUnit(model, logLikelihood),
-		derivatives: (point) => ({ local: (table) => derivatives(model, point, table) }),
+		derivatives: (point) => derivativesAt(model, point),
 	};
 	if (!family || (data.design.hasIntercept && data.offset.spread === 0)) return yield* newton(problem);
 	return yield* newton({ ...problem, start: yield* projectedStart(model, family, problem) });
@@ -157,8 +181,13 @@ function projectedStart(
 		...problem,
 		name: `${model.name} projection`,
 		size: problem.mass * (level ** 2 + rootMeanSquare(offset) ** 2 + 1),
-		derivatives: (point) => ({ local: (table) => derivatives(squares, point, table) }),
+		derivatives: (point) => derivativesAt(squares, point),
 	});
+}
+
+function derivativesAt(model: GlmModel, point: Point): LocalValues {
+	const length = 1 + point.beta.length + packedLength(point.beta.length);
+	return valuesAt(model, point.beta, length, (own, table) => derivatives(own, point, table));
 }
 
 function derivatives(model: GlmModel, { beta, basis }: Point, table: StudyTable): Float64Array {

@@ -14,6 +14,8 @@ import {
 	factorPartitions,
 	isSmall,
 	nonzeroPartition,
+	type Partition,
+	rareLevelsReason,
 	refuseFewUnits,
 	refuseManyParameters,
 	unitsByPart,
@@ -141,9 +143,7 @@ function* count(options: GuardOptions) {
 		return total.slice(end - one, end);
 	});
 	const [records = 0, dropped = 0] = head!;
-	const { smallestCell } = options.setting;
-	const failed = partitions.find((_, p) => parts[p]!.some((units) => isSmall(units, smallestCell)));
-	if (failed) throw disclosive(failed.reason(smallestCell), failed.subject);
+	refuseSmallParts(options, partitions, parts);
 	const nonzero = partitions.filter((_, p) => p >= factors.length && parts[p]![0]! > 0);
 	return {
 		records,
@@ -153,6 +153,21 @@ function* count(options: GuardOptions) {
 		levels: parts.slice(0, design.factors.length),
 		nonzero: new Set(nonzero.map(({ subject }) => subject)),
 	};
+}
+
+/** @param units for each partition, the units in each part. Those of the design's factors come first. */
+function refuseSmallParts(
+	{ design, setting: { smallestCell, isRevised } }: GuardOptions,
+	partitions: readonly Partition[],
+	units: readonly Float64Array[],
+): void {
+	const failed = units.findIndex((parts) => parts.some((count) => isSmall(count, smallestCell)));
+	if (failed < 0) return;
+
+	const { subject, reason } = partitions[failed]!;
+	const factor = design.factors[failed];
+	if (isRevised && factor) throw disclosive(rareLevelsReason(factor, units[failed]!, smallestCell), subject);
+	throw disclosive(reason(smallestCell), subject);
 }
 
 /** Each organization applies the rules to its own records. The sum reveals only how many failed, and on which column. */
@@ -186,8 +201,12 @@ function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
 		first === 0
 			? "has too few records or persons for this model"
 			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${options.setting.smallestCell} records or persons`;
+	const advice =
+		options.setting.isRevised && options.design.time === undefined
+			? "In a glm, write strata(site()) instead, which adjusts for organizations and keeps their intercepts hidden. Otherwise, remove"
+			: "Remove";
 	throw disclosive(
-		`With site(), each organization's own totals are revealed, and an organization ${fault}. Remove site(), or simplify the model.`,
+		`With site(), each organization's own totals are revealed, and an organization ${fault}. ${advice} site(), or simplify the model.`,
 	);
 }
 

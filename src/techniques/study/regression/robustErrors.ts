@@ -11,7 +11,7 @@ import {
 } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { type GlmModel, rowReader } from "./glmModel.ts";
+import { type GlmModel, rowReader, valuesAt } from "./glmModel.ts";
 import { flooredCholesky, type Point, type Solution, whiten } from "./newton.ts";
 import { preciseSum } from "./preciseSum.ts";
 
@@ -34,8 +34,11 @@ export function* robustCovariance(
 	let root: Float64Array = identity(size).map((one) => one * (model.family ? Math.max(1, scatter) : scatter));
 	for (let pass = 1; ; pass++) {
 		const whitener = invertLower(root);
-		const local = (table: StudyTable) => scoreProducts(model, solution, whitener, table);
-		const sum = { name: `robust errors ${pass}`, length: packedLength(size), span: SPAN, local };
+		const length = packedLength(size);
+		const values = valuesAt(model, solution.beta, length, (own, table) =>
+			scoreProducts(own, solution, whitener, table),
+		);
+		const sum = { name: `robust errors ${pass}`, length, span: SPAN, ...values };
 		const { total, rounding } = yield* preciseSum(sum, model.data.organizations);
 		const outer = multiply(bread, root);
 		const covariance = sandwich(outer, unpackUpper(total));

@@ -1,8 +1,10 @@
 /** The disclosure rules on counts: DataSHIELD's (dsBase 6.3), with the study's smallest cell. With persons, they count persons. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { Bounds, Design, Frame } from "../formula/types.ts";
+import { listText } from "../../../jobs/results/methods.ts";
+import type { Bounds, Design, DesignFactor, Frame } from "../formula/types.ts";
 
 const MAX_PARAMETERS_PER_100_UNITS = 33;
+const MAX_NAMED_LEVELS = 5;
 
 /** A column of a frame: a term, the response, the offset or the weights. */
 export interface Variable {
@@ -72,6 +74,23 @@ export function factorPartitions({ factors, terms }: Design): Partition[] {
 				set.reduce((cell, f) => cell * factors[f]!.levels.length + frame.levels[f]![row]!, 0),
 		};
 	});
+}
+
+/** Names the rare levels of a factor, whose counts the participants have seen. */
+export function rareLevelsReason(
+	{ name, levels }: DesignFactor,
+	units: Float64Array,
+	smallestCell: number,
+): string {
+	const rare = levels.filter((_, level) => isSmall(units[level]!, smallestCell)).map((level) => `"${level}"`);
+	const listed = listText(
+		rare.length > MAX_NAMED_LEVELS ? [...rare.slice(0, MAX_NAMED_LEVELS), "others"] : rare,
+	);
+	const [subject, them] =
+		rare.length === 1
+			? [`The level ${listed} of "${name}" has`, "it"]
+			: [`The levels ${listed} of "${name}" each have`, "them"];
+	return `${subject} fewer than ${smallestCell} records or persons. Exclude ${them} with \`where\`, or merge levels in a derived column or with a comparison, as in I(grade >= 2).`;
 }
 
 /** Its first part holds the rows in which the variable is not 0. An indicator's second part holds the others. */
