@@ -133,6 +133,8 @@ export class AttachedJobs {
 	 * @throws AlthingError `trainer.away`, `trainer.not_found`, `trainer.other_unit`
 	 */
 	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
+		// A bundle's model may depend on its records.
+		this.#submitted.delete(name);
 		const { records } = await this.withProcess(name, (attached) => attached);
 		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
@@ -195,6 +197,12 @@ export class AttachedJobs {
 			this.#submitted.set(name, submitted);
 			return submitted;
 		});
+	}
+
+	/** Deletes what trainers' code has stated or printed, since it may come from erased records. */
+	async eraseOutput(): Promise<void> {
+		await this.bundles.eraseLogs();
+		this.#submitted.clear();
 	}
 
 	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */

@@ -185,7 +185,7 @@ export class Trainers implements TrainerService {
 	}
 
 	eraseLogs(): Promise<void> {
-		return this.#bundles.eraseLogs();
+		return this.jobs.eraseOutput();
 	}
 
 	#bundledView(name: string): TrainerView | undefined {

@@ -10,6 +10,7 @@ import type { Caller } from "../../../node/api/call.ts";
 import { bundlesConfig } from "../../../node/config/bundles.ts";
 import { TravelingCode } from "../../../node/jobs/admission/travelingCode.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
+import { AttachedJobs } from "../../../node/trainers/attachedJobs.ts";
 import { bundleOf, encodeBundle } from "../../../node/trainers/bundle.ts";
 import { Bundles } from "../../../node/trainers/bundles.ts";
 import { MAX_WAITING_PER_MEMBER } from "../../../node/trainers/bundleVersions.ts";
@@ -338,6 +339,24 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 
 		await Promise.all([bundles.forget("one"), bundles.eraseLogs()]);
 		expect(await readdir(join(directory, "trainers"))).toEqual(["added.token"]);
+	});
+
+	it("states its model anew once its records are erased or registered again", async () => {
+		await open();
+		const reading = '[[open("ward.csv").read(), [1]]]';
+		await approve({ "train.py": OBEDIENT.replace('[["w", [1]]]', reading) });
+		const jobs = new AttachedJobs(undefined as never, undefined as never, bundles, undefined as never);
+		const modelWith = async (records: string) => {
+			await writeFile(join(base, "records/ward.csv"), records);
+			return (await jobs.named({ model: { kind: "trainer", name: "ward" } })).model;
+		};
+		expect(await modelWith("Ann")).toMatchObject({ layout: [["Ann", [1]]] });
+
+		await jobs.eraseOutput();
+		expect(await modelWith("Bob")).toMatchObject({ layout: [["Bob", [1]]] });
+
+		await jobs.survey("ward", { splitKey: new Uint8Array(32), countsOccurrences: true }, "record");
+		expect(await modelWith("Cy")).toMatchObject({ layout: [["Cy", [1]]] });
 	});
 
 	it("runs under the operator's container command", async () => {
