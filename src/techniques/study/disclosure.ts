@@ -11,6 +11,7 @@ import type { DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
 import { listText } from "../../jobs/results/methods.ts";
 import type { AnalysisSpec } from "./contract/kind.ts";
 import type { StudySetting } from "./contract/table.ts";
+import { SITE } from "./formula/columns.ts";
 import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
@@ -55,7 +56,7 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 			item("aggregate", `sums over the participants for ${count}, which can reveal single records`, listed),
 			...families.map(([family, members]) =>
 				assuming(
-					item(`${family}_sums`, HEADLINES[family](members), factsOf(members, setting)),
+					item(`${family}_sums`, HEADLINES[family](members) + bySite(members), factsOf(members, setting)),
 					NO_FALSE_TOTALS,
 				),
 			),
@@ -93,6 +94,11 @@ const HEADLINES = {
 		].join("; ");
 	},
 };
+
+function bySite(members: readonly Numbered[]): string {
+	const isBySite = members.some(([, spec]) => "by" in spec && spec.by === SITE);
+	return isBySite ? "; with `by: site()`, all of this for each organization alone" : "";
+}
 
 /** States each fact once, and names its analyses unless it holds for all of these. */
 function factsOf(members: readonly Numbered[], setting: StudySetting): string[] {

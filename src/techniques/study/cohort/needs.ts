@@ -9,6 +9,13 @@ export function valueIn(column: string): Need {
 	return { subject: column, columns: [column], cause: "not_finite", values: (table) => table.values(column) };
 }
 
+/** A survival time must be finite, and as recorded it must not be negative. */
+export function timeIn(need: Need): Need[] {
+	const values: Need["values"] = (table) =>
+		need.values({ ...table, values: table.codes }).map((time) => (time < 0 ? Number.NaN : 0));
+	return [need, { subject: need.subject, columns: [], cause: "negative", values }];
+}
+
 export function levelIn({ name, values }: Grouping): Need {
 	return { subject: name, columns: [name], cause: "not_a_level", values, isGrouping: true };
 }
@@ -20,19 +27,25 @@ export function weightIn(subject: string, weightsOf: Need["values"]): Need {
 
 /** Follows the rules of formula/frame.ts. */
 export function needsOf(design: Design, setting: StudySetting, statedOffset?: string): Need[] {
-	const { response, time, variables, strata, offset, weights, removed } = modelOf(design.formula, setting, {
-		survival: design.time !== undefined,
-		binary: design.response.levels !== undefined,
-		weights: design.weights?.name,
-		offset: statedOffset,
-	});
-	const finite = ({ name, values }: { name: string; values: Need["values"] }): Need => ({
+	const { response, time, start, variables, strata, offset, weights, removed } = modelOf(
+		design.formula,
+		setting,
+		{
+			survival: design.time !== undefined,
+			binary: design.response.levels !== undefined,
+			weights: design.weights?.name,
+			offset: statedOffset,
+		},
+	);
+	const finite = ({ name, columns, values }: Pick<Need, "columns" | "values"> & { name: string }): Need => ({
 		subject: name,
+		...(columns && { columns }),
 		cause: "not_finite",
 		values,
 	});
 	return [
-		...(time ? [finite(time)] : []),
+		...(time ? timeIn(finite(time)) : []),
+		...(start ? [{ ...finite(start), cause: "bad_start" } as const] : []),
 		{ ...finite(response), ...(response.levels && { cause: "not_a_level" }) },
 		...[...variables, ...strata].map((one) =>
 			"column" in one && one.column ? levelIn({ ...one, name: one.column.name }) : finite(one),

@@ -38,7 +38,9 @@ export function withCohort(kind: AnalysisKind): KindWithCohort {
 			return [...new Set([...columns, ...selectionOf(spec, setting, columns).columns])];
 		},
 		exact(spec, setting) {
-			const analysis = kind.exact(spec, setting);
+			// With one row each, persons are independent records, and a model needs no clustered errors.
+			const hasPersons = setting.hasPersons && spec.onePerPerson === undefined;
+			const analysis = kind.exact(spec, { ...setting, hasPersons });
 			return setting.isRevised ? exactOver(analysis, spec, cohortOf(spec, setting)) : analysis;
 		},
 		...(kind.private && {
@@ -54,7 +56,7 @@ export function withCohort(kind: AnalysisKind): KindWithCohort {
 	};
 }
 
-/** Approvers read the canonical text, in which comments and layout cannot hide anything. */
+/** Approvers read the canonical text, in which layout cannot hide anything. */
 function withCanonicalWhere(spec: AnalysisSpec, setting: StudySetting): AnalysisSpec {
 	if (spec.where === undefined) return spec;
 	const texts = conditionsOf(spec, setting).map(({ text }) => text);

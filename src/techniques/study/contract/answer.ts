@@ -53,7 +53,15 @@ export interface CohortFlow {
 }
 
 export interface DropReason {
-	readonly cause: "missing" | "unlisted" | "not_a_level" | "not_finite" | "no_weight" | "other";
+	readonly cause:
+		| "missing"
+		| "unlisted"
+		| "not_a_level"
+		| "not_finite"
+		| "negative"
+		| "bad_start"
+		| "no_weight"
+		| "other";
 	/** A column, or a term as R prints it. The cause `other` has none. */
 	readonly subject?: string;
 }
@@ -140,10 +148,10 @@ export interface KaplanMeier extends Counted {
 	readonly logRank?: HypothesisTest;
 }
 
-/** A numeric column within one group. */
+/** A numeric column within one group. All values are null if the group is hidden. */
 export interface NumberSummary {
-	readonly count: number;
-	readonly missing: number;
+	readonly count: number | null;
+	readonly missing: number | null;
 	readonly mean: number | null;
 	readonly standardDeviation: number | null;
 	readonly lowerQuartile: number | null;
@@ -153,13 +161,13 @@ export interface NumberSummary {
 	readonly meanInterval?: readonly [number, number];
 }
 
-/** A categorical or yes-no column within one group. Proportions are of the values that are not missing. */
+/** A categorical or yes-no column within one group. Proportions are of the values that are not missing. A null count is hidden. */
 export interface LevelSummary {
-	readonly count: number;
-	readonly missing: number;
+	readonly count: number | null;
+	readonly missing: number | null;
 	readonly levels: readonly {
 		readonly level: string;
-		readonly count: number;
+		readonly count: number | null;
 		readonly proportion: number | null;
 		/** In a differentially private study, the proportion's interval, which includes the noise. */
 		readonly interval?: readonly [number, number];
@@ -172,6 +180,8 @@ interface Summarized<Kind, Summary> {
 	readonly overall: Summary;
 	/** In the order of the table's groups. */
 	readonly groups: readonly Summary[];
+	/** Present if values are hidden to protect a small cell. The row then has no comparison. */
+	readonly hasHidden?: true;
 	/** The absolute standardized mean difference, averaged over all pairs of groups. */
 	readonly standardizedDifference?: number;
 	readonly test?: HypothesisTest;

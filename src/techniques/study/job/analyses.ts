@@ -14,6 +14,7 @@ import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, columnOf, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { KINDS } from "./kinds.ts";
+import { labelsOf } from "./labels.ts";
 import { boundsOf, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
 
 export type BuiltAnalysis = {
@@ -61,6 +62,8 @@ export function studyContradiction({ privacy, analyses }: StudyJob): string | un
  */
 export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] = PLACEHOLDERS): Study {
 	const setting = settingOf(job, organizations);
+	// A bad label must refuse the job now, and not the presentation of its answer.
+	labelsOf(job.labels, setting);
 	const analyses = job.analyses.map((spec, index) => {
 		try {
 			return built(job, index, setting);

@@ -1,5 +1,6 @@
 /** The studies that release 0.3 reads. One of these need not shut out a member that runs it. */
 import { hasCode } from "../../../../crypto/error.ts";
+import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { splineCalls } from "../formula/splines.ts";
@@ -19,6 +20,7 @@ export function isReleased(job: StudyJob): boolean {
 	return (
 		hasOnly(job, RELEASED_JOB_KEYS) &&
 		job.analyses.every((spec) => {
+			if ("by" in spec && spec.by === SITE) return false;
 			const keys = RELEASED_KEYS.get(spec.kind);
 			return keys !== undefined && hasOnly(spec, ["kind", "name", ...keys]) && hasReleasedFormula(spec);
 		})

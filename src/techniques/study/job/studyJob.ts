@@ -20,6 +20,7 @@ import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { MAX_LEVELS } from "../formula/columns.ts";
 import { KINDS } from "./kinds.ts";
+import { labelsKey } from "./labels.ts";
 
 const MAX_ANALYSES = 32;
 export const REVISION = 2;
@@ -59,6 +60,7 @@ export const studyJobSchema = z.strictObject({
 		.min(1)
 		.max(MAX_ANALYSES)
 		.describe("The analyses, in the order of the answer. One approval covers all of them."),
+	labels: labelsKey.optional(),
 	levels: z
 		.record(z.string().min(1).max(256), z.array(z.number()).min(2).max(MAX_LEVELS))
 		.optional()

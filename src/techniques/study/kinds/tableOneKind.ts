@@ -3,7 +3,7 @@ import { z } from "zod";
 import { levelIn } from "../cohort/needs.ts";
 import type { TableOne } from "../contract/answer.ts";
 import { type AnalysisKind, analysisName } from "../contract/kind.ts";
-import { groupsBy } from "../formula/columns.ts";
+import { groupsBy, SITE } from "../formula/columns.ts";
 import { exactTable } from "../tableOne/exact/exactTable.ts";
 import { layoutOf } from "../tableOne/layout.ts";
 import { foreseeTable, privateTable } from "../tableOne/private/privateTable.ts";
@@ -19,7 +19,7 @@ const keys = z
 		by: column
 			.optional()
 			.describe(
-				"The column whose levels form the groups. Records without a value in it are dropped and counted.",
+				"The column whose levels form the groups, or `site()` for the organizations. Records without a value in it are dropped and counted.",
 			),
 		columns: z
 			.array(column)
@@ -36,10 +36,7 @@ type TableOneSpec = z.infer<typeof keys>;
 export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 	keys,
 	budgetWeight: 1,
-	columns(spec, setting) {
-		const { by, columns } = layoutOf(spec, setting);
-		return [...(by === undefined ? [] : [by]), ...columns.map(({ name }) => name)];
-	},
+	columns: (spec, setting) => layoutOf(spec, setting).names,
 	needs: ({ by }, setting) => (by === undefined ? [] : [levelIn(groupsBy(setting, by))]),
 	exact: (spec, setting) => exactTable(layoutOf(spec, setting), setting),
 	private: (spec, setting, bounds) => privateTable(layoutOf(spec, setting), bounds),
@@ -48,9 +45,12 @@ export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 };
 
 function reveals({ by, columns }: TableOneSpec): string[] {
-	const where = by === undefined ? "" : `, overall and in each group of ${by}`;
+	const where =
+		by === undefined
+			? ""
+			: `, overall and ${by === SITE ? "at each organization" : `in each group of ${by}`}`;
 	return [
-		`the numbers of records and persons, and of those with a value and with each level in ${columns.join(", ")}${where}, even a small count that refuses the table or withholds a column; and the numbers of dropped records and of values outside the schema`,
+		`the numbers of records and persons, and of those with a value and with each level in ${columns.join(", ")}${where}, even a small count that refuses the table or is hidden in it; and the numbers of dropped records and of values outside the schema`,
 		"for each numeric column, how many organizations have more than two distinct values; if none has, its overall mean and the counts on each side of it, even if the column is then withheld",
 		`for each numeric column that is not withheld${where}: the mean, the variance, the one or two values that define each quartile, and the numbers of values up to or below at most 550 thresholds that close in on those values`,
 		"from those thresholds, which lie within two standard deviations of the mean, the approximate or exact values near each quartile; no sum asks for a minimum or a maximum, but one that lies in this range can be bounded or found",

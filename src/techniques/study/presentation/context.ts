@@ -1,10 +1,13 @@
 /** What the presentation of an analysis needs besides its answer. */
+import { normalText } from "../../../data/features/text.ts";
 import type { JobOutcome, ResultSection } from "../../../jobs/results/presentation.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { SITE } from "../formula/columns.ts";
 import type { DesignOptions } from "../formula/types.ts";
 import { settingOf } from "../job/analyses.ts";
+import { type ColumnLabels, labelsOf } from "../job/labels.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { countText } from "./numbers.ts";
 
@@ -21,6 +24,7 @@ export interface Context {
 	readonly isPrivate: boolean;
 	/** Whether `weights` names a propensity analysis instead of a column. */
 	readonly hasPropensityWeights: boolean;
+	readonly labels: ReadonlyMap<string, ColumnLabels>;
 	readonly nameOf: JobOutcome["nameOf"];
 }
 
@@ -30,6 +34,7 @@ export type SectionBody = Pick<ResultSection, "summary" | "tables" | "notes">;
 export function contextsOf(job: ResolvedStudyJob, nameOf: Context["nameOf"]): Context[] {
 	const setting = settingOf(job);
 	const isPrivate = job.privacy.mechanism !== "none";
+	const labels = labelsOf(job.labels, setting);
 	return job.analyses.map((spec) => ({
 		spec,
 		setting,
@@ -37,18 +42,36 @@ export function contextsOf(job: ResolvedStudyJob, nameOf: Context["nameOf"]): Co
 		hasPropensityWeights: job.analyses.some(
 			({ kind, name }) => kind === "propensity" && name === spec.weights,
 		),
+		labels,
 		nameOf,
 	}));
 }
 
-/** Returns a column's name with its unit, unless the name has it. */
-export function withUnit(name: string, { setting }: Context): string {
-	const column = setting.columns.find((one) => one.name === name);
-	const unit = column?.kind === "number" ? column.unit : undefined;
-	return unit === undefined || name.includes(unit) ? name : `${name} (${unit})`;
+/** Returns a column's label, or else its name. */
+export function labelOf(column: string, { labels }: Context): string {
+	return column === SITE ? "Organization" : (labels.get(normalText(column))?.label ?? column);
 }
 
-/** Such as `686 records with 299 events; 3 incomplete records dropped`. */
+/** Returns a level's label, or else its name. The levels of `site()` are the participants' peer ids. */
+export function levelLabel(column: string, level: string, { labels, nameOf }: Context): string {
+	return column === SITE ? nameOf(level) : (labels.get(normalText(column))?.ofLevel(level) ?? level);
+}
+
+/** Such as `Sex: Female`, or an organization's name. */
+export function groupText(by: string, group: string, context: Context): string {
+	const level = levelLabel(by, group, context);
+	return by === SITE ? level : `${labelOf(by, context)}: ${level}`;
+}
+
+/** Returns a column's label with its unit, unless the label has it. */
+export function withUnit(name: string, context: Context): string {
+	const label = labelOf(name, context);
+	const column = context.setting.columns.find((one) => one.name === name);
+	const unit = column?.kind === "number" ? column.unit : undefined;
+	return unit === undefined || label.includes(unit) ? label : `${label} (${unit})`;
+}
+
+/** Such as `686 records with 299 events from 3 organizations; 3 incomplete records dropped`. */
 export function countsText(result: AnalysisResult, { isPrivate }: Context): string {
 	const count = (value: number, noun: string) =>
 		`${isPrivate ? "about " : ""}${countText(value)} ${noun}${value === 1 ? "" : "s"}`;
@@ -56,5 +79,6 @@ export function countsText(result: AnalysisResult, { isPrivate }: Context): stri
 	const events = result.kind === "cox" ? ` with ${count(result.events, "event")}` : "";
 	const dropped =
 		result.dropped === 0 && !isPrivate ? "no record" : count(result.dropped, "incomplete record");
-	return `${count(result.records, "record")}${persons}${events}; ${dropped} dropped`;
+	const from = result.contributors === undefined ? "" : ` from ${count(result.contributors, "organization")}`;
+	return `${count(result.records, "record")}${persons}${events}${from}; ${dropped} dropped`;
 }

@@ -6,17 +6,22 @@ import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import type { Answered } from "../../../jobs/results/reporting.ts";
 import type { AnalysisAnswer, KaplanMeier, Propensity, StudyAnswer } from "../contract/answer.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { type Context, contextsOf, withUnit } from "./context.ts";
+import { type Context, contextsOf, labelOf, withUnit } from "./context.ts";
 import { effectName, effectText, INTERCEPT, noInterceptNote, referenceText } from "./fitSection.ts";
+import { flowFigures } from "./flowSection.ts";
 import { pStatement, pText, timeText } from "./numbers.ts";
 import { atRiskTexts, groupLabel, lastTime, riskTimes } from "./survivalSection.ts";
-import { type AnyFit, namedTerm, type TermRow, termRows } from "./termRows.ts";
+import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts";
 
 export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered): Figure[] {
 	const contexts = contextsOf(job, nameOf);
 	const noisy = job.privacy.mechanism === "none" ? "" : ", with noise";
 	return (answer as StudyAnswer).analyses.flatMap((one, section) =>
-		figuresOf(one, contexts[section]!).map((figure) => ({ ...figure, title: figure.title + noisy, section })),
+		[...figuresOf(one, contexts[section]!), ...flowFigures(one, contexts[section]!)].map((figure) => ({
+			...figure,
+			title: figure.title + noisy,
+			section,
+		})),
 	);
 }
 
@@ -72,11 +77,16 @@ function curveFigures(result: KaplanMeier, context: Context): Figure[] {
 	const caption = context.isPrivate
 		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
 		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
-	return pagedFigures(`Kaplan-Meier estimates${by === undefined ? "" : ` by ${by}`}`, caption, pages);
+	return pagedFigures(
+		`Kaplan-Meier estimates${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,
+		caption,
+		pages,
+	);
 }
 
-function balanceFigures({ balance }: Propensity, context: Context): Figure[] {
-	const rows = balance.map(({ term, before, after }) => ({ label: namedTerm(term, context), before, after }));
+function balanceFigures(fit: Propensity, context: Context): Figure[] {
+	const labelOfTerm = termLabeler(fit, context);
+	const rows = fit.balance.map(({ term, before, after }) => ({ label: labelOfTerm(term), before, after }));
 	const caption = `The dashed line is the conventional threshold of ${BALANCE_THRESHOLD}.`;
 	return pagedFigures("Covariate balance", caption, balancePlots(rows));
 }

@@ -2,9 +2,9 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
-import type { Context, SectionBody } from "./context.ts";
+import { type Context, levelLabel, type SectionBody } from "./context.ts";
 import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
-import { type AnyFit, namedTerm, type TermRow, termRows } from "./termRows.ts";
+import { type AnyFit, namedTerm, type TermRow, termLabeler, termRows } from "./termRows.ts";
 
 export const INTERCEPT = "(Intercept)";
 
@@ -84,21 +84,24 @@ function coefficientTable(fit: AnyFit, context: Context): PrintedTable {
 	};
 }
 
-function balanceTables({ groups, balance }: Propensity, context: Context): PrintedTable[] {
+function balanceTables(fit: Propensity, context: Context): PrintedTable[] {
+	const { groups, balance } = fit;
+	const labelOfTerm = termLabeler(fit, context);
+	const treatment = fit.formula.split("~")[0]!.trim();
 	return [
 		{
 			title: "Treatment groups",
 			columns: ["Group", "Records", "Effective sample size"],
-			rows: groups.map((one) => [one.group, countText(one.records), fixed(one.effectiveRecords, 1)]),
+			rows: groups.map((one) => [
+				levelLabel(treatment, one.group, context),
+				countText(one.records),
+				fixed(one.effectiveRecords, 1),
+			]),
 		},
 		{
 			title: "Balance: standardized mean differences, treated minus control",
 			columns: ["Term", "Before weighting", "After weighting"],
-			rows: balance.map(({ term, before, after }) => [
-				namedTerm(term, context),
-				fixed(before, 3),
-				fixed(after, 3),
-			]),
+			rows: balance.map(({ term, before, after }) => [labelOfTerm(term), fixed(before, 3), fixed(after, 3)]),
 		},
 	];
 }

@@ -12,9 +12,11 @@ import type {
 	StudyAnswer,
 	TableOne,
 } from "../contract/answer.ts";
+import { SITE } from "../formula/columns.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, countsText } from "./context.ts";
 import { ERRORS } from "./fitSection.ts";
+import { selectionText } from "./flowSection.ts";
 import { timeText } from "./numbers.ts";
 import { revealedParagraph } from "./revealed.ts";
 import { testsUsed } from "./tableOneSection.ts";
@@ -59,7 +61,8 @@ function personSentences(job: ResolvedStudyJob): string[] {
 
 function analysisSentence(answer: AnalysisAnswer, at: number, context: Context): string {
 	if ("refused" in answer) return `Analysis ${at + 1} was refused and has no result.`;
-	return `In analysis ${at + 1} (${countsText(answer, context)}), we ${methodText(answer, context)}.`;
+	const selection = selectionText(context.spec);
+	return `In analysis ${at + 1} (${selection === undefined ? "" : `${selection}: `}${countsText(answer, context)}), we ${methodText(answer, context)}.`;
 }
 
 function methodText(result: AnalysisResult, context: Context): string {
@@ -79,10 +82,11 @@ function methodText(result: AnalysisResult, context: Context): string {
 	}
 }
 
-function tableText(table: TableOne, { isPrivate }: Context): string {
+function tableText(table: TableOne, context: Context): string {
+	const { isPrivate } = context;
 	const summarized = `summarized numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles, and categories by counts and percentages`;
 	if (table.groups.length < 2) return summarized;
-	return `${summarized}, and compared the groups of ${table.by} by ${listText(["standardized mean differences", ...testsUsed(table).map((test) => (test.startsWith("Welch") ? test : `the ${test}`))])}`;
+	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${table.by}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (test.startsWith("Welch") ? test : `the ${test}`))])}`;
 }
 
 function curvesText({ time, by, step, logRank }: KaplanMeier, context: Context): string {

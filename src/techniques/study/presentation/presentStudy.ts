@@ -12,9 +12,11 @@ import { analysisLabel, analysisText } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
+import { flowTables, selectionSentences } from "./flowSection.ts";
 import { studyMethods } from "./methods.ts";
 import { survivalSection } from "./survivalSection.ts";
 import { tableOneSection } from "./tableOneSection.ts";
+import { namedTerm } from "./termRows.ts";
 
 const TITLES: Record<AnalysisResult["kind"], string> = {
 	table_one: "Table 1",
@@ -34,17 +36,22 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 	const { analyses } = job;
 	return {
 		subject: analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`,
-		settings: analyses.map((spec, index) => ({
-			label: analysisLabel(spec, index),
-			value: analysisText(spec),
-		})),
-		result: outcome.answer && withoutBidi(resultOf(job, outcome.answer as StudyAnswer, outcome)),
+		settings: [
+			...analyses.map((spec, index) => ({ label: analysisLabel(spec, index), value: analysisText(spec) })),
+			...Object.entries(job.levels ?? {}).map(([column, levels]) => ({
+				label: `levels of ${column}`,
+				value: levels.join(", "),
+			})),
+		],
+		result: outcome.answer && readable(resultOf(job, outcome.answer as StudyAnswer, outcome), outcome),
 	};
 }
 
-/** A level with a right-to-left override would reverse the numbers that follow it in a cell or a sentence. */
-function withoutBidi(view: ResultView): ResultView {
-	return JSON.parse(JSON.stringify(view).replace(/\p{Bidi_Control}/gu, "\uFFFD"));
+/** Names every organization. It also removes right-to-left overrides, which would reverse the numbers after a level. */
+function readable(view: ResultView, outcome: JobOutcome): ResultView {
+	return JSON.parse(JSON.stringify(view), (_, value) =>
+		typeof value === "string" ? namedTerm(value, outcome).replace(/\p{Bidi_Control}/gu, "\uFFFD") : value,
+	);
 }
 
 function resultOf(
@@ -77,10 +84,11 @@ function sectionOf(answer: AnalysisAnswer, at: number, context: Context): Result
 		warnings: answer.warnings,
 		summary: [
 			...summary,
+			...selectionSentences(context),
 			`${capitalized(countsText(answer, context))}.`,
 			...(context.isPrivate ? [NOISY] : []),
 		],
-		tables: tables.map((table) =>
+		tables: [...tables, ...flowTables(answer, context)].map((table) =>
 			context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table,
 		),
 		notes,

@@ -1,8 +1,9 @@
 /** Arranges a fit's coefficients for tables and forest plots: the levels of a factor under its name, the reference first. */
 import type { Coefficient, CoxFit, GlmFit, Propensity } from "../contract/answer.ts";
+import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import type { DesignFactor } from "../formula/types.ts";
-import type { Context } from "./context.ts";
+import { type Context, groupText, labelOf, levelLabel } from "./context.ts";
 
 export type AnyFit = GlmFit | CoxFit | Propensity;
 
@@ -12,7 +13,6 @@ export type TermRow = { readonly label: string } & (
 );
 
 /** The levels of `site()` are the participants' peer ids. */
-const SITE = "site()";
 const PEER_ID = /12D3Koo[1-9A-HJ-NP-Za-km-z]{45}/g;
 
 /** Replaces the peer ids in a term with the organizations' names. */
@@ -20,9 +20,45 @@ export function namedTerm(term: string, { nameOf }: Pick<Context, "nameOf">): st
 	return term.replace(PEER_ID, (peer) => nameOf(peer));
 }
 
+function designOfFit({ kind, formula }: AnyFit, { setting, spec }: Context) {
+	return designOf(formula, setting, { survival: kind === "cox", reference: spec.reference });
+}
+
+/** Returns a function from a term to its label, such as `Age × Sex: Female` for `age:sexf`. */
+export function termLabeler(fit: AnyFit, context: Context): (term: string) => string {
+	const parts = new Map<string, string>();
+	for (const factor of designOfFit(fit, context).factors) {
+		const column = columnIn(factor, context);
+		if (!context.labels.has(column)) continue;
+		for (const level of factor.levels) parts.set(factor.name + level, groupText(column, level, context));
+	}
+	for (const [column, { label = column }] of context.labels)
+		parts.set(column, label).set(`\`${column}\``, label);
+
+	return (term) => {
+		// A level may have a colon too, so the longest known run of pieces wins.
+		const pieces = term.split(":");
+		const labeled: string[] = [];
+		let hasLabel = false;
+		while (pieces.length > 0) {
+			const last = pieces.findLastIndex((_, at) => parts.has(pieces.slice(0, at + 1).join(":")));
+			const part = pieces.splice(0, Math.max(last + 1, 1)).join(":");
+			labeled.push(parts.get(part) ?? part);
+			hasLabel ||= last >= 0;
+		}
+		return namedTerm(labeled.join(hasLabel ? " × " : ":"), context);
+	};
+}
+
+/** Returns the column of a factor such as `factor(grade)`, or else the factor's name. */
+function columnIn({ name }: DesignFactor, { setting }: Context): string {
+	const bare = name.replace(/^(\w+\()*(?:`(.*?)`|([^,)]*)).*$/, "$2$3");
+	return name !== SITE && setting.columns.some((column) => column.name === bare) ? bare : name;
+}
+
 export function termRows(fit: AnyFit, context: Context): TermRow[] {
-	const { setting, spec } = context;
-	const design = designOf(fit.formula, setting, { survival: fit.kind === "cox", reference: spec.reference });
+	const design = designOfFit(fit, context);
+	const labelOfTerm = termLabeler(fit, context);
 	// A numeric column can have the name of a reference level's term, such as `stage1`.
 	const numeric = new Set(design.terms.flatMap(({ name, levels }) => (levels.length === 0 ? [name] : [])));
 	const terms = new Set(fit.coefficients.flatMap(({ term }) => (numeric.has(term) ? [] : [term])));
@@ -31,16 +67,19 @@ export function termRows(fit: AnyFit, context: Context): TermRow[] {
 	);
 	return fit.coefficients.flatMap((coefficient, at): TermRow[] => {
 		const factor = owners[at];
-		if (factor === undefined)
-			return [{ kind: "term", label: namedTerm(coefficient.term, context), coefficient }];
-		const label = namedTerm(coefficient.term.slice(factor.name.length), context);
+		if (factor === undefined) return [{ kind: "term", label: labelOfTerm(coefficient.term), coefficient }];
+		const column = columnIn(factor, context);
+		const label = levelLabel(column, coefficient.term.slice(factor.name.length), context);
 		const level: TermRow = { kind: "level", label, coefficient };
 		if (owners[at - 1] === factor) return [level];
 		const reference = referenceOf(factor, fit);
 		const hasReference = reference !== undefined && !terms.has(factor.name + reference);
+		const heading = labelOf(column, context);
 		return [
-			{ kind: "factor", label: factor.name },
-			...(hasReference ? [{ kind: "reference", label: namedTerm(reference, context) } as const] : []),
+			{ kind: "factor", label: heading === column ? factor.name : heading },
+			...(hasReference
+				? [{ kind: "reference", label: levelLabel(column, reference, context) } as const]
+				: []),
 			level,
 		];
 	});

@@ -11,6 +11,7 @@ import type {
 	TableOne,
 } from "../contract/answer.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { flowRows } from "./flowSection.ts";
 import { type AnyFit, namedTerm } from "./termRows.ts";
 
 const COLUMNS = [
@@ -41,23 +42,24 @@ type Row = { readonly quantity: string } & {
 	readonly [Column in (typeof COLUMNS)[number]]?: CsvValue | null;
 };
 
-const COUNTS = ["records", "dropped", "persons", "events"];
+const COUNTS = ["records", "dropped", "persons", "events", "contributors"];
 const MEASURES = ["concordance", "logLikelihood", "deviance", "nullDeviance", "dispersion", "aic"];
 
-export function tidyRows({ privacy }: ResolvedStudyJob, { answer, nameOf }: Answered): CsvValue[][] {
+export function tidyRows(
+	{ privacy, analyses }: ResolvedStudyJob,
+	{ answer, nameOf }: Answered,
+): CsvValue[][] {
 	const named = (cell: Row["term"]) => (typeof cell === "string" ? namedTerm(cell, { nameOf }) : cell);
 	const rows = (answer as StudyAnswer).analyses.flatMap((one, at) =>
-		rowsOf(one).map((row) => {
+		[...rowsOf(one), ...flowRows(one, analyses[at]!)].map((row) => {
 			const full: Row = {
 				...row,
-				term: named(row.term),
-				level: named(row.level),
 				analysis: at + 1,
 				name: one.name,
 				kind: one.kind,
 				privacy: privacy.mechanism === "none" ? "exact" : "noisy",
 			};
-			return COLUMNS.map((column) => full[column] ?? undefined);
+			return COLUMNS.map((column) => named(full[column]) ?? undefined);
 		}),
 	);
 	return [[...COLUMNS], ...rows];
@@ -141,6 +143,7 @@ function tableRows({ groups, rows }: TableOne): Row[] {
 			),
 			...fieldRows(row, ["standardizedDifference"], { term }),
 			...testRows(row.test, term),
+			...(row.hasHidden ? [{ quantity: "hidden", term, note: "Empty values protect a small cell." }] : []),
 		];
 	});
 	return [...sizes, ...summaries];

@@ -2,7 +2,8 @@
 import { addTerms } from "../../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/scan.ts";
-import type { StudyTable } from "../../contract/table.ts";
+import type { StudySetting, StudyTable } from "../../contract/table.ts";
+import { SITE } from "../../formula/columns.ts";
 import { sumOf } from "../../noisyCounts/estimates.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
 import { disclosive, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
@@ -22,10 +23,13 @@ interface Division {
 export interface ColumnCounts {
 	/** Why no further sum is taken for the column. */
 	readonly withheld?: string;
+	/** Whether each group has too few values, or too few that differ. No further sum covers it. */
+	readonly hasFew: readonly boolean[];
 	/** The number of values in each group. */
 	readonly values: readonly number[];
 	/** By group and level. */
 	readonly cells?: readonly number[][];
+	readonly cellUnits?: readonly number[][];
 }
 
 export interface Counts {
@@ -74,8 +78,11 @@ function* tally(
 	const tallies = divisions.map(({ parts }) => {
 		const [own, size] = [totals, groups.length * parts];
 		totals = totals.subarray(2 * size);
-		const rows = groups.map((_, g) => [...own.subarray(g * parts, (g + 1) * parts)]);
-		return { rows, hasSmall: own.subarray(size, 2 * size).some((units) => isSmall(units, smallestCell)) };
+		const byGroup = (all: Float64Array) =>
+			groups.map((_, g) => [...all.subarray(g * parts, (g + 1) * parts)]);
+		const units = byGroup(own.subarray(size));
+		const hasSmall = units.map((cells) => cells.some((count) => isSmall(count, smallestCell)));
+		return { rows: byGroup(own), units, hasSmall };
 	});
 	return { tallies, extra: [...totals] };
 }
@@ -84,25 +91,40 @@ function fewText({ smallestCell }: Layout): string {
 	return `1 to ${smallestCell - 1} records or persons`;
 }
 
-/** @param partOf is not called for a missing value */
-function divisionOf(column: Column, parts: number, partOf: (value: number) => number): Division {
+/**
+ * @param partOf is not called for a missing value
+ * @param isLeftOut by group
+ */
+function divisionOf(
+	layout: Layout,
+	column: Column,
+	parts: number,
+	partOf: (value: number) => number,
+	isLeftOut: readonly boolean[] = [],
+): Division {
 	return {
 		parts,
 		partsOf(table) {
-			const own = table.values(column.name);
-			return (row) => (Number.isNaN(own[row]) ? Number.NaN : partOf(own[row]!));
+			const own = layout.valuesOf(table, column.name);
+			const groups = isLeftOut.includes(true) ? layout.groupsOf(table) : undefined;
+			return (row) =>
+				Number.isNaN(own[row]) || (groups && isLeftOut[groups[row]!]) ? Number.NaN : partOf(own[row]!);
 		},
 	};
 }
 
-/** Returns this participant's values in one group, or in all, without missing ones. */
-export function valuesIn(layout: Layout, table: StudyTable, column: string, group?: number): Float64Array {
+/** Returns this participant's values in some groups, without missing ones. */
+export function valuesIn(
+	layout: Layout,
+	table: StudyTable,
+	column: string,
+	includes: (group: number) => boolean = () => true,
+): Float64Array {
 	const groups = layout.groupsOf(table);
 	const values = table.values(column).slice();
 	let count = 0;
 	for (let row = 0; row < values.length; row++)
-		if (!Number.isNaN(values[row]! + groups[row]!) && (group ?? groups[row]) === groups[row])
-			values[count++] = values[row]!;
+		if (!Number.isNaN(values[row]! + groups[row]!) && includes(groups[row]!)) values[count++] = values[row]!;
 	return values.subarray(0, count);
 }
 
@@ -113,10 +135,26 @@ function threeOf(values: Float64Array): Float64Array {
 	return Float64Array.from(distinct);
 }
 
+/** Counts the numbers that are not among their column's listed levels. */
+function countUnlisted(layout: Layout, table: StudyTable, column: string): number {
+	const levels = layout.valuesOf(table, column);
+	return table.values(column).filter((value, row) => !Number.isNaN(value) && Number.isNaN(levels[row]))
+		.length;
+}
+
+/** Withholds a column if no group is left, or, as release 0.3 does, if any has few values. */
+function withFew(counts: ColumnCounts, reason: string, isRevised: boolean): ColumnCounts {
+	const isWithheld = counts.hasFew.includes(true) && (!isRevised || openValues(counts) === 0);
+	return isWithheld ? { ...counts, withheld: reason } : counts;
+}
+
+function openValues({ values, hasFew }: ColumnCounts): number {
+	return sumOf(values.filter((_, group) => !hasFew[group]));
+}
+
 /** Counts each group's records and values, and refuses a small group before anything else is known of it. */
-function* countValues(layout: Layout) {
-	const { columns, by } = layout;
-	const names = [...(by === undefined ? [] : [by]), ...columns.map(({ name }) => name)];
+function* countValues(layout: Layout, isRevised: boolean) {
+	const { columns, by, names } = layout;
 	const everyone: Division = { parts: 1, partsOf: () => () => 0 };
 	const unitsOf = (table: StudyTable) => {
 		const groups = layout.groupsOf(table);
@@ -125,11 +163,11 @@ function* countValues(layout: Layout) {
 	const { tallies, extra } = yield* tally(
 		layout,
 		"values",
-		[everyone, ...columns.map((column) => divisionOf(column, 1, () => 0))],
+		[everyone, ...columns.map((column) => divisionOf(layout, column, 1, () => 0))],
 		[
 			unitsOf,
 			(table) => layout.groupsOf(table).filter(Number.isNaN).length,
-			...names.map((name) => (table: StudyTable) => table.outside(name)),
+			...names.map((name) => (table: StudyTable) => table.outside(name) + countUnlisted(layout, table, name)),
 		],
 		layout.numbers.map(
 			({ name }) =>
@@ -140,35 +178,38 @@ function* countValues(layout: Layout) {
 	const [units = 0, dropped = 0, ...flags] = extra;
 	if (units < layout.smallestCell)
 		throw disclosive(`The table has fewer than ${layout.smallestCell} records or persons. Widen the cohort.`);
-	if (tallies[0]!.hasSmall)
+	const hasSmallGroup = tallies[0]!.hasSmall.includes(true);
+	if (hasSmallGroup && by === SITE)
+		throw disclosive(`An organization has ${fewText(layout)}. Widen the cohort, or leave out \`by\`.`, by);
+	if (hasSmallGroup)
 		throw disclosive(
 			`A group of "${by}" has ${fewText(layout)}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
 			by,
 		);
-	const counted = tallies.slice(1).map(
-		({ rows, hasSmall }): ColumnCounts => ({
-			values: rows.flat(),
-			...(hasSmall && {
-				withheld: `In a group, only ${fewText(layout)} have a value. Use fewer groups, or widen the cohort.`,
-			}),
-		}),
-	);
+	const reason = `In a group, only ${fewText(layout)} have a value. Use fewer groups, or widen the cohort.`;
+	const counted = tallies
+		.slice(1)
+		.map(({ rows, hasSmall }) => withFew({ values: rows.flat(), hasFew: hasSmall }, reason, isRevised));
 	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);
 	const outside = names.filter((_, c) => flags[c]! > 0);
 	return { groups: tallies[0]!.rows.flat(), dropped, units, columns: counted, outside, varied };
 }
 
-/** Returns each column's mean over all groups, which lies between the values of a column that has two. */
+/** Returns each column's mean over its open groups, which lies between the values of a column that has two. */
 function* meansOf(
 	layout: Layout,
-	columns: readonly { column: NumberColumn; count: number }[],
+	columns: readonly { column: NumberColumn; counts: ColumnCounts }[],
 	participants: number,
 ) {
 	if (columns.length === 0) return [];
 	const local = (table: StudyTable) =>
-		Float64Array.from(columns, ({ column: { name, bounds }, count }) =>
-			valuesIn(layout, table, name).reduce((sum, value) => sum + (value - bounds[0]) / count, 0),
-		);
+		Float64Array.from(columns, ({ column: { name, bounds }, counts }) => {
+			const [own, count] = [
+				valuesIn(layout, table, name, (group) => !counts.hasFew[group]),
+				openValues(counts),
+			];
+			return own.reduce((sum, value) => sum + (value - bounds[0]) / count, 0);
+		});
 	const span = Float64Array.from(columns, ({ column: { bounds } }) => 1.001 * (bounds[1] - bounds[0]));
 	const { total } = yield* preciseSum(
 		{ name: "two values", length: columns.length, span, local },
@@ -178,29 +219,47 @@ function* meansOf(
 }
 
 /** @throws AlthingError `study.disclosive` if a group is small */
-export function* guardedCounts(layout: Layout, participants: number): Steps<ExactSum, Counts> {
-	const { varied, ...counts } = yield* countValues(layout);
+export function* guardedCounts(
+	layout: Layout,
+	{ organizations, isRevised }: StudySetting,
+): Steps<ExactSum, Counts> {
+	const { varied, ...counts } = yield* countValues(layout, isRevised);
 	const countsOf = (column: Column) => counts.columns[layout.columns.indexOf(column)]!;
 	const isOpen = (column: Column) =>
 		countsOf(column).withheld === undefined && sumOf(countsOf(column).values) > 0;
 	const categories = layout.categories.filter(isOpen);
 	const twoValued = layout.numbers.filter((column) => isOpen(column) && !varied.includes(column));
-	const sized = twoValued.map((column) => ({ column, count: sumOf(countsOf(column).values) }));
-	const means = yield* meansOf(layout, sized, participants);
+	const sized = twoValued.map((column) => ({ column, counts: countsOf(column) }));
+	const means = yield* meansOf(layout, sized, organizations.length);
 	const divided: Column[] = [...categories, ...twoValued];
 	if (divided.length === 0) return counts;
 	const { tallies } = yield* tally(layout, "cells", [
-		...categories.map((column) => divisionOf(column, column.levels.length, (level) => level)),
-		...twoValued.map((column, c) => divisionOf(column, 2, (value) => Number(value > means[c]!))),
+		...categories.map((column) =>
+			divisionOf(layout, column, column.levels.length, (level) => level, countsOf(column).hasFew),
+		),
+		...twoValued.map((column, c) =>
+			divisionOf(layout, column, 2, (value) => Number(value > means[c]!), countsOf(column).hasFew),
+		),
 	]);
 	const columns = layout.columns.map((column): ColumnCounts => {
-		const own = tallies[divided.indexOf(column)];
-		if (!own?.hasSmall) return { ...countsOf(column), ...(own && { cells: own.rows }) };
-		const withheld =
-			column.kind === "category"
-				? `A level has ${fewText(layout)} in a group. Merge levels in a derived column, or use fewer groups.`
-				: `The column has very few distinct values, and ${fewText(layout)} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
-		return { ...countsOf(column), withheld };
+		const [before, own] = [countsOf(column), tallies[divided.indexOf(column)]];
+		if (own === undefined) return before;
+		if (column.kind === "category") {
+			const isWithheld = !isRevised && own.hasSmall.includes(true);
+			return {
+				...before,
+				cells: own.rows,
+				cellUnits: own.units,
+				...(isWithheld && { withheld: smallLevelReason(layout) }),
+			};
+		}
+		const reason = `The column has very few distinct values, and ${fewText(layout)} in a group differ from the rest. Use fewer groups, or widen the cohort.`;
+		const hasFew = before.hasFew.map((isFew, group) => isFew || own.hasSmall[group]!);
+		return withFew({ ...before, hasFew }, reason, isRevised);
 	});
 	return { ...counts, columns };
+}
+
+export function smallLevelReason(layout: Layout): string {
+	return `A level has ${fewText(layout)} in a group. Merge levels in a derived column, or use fewer groups.`;
 }

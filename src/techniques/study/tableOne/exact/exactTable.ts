@@ -14,9 +14,17 @@ import { outsideWarnings } from "../../regression/guards.ts";
 import type { Sample } from "../../regression/moments.ts";
 import { differenceOfMeans, differenceOfProportions } from "../differences.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
-import { type ColumnCounts, type Counts, guardedCounts, MAX_COUNT_SUMS, valuesIn } from "./counts.ts";
+import {
+	type ColumnCounts,
+	type Counts,
+	guardedCounts,
+	MAX_COUNT_SUMS,
+	smallLevelReason,
+	valuesIn,
+} from "./counts.ts";
 import { MAX_MOMENT_SUMS, type Moments, pooledMoments, sampleMoments } from "./moments.ts";
 import { MAX_SEARCH_SLOTS, MAX_SEARCH_SUMS, quartilesOf } from "./quartiles.ts";
+import { hiddenCells } from "./suppression.ts";
 import { testOfCounts, testOfMeans } from "./tests.ts";
 
 /** Cochran's rule for the chi-squared approximation. */
@@ -36,24 +44,28 @@ interface Groups {
 	readonly sizes: readonly number[];
 }
 
-/** Measures every numeric column that passed the guards, in each group that has values and in all. */
+/**
+ * Measures every numeric column that passed the guards, in each group that has enough values. If none has too
+ * few, it also measures all groups together.
+ */
 function* measure(layout: Layout, counts: Counts, participants: number): Steps<ExactSum, Measured[]> {
 	const sampleOf = (column: NumberColumn, count: number, group?: number): Sample => ({
 		count,
 		bounds: column.bounds,
-		values: (table) => valuesIn(layout, table, column.name, group),
+		values: (table) => valuesIn(layout, table, column.name, (one) => one === (group ?? one)),
 	});
+	const countsOf = (column: NumberColumn) => counts.columns[layout.columns.indexOf(column)]!;
 	const parts = layout.numbers.flatMap((column) => {
-		const { values, withheld } = counts.columns[layout.columns.indexOf(column)]!;
+		const { values, withheld, hasFew } = countsOf(column);
 		return values.flatMap((count, group) =>
-			count > 0 && withheld === undefined ? [{ column, group, count }] : [],
+			count > 0 && withheld === undefined && !hasFew[group] ? [{ column, group, count }] : [],
 		);
 	});
 	const samples = parts.map(({ column, count, group }) => sampleOf(column, count, group));
 	const moments = yield* sampleMoments(samples, participants);
 	const byGroup = parts.map(({ column, group }, index) => ({ column, group, moments: moments[index]! }));
 	const overall = [...Map.groupBy(byGroup, ({ column }) => column)]
-		.filter(([, groups]) => groups.length > 1)
+		.filter(([column, groups]) => groups.length > 1 && !countsOf(column).hasFew.includes(true))
 		.map(([column, groups]) => ({ column, moments: pooledMoments(groups.map((one) => one.moments)) }));
 	const all = [...overall, ...byGroup];
 	const quartiles = yield* quartilesOf(
@@ -86,46 +98,65 @@ function numberSummary(records: number, measured: Measured | undefined): NumberS
 function numberRow(
 	{ name, kind }: NumberColumn,
 	measured: readonly Measured[],
+	{ hasFew }: ColumnCounts,
 	{ shown, sizes }: Groups,
 ): TableOneRow {
 	const groups = shown.map((group) => measured.find((one) => one.group === group));
 	const moments = groups.flatMap((one) => one?.moments ?? []);
+	const hidden = { ...numberSummary(0, undefined), count: null, missing: null };
+	const hasHidden = hasFew.includes(true);
 	return {
 		column: name,
 		kind,
-		overall: numberSummary(sumOf(sizes), measured[0]),
-		groups: shown.map((group, index) => numberSummary(sizes[group]!, groups[index])),
-		...comparison(differenceOfMeans(moments), testOfMeans(moments)),
+		overall: hasHidden ? hidden : numberSummary(sumOf(sizes), measured[0]),
+		groups: shown.map((group, index) =>
+			hasFew[group] ? hidden : numberSummary(sizes[group]!, groups[index]),
+		),
+		...(hasHidden ? { hasHidden } : comparison(differenceOfMeans(moments), testOfMeans(moments))),
 	};
 }
 
-function categoryRow({ name, levels }: LevelColumn, { cells }: ColumnCounts, { shown, sizes }: Groups) {
+/** A row with a hidden cell has no comparison, whose digits would give the cell away. */
+function categoryRow(
+	{ name, levels }: LevelColumn,
+	{ cells, cellUnits, hasFew }: ColumnCounts,
+	{ shown, sizes }: Groups,
+	setting: StudySetting,
+) {
+	const hasFewGroup = hasFew.includes(true);
+	const hidden = cellUnits && hiddenCells(cellUnits, hasFewGroup, setting);
+	const hasHidden = hidden?.flat().includes(true) ?? false;
 	const countsIn = (groups: readonly number[]) =>
 		levels.map((_, level) => sumOf(groups.map((group) => cells?.[group]?.[level] ?? 0)));
-	const summary = (records: number, counts: readonly number[]): LevelSummary => {
+	/** @param line a group, or the number of groups for all of them */
+	const summary = (records: number, counts: readonly number[], line: number): LevelSummary => {
+		const isWhole = hasFew[line] ?? hasFewGroup;
 		const total = sumOf(counts);
-		const own = counts.map((count, at) => ({
-			level: levels[at]!,
-			count,
-			proportion: total > 0 ? count / total : null,
-		}));
-		return { count: total, missing: records - total, levels: own };
+		const own = counts.map((count, at) =>
+			isWhole || hidden?.[line]?.[at]
+				? { level: levels[at]!, count: null, proportion: null }
+				: { level: levels[at]!, count, proportion: total > 0 ? count / total : null },
+		);
+		return isWhole
+			? { count: null, missing: null, levels: own }
+			: { count: total, missing: records - total, levels: own };
 	};
 	const filled = shown.map((group) => countsIn([group])).filter((counts) => sumOf(counts) > 0);
 	const { test, leastExpected = Infinity } = testOfCounts(filled) ?? {};
 	const proportions = filled.map((counts) => counts.map((count) => count / sumOf(counts)));
-	const row: TableOneRow = {
+	const row = {
 		column: name,
-		kind: "category",
-		overall: summary(sumOf(sizes), countsIn([...sizes.keys()])),
-		groups: shown.map((group) => summary(sizes[group]!, countsIn([group]))),
-		...comparison(differenceOfProportions(proportions), test),
+		kind: "category" as const,
+		overall: summary(sumOf(sizes), countsIn([...sizes.keys()]), sizes.length),
+		groups: shown.map((group) => summary(sizes[group]!, countsIn([group]), group)),
+		...(hasHidden ? { hasHidden } : comparison(differenceOfProportions(proportions), test)),
 	};
-	return { row, isSparse: leastExpected < MIN_EXPECTED };
+	return { row, isSparse: !hasHidden && leastExpected < MIN_EXPECTED };
 }
 
-function* steps(layout: Layout, { organizations, hasPersons }: StudySetting): Steps<ExactSum, TableOne> {
-	const counts = yield* guardedCounts(layout, organizations.length);
+function* steps(layout: Layout, setting: StudySetting): Steps<ExactSum, TableOne> {
+	const { organizations, hasPersons } = setting;
+	const counts = yield* guardedCounts(layout, setting);
 	const measured = yield* measure(layout, counts, organizations.length);
 	const [sizes, records] = [counts.groups, sumOf(counts.groups)];
 	const shown = layout.by === undefined ? [] : [...sizes.keys()].filter((group) => sizes[group]! > 0);
@@ -137,9 +168,12 @@ function* steps(layout: Layout, { organizations, hasPersons }: StudySetting): St
 			return numberRow(
 				column,
 				measured.filter((one) => one.column === column),
+				own,
 				{ shown, sizes },
 			);
-		const { row, isSparse } = categoryRow(column, own, { shown, sizes });
+		const { row, isSparse } = categoryRow(column, own, { shown, sizes }, setting);
+		if ([row.overall, ...row.groups].every(({ levels }) => levels.every(({ count }) => count === null)))
+			return { column: column.name, kind: "withheld", reason: smallLevelReason(layout) };
 		if (isSparse) warnings.push(smallExpected(column.name));
 		return row;
 	});
@@ -166,7 +200,7 @@ function smallExpected(column: string): AnswerWarning {
 const REPEATED_PERSONS: AnswerWarning = {
 	code: "study.repeated_persons",
 	message:
-		"Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with data.where.",
+		"Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with `onePerPerson`.",
 };
 
 export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis<TableOne> {

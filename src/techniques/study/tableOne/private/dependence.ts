@@ -27,7 +27,10 @@ export function* designEffects(
 	const starts = [0];
 	for (const one of residuals.flat()) starts.push(starts.at(-1)! + (one?.size ?? 0));
 	const local = (table: StudyTable) => {
-		const [group, values] = [groupsOf(table), columns.map(({ name }) => table.values(name))];
+		const [group, values] = [
+			groupsOf(table),
+			columns.map(({ name }) => summing.layout.valuesOf(table, name)),
+		];
 		const addUnit = weightedRows(summing, table, (row, weight, totals) => {
 			for (const [c, own] of residuals.entries()) {
 				const [value, set] = [values[c]![row]!, 1 + group[row]!];

@@ -38,13 +38,13 @@ function* sumByGroup(
 	{ name, share, parts }: { name: string; share: number; parts: readonly Part[] },
 	countsDropped = false,
 ): Steps<NoisedSum, { parts: ByGroup[]; dropped: number }> {
-	const { groups, groupsOf } = summing.layout;
+	const { groups, groupsOf, valuesOf } = summing.layout;
 	const starts = [0];
 	for (const { slots } of parts) starts.push(starts.at(-1)! + slots * groups.length);
 	const end = starts.at(-1)!;
 	const local = (table: StudyTable) => {
 		const group = groupsOf(table);
-		const values = parts.map(({ column }) => (column === "" ? undefined : table.values(column)));
+		const values = parts.map(({ column }) => (column === "" ? undefined : valuesOf(table, column)));
 		return (row: number, weight: number, vector: Float64Array) => {
 			for (let p = 0; p < parts.length; p++)
 				parts[p]!.add(values[p]?.[row] ?? 0, weight, vector, starts[p]! + group[row]! * parts[p]!.slots);

@@ -95,7 +95,11 @@ test("a numeric column is not taken for the level that its name resembles", () =
 		coefficients: ["stage1", "stage3", "stage2"].map((term) => ({ term })),
 		references: [{ column: "stage", level: "2" }],
 	};
-	const context = { spec: { reference: { stage: "2" } }, setting: { ...gbsg2().setting, columns } };
+	const context = {
+		spec: { reference: { stage: "2" } },
+		setting: { ...gbsg2().setting, columns },
+		labels: new Map(),
+	};
 	expect(termRows(fit as never, context as never).map(({ kind, label }) => `${kind} ${label}`)).toEqual([
 		"factor stage",
 		"reference 2",

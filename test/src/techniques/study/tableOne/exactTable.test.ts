@@ -37,7 +37,7 @@ function numbersOf(row: TableOneRow): number[] {
 	if (row.kind === "withheld") return [];
 	const own = (one: NumberSummary | LevelSummary) =>
 		"levels" in one
-			? one.levels.map(({ count }) => count)
+			? one.levels.map(({ count }) => count!)
 			: [one.mean!, one.standardDeviation!, one.lowerQuartile!, one.median!, one.upperQuartile!];
 	const test = row.test ? [row.test.statistic, ...row.test.degreesOfFreedom, row.test.pValue] : [];
 	const difference = row.standardizedDifference === undefined ? [] : [row.standardizedDifference];
@@ -114,7 +114,7 @@ describe("exact Table 1", () => {
 				const x = numeric("x", high + slack * (high - low), values, low - (slack - 1) * (high - low) * 0.3);
 				const arm = sequence(rows, (row) => Number(row < 10 + (seed % 40)));
 				const table = tableOf(x, arm, { sites });
-				fc.pre(table.rows[0]!.kind !== "withheld");
+				fc.pre(table.rows[0]!.kind !== "withheld" && !table.rows[0]!.hasHidden);
 				const sets = [values, ...[0, 1].map((own) => values.filter((_, row) => arm[row] === own))];
 				for (const [s, set] of sets.entries()) {
 					const expected = pooled(set);
@@ -196,12 +196,13 @@ describe("exact Table 1", () => {
 		["a rare level", (isRare) => Number(isRare), true],
 		["few values", (isRare, row) => (isRare || row % 2 === 0 ? row : Number.NaN), false],
 		["a rare one of two values", (isRare) => (isRare ? 7.5 : 3), false],
-	])("withholds a column with %s in a group, and measures nothing more", (_, valueFor, isCategory) => {
+	])("without a revision, withholds a column with %s in a group", (_, valueFor, isCategory) => {
 		const withRare = (count: number) => {
 			const values = sequence(80, (row) => valueFor(row % 2 === 0 ? row < 40 : row < 2 * count, row));
 			return tableOf(
 				isCategory ? yesNo("x", values) : numeric("x", 1e4, values),
 				sequence(80, (row) => row % 2),
+				{ isRevised: false },
 			);
 		};
 		expect(withRare(9).rows).toEqual([

@@ -86,9 +86,9 @@ describe("private Table 1", () => {
 		const values = scores.map((z) => (z > 1 ? Number.NaN : Number(z > 0)));
 		const table = run([{ name: "x", kind: "category", levels: ["a", "b", "unused"], values }]);
 		const { count, missing, levels } = overall<LevelSummary>(table.rows[0]);
-		expect(levels.reduce((sum, level) => sum + level.count, 0)).toBe(count);
-		expect(count + missing).toBe(table.records);
-		expect(Math.abs(missing - 317)).toBeLessThan(25);
+		expect(levels.reduce((sum, level) => sum + level.count!, 0)).toBe(count);
+		expect(count! + missing!).toBe(table.records);
+		expect(Math.abs(missing! - 317)).toBeLessThan(25);
 		expect(levels[0]!.proportion).toBeCloseTo(1000 / 1683, 1);
 	});
 

@@ -1,0 +1,72 @@
+/** The job's key `labels`: how tables and figures name columns and levels. The answer keeps the schema's names. */
+import { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { normalText } from "../../../data/features/text.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { choicesFor, findColumn, groupingOf } from "../formula/columns.ts";
+import { levelIndex } from "../formula/numbers.ts";
+
+const name = z.string().min(1).max(256);
+const label = z
+	.string()
+	.min(1)
+	.max(100)
+	.regex(/^[^\p{Cc}\p{Bidi_Control}]*$/u, "must be one line, without control characters");
+
+export const labelsKey = z
+	.record(
+		name,
+		z.union([
+			label,
+			z.strictObject({
+				label: label.optional().describe("The label of the column."),
+				levels: z.record(name, label).optional().describe("The labels of its levels."),
+			}),
+		]),
+	)
+	.describe(
+		'How tables and figures name columns and their levels, such as `{age: "Age (years)", sex: {label: Sex, levels: {f: Female}}}`.',
+	);
+
+export interface ColumnLabels {
+	readonly label: string | undefined;
+	/** Returns undefined for a level without a label. */
+	ofLevel(level: string): string | undefined;
+}
+
+/**
+ * Returns the labels by the schema's name of their column.
+ * @throws AlthingError `job.invalid` for an unknown column or level
+ */
+export function labelsOf(
+	labels: z.infer<typeof labelsKey> = {},
+	setting: StudySetting,
+): Map<string, ColumnLabels> {
+	const byColumn = new Map<string, ColumnLabels>();
+	for (const [written, given] of Object.entries(labels)) {
+		const invalid = (problem: string) =>
+			new AlthingError("job.invalid", `labels.${written}: ${problem}`, { key: "labels" });
+		const column = findColumn(setting, written);
+		if (column === undefined)
+			throw invalid(
+				`the schema has no such column. ${choicesFor(
+					written,
+					setting.columns.map((one) => one.name),
+				)}`,
+			);
+
+		const { label, levels = {} } = typeof given === "string" ? { label: given } : given;
+		const known = Object.keys(levels).length === 0 ? [] : groupingOf(column).levels;
+		const byIndex = new Map<number, string>();
+		for (const [level, text] of Object.entries(levels)) {
+			const index = levelIndex(column, known, level);
+			if (index < 0) throw invalid(`it has no level "${level}". ${choicesFor(level, known)}`);
+			byIndex.set(index, text);
+		}
+		byColumn.set(normalText(column.name), {
+			label,
+			ofLevel: (level) => byIndex.get(levelIndex(column, known, level)),
+		});
+	}
+	return byColumn;
+}

@@ -1,0 +1,67 @@
+/**
+ * Cell suppression for one category of a Table 1. A hidden cell is a corner of a rectangle of hidden cells that are not
+ * empty, so records can move around it without changing any number that is shown (the hypercube method).
+ */
+import type { StudySetting } from "../../contract/table.ts";
+import { isSmall, unitsTogether } from "../../regression/smallCounts.ts";
+
+interface Cell {
+	readonly units: number;
+	readonly group: number;
+	readonly level: number;
+	isHidden: boolean;
+}
+
+/**
+ * Hides the small cells, and others until no subtraction gives a hidden cell or a small total of hidden cells.
+ * @param units by group and level. A group has no units, or at least the smallest cell.
+ * @param hidesOverall whether all groups together are hidden anyway
+ * @returns whether each cell is hidden, by group and level. The last group is all groups together.
+ */
+export function hiddenCells(
+	units: readonly (readonly number[])[],
+	hidesOverall: boolean,
+	{ smallestCell, hasPersons }: Pick<StudySetting, "smallestCell" | "hasPersons">,
+): boolean[][] {
+	const together = (counts: readonly number[]) => unitsTogether(counts, hasPersons);
+	const overall = units[0]!.map((_, level) => together(units.map((group) => group[level]!)));
+	const groups = [...units, overall].map((counts, group) =>
+		counts.map(
+			(count, level): Cell => ({ units: count, group, level, isHidden: hidesOverall && counts === overall }),
+		),
+	);
+	const levels = overall.map((_, level) => groups.map((cells) => cells[level]!));
+
+	for (const cell of groups.flat()) if (isSmall(cell.units, smallestCell)) hideWithRectangle(cell, groups);
+
+	// The rest of a line is its total less the cells that are shown. A level has no total once its last cell is hidden.
+	const hasSmallRest = (line: readonly Cell[]) =>
+		isSmall(together(line.flatMap((cell) => (cell.isHidden ? cell.units : []))), smallestCell);
+	const hideOneOf = (line: readonly Cell[]) =>
+		line
+			.filter((cell) => !cell.isHidden && cell.units > 0)
+			.sort((a, b) => a.units - b.units)
+			.some((cell) => hideWithRectangle(cell, groups));
+	for (let hasChanged = true; hasChanged; ) {
+		const lines = [...groups, ...levels.filter((line) => !line.at(-1)!.isHidden)];
+		hasChanged = lines.filter(hasSmallRest).some(hideOneOf);
+	}
+	return groups.map((cells) => cells.map(({ isHidden }) => isHidden));
+}
+
+/** Takes the rectangle that hides the fewest further cells, and then units. Returns false if there is none. */
+function hideWithRectangle(cell: Cell, groups: readonly (readonly Cell[])[]): boolean {
+	let best: { readonly shown: Cell[]; readonly units: number } | undefined;
+	for (const other of groups.flat()) {
+		if (other.group === cell.group || other.level === cell.level) continue;
+		const corners = [cell, other, groups[cell.group]![other.level]!, groups[other.group]![cell.level]!];
+		if (corners.some(({ units }) => units === 0)) continue;
+		const shown = corners.filter(({ isHidden }) => !isHidden);
+		const units = shown.reduce((sum, corner) => sum + corner.units, 0);
+		if (best === undefined || (shown.length - best.shown.length || units - best.units) < 0)
+			best = { shown, units };
+		if (shown.length === 0) break;
+	}
+	for (const corner of best?.shown ?? []) corner.isHidden = true;
+	return best !== undefined;
+}

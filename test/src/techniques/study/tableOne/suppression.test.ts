@@ -1,0 +1,138 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { tableOneKind } from "../../../../../src/techniques/study/kinds/tableOneKind.ts";
+import { hiddenCells } from "../../../../../src/techniques/study/tableOne/exact/suppression.ts";
+import { sampleSize } from "../../../../sampleSize.ts";
+import { runExact, type Split, splitStudy } from "../harness.ts";
+import { numeric } from "../survival/tables.ts";
+
+const sum = (counts: readonly number[]) => counts.reduce((all, count) => all + count, 0);
+const isSmall = (count: number) => count > 0 && count < 10;
+
+/** @param cells the number of records by group and level */
+function rowOf(cells: readonly number[][], kind: "category" | "number", split?: Split) {
+	const records = cells.flatMap((counts, arm) =>
+		[...counts, 10].flatMap((count, level) =>
+			Array(count).fill([arm, level < counts.length ? level : Number.NaN]),
+		),
+	);
+	const values = records.map(([, level]) => level);
+	const x =
+		kind === "number"
+			? numeric("x", 9, values)
+			: { name: "x", kind, levels: cells[0]!.map((_, at) => `L${at}`), values };
+	const { setting, tables } = splitStudy(
+		[
+			x,
+			numeric(
+				"arm",
+				cells.length - 1,
+				records.map(([arm]) => arm),
+			),
+		],
+		split,
+	);
+	return runExact(tableOneKind.exact({ kind: "table_one", by: "arm", columns: ["x"] }, setting), tables)
+		.rows[0]!;
+}
+
+const levels = (...counts: (number | null)[]) => ({ levels: counts.map((count) => ({ count })) });
+const HIDDEN = { count: null, missing: null };
+const STAGES = [
+	[12, 50, 40, 60],
+	[4, 50, 45, 60],
+];
+
+it("hides a small cell with three others, and the comparison", () => {
+	const row = rowOf(STAGES, "category");
+	expect(row).toMatchObject({
+		overall: levels(16, 100, 85, 120),
+		groups: [levels(null, 50, null, 60), levels(null, 50, null, 60)],
+	});
+	expect(Object.keys(row)).toEqual(["column", "kind", "overall", "groups", "hasHidden"]);
+});
+
+it("withholds the whole column in a study without a revision", () => {
+	expect(rowOf(STAGES, "category", { isRevised: false }).kind).toBe("withheld");
+});
+
+it.each(["category", "number"] as const)(
+	"hides a group with 9 values of a %s, and the overall one",
+	(kind) => {
+		expect(
+			rowOf(
+				[
+					[20, 20, 20],
+					[3, 3, 3],
+				],
+				kind,
+			),
+		).toMatchObject({ overall: HIDDEN, groups: [{ count: 60, missing: 10 }, HIDDEN] });
+		expect(
+			rowOf(
+				[
+					[20, 20, 20],
+					[0, 0, 10],
+				],
+				kind,
+			),
+		).toMatchObject({ overall: { count: 70 }, test: {} });
+	},
+);
+
+it("hides a group in which few have the other of two numbers", () => {
+	const hidden = { ...HIDDEN, mean: null, median: null };
+	expect(
+		rowOf(
+			[
+				[30, 10],
+				[30, 9],
+			],
+			"number",
+		),
+	).toMatchObject({ overall: hidden, groups: [{ mean: expect.closeTo(0.25) }, hidden] });
+});
+
+function rankOf(rows: number[][]): number {
+	const [first, ...rest] = rows.filter((row) => row.some((value) => Math.abs(value) > 1e-9));
+	if (first === undefined) return 0;
+	const pivot = first.findIndex((value) => Math.abs(value) > 1e-9);
+	return (
+		1 + rankOf(rest.map((row) => row.map((value, at) => value - (first[at]! * row[pivot]!) / first[pivot]!)))
+	);
+}
+
+it("leaves no small cell that the shown numbers determine", () => {
+	const count = fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 9 }), fc.integer({ min: 10, max: 99 }));
+	const tables = fc.integer({ min: 2, max: 5 }).chain((length) =>
+		fc.array(
+			fc.array(count, { minLength: length, maxLength: length }).filter((group) => !isSmall(sum(group))),
+			{ minLength: 1, maxLength: 4 },
+		),
+	);
+	fc.assert(
+		fc.property(tables, (cells) => {
+			const hidden = hiddenCells(cells, false, { smallestCell: 10, hasPersons: false });
+			// Each number of the table is a sum of cells. The last line covers all groups.
+			const sumOf = (group: number, level?: number) =>
+				cells.flatMap((own, g) =>
+					own.map((_, l) => Number([g, cells.length].includes(group) && l === (level ?? l))),
+				);
+			const countOf = (terms: number[]) => sum(cells.flat().filter((_, at) => terms[at]));
+			const numbers = hidden.flatMap((line, g) =>
+				line.map((isHidden, l) => ({ isHidden, terms: sumOf(g, l) })),
+			);
+			const known = [
+				...cells.map((_, g) => sumOf(g)),
+				...numbers.flatMap((one) => (one.isHidden ? [] : [one.terms])),
+			];
+
+			for (const { terms } of numbers.filter((one) => isSmall(countOf(one.terms))))
+				expect(rankOf([...known, terms])).toBeGreaterThan(rankOf(known));
+			for (const [g, own] of cells.entries())
+				expect(isSmall(sum(own.filter((_, l) => hidden[g]![l])))).toBe(false);
+			expect(hidden.flat().includes(true)).toBe(cells.flat().some(isSmall));
+		}),
+		{ seed: 1, numRuns: sampleSize(300) },
+	);
+});
