@@ -1,4 +1,4 @@
-/** Survival curves with bands and censor marks, above a table of the numbers at risk. */
+/** Survival or incidence curves with bands and censor marks, above a table of the numbers at risk. */
 import { MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
@@ -39,6 +39,8 @@ export interface SurvivalChart {
 	readonly curves: readonly Curve[];
 	/** Otherwise the curves are known only at their points, which straight lines join, and have no censor marks. */
 	readonly hasSteps: boolean;
+	/** Whether the curves rise from 0, as cumulative incidences. */
+	readonly isIncidence?: boolean | undefined;
 	/** Such as the result of a test. */
 	readonly note?: string | undefined;
 }
@@ -49,7 +51,6 @@ const ROW_PX = 18;
 const PLOT_HEIGHT_PX = 300;
 /** Finer steps cannot be seen, even in print. */
 const RESOLUTION_PX = 0.5;
-const START: CurvePoint = { time: 0, estimate: 1, lower: 1, upper: 1, censored: 0 };
 
 /** Returns one SVG document for every six curves, all with the same axes. */
 export function survivalPlots(chart: SurvivalChart): string[] {
@@ -57,19 +58,29 @@ export function survivalPlots(chart: SurvivalChart): string[] {
 		170,
 		Math.max(...chart.curves.map(({ label }) => textWidthPx(label, LABEL.sizePx))),
 	);
-	return pagesOf(chart.curves, COLORS.length).map((curves) => pageOf({ ...chart, curves }, labelPx));
+	const top = chart.isIncidence ? topOf(chart.curves) : 1;
+	return pagesOf(chart.curves, COLORS.length).map((curves) => pageOf({ ...chart, curves }, labelPx, top));
+}
+
+/** Returns a round proportion above all bands. */
+function topOf(curves: readonly Curve[]): number {
+	const highest = curves
+		.flatMap(({ points }) => points)
+		.reduce((most, { upper }) => Math.max(most, upper ?? 1), 0);
+	return [0.01, 0.025, 0.05, 0.1, 0.25, 0.5].find((top) => top >= highest) ?? 1;
 }
 
 function pageOf(
-	{ timeTitle, lastTime, ticks, curves, hasSteps, note }: SurvivalChart,
+	{ timeTitle, lastTime, ticks, curves, hasSteps, isIncidence, note }: SurvivalChart,
 	labelPx: number,
+	top: number,
 ): string {
 	const left = Math.max(80, labelPx + 50);
 	const plot = { x: left, y: 12, width: FIGURE_WIDTH_PX - left - 24, height: PLOT_HEIGHT_PX };
 	const bottom = plot.y + plot.height;
 	const x = linearScale([0, lastTime || 1], [plot.x, plot.x + plot.width]);
-	const y = linearScale([0, 1], [bottom, plot.y]);
-	const shapes = curves.map((curve) => shapesOf(curve, x, y, hasSteps));
+	const y = linearScale([0, top], [bottom, plot.y]);
+	const shapes = curves.map((curve) => shapesOf(curve, x, y, hasSteps, isIncidence ? 0 : 1));
 	const tableTop = bottom + AXIS_PX + 8;
 	const riskRows = curves.flatMap(({ label, atRisk }, at) => {
 		const baseline = tableTop + (at + 1) * ROW_PX;
@@ -86,17 +97,18 @@ function pageOf(
 		({ points }) => (points.findLast(({ time }) => time <= lastTime / 3)?.estimate ?? 1) > 0.3,
 	);
 	const noted = (words: string) =>
-		isHigh
-			? text(plot.x + 12, bottom - 12, words, LABEL)
+		isHigh || isIncidence
+			? text(plot.x + 12, isIncidence ? plot.y + 12 : bottom - 12, words, LABEL)
 			: text(plot.x + plot.width, plot.y + 12, words, FLUSH_RIGHT);
-	const title = `Survival curves of ${curves.map(({ label }) => label).join(", ")}`;
+	const quantity = isIncidence ? "Cumulative incidence" : "Survival";
+	const title = `${quantity} curves of ${curves.map(({ label }) => label).join(", ")}`;
 	return svgDocument(title, FIGURE_WIDTH_PX, tableTop + curves.length * ROW_PX + 8, [
 		...shapes.flatMap(({ upper, lower }, at) => band(upper, lower, COLORS[at]!)),
 		...shapes.flatMap(({ estimate, censored }, at) => [
 			line(estimate, COLORS[at]!, 1.7),
 			...censorMarks(censored, COLORS[at]!),
 		]),
-		...verticalAxis(plot, (percent) => y(percent / 100), numberTicks([0, 100], 5), "Survival (%)"),
+		...verticalAxis(plot, (percent) => y(percent / 100), numberTicks([0, 100 * top], 5), `${quantity} (%)`),
 		...horizontalAxis(plot, x, ticks, timeTitle),
 		...(note === undefined ? [] : [noted(note)]),
 		text(2, tableTop, "Number at risk", { ...LABEL, isBold: true }),
@@ -105,9 +117,10 @@ function pageOf(
 }
 
 /** Keeps the last point within each step of the resolution, so that the size does not grow with the records. */
-function shapesOf({ points }: Curve, x: Scale, y: Scale, hasSteps: boolean) {
+function shapesOf({ points }: Curve, x: Scale, y: Scale, hasSteps: boolean, initial: number) {
+	const start: CurvePoint = { time: 0, estimate: initial, lower: initial, upper: initial, censored: 0 };
 	const slot = (point: CurvePoint | undefined) => point && Math.round(x(point.time) / RESOLUTION_PX);
-	const kept = [START, ...points.filter((point, at) => slot(point) !== slot(points[at + 1]))];
+	const kept = [start, ...points.filter((point, at) => slot(point) !== slot(points[at + 1]))];
 	const trace = (key: "estimate" | "lower" | "upper") =>
 		kept.flatMap((point, at): Point[] => {
 			const levels = [hasSteps ? kept[at - 1]?.[key] : null, point[key]];

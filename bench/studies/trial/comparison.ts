@@ -66,6 +66,8 @@ function quantitiesOf(analysis: AnalysisAnswer): Quantity[] {
 			return [...ofFit(analysis), ["events", analysis.events], ["concordance", analysis.concordance]];
 		case "propensity":
 			return ofFit(analysis);
+		default:
+			throw new AlthingError("bench.wrong_result", "The trial has no analysis of this kind.");
 	}
 }
 

@@ -74,13 +74,15 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 
 /** All models share an item, because they share most of what they reveal. */
 function familyOf({ kind }: AnalysisSpec): keyof typeof HEADLINES {
+	if (kind === "cumulative_incidence") return "kaplan_meier";
 	return kind === "table_one" || kind === "kaplan_meier" ? kind : "model";
 }
 
 /** Each admits the worst of its details, because a paper's methods quote only these. */
 const HEADLINES = {
 	table_one: () => "for Table 1, counts, means, variances, and the values at and near the quartiles",
-	kaplan_meier: () => "for the survival curves, every record's time on the grid, event status and group",
+	kaplan_meier: (members: readonly Numbered[]) =>
+		`for the survival curves, every record's time on the grid, event status and group${members.some(([, { weights }]) => weights !== undefined) ? ", and usually its weight" : ""}`,
 	model: (members: readonly Numbered[]) => {
 		const models = members.map(([, spec]) => spec as AnalysisSpec & { formula: string; baseline?: string });
 		return [

@@ -13,6 +13,7 @@ import { gap } from "./marks.ts";
 const ANALYSES: ReadonlyMap<string, string> = new Map([
 	["table_one", "characteristics of the cohort"],
 	["kaplan_meier", "Kaplan-Meier curves"],
+	["cumulative_incidence", "cumulative incidence curves"],
 	["cox", "Cox model"],
 	["glm", "generalized linear model"],
 ]);

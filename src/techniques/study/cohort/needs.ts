@@ -9,13 +9,6 @@ export function valueIn(column: string): Need {
 	return { subject: column, columns: [column], cause: "not_finite", values: (table) => table.values(column) };
 }
 
-/** A survival time must be finite, and as recorded it must not be negative. */
-export function timeIn(need: Need): Need[] {
-	const values: Need["values"] = (table) =>
-		need.values({ ...table, values: table.codes }).map((time) => (time < 0 ? Number.NaN : 0));
-	return [need, { subject: need.subject, columns: [], cause: "negative", values }];
-}
-
 export function levelIn({ name, values }: Grouping): Need {
 	return { subject: name, columns: [name], cause: "not_a_level", values, isGrouping: true };
 }
@@ -44,7 +37,7 @@ export function needsOf(design: Design, setting: StudySetting, statedOffset?: st
 		values,
 	});
 	return [
-		...(time ? timeIn(finite(time)) : []),
+		...(time ? [...time.faults.needs, finite(time)] : []),
 		...(start ? [{ ...finite(start), cause: "bad_start" } as const] : []),
 		{ ...finite(response), ...(response.levels && { cause: "not_a_level" }) },
 		...[...variables, ...strata].map((one) =>

@@ -16,7 +16,7 @@ export interface StudyAnswer {
 	readonly warnings?: readonly AnswerWarning[];
 }
 
-export type AnalysisResult = TableOne | GlmFit | CoxFit | KaplanMeier | Propensity;
+export type AnalysisResult = TableOne | GlmFit | CoxFit | KaplanMeier | CumulativeIncidence | Propensity;
 export type AnalysisAnswer = (AnalysisResult | Refusal) & { readonly name?: string };
 
 /** An analysis that a disclosure guard stopped, or that has no finite estimate. */
@@ -112,40 +112,64 @@ export interface CoxFit extends Fit {
 	readonly events: number;
 	/** The level of the event column that counts as an event. */
 	readonly eventLevel?: string;
+	/** The number of intervals that the study chose for a common baseline. The fit is then approximate. */
+	readonly intervals?: number;
 	/** Harrell's C, over pairs within a stratum. A common baseline has none. */
 	readonly concordance?: number;
 	readonly tests?: readonly HypothesisTest[];
 	readonly proportionalHazards?: ProportionalHazards;
 }
 
-export interface SurvivalPoint extends Estimate {
+export interface TimedEstimate extends Estimate {
 	readonly time: number;
-	/** The number at risk just before `time`. */
+}
+
+export interface SurvivalPoint extends TimedEstimate {
+	/** The number at risk just before `time`. Like the other counts, it is not weighted. */
 	readonly atRisk: number;
 	readonly events: number;
 	readonly censored: number;
 }
 
-export interface SurvivalCurve {
+export interface Curve {
 	/** A level of `by`, or `all`. */
 	readonly group: string;
 	readonly records: number;
 	readonly events: number;
 	readonly points: readonly SurvivalPoint[];
+	/** One for each of the key `times`. It is null after the group's follow-up has ended. */
+	readonly atTimes?: readonly TimedEstimate[];
+}
+
+export interface SurvivalCurve extends Curve {
 	readonly median: Estimate;
 }
 
-export interface KaplanMeier extends Counted {
-	readonly kind: "kaplan_meier";
+export interface CurveAnalysis extends Counted {
 	readonly time: string;
 	readonly event: string;
-	/** The level of the event column that counts as an event. */
-	readonly eventLevel?: string;
 	readonly by?: string;
 	/** The width of the grid's intervals, in the unit of `time`. */
 	readonly step: number;
+}
+
+export interface KaplanMeier extends CurveAnalysis {
+	readonly kind: "kaplan_meier";
+	/** The level of the event column that counts as an event. */
+	readonly eventLevel?: string;
 	readonly curves: readonly SurvivalCurve[];
 	readonly logRank?: HypothesisTest;
+}
+
+export interface CumulativeIncidence extends CurveAnalysis {
+	readonly kind: "cumulative_incidence";
+	readonly censoredLevel: string;
+	/** One for each other level of the event column. Its curves count only its own events, and `test` is Gray's. */
+	readonly causes: readonly {
+		readonly cause: string;
+		readonly curves: readonly Curve[];
+		readonly test?: HypothesisTest;
+	}[];
 }
 
 /** A numeric column within one group. All values are null if the group is hidden. */

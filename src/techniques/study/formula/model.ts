@@ -109,7 +109,8 @@ function totalOf(offsets: readonly Syntax[], setting: StudySetting): Model["offs
 	return { name: offsets.map(textOf).join(" + "), bounds, values, expression };
 }
 
-function weightsOf(name: string, setting: StudySetting): Computed<Quantity> {
+/** @throws AlthingError `job.invalid` if the column cannot hold weights */
+export function weightsOf(name: string, setting: StudySetting): Computed<Quantity> {
 	const column = columnOf(setting, name);
 	const numeric = column.kind === "category" || column.kind === "date" ? undefined : numericColumn(column);
 	if (numeric === undefined || numeric.bounds[0] < 0)

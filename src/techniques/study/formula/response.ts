@@ -1,17 +1,18 @@
 /** Compiles the left side of a formula: a number, a value with two levels, or `Surv()`. */
 import type { StudySetting } from "../contract/table.ts";
+import { followUpOf } from "../survival/followUp.ts";
 import { binaryOf, type Grouping } from "./columns.ts";
 import { columnAt, type Numeric, numericOf } from "./numbers.ts";
 import { argumentsOf, invalid, isCall, located, type Syntax, textOf } from "./syntax.ts";
-import type { DesignOptions, Response } from "./types.ts";
-import { FACTOR_FUNCTIONS, factorOf } from "./variables.ts";
+import type { Design, DesignOptions, Response } from "./types.ts";
+import { columnsIn, FACTOR_FUNCTIONS, factorOf } from "./variables.ts";
 
 /** A public description, with the way to compute it. */
 export type Computed<Described> = Described & Pick<Numeric, "values">;
 
 export interface Outcome {
 	readonly response: Computed<Response>;
-	readonly time?: Computed<Response>;
+	readonly time?: Computed<NonNullable<Design["time"]>>;
 	readonly start?: Computed<Response>;
 }
 
@@ -24,8 +25,14 @@ export function outcomeOf(node: Syntax, setting: StudySetting, { survival, binar
 
 	const parameters = hasStart(node) ? ["time", "time2", "event"] : ["time", "event"];
 	const [event, stop, start] = argumentsOf(node, parameters, SURV_USAGE).reverse();
-	const time = timeOf(stop!, setting);
-	return { response: eventOf(event!, setting), time, ...(start && { start: startOf(start, time, setting) }) };
+	const [stated, response] = [timeOf(stop!, setting), eventOf(event!, setting)];
+	const followUp = followUpOf({ ...stated, columns: columnsIn(stop!, setting) }, response.values, setting);
+	const time = { ...stated, values: followUp.time, faults: followUp.faults };
+	return {
+		response: { ...response, values: followUp.event },
+		time,
+		...(start && { start: startOf(start, time, setting) }),
+	};
 }
 
 /** Whether a response is `Surv(start, stop, event)`. */

@@ -2,6 +2,7 @@
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyTable } from "../contract/table.ts";
+import type { TimeFaults } from "../survival/followUp.ts";
 
 /** The least and the greatest possible value. Either may be infinite, as for `log(x)` if x can be 0. */
 export type Bounds = readonly [number, number];
@@ -58,7 +59,7 @@ export interface Design {
 	/** In a survival design, the event. */
 	readonly response: Response;
 	/** Present in a survival design. */
-	readonly time?: Quantity;
+	readonly time?: Quantity & { readonly faults: TimeFaults };
 	/** Present with `Surv(start, stop, event)`, whose `stop` is `time`. */
 	readonly start?: Quantity;
 	readonly offset?: Quantity & { readonly expression: Expression };

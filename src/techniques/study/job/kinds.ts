@@ -2,6 +2,7 @@
 import { type KindWithCohort, withCohort } from "../cohort/withCohort.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import { coxKind } from "../kinds/coxKind.ts";
+import { cumulativeIncidenceKind } from "../kinds/cumulativeIncidenceKind.ts";
 import { glmKind } from "../kinds/glmKind.ts";
 import { kaplanMeierKind } from "../kinds/kaplanMeierKind.ts";
 import { propensityKind } from "../kinds/propensityKind.ts";
@@ -10,6 +11,7 @@ import { withTerms } from "../terms/withTerms.ts";
 
 const PLAIN_KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
 	cox: coxKind,
+	cumulative_incidence: cumulativeIncidenceKind,
 	glm: glmKind,
 	kaplan_meier: kaplanMeierKind,
 	propensity: propensityKind,

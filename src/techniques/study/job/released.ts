@@ -19,6 +19,7 @@ const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy"
 export function isReleased(job: StudyJob): boolean {
 	return (
 		hasOnly(job, RELEASED_JOB_KEYS) &&
+		!(job.privacy.mechanism === "none" && job.analyses.some(choosesIntervals)) &&
 		job.analyses.every((spec) => {
 			if ("by" in spec && spec.by === SITE) return false;
 			const keys = RELEASED_KEYS.get(spec.kind);
@@ -37,6 +38,17 @@ function hasReleasedFormula(spec: object): boolean {
 		if (hasCode(error, "job.invalid")) return true;
 		throw error;
 	}
+}
+
+function choosesIntervals({
+	baseline,
+	step,
+}: {
+	kind: string;
+	baseline?: string;
+	step?: number | undefined;
+}): boolean {
+	return baseline === "common" && step === undefined;
 }
 
 function hasOnly(object: object, keys: readonly string[]): boolean {

@@ -9,7 +9,7 @@ import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { exactCox } from "../survival/cox.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
 import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
-import { guardsReveal } from "./fitDisclosures.ts";
+import { guardsReveal, usesSite } from "./fitDisclosures.ts";
 
 export const coxKind: AnalysisKind<CoxSpec, CoxFit> = {
 	keys: coxKeys,
@@ -29,6 +29,7 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 	return [
 		...guardsReveal(spec, setting),
 		`the numbers of events and of persons with one${weighted}`,
+		...(setting.isRevised ? ["the numbers of times that are negative or above their bound"] : []),
 		"at every step of the fit, how well it fits (the log partial likelihood) and weighted sums of the terms and of the products of any two terms, which reveal more than the coefficients do",
 		"with robust errors, the same products of the records' or persons' residuals",
 		"possibly the values of a single record that dominates these sums, such as an extreme outlier",
@@ -38,10 +39,12 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 				]
 			: []),
 		...(baseline === "common"
-			? [
-					`for each stratum and interval of ${step}, the numbers of events, of censorings and of their persons (even small ones that stop the fit) and the events' weight, and the number of times off that grid`,
-					`at every step, the risk-weighted sum of every term over each interval's events and over its censorings (each has at least ${setting.smallestCell} records or persons, but the sums can single out one with a rare level and reveal its values)`,
-				]
+			? step === undefined
+				? adaptiveReveals(spec, setting)
+				: [
+						`for each stratum and interval of ${step}, the numbers of events, of censorings and of their persons (even small ones that stop the fit) and the events' weight, and the number of times off that grid`,
+						`at every step, the risk-weighted sum of every term over each interval's events and over its censorings (each has at least ${setting.smallestCell} records or persons, but the sums can single out one with a rare level and reveal its values)`,
+					]
 			: [
 					"the number of pairs of records whose order of events is known, and of those that the model orders correctly",
 					"how many participants stream their records, in which case the numbers of pairs cover only the others, possibly one organization",
@@ -49,5 +52,19 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 					"the totals of one organization, if no other has events",
 					"possibly single records' values, if few records, or few with some level, are at risk at an event of their own organization and stratum (only those enter the fit, while the guards count all records), or if an organization has very few records or events and the others subtract their parts",
 				]),
+	];
+}
+
+/** The sums of survival/adaptiveBaseline.ts. */
+function adaptiveReveals({ formula }: CoxSpec, { smallestCell }: StudySetting): string[] {
+	return [
+		`to choose the intervals, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum each bin's events and the numbers at risk at its ends (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly)`,
+		"for each interval, the events' weight and the number of persons with one, even a small number that makes the intervals longer or stops the fit",
+		`at every step, the risk-weighted sum of every term over those at risk in each interval (at least ${smallestCell} records or persons have an event in it, or are at risk in a stratum's only interval, but the sums can single out one with a rare level and reveal its values)`,
+		...(usesSite(formula)
+			? [
+					"because of site(), each organization's own numbers of records and of events, its totals of every term and its summed risks in each interval, which can be one record's, and how many organizations fail a disclosure guard on each term",
+				]
+			: []),
 	];
 }

@@ -1,29 +1,33 @@
 /** The analysis `kaplan_meier`. */
-import { levelIn, valueIn } from "../cohort/needs.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
-import { binaryOf, columnOf, groupsBy } from "../formula/columns.ts";
+import type { StudySetting } from "../contract/table.ts";
 import { foreseeKaplanMeier, privateKaplanMeier } from "../privateSurvival/privateKaplanMeier.ts";
 import { exactKaplanMeier } from "../survival/kaplanMeier.ts";
-import { type KaplanMeierSpec, kaplanMeierKeys } from "../survival/survivalKeys.ts";
+import { type CurveKeys, type KaplanMeierSpec, kaplanMeierKeys } from "../survival/survivalKeys.ts";
 import { survivalRecordsOf } from "../survival/survivalRecords.ts";
 
 export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	keys: kaplanMeierKeys,
 	budgetWeight: 1,
 	columns: (spec, setting) => survivalRecordsOf(spec, setting).columns,
-	needs: ({ time, event, by }, setting) => [
-		valueIn(columnOf(setting, time).name),
-		{ ...levelIn(binaryOf(columnOf(setting, event))), isGrouping: false },
-		...(by === undefined ? [] : [levelIn(groupsBy(setting, by))]),
-	],
+	needs: (spec, setting) => survivalRecordsOf(spec, setting).needs,
 	exact: exactKaplanMeier,
 	private: privateKaplanMeier,
 	foresee: foreseeKaplanMeier,
-	reveals,
+	reveals: (spec, setting) =>
+		curvesReveal(spec, setting, `whether it ended in ${spec.event} or was censored`),
 };
 
-function reveals({ time, event, by, step, horizon }: KaplanMeierSpec): string[] {
+/**
+ * The sums of survival/exits.ts.
+ * @param status what they reveal about how a record ended
+ */
+export function curvesReveal(
+	{ time, by, step, horizon, weights }: CurveKeys,
+	{ isRevised }: StudySetting,
+	status: string,
+): string[] {
 	const group = by === undefined ? "" : ` and its group of ${by}`;
 	const until = horizon === undefined ? "" : ` up to ${horizon}`;
 	const resolution =
@@ -32,7 +36,13 @@ function reveals({ time, event, by, step, horizon }: KaplanMeierSpec): string[] 
 			: `rounded up to a multiple of ${step} (a coarser step reveals less)`;
 	return [
 		`the number of records or persons${by === undefined ? "" : ` in each group of ${by}`}, even if it is so small that the curves are refused`,
-		`for every single record, its ${time}${until}, ${resolution}, whether it ended in ${event} or was censored${group} (anyone who knows a person's ${time} may learn the rest)`,
-		"the numbers of persons, of incomplete records, of times off the grid and of values outside each column's bounds",
+		`for every single record, its ${time}${until}, ${resolution}, ${status}${group} (anyone who knows a person's ${time} may learn the rest)`,
+		...(weights === undefined
+			? []
+			: [
+					"the mean and the variance of each group's weights, even if they are so uneven that the curves are refused",
+					"the sum of the weights, and of their squares, over the records with the same time, status and group. Where these are one or two, as is usual, that is each one's weight, and a propensity weight can give away the values that it was computed from",
+				]),
+		`the numbers of persons, of incomplete records, of times off the grid${isRevised ? ", of negative times" : ""} and of values outside each column's bounds`,
 	];
 }

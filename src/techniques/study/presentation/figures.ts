@@ -2,15 +2,15 @@
 import { BALANCE_THRESHOLD, balancePlots } from "../../../charts/balancePlot.ts";
 import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
-import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import type { Answered } from "../../../jobs/results/reporting.ts";
-import type { AnalysisAnswer, KaplanMeier, Propensity, StudyAnswer } from "../contract/answer.ts";
+import type { AnalysisAnswer, Propensity, StudyAnswer } from "../contract/answer.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { type Context, contextsOf, labelOf, withUnit } from "./context.ts";
+import { type Context, contextsOf } from "./context.ts";
 import { effectName, effectText, INTERCEPT, noInterceptNote, referenceText } from "./fitSection.ts";
 import { flowFigures } from "./flowSection.ts";
-import { pStatement, pText, timeText } from "./numbers.ts";
-import { atRiskTexts, groupLabel, lastTime, riskTimes } from "./survivalSection.ts";
+import { incidenceFigures } from "./incidenceSection.ts";
+import { pText } from "./numbers.ts";
+import { survivalFigures } from "./survivalSection.ts";
 import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts";
 
 export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered): Figure[] {
@@ -27,7 +27,8 @@ export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered
 
 function figuresOf(answer: AnalysisAnswer, context: Context): Figure[] {
 	if ("refused" in answer || answer.kind === "table_one") return [];
-	if (answer.kind === "kaplan_meier") return curveFigures(answer, context);
+	if (answer.kind === "kaplan_meier") return survivalFigures(answer, context);
+	if (answer.kind === "cumulative_incidence") return incidenceFigures(answer, context);
 	return answer.kind === "propensity" ? balanceFigures(answer, context) : forestFigures(answer, context);
 }
 
@@ -55,33 +56,6 @@ function forestRow(row: TermRow, fit: AnyFit): ForestRow {
 		effectText: effectText(row.coefficient),
 		pText: pText(pValue),
 	};
-}
-
-function curveFigures(result: KaplanMeier, context: Context): Figure[] {
-	const times = riskTimes(result, context);
-	const { logRank, by, curves } = result;
-	const pages = survivalPlots({
-		timeTitle: withUnit(result.time, context),
-		lastTime: lastTime(result),
-		ticks: times.map((value) => ({ value, label: timeText(value) })),
-		curves: curves.map((curve) => ({
-			label: groupLabel(result, curve),
-			points: curve.points,
-			atRisk: atRiskTexts(curve, times, context),
-		})),
-		hasSteps: !context.isPrivate,
-		note:
-			logRank &&
-			`Log-rank ${pStatement(logRank.pValue)}${curves.length > 2 ? ` (all ${curves.length} groups)` : ""}`,
-	});
-	const caption = context.isPrivate
-		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
-		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
-	return pagedFigures(
-		`Kaplan-Meier estimates${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,
-		caption,
-		pages,
-	);
 }
 
 function balanceFigures(fit: Propensity, context: Context): Figure[] {

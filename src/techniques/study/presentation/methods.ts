@@ -4,21 +4,15 @@ import { derivationFacts } from "../../../data/derivation/derivationText.ts";
 import type { Disclosure } from "../../../jobs/disclosure.ts";
 import { dataSentences, listText } from "../../../jobs/results/methods.ts";
 import { PAIR } from "../../../jobs/smallSums.ts";
-import type {
-	AnalysisAnswer,
-	AnalysisResult,
-	CoxFit,
-	KaplanMeier,
-	StudyAnswer,
-	TableOne,
-} from "../contract/answer.ts";
+import type { AnalysisAnswer, AnalysisResult, CoxFit, StudyAnswer, TableOne } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, countsText } from "./context.ts";
 import { ERRORS } from "./fitSection.ts";
 import { selectionText } from "./flowSection.ts";
-import { timeText } from "./numbers.ts";
+import { incidenceMethod } from "./incidenceSection.ts";
 import { revealedParagraph } from "./revealed.ts";
+import { survivalMethod } from "./survivalSection.ts";
 import { testsUsed } from "./tableOneSection.ts";
 import type { AnyFit } from "./termRows.ts";
 
@@ -70,7 +64,9 @@ function methodText(result: AnalysisResult, context: Context): string {
 		case "table_one":
 			return tableText(result, context);
 		case "kaplan_meier":
-			return curvesText(result, context);
+			return survivalMethod(result, context);
+		case "cumulative_incidence":
+			return incidenceMethod(result, context);
 		case "cox":
 			return `fitted ${coxText(result, context)}${fitText(result, context)}`;
 		case "glm": {
@@ -89,16 +85,11 @@ function tableText(table: TableOne, context: Context): string {
 	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${table.by}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (test.startsWith("Welch") ? test : `the ${test}`))])}`;
 }
 
-function curvesText({ time, by, step, logRank }: KaplanMeier, context: Context): string {
-	const bands = context.isPrivate ? "pointwise bands" : "pointwise log-log bands from Greenwood's variance";
-	// A private curve divides a censored record between the ends of its interval.
-	const grid = context.isPrivate ? "from counts in intervals of" : "on times rounded up to multiples of";
-	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${grid} ${timeText(step)}${horizonText(context)}${logRank ? ", and compared them by the log-rank test" : ""}`;
-}
-
-function coxText({ method, formula }: CoxFit, context: Context): string {
+function coxText({ method, formula, intervals }: CoxFit, context: Context): string {
 	if (method === "piecewise_exponential")
 		return `the proportional hazards model ${formula} with one piecewise Weibull baseline for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
+	if (intervals !== undefined)
+		return `the Cox model ${formula}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval`;
 	const baseline =
 		method === "stratified"
 			? "stratified by organization"

@@ -13,6 +13,7 @@ import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
 import { flowTables, selectionSentences } from "./flowSection.ts";
+import { incidenceSection } from "./incidenceSection.ts";
 import { studyMethods } from "./methods.ts";
 import { survivalSection } from "./survivalSection.ts";
 import { tableOneSection } from "./tableOneSection.ts";
@@ -22,6 +23,7 @@ const TITLES: Record<AnalysisResult["kind"], string> = {
 	table_one: "Table 1",
 	glm: "Regression",
 	kaplan_meier: "Kaplan-Meier curves",
+	cumulative_incidence: "Cumulative incidence",
 	cox: "Proportional hazards regression",
 	propensity: "Propensity weights",
 };
@@ -96,6 +98,7 @@ function sectionOf(answer: AnalysisAnswer, at: number, context: Context): Result
 }
 
 function bodyOf(result: AnalysisResult, context: Context): SectionBody {
+	if (result.kind === "cumulative_incidence") return incidenceSection(result, context);
 	if (result.kind === "table_one") return tableOneSection(result, context);
 	return result.kind === "kaplan_meier" ? survivalSection(result, context) : fitSection(result, context);
 }

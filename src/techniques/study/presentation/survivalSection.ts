@@ -1,19 +1,33 @@
-/** The tables of Kaplan-Meier curves: medians, numbers at risk and survival at round times. */
+/** The tables, figures and method of Kaplan-Meier curves, and what cumulative incidences share with them. */
+import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { numberTicks } from "../../../charts/scales.ts";
+import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
-import type { Estimate, KaplanMeier, SurvivalCurve } from "../contract/answer.ts";
-import { type Context, type SectionBody, withUnit } from "./context.ts";
-import { countText, decimalsOf, fixed, NO_VALUE, percentText, testText, timeText } from "./numbers.ts";
+import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
+import { estimateAt } from "../survival/chosenTimes.ts";
+import { type Context, groupText, labelOf, type SectionBody, withUnit } from "./context.ts";
+import {
+	countText,
+	decimalsOf,
+	fixed,
+	NO_VALUE,
+	percentText,
+	pStatement,
+	testText,
+	timeText,
+} from "./numbers.ts";
 
 const MAX_RISK_STEPS = 8;
 const NOT_REACHED = "NR";
 
-export function lastTime({ curves }: KaplanMeier): number {
+export type Curves = CurveAnalysis & { readonly curves: readonly Curve[] };
+
+function lastTime({ curves }: Curves): number {
 	return Math.max(0, ...curves.map(({ points }) => points.at(-1)?.time ?? 0));
 }
 
 /** Returns the times of the risk table, from 0. They are on the grid, because nothing is known between its times. */
-export function riskTimes(result: KaplanMeier, { isPrivate }: Context): number[] {
+function riskTimes(result: Curves, { isPrivate }: Context): number[] {
 	const last = lastTime(result);
 	if (last === 0) return [0];
 	if (!isPrivate) return gridTicks(last, result.step);
@@ -36,11 +50,7 @@ function gridTicks(last: number, step: number): number[] {
  * Returns the number at risk at each time. A noisy point counts those who entered the interval that it ends, and a noisy
  * curve stops before all have left.
  */
-export function atRiskTexts(
-	{ points }: SurvivalCurve,
-	times: readonly number[],
-	{ isPrivate }: Context,
-): string[] {
+function atRiskTexts({ points }: Curve, times: readonly number[], { isPrivate }: Context): string[] {
 	return times.map((time) => {
 		const next = points.find((point) =>
 			isPrivate && time > 0 ? point.time > time : point.time >= time * (1 - 1e-12),
@@ -50,51 +60,68 @@ export function atRiskTexts(
 	});
 }
 
-export function groupLabel({ by }: KaplanMeier, { group }: SurvivalCurve): string {
-	return by === undefined ? "All records" : `${by}: ${group}`;
+export function groupLabel({ by }: Curves, { group }: Curve, context: Context): string {
+	return by === undefined ? "All records" : groupText(by, group, context);
+}
+
+/** Returns tables with a row for each chosen time, or else for round times. */
+export function timeTables(result: Curves, context: Context) {
+	const chosen = result.curves[0]?.atTimes?.map(({ time }) => time);
+	const times = chosen ? [0, ...chosen] : riskTimes(result, context);
+	const byTime = (title: string, at: readonly number[], cells: (curve: Curve) => string[]): PrintedTable => {
+		const columns = result.curves.map(cells);
+		return {
+			title,
+			columns: [
+				withUnit(result.time, context),
+				...result.curves.map((curve) => groupLabel(result, curve, context)),
+			],
+			rows: at.map((one, row) => [timeText(one), ...columns.map((column) => column[row]!)]),
+		};
+	};
+	const later = times.slice(1);
+	return {
+		atRisk: byTime("Numbers at risk", times, (curve) => atRiskTexts(curve, times, context)),
+		estimates: (title: string, initial: 0 | 1) =>
+			byTime(title, later, (curve) =>
+				later.map((time) => percentWithInterval(estimateAt(curve, time, initial))),
+			),
+	};
+}
+
+export function weightNotes({ spec: { weights } }: Context): string[] {
+	return weights === undefined
+		? []
+		: [`Estimates are weighted by ${weights}. The numbers of records, of events and at risk are not.`];
 }
 
 export function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 	const { curves, logRank, eventLevel, event } = result;
 	const time = withUnit(result.time, context);
-	const times = riskTimes(result, context);
-	const byTime = (
-		title: string,
-		at: readonly number[],
-		cells: (curve: SurvivalCurve) => string[],
-	): PrintedTable => {
-		const columns = curves.map(cells);
-		return {
-			title,
-			columns: [time, ...curves.map((curve) => groupLabel(result, curve))],
-			rows: at.map((one, row) => [timeText(one), ...columns.map((column) => column[row]!)]),
-		};
-	};
+	const { atRisk, estimates } = timeTables(result, context);
 	const medians: PrintedTable = {
 		title: "Median time to the event",
 		columns: ["Group", "Records", "Events", `Median ${time} (95% CI)`],
 		rows: curves.map((curve) => [
-			groupLabel(result, curve),
+			groupLabel(result, curve, context),
 			countText(curve.records),
 			countText(curve.events),
 			curve.points.length === 0 ? NO_VALUE : medianText(curve.median, context.isPrivate),
 		]),
 	};
-	const later = times.slice(1);
 	return {
 		summary: [
 			`Time: ${time}. Event: ${event}${eventLevel === undefined ? "" : ` is "${eventLevel}"`}.`,
 			...(logRank
-				? [`${capitalized(logRank.name.replace(/^log-rank$/, "$& test"))}: ${testText(logRank)}.`]
+				? [`${capitalized(logRank.name.replace(/log-rank$/, "$& test"))}: ${testText(logRank)}.`]
 				: []),
 		],
-		tables: [
-			medians,
-			byTime("Numbers at risk", times, (curve) => atRiskTexts(curve, times, context)),
-			byTime("Survival in percent (95% CI)", later, (curve) => later.map((one) => survivalText(curve, one))),
-		].filter(({ rows }) => rows.length > 0),
+		tables: [medians, atRisk, estimates("Survival in percent (95% CI)", 1)].filter(
+			({ rows }) => rows.length > 0,
+		),
 		notes: [
 			`${NOT_REACHED}: not reached. ${NO_VALUE}: ${context.isPrivate ? "the noise hides the number at risk, or the grid has ended" : "follow-up has ended"}.`,
+			...weightNotes(context),
 		],
 	};
 }
@@ -106,15 +133,67 @@ function medianText({ estimate, lower, upper }: Estimate, isPrivate: boolean): s
 	return `${text(estimate)} (${text(lower)} to ${text(upper)})`;
 }
 
-function survivalText({ points }: SurvivalCurve, time: number): string {
-	const last = points.at(-1);
-	if (last === undefined || (last.time < time * (1 - 1e-12) && last.estimate !== 0)) return NO_VALUE;
-	const point = points.findLast((one) => one.time <= time * (1 + 1e-12)) ?? {
-		estimate: 1,
-		lower: 1,
-		upper: 1,
-	};
-	const interval =
-		point.lower === null ? "" : ` (${percentText(point.lower)} to ${percentText(point.upper)})`;
-	return percentText(point.estimate) + interval;
+function percentWithInterval({ estimate, lower, upper }: Estimate): string {
+	return percentText(estimate) + (lower === null ? "" : ` (${percentText(lower)} to ${percentText(upper)})`);
+}
+
+export function survivalFigures(result: KaplanMeier, context: Context): Figure[] {
+	const { logRank } = result;
+	const [title, test] =
+		context.spec.weights === undefined
+			? ["Kaplan-Meier estimates", "Log-rank"]
+			: ["Weighted Kaplan-Meier estimates", "Weighted log-rank"];
+	return curveFigures(result, context, { title, test: logRank && `${test} ${pStatement(logRank.pValue)}` });
+}
+
+export function curveFigures(
+	result: Curves,
+	context: Context,
+	{ title, test, isIncidence }: { title: string; test: string | undefined; isIncidence?: boolean },
+): Figure[] {
+	const times = riskTimes(result, context);
+	const { by, curves } = result;
+	const pages = survivalPlots({
+		timeTitle: withUnit(result.time, context),
+		lastTime: lastTime(result),
+		ticks: times.map((value) => ({ value, label: timeText(value) })),
+		curves: curves.map((curve) => ({
+			label: groupLabel(result, curve, context),
+			points: curve.points,
+			atRisk: atRiskTexts(curve, times, context),
+		})),
+		hasSteps: !context.isPrivate,
+		isIncidence,
+		note: test && `${test}${curves.length > 2 ? ` (all ${curves.length} groups)` : ""}`,
+	});
+	const caption = context.isPrivate
+		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
+		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
+	return pagedFigures(
+		`${title}${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,
+		[caption, ...weightNotes(context)].join(" "),
+		pages,
+	);
+}
+
+export function survivalMethod(result: KaplanMeier, context: Context): string {
+	const { time, by, logRank } = result;
+	const isWeighted = context.spec.weights !== undefined;
+	const variance = isWeighted ? "a robust variance (the infinitesimal jackknife)" : "Greenwood's variance";
+	const bands = context.isPrivate ? "pointwise bands" : `pointwise log-log bands from ${variance}`;
+	const test = isWeighted ? "weighted log-rank test with a robust variance" : "log-rank test";
+	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${gridText(result, context)}${logRank ? `, and compared them by the ${test}` : ""}`;
+}
+
+/** States the grid, the horizon and the weights. */
+export function gridText(
+	{ step }: CurveAnalysis,
+	{ spec: { horizon, weights }, isPrivate, hasPropensityWeights }: Context,
+): string {
+	// A private curve divides a censored record between the ends of its interval.
+	const grid = isPrivate ? "from counts in intervals of" : "on times rounded up to multiples of";
+	const source = hasPropensityWeights
+		? `the propensity weights "${weights}" (treated as known)`
+		: `the weights in ${weights}`;
+	return `${grid} ${timeText(step)}${horizon === undefined ? "" : `, with follow-up censored at ${horizon}`}${weights === undefined ? "" : `, with ${source}`}`;
 }

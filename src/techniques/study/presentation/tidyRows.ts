@@ -3,6 +3,8 @@ import type { CsvValue } from "../../../csv.ts";
 import type { Answered } from "../../../jobs/results/reporting.ts";
 import type {
 	AnalysisAnswer,
+	CumulativeIncidence,
+	Curve,
 	HypothesisTest,
 	KaplanMeier,
 	LevelSummary,
@@ -69,6 +71,7 @@ function rowsOf(answer: AnalysisAnswer): Row[] {
 	if ("refused" in answer) return [{ quantity: "refused", note: answer.refused.reason }];
 	const warnings = answer.warnings.map(({ message }) => ({ quantity: "warning", note: message }));
 	const counts = fieldRows(answer, COUNTS);
+	if (answer.kind === "cumulative_incidence") return [...incidenceRows(answer), ...counts, ...warnings];
 	if (answer.kind === "table_one") return [...counts, ...tableRows(answer), ...warnings];
 	const results = answer.kind === "kaplan_meier" ? curveRows(answer) : fitRows(answer);
 	const level = answer.kind === "propensity" ? answer.groups[1]?.group : answer.eventLevel;
@@ -122,11 +125,30 @@ function fitRows(fit: AnyFit): Row[] {
 function curveRows({ curves, logRank }: KaplanMeier): Row[] {
 	return [
 		...curves.flatMap((curve) => [
-			...curve.points.map((point) => ({ quantity: "survival", group: curve.group, ...point })),
+			...pointRows(curve, "survival"),
 			{ quantity: "median", group: curve.group, ...curve.median },
 			...fieldRows(curve, COUNTS, { group: curve.group }),
 		]),
 		...testRows(logRank),
+	];
+}
+
+function incidenceRows({ causes }: CumulativeIncidence): Row[] {
+	return causes.flatMap(({ cause, curves, test }) =>
+		[
+			...curves.flatMap((curve) => [
+				...pointRows(curve, "incidence"),
+				...fieldRows(curve, COUNTS, { group: curve.group }),
+			]),
+			...testRows(test),
+		].map((row) => ({ ...row, level: cause })),
+	);
+}
+
+function pointRows({ group, points, atTimes = [] }: Curve, quantity: string): Row[] {
+	return [
+		...points.map((point) => ({ quantity, group, ...point })),
+		...atTimes.map((point) => ({ quantity: `${quantity}At`, group, ...point })),
 	];
 }
 

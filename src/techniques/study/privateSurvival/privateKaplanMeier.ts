@@ -9,6 +9,7 @@ import type { Prospect } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { CLEAR, shownIfClear, sumOf } from "../noisyCounts/estimates.ts";
 import { type Summing, sumOfRows, weightedPersons } from "../noisyCounts/rowSums.ts";
+import { checkTimes, withTimes } from "../survival/chosenTimes.ts";
 import type { GroupCounts } from "../survival/curves.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
 import { type SurvivalRecords, survivalRecordsOf } from "../survival/survivalRecords.ts";
@@ -33,6 +34,18 @@ function planOf(spec: KaplanMeierSpec, setting: StudySetting, hasPersons: boolea
 	if (records.bounds[1] <= 0)
 		throw new AlthingError("job.invalid", `The time "${spec.time}" must have a positive upper bound.`);
 	const { step, horizon } = spec;
+	if (spec.weights !== undefined)
+		throw new AlthingError(
+			"job.invalid",
+			"Weighted curves have no differentially private form. Remove `weights`, or set privacy.mechanism to none.",
+		);
+	if (spec.times !== undefined && (step === undefined || horizon === undefined))
+		throw new AlthingError(
+			"job.invalid",
+			"With differential privacy, `times` needs `step` and `horizon`, because the curves are known only on their grid. Set both, or remove `times`.",
+		);
+	checkTimes(spec, records.bounds);
+
 	const grid = step === undefined || horizon === undefined ? undefined : gridUpTo(endOf(records, spec), step);
 	const [choice, persons] = [grid === undefined ? 0.12 : 0, hasPersons ? 0.18 : 0];
 	return {
@@ -125,12 +138,12 @@ function* steps(summing: Summing, plan: Plan): Steps<NoisedSum, KaplanMeier> {
 		kind: "kaplan_meier",
 		time: spec.time,
 		event: spec.event,
-		eventLevel: records.eventLevel,
+		eventLevel: records.causes[0]!,
 		...(spec.by !== undefined && { by: spec.by }),
 		step: grid.step,
 		records: sumOf(curves.map((curve) => curve.records)),
 		dropped,
-		curves,
+		curves: curves.map((curve) => withTimes(curve, spec, 1)),
 		...(logRank && { logRank }),
 		warnings: [...warningsOf(plan, grid, noise, hidden), ...weightedPersons(summing)],
 	};

@@ -8,6 +8,7 @@ import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
+import { NO_FAULTS } from "../survival/followUp.ts";
 import type { Moments } from "./moments.ts";
 import {
 	disclosive,
@@ -66,7 +67,8 @@ const ONE: Moments = { mean: 1, spread: 0 };
 /** Returns the words of the longest sum of {@link guard}, for `maxLength`. */
 export function guardLength(design: Design, extraLength = 0): number {
 	const cells = factorPartitions(design).reduce((sum, { parts }) => sum + parts, 0);
-	return 2 + extraLength + design.columns.length + cells + 4 * (design.terms.length + 3);
+	const faults = design.time?.faults.length ?? 0;
+	return 2 + faults + extraLength + design.columns.length + cells + 4 * (design.terms.length + 3);
 }
 
 /** @throws AlthingError `study.disclosive` or `study.empty_level` */
@@ -123,11 +125,17 @@ function* count(options: GuardOptions) {
 	const { design, weights, extra } = options;
 	const factors = factorPartitions(design);
 	const partitions = [...factors, ...listOf(variablesOf(options)).map(nonzeroPartition)];
-	const lengths = [2, design.columns.length, extra?.length ?? 0, ...partitions.map(({ parts }) => parts)];
+	const faults = design.time?.faults ?? NO_FAULTS;
+	const lengths = [
+		2 + faults.length,
+		design.columns.length,
+		extra?.length ?? 0,
+		...partitions.map(({ parts }) => parts),
+	];
 	const local = (table: StudyTable) => {
 		const frame = design.frame(table, weights);
 		const pieces = [
-			[frame.rows, frame.dropped],
+			[frame.rows, frame.dropped, ...faults.local(table)],
 			design.columns.map((column) => table.outside(column)),
 			extra?.local(frame, table) ?? [],
 			...partitions.map((partition) => unitsByPart(frame, partition)),
@@ -142,14 +150,19 @@ function* count(options: GuardOptions) {
 		end += one;
 		return total.slice(end - one, end);
 	});
-	const [records = 0, dropped = 0] = head!;
+	const [records = 0, dropped = 0, ...faulty] = head!;
+	const isClamped = (column: string) =>
+		!faults.columns.includes(column) || design.terms.some(({ columns }) => columns.includes(column));
 	refuseSmallParts(options, partitions, parts);
 	const nonzero = partitions.filter((_, p) => p >= factors.length && parts[p]![0]! > 0);
 	return {
 		records,
 		dropped,
 		extra: own!,
-		warnings: outsideWarnings(design.columns.filter((_, c) => outside![c]! > 0)),
+		warnings: [
+			...faults.warnings(faulty),
+			...outsideWarnings(design.columns.filter((column, c) => outside![c]! > 0 && isClamped(column))),
+		],
 		levels: parts.slice(0, design.factors.length),
 		nonzero: new Set(nonzero.map(({ subject }) => subject)),
 	};

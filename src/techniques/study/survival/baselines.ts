@@ -18,6 +18,8 @@ export interface LocalRisks {
 
 export interface Baselines {
 	readonly warnings: readonly AnswerWarning[];
+	/** Present if the study chose intervals. */
+	readonly intervals?: number;
 	/** @param isFinal whether the point is the solution, whose risks must be precise */
 	at(point: Point, isFinal: boolean): LocalRisks | Steps<ExactSum, LocalRisks>;
 }

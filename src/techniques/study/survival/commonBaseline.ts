@@ -1,4 +1,4 @@
-/** One baseline hazard for all organizations, on intervals of time. */
+/** One baseline hazard for all organizations: its sums of risks, and its form on the grid of a `step`. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { addTerms } from "../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
@@ -56,19 +56,31 @@ export function* commonBaseline(pool: Guarded, grid: TimeGrid): Steps<ExactSum, 
 
 	const sizes = Float64Array.from(occupied.flatMap((cell) => [rows[2 * cell]!, rows[2 * cell + 1]!]));
 	const events = sizes.filter((_, group) => group % 2 === 0);
-	const span = events.map((count) => RISK_SPAN * count);
-	const weights = {
-		name: "event weights",
-		length: span.length,
-		span,
-		local: (table: StudyTable) => setsOf(table).eventWeight,
+	const eventWeight = pool.weight.spread > 0 ? yield* eventWeights(pool, setsOf, events) : events;
+	const cells: CommonCells = {
+		sizes,
+		events: events.reduce((sum, count) => sum + count),
+		organizations,
+		setsOf,
+		totals: { events, eventWeight, carry },
+		layout: { isDivisor: (group) => group % 2 === 0, pack: (sums) => sums, unpack: (sums) => sums },
 	};
-	const eventWeight = pool.weight.spread > 0 ? (yield* preciseSum(weights, organizations)).total : events;
-	const cells: CommonCells = { sizes, organizations, setsOf, totals: { events, eventWeight, carry } };
 	return {
 		warnings: roundedTimes(rounded, grid),
 		at: (point, isFinal) => commonRisks(cells, point, isFinal),
 	};
+}
+
+/** Returns the weight of each cell's events, of which it has about `sizes` at most. */
+export function* eventWeights(
+	{ organizations }: Guarded,
+	setsOf: CommonCells["setsOf"],
+	sizes: Float64Array,
+): Steps<ExactSum, Float64Array> {
+	const span = sizes.map((count) => RISK_SPAN * count);
+	const local = (table: StudyTable) => setsOf(table).eventWeight;
+	return (yield* preciseSum({ name: "event weights", length: span.length, span, local }, organizations))
+		.total;
 }
 
 /** Returns the number of rows in each group, and the number of rounded times. */
@@ -98,40 +110,49 @@ function* guardCells(
 }
 
 interface CommonCells {
-	/** The number of rows in each group. */
+	/** The number of rows in each set whose risks are added. */
 	readonly sizes: Float64Array;
+	readonly events: number;
+	/** How those sets relate to the groups of {@link CellTotals.sums}. */
+	readonly layout: {
+		/** Whether the likelihood may divide by this set's risk, which must then be precise. */
+		isDivisor(set: number): boolean;
+		pack(groups: Float64Array): Float64Array;
+		unpack(sets: Float64Array): Float64Array;
+	};
 	readonly organizations: number;
 	readonly totals: Omit<CellTotals, "sums">;
 	setsOf(table: StudyTable): RiskSets;
 }
 
-function* commonRisks(
+/** @throws AlthingError `study.overflow` if the final risks are not precise */
+export function* commonRisks(
 	cells: CommonCells,
 	{ beta, basis }: Point,
 	isFinal: boolean,
 ): Steps<ExactSum, LocalRisks> {
-	const { sizes, setsOf } = cells;
+	const { sizes, setsOf, layout } = cells;
 	const width = beta.length + 1;
 	const risksAt = (table: StudyTable) => {
 		const logRisk = predictorsOf(setsOf(table), beta).map((value) => Math.min(value, MAX_LOG_RISK));
 		return risksOf(setsOf(table), logRisk, basis);
 	};
 	// Whitened columns are about as large as 1 / sqrt(events).
-	const size = 1 / Math.sqrt(cells.totals.events.reduce((sum, count) => sum + count));
+	const size = 1 / Math.sqrt(cells.events);
 	const span = new Float64Array(sizes.length * width).map(
 		(_, at) => RISK_SPAN * sizes[Math.floor(at / width)]! * (at % width === 0 ? 1 : size),
 	);
-	const local = (table: StudyTable) => groupSums(risksAt(table));
+	const local = (table: StudyTable) => layout.pack(groupSums(risksAt(table)));
 	const sum = { name: "risk sets", length: span.length, span, local };
 	const { total, rounding } = yield* preciseSum(sum, cells.organizations);
 	const sums = total.slice();
 	for (const [group, rows] of sizes.entries()) {
 		const [risk, error] = [sums[group * width]!, rounding * span[group * width]!];
-		const isVague = group % 2 === 0 && error > MAX_ROUNDING * risk;
+		const isVague = layout.isDivisor(group) && error > MAX_ROUNDING * risk;
 		if (isFinal && (isVague || risk > MAX_MEAN_RISK * rows)) throw unevenRisks();
 		sums[group * width] = Math.max(risk, error);
 	}
-	const totals = { ...cells.totals, sums };
+	const totals = { ...cells.totals, sums: layout.unpack(sums) };
 	const add = (block: StudyTable, tally: Tally) => addTerms(tally.sums, setsOf(block).eventWeight);
 	return {
 		inMemory: (table) => [risksAt(table), totals],

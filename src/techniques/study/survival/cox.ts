@@ -20,7 +20,6 @@ import {
 import { preciseSum } from "../regression/preciseSum.ts";
 import { disclosive, unitsByPart } from "../regression/smallCounts.ts";
 import { type Baselines, type LocalRisks, ownBaselines } from "./baselines.ts";
-import { commonBaseline, commonLength } from "./commonBaseline.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
 import { localDerivatives, localSummary } from "./coxSums.ts";
@@ -36,17 +35,16 @@ const SUMMARY_VALUES = 4;
 /** @throws AlthingError as {@link coxModelOf} */
 export function exactCox(spec: CoxSpec, setting: StudySetting): ExactAnalysis<CoxFit> {
 	const model = coxModelOf(spec, setting);
-	const { design, grid } = model;
+	const { design, common } = model;
 	const p = design.terms.length;
-	const cells = (grid?.cells ?? 0) * Math.max(1, design.strata.length);
 	const testSums = spec.proportionalHazardsTest ? MAX_HAZARDS_TEST_SUMS : 0;
 	return {
-		maxSums: MAX_GUARD_SUMS + (MAX_NEWTON_SUMS + 1) * (grid ? 2 : 1) + (grid ? 2 : 0) + testSums,
+		maxSums: MAX_GUARD_SUMS + (MAX_NEWTON_SUMS + 1) * (common ? 2 : 1) + (common?.maxSums ?? 0) + testSums,
 		maxLength: Math.max(
 			guardLength(design, EXTRA_COUNTS),
 			newtonLength(p),
 			testSums && hazardsTestLength(p),
-			commonLength(cells, p),
+			common?.maxLength ?? 0,
 			2 * (SUMMARY_VALUES + packedLength(p)),
 		),
 		steps: (weights) => stepsOf(model, weights),
@@ -54,9 +52,15 @@ export function exactCox(spec: CoxSpec, setting: StudySetting): ExactAnalysis<Co
 }
 
 function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<ExactSum, CoxFit> {
-	const { spec, setting, design, grid } = model;
+	const { spec, setting, design, common } = model;
 	const local = (frame: Frame) => eventCounts(censored(frame, spec.horizon));
-	const guarded = yield* guard({ design, setting, weights, extra: { length: EXTRA_COUNTS, local } });
+	const guarded = yield* guard({
+		design,
+		setting,
+		weights,
+		perOrganization: common !== undefined && design.usesSite,
+		extra: { length: EXTRA_COUNTS, local },
+	});
 	const [events = 0, eventUnits = 0, fractions = 0] = guarded.extra;
 	if (eventUnits < setting.smallestCell)
 		throw disclosive(
@@ -68,14 +72,14 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 		return { ...frame, weight: frame.weight.map((weight) => weight / guarded.weight.mean) };
 	};
 	const pool: Guarded = { ...guarded, frameOf };
-	const baselines = grid ? yield* commonBaseline(pool, grid) : ownBaselines(pool);
+	const baselines = common ? yield* common.prepare(pool, events) : ownBaselines(pool);
 	const hasCaseWeights = weights === undefined && fractions === 0;
 	const isRobust =
 		spec.errors === undefined ? setting.hasPersons || !hasCaseWeights : spec.errors === "robust";
 	const fit: Fitting = { model, pool, baselines, events };
 	const { solution, initial } = yield* maximize(fit);
 	const summary = yield* summarize(fit, solution, initial, isRobust);
-	const result = coxResult({ ...fit, solution, summary, hasCaseWeights, warnings: baselines.warnings });
+	const result = coxResult({ ...fit, solution, summary, hasCaseWeights });
 	if (!spec.proportionalHazardsTest) return result;
 
 	const transform = spec.proportionalHazardsTest === "log" ? "log" : "identity";
@@ -145,18 +149,18 @@ function* maximize(fit: Fitting): Steps<ExactSum, { solution: Solution; initial:
 }
 
 /** Explains Newton's refusals by the strata and the order of events, and returns other errors as they are. */
-function inCoxTerms(error: unknown, { grid, design }: CoxModel): unknown {
+function inCoxTerms(error: unknown, { common, design }: CoxModel): unknown {
 	if (!hasCode(error, "study.collinear") && !hasCode(error, "study.separation")) return error;
 	const terms = error.facts.terms as readonly string[];
 	const names = terms.map((term) => `"${term}"`).join(", ");
-	const strata = [...(grid ? [] : ["organization"]), ...(design.strata.length > 0 ? ["stratum"] : [])];
+	const strata = [...(common ? [] : ["organization"]), ...(design.strata.length > 0 ? ["stratum"] : [])];
 	const where = `among the records at risk${strata.length > 0 ? ` within each ${strata.join(" and ")}` : ""}`;
 	const message =
 		error.code === "study.separation"
 			? `There is no finite estimate for ${names}: the partial likelihood keeps rising, as when a level has no events. Merge levels, remove the term, or set a larger \`ridge\`.`
 			: terms.length > 1
 				? `The terms ${names} are collinear ${where}. Remove one of them from the formula, or set \`ridge\`.`
-				: `The term ${names} is constant ${where}, so the baseline hazard absorbs it. Remove it${grid ? "" : ", or use `baseline: common` to compare organizations"}.`;
+				: `The term ${names} is constant ${where}, so the baseline hazard absorbs it. Remove it${common ? "" : ", or use `baseline: common` to compare organizations"}.`;
 	return new AlthingError(error.code, message, error.facts);
 }
 
@@ -169,7 +173,7 @@ function* summarize(
 	const { model, pool, events } = fit;
 	const final = yield* risksAt(fit, solution, true);
 	// Pairs across organizations cannot be compared, and a common baseline's concordance would need them.
-	const hasConcordance = model.grid === undefined;
+	const hasConcordance = model.common === undefined;
 	const values = localSummary({
 		pool,
 		events,

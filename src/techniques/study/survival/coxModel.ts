@@ -1,22 +1,37 @@
 /** What the keys of an exact Cox model mean under the public schema, and which combinations are refused. */
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { findColumn } from "../formula/columns.ts";
+import { findColumn, SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import type { Design } from "../formula/types.ts";
+import type { Guarded } from "../regression/guards.ts";
+import { adaptiveBaseline, adaptiveLength } from "./adaptiveBaseline.ts";
+import type { Baselines } from "./baselines.ts";
+import { commonBaseline, commonLength } from "./commonBaseline.ts";
+import { MAX_INTERVAL_SUMS } from "./intervals.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
-import { checkHorizon, type TimeGrid, timeGridOf } from "./timeGrid.ts";
+import { checkHorizon, timeGridOf } from "./timeGrid.ts";
 
-/** The limits of a common baseline, over all strata: its cells, and its cells × (terms + 1). */
+/** The limits of a common baseline with `step`, over all strata: its cells, and its cells × (terms + 1). */
 const MAX_CELLS = 2000;
 const MAX_CELL_VALUES = 30_000;
+/** The limit without `step`. */
+const MAX_COMMON_STRATA = 100;
+
+interface CommonBaseline {
+	/** The limits of its sums before the first step of the fit, and the words of its longest sum. */
+	readonly maxSums: number;
+	readonly maxLength: number;
+	prepare(pool: Guarded, events: number): Steps<ExactSum, Baselines>;
+}
 
 export interface CoxModel {
 	readonly spec: CoxSpec;
 	readonly setting: StudySetting;
 	readonly design: Design;
 	/** Present if the baseline is common. */
-	readonly grid: TimeGrid | undefined;
+	readonly common: CommonBaseline | undefined;
 }
 
 /** @throws AlthingError `job.invalid` for a bad formula */
@@ -34,31 +49,59 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 	const design = coxDesignOf(spec, setting);
 	if (design.terms.length === 0)
 		throw invalid("A Cox model needs a term besides strata and offsets. For curves alone, use kaplan_meier.");
-	if (design.factors.some(({ name }) => name === "site()") || (design.usesSite && spec.baseline === "common"))
+	const hasSiteTerm = design.factors.some(({ name }) => name === SITE);
+	if (spec.baseline === "common" ? design.usesSite && spec.step !== undefined : hasSiteTerm)
 		throw invalid(
-			"A Cox model cannot use site() in this way. Remove it: with `baseline: per_site`, the default, each organization has its own baseline hazard.",
+			"site() as a term needs `baseline: common` without `step`. With `baseline: per_site`, the default, each organization's own baseline hazard absorbs it.",
 		);
-	if (design.start !== undefined && spec.baseline === "common")
+	if (spec.baseline === "common" && design.strata.some((name) => name.includes(SITE)))
 		throw invalid(
-			"Surv(start, stop, event) needs each organization's own baseline. Remove `baseline: common`.",
+			"strata(site()) gives each organization its own baseline hazard. Remove it, or `baseline: common`.",
+		);
+	if (design.start !== undefined && spec.baseline === "common" && spec.step !== undefined)
+		throw invalid(
+			"Surv(start, stop, event) cannot use `step`. Remove it, and the study chooses the intervals.",
 		);
 	if (spec.proportionalHazardsTest && (spec.baseline === "common" || spec.ridge))
 		throw invalid(
 			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
 		);
 	checkHorizon(design.time!.bounds, spec.horizon);
-	return { spec, setting, design, grid: gridOf(spec, design) };
+	return { spec, setting, design, common: commonOf(spec, design) };
 }
 
-function gridOf({ baseline, step, horizon }: CoxSpec, { time, terms, strata }: Design): TimeGrid | undefined {
+function commonOf(
+	{ baseline, step, horizon }: CoxSpec,
+	{ time, terms, strata }: Design,
+): CommonBaseline | undefined {
 	if (baseline !== "common") {
 		if (step === undefined) return undefined;
 		throw invalid("`step` applies only to `baseline: common`. Remove it to use the exact times.");
 	}
-	if (step === undefined)
+
+	const [count, p] = [Math.max(1, strata.length), terms.length];
+	if (step !== undefined) {
+		const cells = Math.min(MAX_CELLS, MAX_CELL_VALUES / (p + 1)) / count;
+		const grid = timeGridOf(time!.bounds, { step, horizon }, Math.max(1, Math.floor(cells)));
+		return {
+			maxSums: 2,
+			maxLength: commonLength(grid.cells * count, p),
+			prepare: (pool) => commonBaseline(pool, grid),
+		};
+	}
+
+	const end = Math.min(time!.bounds[1], horizon ?? Number.POSITIVE_INFINITY);
+	if (!(end > 0 && Number.isFinite(end)))
 		throw invalid(
-			"`baseline: common` needs `step`, the width of the intervals that times are rounded up to.",
+			`A common baseline needs a positive, finite upper bound for ${time!.name}. Change the bounds, or set a horizon.`,
 		);
-	const cells = Math.min(MAX_CELLS, MAX_CELL_VALUES / (terms.length + 1)) / Math.max(1, strata.length);
-	return timeGridOf(time!.bounds, { step, horizon }, Math.max(1, Math.floor(cells)));
+	if (count > MAX_COMMON_STRATA)
+		throw invalid(
+			`A common baseline allows ${MAX_COMMON_STRATA} strata, and this has ${count}. Stratify by fewer columns.`,
+		);
+	return {
+		maxSums: MAX_INTERVAL_SUMS + 1,
+		maxLength: adaptiveLength(count, p),
+		prepare: (pool, events) => adaptiveBaseline(pool, end, events),
+	};
 }

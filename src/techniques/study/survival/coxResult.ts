@@ -13,6 +13,7 @@ import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
 import { waldTable } from "../regression/wald.ts";
+import type { Baselines } from "./baselines.ts";
 import type { CoxModel } from "./coxModel.ts";
 import { chiSquaredTest } from "./curves.ts";
 
@@ -33,7 +34,7 @@ interface Fitted {
 	readonly summary: CoxSummary;
 	/** Whether the weights, if any, can count identical records. */
 	readonly hasCaseWeights: boolean;
-	readonly warnings: readonly AnswerWarning[];
+	readonly baselines: Baselines;
 }
 
 const MODEL_ERRORS: AnswerWarning = {
@@ -45,6 +46,7 @@ const MODEL_ERRORS: AnswerWarning = {
 export function coxResult(fitted: Fitted): CoxFit {
 	const { model, pool, solution, summary } = fitted;
 	const { design, records, units } = pool;
+	const { intervals, warnings } = fitted.baselines;
 	const { hasPersons } = model.setting;
 	const { scatter, concordance } = summary;
 	const scale = pool.weight.mean;
@@ -53,7 +55,8 @@ export function coxResult(fitted: Fitted): CoxFit {
 	const isIndependent = fitted.hasCaseWeights && units === records;
 	return {
 		kind: "cox",
-		method: model.grid ? "common_baseline" : "stratified",
+		method: model.common ? "common_baseline" : "stratified",
+		...(intervals && { intervals }),
 		formula: design.formula,
 		records,
 		dropped: pool.dropped,
@@ -68,7 +71,7 @@ export function coxResult(fitted: Fitted): CoxFit {
 		...(concordance === undefined ? {} : { concordance }),
 		// A penalty changes the distribution of both statistics.
 		tests: model.spec.ridge ? [] : testsOf(fitted, covariance, isIndependent || scatter === undefined),
-		warnings: [...pool.warnings, ...fitted.warnings, ...(isIndependent || scatter ? [] : [MODEL_ERRORS])],
+		warnings: [...pool.warnings, ...warnings, ...(isIndependent || scatter ? [] : [MODEL_ERRORS])],
 	};
 }
 

@@ -33,7 +33,7 @@ export function numbersAtRisk({ events, censored }: GroupCounts): Float64Array {
  * Returns the pointwise 95% interval on the log-log scale. A curve at 0 has none.
  * @param logVariance the variance of the logarithm of `survival`
  */
-function logLogInterval(survival: number, logVariance: number): Estimate {
+export function logLogInterval(survival: number, logVariance: number): Estimate {
 	if (survival <= 0) return { estimate: 0, lower: null, upper: null };
 	if (survival >= 1) return { estimate: 1, lower: 1, upper: 1 };
 	const power = exp((normalQuantile(0.975) * Math.sqrt(logVariance)) / -log(survival));
@@ -41,7 +41,7 @@ function logLogInterval(survival: number, logVariance: number): Estimate {
 }
 
 /** Returns the first times at which the curve and its limits are at most one half, or null where they never are. */
-function medianOf(points: readonly SurvivalPoint[]): Estimate {
+export function medianOf(points: readonly SurvivalPoint[]): Estimate {
 	const crossing = (key: keyof Estimate) => points.find((point) => (point[key] ?? 1) <= HALF)?.time ?? null;
 	return { estimate: crossing("estimate"), lower: crossing("lower"), upper: crossing("upper") };
 }
@@ -89,9 +89,18 @@ function excessEvents(groups: readonly GroupCounts[]): { excess: Float64Array; c
  * at any event adds no degree of freedom.
  */
 export function logRankTest(groups: readonly GroupCounts[]): HypothesisTest | undefined {
-	const k = groups.length;
-	if (k < 2) return undefined;
+	if (groups.length < 2) return undefined;
 	const { excess, covariance } = excessEvents(groups);
+	return scoreTest("log-rank", excess, covariance);
+}
+
+/** Tests the groups' scores, whose covariance is singular. Returns undefined if it is 0. */
+export function scoreTest(
+	name: string,
+	excess: Float64Array,
+	covariance: Float64Array,
+): HypothesisTest | undefined {
+	const k = excess.length;
 	// Without scaling, a small group beside huge ones would pass for rounding error.
 	const deviations = excess.map((_, g) => Math.sqrt(covariance[g * k + g]!) || 1);
 	const standardized = excess.map((value, g) => value / deviations[g]!);
@@ -105,7 +114,7 @@ export function logRankTest(groups: readonly GroupCounts[]): HypothesisTest | un
 		statistic += dot(standardized, vectors.subarray(j * k, (j + 1) * k)) ** 2 / value;
 		rank += 1;
 	}
-	return rank === 0 ? undefined : chiSquaredTest("log-rank", statistic, rank);
+	return rank === 0 ? undefined : chiSquaredTest(name, statistic, rank);
 }
 
 /** A test whose statistic has a chi-squared distribution. */

@@ -3,6 +3,7 @@
  * time is computed from the values as recorded. It is censored at its upper bound, and missing if it is negative.
  */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { Need } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { isBeyond } from "./timeGrid.ts";
 
@@ -20,6 +21,8 @@ interface Time {
 export interface TimeFaults {
 	/** The warnings replace the general one about values outside these columns' bounds. */
 	readonly columns: readonly string[];
+	/** They name negative times in the cohort flow. */
+	readonly needs: readonly Need[];
 	readonly length: number;
 	local(table: StudyTable): number[];
 	warnings(totals: ArrayLike<number>): AnswerWarning[];
@@ -33,7 +36,13 @@ interface FollowUp {
 	readonly faults: TimeFaults;
 }
 
-export const NO_FAULTS: TimeFaults = { columns: [], length: 0, local: () => [], warnings: () => [] };
+export const NO_FAULTS: TimeFaults = {
+	columns: [],
+	needs: [],
+	length: 0,
+	local: () => [],
+	warnings: () => [],
+};
 
 /**
  * Each row's values depend on that row alone, so a private analysis keeps its sensitivity. A study without a revision
@@ -66,8 +75,10 @@ function faultsOf({ name, bounds: [, upper], columns }: Time, recorded: Values):
 		code: "study.late_times",
 		message: `The time "${name}" is above its upper bound in ${records(count)}, so follow-up was censored at ${Number(upper.toPrecision(6))}. Raise the bound to use all of it.`,
 	});
+	const values: Values = (table) => recorded(table).map((time) => (time < 0 ? Number.NaN : 0));
 	return {
 		columns,
+		needs: [{ subject: name, columns: [], cause: "negative", values }],
 		length: 2,
 		local(table) {
 			const times = recorded(table);

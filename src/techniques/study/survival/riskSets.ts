@@ -85,7 +85,7 @@ function distinctTimes({ rows, stratum, time }: TimedRows): Cells {
 }
 
 /** Returns each row's unit. */
-export function unitsOfRows({ rows, unitStarts }: TimedRows): Uint32Array {
+export function unitsOfRows({ rows, unitStarts }: Pick<Frame, "rows" | "unitStarts">): Uint32Array {
 	const units = new Uint32Array(rows);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++)
 		units.fill(unit, unitStarts[unit], unitStarts[unit + 1]);
@@ -94,7 +94,7 @@ export function unitsOfRows({ rows, unitStarts }: TimedRows): Uint32Array {
 
 /** @param center is subtracted from the p terms, and its last value from the offset */
 export function riskSetsOf(
-	frame: TimedRows,
+	frame: Omit<TimedRows, "time" | "stratum">,
 	{ strataStarts, cellOfRow }: Cells,
 	center: Float64Array,
 ): RiskSets {

@@ -3,6 +3,8 @@ import { z } from "zod";
 import { analysisName } from "../contract/kind.ts";
 import { referenceKey, ridgeKey } from "../regression/keys.ts";
 
+const MAX_TIMES = 50;
+
 const column = z.string().min(1).max(256);
 const duration = z.number().positive();
 const horizon = duration
@@ -22,10 +24,46 @@ export const kaplanMeierKeys = z
 				"Times are rounded up to multiples of this, and a larger step reveals less. In an exact study, the default is the smallest power of ten that gives at most 25,000 intervals within the time's bounds, or fewer with more than four groups. A differentially private study has at most 200 intervals, and by default chooses the step from noised follow-up times.",
 			),
 		horizon,
+		times: z
+			.array(duration)
+			.min(1)
+			.max(MAX_TIMES)
+			.refine((times) => times.every((time, at) => time > (times[at - 1] ?? 0)), "must be in ascending order")
+			.optional()
+			.describe("The times at which to report each curve with its interval, such as `[365, 1825]`."),
+		weights: column
+			.optional()
+			.describe(
+				"A column of weights, or the name of an earlier `propensity` analysis. The variances are then robust. Only in an exact study.",
+			),
 	})
 	.describe("Survival curves with pointwise 95% bands, numbers at risk and medians.");
 
 export type KaplanMeierSpec = z.infer<typeof kaplanMeierKeys>;
+
+export type CurveKeys = Omit<KaplanMeierSpec, "kind">;
+
+export const cumulativeIncidenceKeys = kaplanMeierKeys
+	.extend({
+		kind: z
+			.literal("cumulative_incidence")
+			.describe("Cumulative incidence under competing risks, with Gray's test between groups."),
+		event: column.describe("The column whose levels are censoring and up to five causes."),
+		censored: z
+			.union([column, z.number()])
+			.optional()
+			.describe(
+				"The level of `event` that means no event. The default is the one named `0`, `no`, `none`, `alive`, `censor` or `censored`.",
+			),
+		step: duration
+			.optional()
+			.describe(
+				"Times are rounded up to multiples of this, and a larger step reveals less. The default is as for `kaplan_meier`, and coarser with many groups and causes.",
+			),
+	})
+	.describe("Aalen-Johansen estimates of each cause's probability by each time, with pointwise 95% bands.");
+
+export type CumulativeIncidenceSpec = z.infer<typeof cumulativeIncidenceKeys>;
 
 export const coxKeys = z
 	.strictObject({
@@ -53,12 +91,12 @@ export const coxKeys = z
 			.enum(["per_site", "common"])
 			.optional()
 			.describe(
-				"With `per_site`, the default, each organization has its own baseline hazard. `common` fits one on a time grid: it needs `step`, and reveals more.",
+				"With `per_site`, the default, each organization has its own baseline hazard. `common` fits one for all, so that the model can compare organizations. It is approximate, and reveals more.",
 			),
 		step: duration
 			.optional()
 			.describe(
-				"With `baseline: common`, times are rounded up to multiples of this. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
+				"With `baseline: common`, rounds times up to multiples of this, instead of choosing the intervals from the events. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
 			),
 		horizon,
 		proportionalHazardsTest: z

@@ -1,51 +1,82 @@
-/** The columns of a Kaplan-Meier analysis, and each row's place in it. */
+/** The columns of an analysis of survival curves, and each row's place in it. */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { levelIn, valueIn, weightIn } from "../cohort/needs.ts";
+import type { RowWeights } from "../contract/analysis.ts";
+import type { Need } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { binaryOf, columnOf, groupingOf } from "../formula/columns.ts";
+import { binaryOf, columnOf, findColumn, type Grouping, groupsBy } from "../formula/columns.ts";
+import { weightsOf } from "../formula/model.ts";
 import { followUpOf, type TimeFaults } from "./followUp.ts";
-import type { KaplanMeierSpec } from "./survivalKeys.ts";
+import type { CurveKeys } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
 
 export interface SurvivalRecords {
-	/** The names of the columns in the schema: the time, the event and, if there is one, the group. */
+	/** The names of the columns in the schema: the time, the event and, if there are any, the group and the weights. */
 	readonly columns: readonly string[];
+	readonly needs: readonly Need[];
 	/** The public bounds of the time. */
 	readonly bounds: readonly [number, number];
-	/** The level of the event column that counts as an event. */
-	readonly eventLevel: string;
+	readonly weightBounds: readonly [number, number];
+	/** The levels of the event column that count as events. */
+	readonly causes: readonly string[];
 	/** The levels of `by`, or `all`. */
 	readonly groups: readonly string[];
 	readonly faults: TimeFaults;
-	/** Returns values by row. `group` is NaN if the row lacks any value, and `event` is 0 beyond the horizon. */
-	read(table: StudyTable): Record<"time" | "event" | "group", Float64Array>;
+	/**
+	 * Returns values by row. `group` is NaN if the row lacks any value, or a positive weight. `event` counts the causes
+	 * from 1, and is 0 for a censored row, as beyond the horizon.
+	 * @param weights those of a propensity analysis
+	 */
+	read(table: StudyTable, weights?: RowWeights): Record<"time" | "event" | "group" | "weight", Float64Array>;
 }
 
-/** @throws AlthingError `job.invalid` if a column is unknown, or unfit for its role */
-export function survivalRecordsOf(spec: KaplanMeierSpec, setting: StudySetting): SurvivalRecords {
+/**
+ * @param status the event column, with the level of censoring first. By default, it must have two values.
+ * @throws AlthingError `job.invalid` if a column is unknown, or unfit for its role
+ */
+export function survivalRecordsOf(
+	spec: CurveKeys,
+	setting: StudySetting,
+	status?: Grouping,
+): SurvivalRecords {
 	const duration = columnOf(setting, spec.time);
 	if (duration.kind !== "number")
 		throw new AlthingError(
 			"job.invalid",
 			`The time "${duration.name}" must be a numeric column. For dates, derive a column with the days between them.`,
 		);
-	const outcome = binaryOf(columnOf(setting, spec.event));
-	const by = spec.by === undefined ? undefined : groupingOf(columnOf(setting, spec.by));
+	const outcome = status ?? binaryOf(columnOf(setting, spec.event));
+	const by = spec.by === undefined ? undefined : groupsBy(setting, spec.by);
+	const own =
+		spec.weights && findColumn(setting, spec.weights) ? weightsOf(spec.weights, setting) : undefined;
 	const { name, bounds } = duration;
 	const time = { name, bounds, columns: [name], values: (table: StudyTable) => table.values(name) };
 	const followUp = followUpOf(time, outcome.values, setting);
 	return {
-		faults: followUp.faults,
-		columns: [...new Set([duration.name, outcome.name, ...(by === undefined ? [] : [by.name])])],
+		columns: [...new Set([name, outcome.name, ...(by?.columns ?? []), ...(own ? [own.name] : [])])],
+		needs: [
+			...followUp.faults.needs,
+			valueIn(name),
+			{ ...levelIn(outcome), isGrouping: false },
+			...(by ? [levelIn(by)] : []),
+			...(own ? [weightIn(own.name, own.values)] : []),
+		],
 		bounds,
-		eventLevel: outcome.levels[1],
+		weightBounds: own?.bounds ?? [0, Number.POSITIVE_INFINITY],
+		causes: outcome.levels.slice(1),
 		groups: by?.levels ?? ["all"],
-		read(table) {
+		faults: followUp.faults,
+		read(table, weights) {
 			const [time, happened, levels] = [followUp.time(table), followUp.event(table), by?.values(table)];
+			const weight = (own?.values ?? weights)?.(table) ?? new Float64Array(table.rows).fill(1);
 			return {
 				time,
+				weight,
 				event: happened.map((value, row) => (isBeyond(time[row]!, spec.horizon) ? 0 : value)),
 				group: time.map((value, row) =>
-					Number.isNaN(value + happened[row]!) ? Number.NaN : (levels?.[row] ?? 0),
+					Number.isFinite(value + happened[row]! + weight[row]!) && weight[row]! > 0
+						? (levels?.[row] ?? 0)
+						: Number.NaN,
 				),
 			};
 		},

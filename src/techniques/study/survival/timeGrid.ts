@@ -27,6 +27,10 @@ function isNear(value: number, target: number): boolean {
 	return Math.abs(value - target) <= TOLERANCE * Math.abs(target);
 }
 
+export function isMultiple(time: number, step: number): boolean {
+	return isNear(time / step, Math.round(time / step));
+}
+
 /** Whether a record is censored at the horizon. An event at the horizon itself counts. */
 export function isBeyond(time: number, horizon: number | undefined): boolean {
 	return horizon !== undefined && time > horizon && !isNear(time, horizon);
@@ -62,8 +66,8 @@ export function timeGridOf(
 	maxCells: number,
 ): TimeGrid {
 	checkHorizon(bounds, horizon);
-	const isMultiple = (time: number) => isNear(time / step, Math.round(time / step));
-	const stepsTo = (time: number) => (isMultiple(time) ? Math.round(time / step) : Math.ceil(time / step));
+	const stepsTo = (time: number) =>
+		isMultiple(time, step) ? Math.round(time / step) : Math.ceil(time / step);
 	const [start, end] = extentOf(bounds, horizon);
 	const first = stepsTo(start);
 	const cells = stepsTo(end) - first + 1;
@@ -79,7 +83,7 @@ export function timeGridOf(
 		// 3 × 0.1 is 0.30000000000000004.
 		timeOf: (cell) => Math.min(Number(((first + cell) * step).toPrecision(15)), horizon ?? Infinity),
 		cellOf: (time) => Math.max(0, Math.min(cells - 1, stepsTo(time) - first)),
-		isRounded: (time) => !isAtEnd(time) && !isMultiple(time),
+		isRounded: (time) => !isAtEnd(time) && !isMultiple(time, step),
 	};
 }
 

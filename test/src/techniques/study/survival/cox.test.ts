@@ -260,7 +260,7 @@ describe("a Cox model is refused", () => {
 	});
 
 	test.each<[Partial<Keys>, RegExp]>([
-		[{ baseline: "common" }, /needs `step`/],
+		[{ formula: "Surv(1 / dtime, death) ~ age", baseline: "common" }, /finite upper bound/],
 		[{ step: 10 }, /only to `baseline: common`/],
 		[{ baseline: "common", step: 4 }, /more than 1999 intervals/],
 		[{ formula: "Surv(dtime, death) ~ strata(size)" }, /term/],

@@ -42,9 +42,9 @@ describe("Surv(start, stop, event)", () => {
 			);
 	});
 
-	test("is refused with a common baseline, and with noise", () => {
+	test("is refused with a step, and with noise", () => {
 		const table = tableOf("heart");
-		expect(() => fitOf(table, FORMULA, { baseline: "common", step: 100 })).toThrow("own baseline");
+		expect(() => fitOf(table, FORMULA, { baseline: "common", step: 100 })).toThrow("cannot use `step`");
 		const spec = KINDS.cox.keys.parse({ kind: "cox", formula: FORMULA });
 		expect(() => KINDS.cox.private!(spec, table.setting, undefined)).toThrow("start times");
 	});

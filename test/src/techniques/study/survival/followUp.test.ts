@@ -1,0 +1,71 @@
+import { expect, test } from "vitest";
+import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import { coxKind } from "../../../../../src/techniques/study/kinds/coxKind.ts";
+import { kaplanMeierKind } from "../../../../../src/techniques/study/kinds/kaplanMeierKind.ts";
+import { runExact, runPrivate, type Split, splitStudy } from "../harness.ts";
+import { numeric, rotterdamValues } from "./tables.ts";
+import type { Study } from "./timeToEvent.ts";
+
+const [dtime, death, age] = (["dtime", "death", "age"] as const).map((name) =>
+	rotterdamValues[name].filter((_, row) => row % 4 === 0),
+) as [number[], number[], number[]];
+const BOUND = 3000;
+const CURVES = { kind: "kaplan_meier", time: "t", event: "e" } as const;
+const COX = { kind: "cox", formula: "Surv(t, e) ~ age" } as const;
+
+function studyOf(times: number[], events: number[], lower = 0, split: Split = {}) {
+	return splitStudy(
+		[numeric("t", BOUND, times, lower), numeric("e", 1, events), numeric("age", 100, age)],
+		split,
+	);
+}
+
+function exactly({ setting, tables }: Study, time = "t", blockUnits?: number) {
+	const cox = coxKind.exact({ ...COX, formula: `Surv(${time}, e) ~ age` }, setting);
+	const curves = kaplanMeierKind.exact(CURVES, setting);
+	return [runExact(cox, tables, { blockUnits }), runExact(curves, tables, { blockUnits })] as const;
+}
+
+function privately({ setting, tables }: Study) {
+	const noise = { epsilon: 10, seed: 1 };
+	return [COX, CURVES].map((spec) =>
+		runPrivate(KINDS[spec.kind].private!(spec, setting, undefined), tables, noise),
+	);
+}
+
+const withoutWarnings = (results: readonly object[]) => results.map((one) => ({ ...one, warnings: [] }));
+const cut = dtime.map((time) => Math.min(time, BOUND));
+const early = death.map((event, row) => (dtime[row]! > BOUND ? 0 : event));
+
+test.each([
+	["t", undefined, true],
+	["t / 365.25", undefined, true],
+	["t", 100, true],
+	["t", undefined, false],
+])("censors a late time at its bound: %s, in blocks of %s, revised %s", (time, blockUnits, isRevised) => {
+	const results = exactly(studyOf(dtime, death, 0, { isRevised }), time, blockUnits);
+	expect(withoutWarnings(results)).toEqual(exactly(studyOf(cut, early, 0, { isRevised }), time, blockUnits));
+	for (const { warnings } of results)
+		expect(warnings.map(({ code }) => code)).toEqual([
+			isRevised ? "study.late_times" : "study.outside_bounds",
+		]);
+});
+
+test("censors a late time in a private study", () => {
+	expect(privately(studyOf(dtime, death))).toEqual(privately(studyOf(cut, early)));
+});
+
+test.each([0, -BOUND])("drops and counts negative times, with a lower bound of %d", (lower) => {
+	const withFirst = (value: number) => studyOf(cut.with(0, 0).fill(value, 1, 31), early, lower);
+	const { setting, tables } = withFirst(-5);
+	expect(withoutWarnings(exactly({ setting, tables }))).toEqual(exactly(withFirst(Number.NaN)));
+	expect(privately({ setting, tables })).toEqual(privately(withFirst(Number.NaN)));
+
+	const message = expect.stringMatching(/negative in 30 records.*Correct it/);
+	for (const spec of [COX, CURVES])
+		expect(runExact(KINDS[spec.kind].exact(spec, setting), tables)).toMatchObject({
+			dropped: 30,
+			flow: { dropped: [{ reasons: [{ cause: "negative", subject: "t" }], records: 30 }] },
+			warnings: [{ code: "study.negative_times", message }],
+		});
+});
