@@ -189,6 +189,13 @@ describe("the cohort flow", () => {
 		expect(warnings.map(({ code }) => code)).toContain("study.not_a_level");
 	});
 
+	it("names negative times as a cause", () => {
+		const columns = [column("t", 300, (row) => row - 20), column("died", 1, (row) => row % 2)];
+		expect(analyze({ kind: "kaplan_meier", time: "t", event: "died" }, columns).flow!.dropped).toEqual([
+			{ reasons: [{ cause: "negative", subject: "t" }], records: 20 },
+		]);
+	});
+
 	it("warns of an organization without a complete record", () => {
 		const fit = analyze({ kind: "glm", formula: "y ~ x" }, [
 			Y,

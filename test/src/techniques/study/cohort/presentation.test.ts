@@ -11,6 +11,8 @@ const job = jobOf(
 	[
 		{ kind: "table_one", by: "site()", columns: ["age", "edema", "sex"], onePerPerson },
 		{ kind: "glm", formula: "log(bili) ~ factor(edema) + age * sex + chol + site()", where: "age >= 35" },
+		{ kind: "kaplan_meier", time: "futime", event: "died", by: "site()", onePerPerson },
+		{ kind: "kaplan_meier", time: "futime", event: "died", by: "sex", onePerPerson },
 	],
 	{
 		smallestCell: 5,
@@ -50,6 +52,9 @@ it("labels columns and levels", () => {
 	expect(firstCells(1, "Coefficients").join()).toBe(
 		"(Intercept),Edema,None,Treated,1,Age,Sex,m,Female,Cholesterol,Organization,North,South,West,Age × Sex: Female",
 	);
+	expect(studyFigures(job, outcome).find(({ title }) => title.endsWith("by Sex"))!.svg).toMatch(
+		/Days.*Sex: Female|Sex: Female.*Days/s,
+	);
 });
 
 it("shows the flow as a table, a figure, tidy rows and in the methods", () => {
@@ -75,6 +80,6 @@ it("states what conditions and groups by site reveal", () => {
 	expect(items.flatMap(({ details }) => details).join()).toMatch(
 		/each condition of `where` excludes, however small/,
 	);
-	for (const id of ["table_one_sums"])
+	for (const id of ["table_one_sums", "kaplan_meier_sums"])
 		expect(items.find((item) => item.id === id)!.what).toContain("each organization");
 });
