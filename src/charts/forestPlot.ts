@@ -101,7 +101,7 @@ function rangeOf(rows: readonly ForestRow[], isRatio: boolean, neutral: number):
 }
 
 /** @param range and the ticks' values are logarithms */
-function ratioTicks(range: Interval): Tick[] {
+export function ratioTicks(range: Interval): Tick[] {
 	const [low, high] = [Math.exp(range[0]), Math.exp(range[1])];
 	const factors = high / low > 200 ? [1] : [1, 2, 5];
 	const powers = Array.from({ length: 9 }, (_, at) => 10 ** (at - 4));

@@ -62,7 +62,12 @@ function coefficientTable(fit: AnyFit, context: Context): PrintedTable {
 		"Term",
 	];
 	const cellsOf = (row: TermRow): string[] => {
-		if (!("coefficient" in row)) return [row.label, row.kind === "reference" ? referenceText(fit) : ""];
+		if (!("coefficient" in row))
+			return [
+				row.label,
+				row.kind === "reference" ? referenceText(fit) : "",
+				row.joint ? pText(row.joint.pValue) : "",
+			];
 		const { term, estimate, standardError, pValue } = row.coefficient;
 		const decimals = decimalsOf(standardError ?? estimate, 2, hasRatio ? 3 : 0);
 		return [

@@ -1,14 +1,15 @@
 /** Arranges a fit's coefficients for tables and forest plots: the levels of a factor under its name, the reference first. */
-import type { Coefficient, CoxFit, GlmFit, Propensity } from "../contract/answer.ts";
+import type { Coefficient, CoxFit, GlmFit, HypothesisTest, Propensity } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import type { DesignFactor } from "../formula/types.ts";
 import { type Context, groupText, labelOf, levelLabel } from "./context.ts";
+import { jointTerms } from "./termSection.ts";
 
 export type AnyFit = GlmFit | CoxFit | Propensity;
 
 export type TermRow = { readonly label: string } & (
-	| { readonly kind: "factor" | "reference" }
+	| { readonly kind: "factor" | "reference"; readonly joint?: HypothesisTest | undefined }
 	| { readonly kind: "term" | "level"; readonly coefficient: Coefficient }
 );
 
@@ -34,6 +35,9 @@ export function termLabeler(fit: AnyFit, context: Context): (term: string) => st
 	}
 	for (const [column, { label = column }] of context.labels)
 		parts.set(column, label).set(`\`${column}\``, label);
+	for (const { term, variable, knots } of fit.splines ?? [])
+		for (let k = 1; k <= knots.length + 1; k++)
+			parts.set(term + k, `${labelOf(variable, context)} (spline ${k})`);
 
 	return (term) => {
 		// A level may have a colon too, so the longest known run of pieces wins.
@@ -75,8 +79,9 @@ export function termRows(fit: AnyFit, context: Context): TermRow[] {
 		const reference = referenceOf(factor, fit);
 		const hasReference = reference !== undefined && !terms.has(factor.name + reference);
 		const heading = labelOf(column, context);
+		const joint = jointTerms(fit).find(({ term }) => term === factor.name)?.test;
 		return [
-			{ kind: "factor", label: heading === column ? factor.name : heading },
+			{ kind: "factor", label: heading === column ? factor.name : heading, joint },
 			...(hasReference
 				? [{ kind: "reference", label: levelLabel(column, reference, context) } as const]
 				: []),
