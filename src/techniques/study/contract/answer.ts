@@ -77,6 +77,18 @@ export interface Coefficient extends Estimate {
 	readonly ratio?: Estimate;
 	/** Why the coefficient has no interval. */
 	readonly withheld?: string;
+	/** Why the coefficient may estimate something else than in an exact study. */
+	readonly caution?: string;
+	/** After imputation: those of its interval, and the share of its variance that is due to missing values. */
+	readonly degreesOfFreedom?: number;
+	readonly missingInformation?: number;
+}
+
+export interface Imputation {
+	readonly copies: number;
+	readonly sweeps: number;
+	/** The imputed columns, each with its number of missing values. */
+	readonly columns: readonly { readonly column: string; readonly missing: number }[];
 }
 
 export interface Fit extends Counted, ModelTerms {
@@ -92,6 +104,8 @@ export interface Fit extends Counted, ModelTerms {
 	/** The reference level of each factor. */
 	readonly references: readonly { readonly column: string; readonly level: string }[];
 	readonly logLikelihood?: number;
+	/** Present if the fit pools several imputed copies. */
+	readonly imputation?: Imputation;
 }
 
 export interface GlmFit extends Fit {

@@ -1,9 +1,12 @@
 /**
  * Finds where variables lie within their public bounds, which may be far wider than the data. Two histograms narrow each
- * number's window, and two sums give centers and spreads. The results only scale the fit: an error costs precision.
+ * number's window, and two sums give centers and spreads. The results only scale the fit, where an error costs precision,
+ * and show which numbers are skewed.
  */
+
 import type { Bounds, Frame } from "../formula/types.ts";
 import { clamp, type Meter, type Noised, ZOOMS } from "./meter.ts";
+import { type Histogram, looksSkewed } from "./skewness.ts";
 import { overUnits, type Sample } from "./units.ts";
 
 export const WINDOW_BINS = 24;
@@ -31,10 +34,14 @@ export interface Location {
 	readonly spread: number;
 	/** Whether the noise hides a number's spread, because its window is still far wider than its values. */
 	readonly isHidden?: boolean;
+	/** Whether most of a number's values lie on one side of their mean, so that the other side has a long tail. */
+	readonly isSkewed?: boolean;
 }
 
 interface Framed extends Variable {
 	readonly window: Bounds;
+	/** A number's last histogram, over the window before that. Its end bins include the values beyond. */
+	readonly histogram?: Histogram;
 }
 
 /**
@@ -106,10 +113,13 @@ function* zoomed(meter: Meter, sample: Sample, framed: readonly Framed[], units:
 		}),
 	});
 	return framed.map((variable) => {
-		if (variable.isBinary || mayBeIndicator(variable)) return variable;
+		if (variable.isBinary) return variable;
 		const start = numbers.indexOf(variable) * WINDOW_BINS;
 		const counts = total.subarray(start, start + WINDOW_BINS);
-		return { ...variable, window: narrowed(variable.window, counts, noise, units) };
+		const window = mayBeIndicator(variable)
+			? variable.window
+			: narrowed(variable.window, counts, noise, units);
+		return { ...variable, window, histogram: { window: variable.window, counts, noise } };
 	});
 }
 
@@ -158,6 +168,12 @@ function* withSpreads(meter: Meter, sample: Sample, located: readonly (Framed & 
 		const measured = clamp(total[index]! / units + 0.5, 0, 1);
 		const deviation = Math.sqrt(measured ** 2 + ((2 * noise) / units) ** 2);
 		const isHidden = !mayBeIndicator(variable) && measured < (DEVIATION_LEVEL * noise) / units;
-		return { ...variable, spread: SPREAD_PER_DEVIATION * deviation * radii[index]!, isHidden };
+		const spread = SPREAD_PER_DEVIATION * deviation * radii[index]!;
+		return {
+			...variable,
+			spread,
+			isHidden,
+			isSkewed: looksSkewed(variable.histogram!, variable.center, units),
+		};
 	});
 }

@@ -35,6 +35,9 @@ const REASONS = {
 	rare: "This level or its reference has too few records or events for a valid interval. Merge levels, or use exact mode or a larger epsilon.",
 };
 
+const SKEWED =
+	"The term is skewed, and a private fit weights its long tail down. This is the effect among typical values, which can differ from an exact fit's by more than the interval.";
+
 export interface Findings {
 	readonly mu: number;
 	readonly problem: Problem;
@@ -67,16 +70,38 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 		shown.flatMap((row) => shown.map((column) => widening * solution.covariance[row * size + column]!)),
 		{ hasRatio: isRatio, withheld },
 	);
+	const skewed = skewedTerms(findings);
 	return {
 		formula: design.formula,
 		records: Math.round(problem.counts.records),
 		dropped: Math.round(problem.counts.dropped),
 		...(hasPersons && { persons: Math.round(problem.counts.units) }),
 		...table,
+		coefficients: table.coefficients.map((one) =>
+			skewed.includes(one.term) ? { ...one, caution: SKEWED } : one,
+		),
 		errors: hasPersons ? "clustered" : "robust",
 		...(ratio !== undefined && { ratio }),
 		references: design.references,
-		warnings: [...warnings, ...warningsOf(problem, table.coefficients)],
+		warnings: [...warnings, ...skewed.map(skewWarning), ...warningsOf(problem, table.coefficients)],
+	};
+}
+
+/** A product is skewed by its zeros. Its numbers are judged by their own terms, if they have any. */
+function skewedTerms({ problem, locations }: Findings): string[] {
+	const { terms, hasIntercept } = problem.sample.design;
+	const numbers = terms.filter(({ isIndicator, columns }) => !isIndicator && columns.length === 1);
+	const isCovered = ({ columns }: DesignTerm) =>
+		columns.length > 1 && numbers.some((number) => columns.includes(number.columns[0]!));
+	return terms
+		.slice(Number(hasIntercept))
+		.flatMap((term, at) => (locations[at]!.isSkewed && !isCovered(term) ? [term.name] : []));
+}
+
+function skewWarning(term: string): AnswerWarning {
+	return {
+		code: "study.skewed_term",
+		message: `"${term}" is skewed, and a private fit weights its long tail down. Unless its effect is linear, this fit estimates something else than an exact one, also for the terms that are adjusted for it. Transform it, as with log() or log1p(), or group its values.`,
 	};
 }
 
