@@ -1,18 +1,22 @@
 /** The kinds of analysis that a study can contain. */
+
 import { type KindWithCohort, withCohort } from "../cohort/withCohort.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import { withImputation } from "../imputation/imputedKind.ts";
 import { coxKind } from "../kinds/coxKind.ts";
 import { cumulativeIncidenceKind } from "../kinds/cumulativeIncidenceKind.ts";
 import { glmKind } from "../kinds/glmKind.ts";
 import { kaplanMeierKind } from "../kinds/kaplanMeierKind.ts";
 import { propensityKind } from "../kinds/propensityKind.ts";
 import { tableOneKind } from "../kinds/tableOneKind.ts";
+import { glmDesign } from "../regression/glm.ts";
+import { coxDesignOf } from "../survival/coxModel.ts";
 import { withTerms } from "../terms/withTerms.ts";
 
 const PLAIN_KINDS: Readonly<Record<AnalysisSpec["kind"], AnalysisKind>> = {
-	cox: coxKind,
+	cox: withImputation(coxKind, coxDesignOf),
 	cumulative_incidence: cumulativeIncidenceKind,
-	glm: glmKind,
+	glm: withImputation(glmKind, glmDesign),
 	kaplan_meier: kaplanMeierKind,
 	propensity: propensityKind,
 	table_one: tableOneKind,

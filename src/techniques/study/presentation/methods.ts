@@ -10,6 +10,7 @@ import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, countsText } from "./context.ts";
 import { ERRORS } from "./fitSection.ts";
 import { selectionText } from "./flowSection.ts";
+import { imputationMethod } from "./imputationText.ts";
 import { incidenceMethod } from "./incidenceSection.ts";
 import { revealedParagraph } from "./revealed.ts";
 import { survivalMethod } from "./survivalSection.ts";
@@ -101,7 +102,7 @@ function horizonText({ spec: { horizon } }: Context): string {
 	return horizon === undefined ? "" : `, with follow-up censored at ${horizon}`;
 }
 
-function fitText({ errors }: AnyFit, { spec, hasPropensityWeights }: Context): string {
+function fitText(fit: AnyFit, { spec, hasPropensityWeights }: Context): string {
 	const { weights, offset, ridge } = spec;
 	const weighted = hasPropensityWeights
 		? `the propensity weights "${weights}" (treated as known)`
@@ -110,6 +111,6 @@ function fitText({ errors }: AnyFit, { spec, hasPropensityWeights }: Context): s
 		...(weights === undefined ? [] : [weighted]),
 		...(offset === undefined ? [] : [`the offset ${offset}`]),
 		...(ridge ? [`a ridge penalty of ${ridge}`] : []),
-		`Wald intervals from ${ERRORS[errors]}`,
-	])}`;
+		`Wald intervals from ${ERRORS[fit.errors]}`,
+	])}${imputationMethod(fit, spec)}`;
 }

@@ -1,0 +1,159 @@
+/** Gives a kind of regression the key `impute`. README.md has the method. */
+
+import type { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
+import type { CoxFit, GlmFit } from "../contract/answer.ts";
+import { cachedView, overView, together } from "../contract/composition.ts";
+import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { columnOf, findColumn } from "../formula/columns.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { namesIn } from "../formula/syntax.ts";
+import type { Design } from "../formula/types.ts";
+import { chainLength, completedCopies, maxChainSums, SWEEPS } from "./chain.ts";
+import { type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
+import { pooledTable } from "./rubin.ts";
+import {
+	MAX_SURVEY_SUMS,
+	type Subject,
+	type Survey,
+	survey,
+	surveyLength,
+	withPlaceholders,
+} from "./survey.ts";
+
+type AnyFit = GlmFit | CoxFit;
+
+/** What all copies' fits share. A likelihood, and whatever follows from it, has no pooled value. */
+const SHARED_FIELDS = [
+	...["kind", "formula", "family", "method", "errors", "ratio", "references", "eventLevel"],
+	...["records", "dropped", "persons", "events"],
+];
+
+const SITE_EFFECTS =
+	"A model with random or hidden intercepts cannot impute. Remove `impute`, or use site() as a term.";
+
+const REVEALED = [
+	"for the imputation, the number of records or persons that lack each column, and each column's own counts, mean and variance",
+	"at every step of the imputation, sums of the products of any two columns, the outcome included, over the records that have one of them",
+	"all sums of the fit once for each imputed copy; the copies differ only in the incomplete records, so comparing them can reveal those records' other values, more easily if they are few",
+	"whether an organization streams records that name persons",
+];
+
+/** @param designOf throws for a model that cannot be imputed */
+export function withImputation<Spec extends AnalysisSpec, Result extends AnyFit>(
+	kind: AnalysisKind<Spec, Result>,
+	designOf: (spec: Spec, setting: StudySetting) => Design,
+): AnalysisKind<Spec & Imputing, Result> {
+	const keys = (kind.keys as unknown as z.ZodObject).safeExtend({ impute: imputeKey.optional() });
+	return {
+		...kind,
+		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as typeof kind.keys,
+		needs(spec, setting) {
+			const needs = kind.needs!(spec, setting);
+			if (!spec.impute) return needs;
+			const { columns, required } = subjectOf(spec, designOf(spec, setting), setting);
+			const filled = cachedView((table) => withPlaceholders(table, columns, required));
+			return needs.map((need) => ({ ...need, values: (table) => need.values(filled(table)) }));
+		},
+		columns(spec, setting) {
+			const auxiliary = imputingOf(spec)?.auxiliary.map((name) => columnOf(setting, name).name) ?? [];
+			return [...new Set([...kind.columns(spec, setting), ...auxiliary])];
+		},
+		exact(spec, setting) {
+			const fit = kind.exact(spec, setting);
+			const copies = imputingOf(spec)?.copies;
+			return copies ? imputedFit(fit, subjectOf(spec, designOf(spec, setting), setting), copies) : fit;
+		},
+		private(spec, setting, bounds) {
+			if (!spec.impute) return kind.private!(spec, setting, bounds);
+			throw invalid("A differentially private study cannot impute. Remove `impute`, or use exact mode.");
+		},
+		reveals: (spec, setting) => [...kind.reveals(spec, setting), ...(spec.impute ? REVEALED : [])],
+	};
+}
+
+function invalid(message: string): AlthingError {
+	return new AlthingError("job.invalid", message);
+}
+
+function subjectOf(spec: AnalysisSpec & Imputing, design: Design, setting: StudySetting): Subject {
+	if (spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
+		throw invalid(
+			"Propensity weights come from complete records, so they cannot be used with `impute`. Remove one of the two.",
+		);
+	if (design.start !== undefined)
+		throw invalid(
+			"Each of a person's intervals would get another imputed value. Remove `impute` or the start time.",
+		);
+	if ("proportionalHazardsTest" in spec && spec.proportionalHazardsTest)
+		throw invalid(
+			"The proportional-hazards test has no pooled form. Run it in an analysis without `impute`.",
+		);
+	if (design.time === undefined && design.strata.length > 0) throw invalid(SITE_EFFECTS);
+
+	const own = new Set(design.terms.flatMap(({ columns }) => columns));
+	const auxiliary = imputingOf(spec)!.auxiliary.map((name) => columnOf(setting, name).name);
+	const repeated = auxiliary.find((name) => design.columns.includes(name));
+	if (repeated !== undefined)
+		throw invalid(`The model already has "${repeated}". Remove it from \`impute.auxiliary\`.`);
+	if (own.size === 0) throw invalid("The model has no column to impute. Remove `impute`.");
+
+	const columns = [...new Set([...own, ...auxiliary])].map((name) => columnOf(setting, name));
+	const inOutcome = namesIn(parseFormula(design.formula).response).map(({ name }) =>
+		findColumn(setting, name),
+	);
+	return { design, setting, columns, required: columns.filter((column) => inOutcome.includes(column)) };
+}
+
+function imputedFit<Result extends AnyFit>(
+	fit: ExactAnalysis<Result>,
+	subject: Subject,
+	copies: number,
+): ExactAnalysis<Result> {
+	return {
+		// A copy's fit may wait while another one counts.
+		maxSums: MAX_SURVEY_SUMS + maxChainSums(subject.columns) + Math.ceil(1.25 * fit.maxSums),
+		maxLength: Math.max(surveyLength(subject), chainLength(subject.columns, copies), copies * fit.maxLength),
+		*steps(): Steps<ExactSum, Result> {
+			const surveyed = yield* survey(subject);
+			if (surveyed.variables.every(({ missing }) => missing === 0)) {
+				const complete = yield* overView(fit.steps(), surveyed.eligible);
+				return { ...complete, warnings: [...complete.warnings, ...surveyed.warnings, NOTHING_IMPUTED] };
+			}
+			const views = yield* completedCopies(surveyed, copies);
+			return pooledFit(yield* together(views.map((view) => overView(fit.steps(), view))), surveyed);
+		},
+	};
+}
+
+const NOTHING_IMPUTED: AnswerWarning = {
+	code: "study.not_imputed",
+	message: "No value was imputed, so this is the fit of the complete records.",
+};
+
+function pooledFit<Result extends AnyFit>(fits: readonly Result[], { variables, warnings }: Survey): Result {
+	const first = fits[0]!;
+	const shapeOf = ({ records, coefficients }: Result) =>
+		JSON.stringify([records, coefficients.map(({ term }) => term)]);
+	if (fits.some((fit) => shapeOf(fit) !== shapeOf(first)))
+		throw new AlthingError(
+			"study.imputed_outside",
+			"A term cannot be computed from some imputed values, as when they are no level of a factor or have no logarithm. Compute the term in a derived column, which is then imputed itself.",
+		);
+
+	const size = first.kind === "cox" ? first.events : (first.persons ?? first.records);
+	const completeDegrees = first.degreesOfFreedom ?? Math.max(1, size - first.coefficients.length);
+	const columns = variables.flatMap(({ column, missing }) =>
+		missing > 0 ? [{ column: column.name, missing }] : [],
+	);
+	const distinct = new Map(fits.flatMap((fit) => fit.warnings.map((one) => [one.message, one])));
+	return {
+		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
+		...pooledTable(fits, completeDegrees),
+		imputation: { copies: fits.length, sweeps: SWEEPS, columns },
+		warnings: [...distinct.values(), ...warnings],
+	} as unknown as Result;
+}

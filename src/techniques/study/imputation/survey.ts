@@ -1,0 +1,194 @@
+/** The first sums of an imputation: which columns have gaps, the guards on each column, and its scale. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { cachedView, overView, together, type View } from "../contract/composition.ts";
+import { sumOverBlocks } from "../contract/scan.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
+import { designOf } from "../formula/design.ts";
+import { textOf } from "../formula/syntax.ts";
+import type { Design, Frame } from "../formula/types.ts";
+import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
+import type { Moments } from "../regression/moments.ts";
+import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
+
+/** The guards of different columns count at different times. */
+export const MAX_SURVEY_SUMS = 1 + 2 * MAX_GUARD_SUMS;
+
+export interface Subject {
+	/** The model of the analysis. */
+	readonly design: Design;
+	readonly setting: StudySetting;
+	/** The columns of the model's terms, and the auxiliary ones. */
+	readonly columns: readonly StudyColumn[];
+	/** Those of them that the outcome is computed from, as in a change from baseline. They are never imputed. */
+	readonly required: readonly StudyColumn[];
+}
+
+/** A column, over the rows that have a value in it. */
+export interface Variable extends Moments {
+	readonly column: StudyColumn;
+	/** The numbers of rows with a value, and without. */
+	readonly observed: number;
+	readonly missing: number;
+	/** For a category or a yes-no column, the levels that occur, with their shares. */
+	readonly levels?: readonly { readonly code: number; readonly share: number }[];
+	/** Whether all values are integers, and whether all are above 0. Imputed ones then are too. */
+	readonly isWhole: boolean;
+	readonly isPositive: boolean;
+}
+
+export interface Survey {
+	readonly variables: readonly Variable[];
+	/** The model's guards, on the rows that enter the fits. Its frames hold placeholders in the gaps. */
+	readonly pool: Guarded;
+	/** Whether enough units have each status for the event to be a predictor. */
+	readonly hasBothStatuses: boolean;
+	/** Returns the table without the values of rows that enter no fit. */
+	readonly eligible: View;
+	readonly warnings: readonly AnswerWarning[];
+}
+
+export function surveyLength({ design, setting, columns }: Subject): number {
+	return columns.reduce(
+		(sum, one) => sum + guardLength(designOfOne(one, setting), 2),
+		guardLength(design, 2),
+	);
+}
+
+/** @throws AlthingError `study.unsupported`, and as {@link guard} */
+export function* survey(subject: Subject): Steps<ExactSum, Survey> {
+	const { design, setting, columns } = subject;
+	const gaps = yield* countGaps(subject);
+	// The copies differ in the imputed rows alone, so a few of them would stand out.
+	const few = columns.filter((_, at) => isSmall(gaps[at]!, setting.smallestCell));
+	const filled = cachedView((table) => withPlaceholders(table, columns, [...subject.required, ...few]));
+	const eligible = cachedView((table) => withRowsOf(table, design.frame(filled(table))));
+
+	const statuses = { length: 2, local: unitsByStatus };
+	const [pool, ...guarded] = (yield* together([
+		overView(guard({ design, setting, extra: statuses }), (table) => filled(eligible(table))),
+		...columns.map((column) => overView(guardOne(column, setting), eligible)),
+	])) as [Guarded, ...Guarded[]];
+
+	return {
+		variables: columns.map((column, at) => variableOf(column, guarded[at]!, pool.records)),
+		pool: { ...pool, frameOf: (table) => pool.frameOf(filled(eligible(table))) },
+		hasBothStatuses: pool.extra.every((units) => units >= setting.smallestCell),
+		eligible,
+		warnings: few.map(({ name }) => ({
+			code: "study.not_imputed",
+			message: `Fewer than ${setting.smallestCell} records or persons lack "${name}". Imputing it could reveal them, so they were dropped.`,
+		})),
+	};
+}
+
+/** Counts the units that lack each column, among the rows that have an outcome. */
+function* countGaps({ design, setting, columns, required }: Subject): Steps<ExactSum, Float64Array> {
+	const countsOf = (table: StudyTable) => {
+		const frame = design.frame(withPlaceholders(table, columns, required));
+		return columns.flatMap(({ name }) => {
+			const values = table.values(name);
+			const partOf = (_: Frame, row: number) => (Number.isNaN(values[frame.sourceRows[row]!]) ? 0 : -1);
+			return [...unitsByPart(frame, { parts: 1, partOf })];
+		});
+	};
+	const totals = yield {
+		name: "gaps",
+		length: columns.length + 1,
+		span: "counts",
+		local: (table) => Float64Array.of(...countsOf(table), 0),
+		*scans() {
+			return Float64Array.of(...(yield* sumOverBlocks(columns.length, countsOf)), Number(setting.hasPersons));
+		},
+	};
+
+	// Persons reach the blocks in another order in every pass, so their imputed values would change.
+	if (totals[columns.length]! > 0)
+		throw new AlthingError(
+			"study.unsupported",
+			"An organization streams this dataset, whose schema names a person, so its values cannot be imputed. Remove `impute`, or have that organization load the dataset into memory.",
+		);
+	return totals;
+}
+
+function unitsByStatus(frame: Frame): Float64Array {
+	return unitsByPart(frame, { parts: 2, partOf: (_, row) => Number(frame.y[row]! > 0) });
+}
+
+/** Fills the gaps with a typical value, so that the model's design shows which rows lack nothing else. */
+export function withPlaceholders(
+	table: StudyTable,
+	columns: readonly StudyColumn[],
+	except: readonly StudyColumn[],
+): StudyTable {
+	const dropped = except.map(({ name }) => table.values(name));
+	const filled = columns.map((column) => {
+		const values = table.values(column.name);
+		const known = values.filter((value) => !Number.isNaN(value)).sort();
+		const middle = "bounds" in column ? Math.round((column.bounds[0] + column.bounds[1]) / 2) : 0;
+		const typical = known[known.length >> 1] ?? middle;
+		const fill = (value: number, row: number) =>
+			dropped.some((other) => Number.isNaN(other[row])) ? Number.NaN : Number.isNaN(value) ? typical : value;
+		return [column.name, values.map(fill)] as const;
+	});
+	return withColumns(table, new Map(filled));
+}
+
+function withRowsOf(table: StudyTable, { sourceRows }: Frame): StudyTable {
+	const kept = new Map<string, Float64Array>();
+	const valuesOf = (name: string) => {
+		const values = new Float64Array(table.rows).fill(Number.NaN);
+		const own = table.values(name);
+		for (const row of sourceRows) values[row] = own[row]!;
+		kept.set(name, values);
+		return values;
+	};
+	return { ...table, values: (name) => kept.get(name) ?? valuesOf(name) };
+}
+
+export function withColumns(table: StudyTable, columns: ReadonlyMap<string, Float64Array>): StudyTable {
+	return { ...table, values: (name) => columns.get(name) ?? table.values(name) };
+}
+
+/** The guards take a design, which needs an outcome. This one's is always 0. */
+function designOfOne(column: StudyColumn, setting: StudySetting): Design {
+	const zero: StudyColumn = { name: `not ${column.name}`, kind: "number", bounds: [0, 1] };
+	const [outcome, term] = [zero, column].map(({ name }) =>
+		textOf({ kind: "name", name, key: "formula", position: 1 }),
+	);
+	const levels = column.kind === "yes-no" ? `factor(${term})` : term;
+	return designOf(`${outcome} ~ 0 + ${levels}`, { ...setting, columns: [zero, column] });
+}
+
+function guardOne(column: StudyColumn, setting: StudySetting): Steps<ExactSum, Guarded> {
+	const local = ({ x }: Frame) => [
+		x.filter((value) => !Number.isInteger(value)).length,
+		x.filter((value) => value <= 0).length,
+	];
+	const design = designOfOne(column, setting);
+	return overView(
+		guard({ design, setting, guardsResponse: false, extra: { length: 2, local } }),
+		(table) => ({
+			...table,
+			values: (name) => (name === column.name ? table.values(name) : new Float64Array(table.rows)),
+			outside: () => 0,
+		}),
+	);
+}
+
+function variableOf(column: StudyColumn, { design, terms, records, extra }: Guarded, all: number): Variable {
+	const counted = {
+		column,
+		observed: records,
+		missing: all - records,
+		isWhole: extra[0] === 0,
+		isPositive: extra[1] === 0,
+	};
+	if ("bounds" in column) return { ...counted, mean: terms[0]!.mean, spread: terms[0]!.spread };
+	const levels = design.factors[0]!.levels.map((level, at) => ({
+		code: column.kind === "category" ? column.levels.indexOf(level) : at,
+		share: terms[at]!.mean,
+	}));
+	return { ...counted, mean: 0, spread: 1, levels };
+}

@@ -1,0 +1,148 @@
+import { gunzipSync } from "node:zlib";
+import { describe, expect, it } from "vitest";
+import type { CoxFit, Fit, GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
+import { Draws } from "../../../../../src/techniques/study/imputation/draws.ts";
+import { pooledTable } from "../../../../../src/techniques/study/imputation/rubin.ts";
+import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import { waldTable } from "../../../../../src/techniques/study/regression/wald.ts";
+import { type ExactRun, type FilledColumn, runExact, type Split, splitStudy } from "../harness.ts";
+import { vector } from "../pooledTable.ts";
+import { codesOf, type Reference } from "../regression/fitting.ts";
+import { category, numeric, sequence } from "../survival/tables.ts";
+
+const MICE = JSON.parse(String(vector("imputation.json")));
+const [HEADER, ...ROWS] = String(gunzipSync(vector("imputation-pbc.csv.gz")))
+	.trim()
+	.split("\n")
+	.map((line) => line.split(","));
+const cells = (name: string) => ROWS.map((row) => row[HEADER!.indexOf(name)]!);
+const numbers = (name: string) => cells(name).map((cell) => (cell === "" ? Number.NaN : Number(cell)));
+const BOUNDS = { time: 5000, died: 1, age: 110, bili: 50, albumin: 10, chol: 2000, copper: 1000, stage: 4 };
+const PBC: FilledColumn[] = [
+	...Object.entries(BOUNDS).map(([name, upper]) => numeric(name, upper, numbers(name))),
+	{ name: "hepato", kind: "yes-no", values: numbers("hepato") },
+	category("band", ["low", "middle", "high"], cells("band")),
+];
+const LINEAR = { kind: "glm", family: "gaussian", formula: "albumin ~ age + chol + hepato" };
+
+function fitted(spec: object, columns = PBC, options: Split & ExactRun = {}) {
+	const { setting, tables } = splitStudy(columns, options);
+	const stated = { impute: true, ...spec } as unknown as { kind: "glm" | "cox" };
+	return runExact(KINDS[stated.kind].exact(stated, setting), tables, options) as GlmFit | CoxFit;
+}
+
+function expectNear({ coefficients }: Fit, { estimates, errors }: Reference) {
+	expect(coefficients).toHaveLength(estimates.length);
+	for (const [j, { term, estimate, standardError }] of coefficients.entries()) {
+		expect(Math.abs(estimate! - estimates[j]!) / errors[j]!, term).toBeLessThan(0.35);
+		expect(Math.abs(standardError! / errors[j]! - 1), term).toBeLessThan(0.15);
+	}
+}
+
+describe("an imputed fit of pbc", () => {
+	it("agrees with mice in a Cox model", () => {
+		const formula = "Surv(time, died) ~ age + log(bili) + log(copper) + chol + hepato";
+		const fit = fitted({ kind: "cox", formula });
+		expectNear(fit, MICE.cox);
+		expect(fit).toMatchObject({ records: 418, dropped: 0, events: 161 });
+		expect(fit.imputation!.columns).toEqual([
+			{ column: "copper", missing: 108 },
+			{ column: "chol", missing: 134 },
+			{ column: "hepato", missing: 106 },
+		]);
+		expect(fit.logLikelihood).toBeUndefined();
+	});
+
+	it("agrees with mice with a category and an auxiliary column", () => {
+		const impute = { auxiliary: ["bili"] };
+		expectNear(fitted({ kind: "glm", formula: "died ~ age + copper + band", impute }), MICE.logistic);
+	});
+
+	it.each([undefined, 100])("agrees with mice in a linear model, in blocks of %s", (blockUnits) => {
+		expectNear(fitted(LINEAR, PBC, { blockUnits }), MICE.linear);
+	});
+
+	it("is the same every time", () => {
+		const spec = { ...LINEAR, impute: { copies: 2 } };
+		expect(fitted(spec)).toEqual(fitted(spec));
+	});
+
+	it("drops the few records that lack a column", () => {
+		const fit = fitted({ ...LINEAR, formula: "albumin ~ chol + stage", impute: { copies: 2 } });
+		expect(fit).toMatchObject({ records: 412, dropped: 6, imputation: { columns: [{ column: "chol" }] } });
+		expect(codesOf(fit)).toContain("study.not_imputed");
+	});
+
+	it("never imputes the outcome", () => {
+		const fit = fitted({ ...LINEAR, formula: "I(chol - copper) ~ copper + age", impute: { copies: 2 } });
+		expect(fit.dropped).toBe(136);
+	});
+
+	it("is the plain fit if nothing is missing", () => {
+		const spec = { ...LINEAR, formula: "albumin ~ age" };
+		expect(fitted(spec).coefficients).toEqual(fitted({ ...spec, impute: false }).coefficients);
+	});
+
+	it("refuses a rare level before it sums any products", () => {
+		const rare = category(
+			"band",
+			["a", "b"],
+			sequence(418, Number).map((row) => (row < 9 ? "a" : "b")),
+		);
+		const sums: string[] = [];
+		const spec = { ...LINEAR, impute: { auxiliary: ["band"] } };
+		expect(() => fitted(spec, [...PBC.slice(0, -1), rare], { onSum: (name) => sums.push(name) })).toThrow(
+			/level "a" of "band"/,
+		);
+		expect(sums.join()).not.toContain("sweep");
+	});
+
+	it("takes persons in memory only", () => {
+		const spec = { ...LINEAR, impute: { copies: 2 } };
+		const persons = sequence(418, Number);
+		expect(fitted(spec, PBC, { persons }).errors).toBe("clustered");
+		expect(() => fitted(spec, PBC, { persons, blockUnits: 50 })).toThrow(/streams this dataset/);
+	});
+
+	it.each([
+		[{ impute: { auxiliary: ["age"] } }, /already has "age"/],
+		[{ weights: "ipw" }, /Propensity weights/],
+		[{ formula: "albumin ~ 1" }, /no column to impute/],
+	])("refuses %j", (keys, message) => {
+		expect(() => fitted({ ...LINEAR, ...keys })).toThrow(message);
+	});
+
+	it("is refused in a private study", () => {
+		const spec = { ...LINEAR, impute: true } as { kind: "glm" };
+		expect(() => KINDS.glm.private!(spec, splitStudy(PBC).setting, undefined)).toThrow(/cannot impute/);
+	});
+});
+
+it("removes the bias of gaps that depend on the outcome, also where a site lacks the column", () => {
+	const draws = new Draws(new Uint8Array(32));
+	const x = sequence(3000, () => draws.normal());
+	const y = x.map((value) => value + draws.normal());
+	const gappy = x.map((value, row) =>
+		row % 3 === 0 || (y[row]! > 0 && draws.uniform() < 0.6) ? Number.NaN : value,
+	);
+	const columns = [numeric("x", 9, gappy, -9), numeric("y", 9, y, -9)];
+	const errorOf = (impute: boolean) => {
+		const { estimate, standardError } = fitted({ ...LINEAR, formula: "y ~ x", impute }, columns)
+			.coefficients[0]!;
+		return Math.abs(estimate! / standardError!);
+	};
+	expect(errorOf(false)).toBeGreaterThan(8);
+	expect(errorOf(true)).toBeLessThan(2.5);
+});
+
+it("pools as mice does", () => {
+	const { estimates, covariances, completeDegrees, expected } = MICE.pooling;
+	const fits = estimates.map((beta: number[], copy: number) =>
+		waldTable(["a", "b", "c", "d"], beta, covariances[copy].flat()),
+	);
+	for (const [j, coefficient] of pooledTable(fits, completeDegrees).coefficients.entries())
+		for (const [key, value] of Object.entries<number>(expected[j]).filter(
+			([key]) => key !== "pValue" || j > 0,
+		))
+			expect((coefficient[key as "estimate"] as number) / value, key).toBeCloseTo(1, 6);
+});
