@@ -1,8 +1,10 @@
 /** The tables of a regression: its coefficients, and for a propensity model the balance. */
+
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
 import { type Context, levelLabel, type SectionBody } from "./context.ts";
+import { imputationNotes } from "./imputationText.ts";
 import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
 import { type AnyFit, namedTerm, type TermRow, termLabeler, termRows } from "./termRows.ts";
 
@@ -27,7 +29,13 @@ export function effectName({ ratio }: AnyFit): string {
 
 /** Returns the ratio or else the coefficient, with its interval. */
 export function effectText(coefficient: Coefficient): string {
-	return estimateText(coefficient.ratio ?? coefficient, coefficient.ratio !== undefined);
+	const text = estimateText(coefficient.ratio ?? coefficient, coefficient.ratio !== undefined);
+	return coefficient.caution === undefined ? text : `${text} †`;
+}
+
+/** Explains the marks of {@link effectText}. */
+export function cautionNotes({ coefficients }: AnyFit): string[] {
+	return [...new Set(coefficients.flatMap(({ caution }) => (caution === undefined ? [] : [`† ${caution}`])))];
 }
 
 export function referenceText({ ratio }: AnyFit): string {
@@ -46,7 +54,13 @@ export function fitSection(fit: AnyFit, context: Context): SectionBody {
 			coefficientTable(fit, context),
 			...(fit.kind === "propensity" ? balanceTables(fit, context) : []),
 		],
-		notes: [...measuresOf(fit), inferenceNote(fit), ...withheldNotes(fit, context)],
+		notes: [
+			...cautionNotes(fit),
+			...measuresOf(fit),
+			inferenceNote(fit),
+			...imputationNotes(fit),
+			...withheldNotes(fit, context),
+		],
 	};
 }
 
