@@ -5,6 +5,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import type { CallContext } from "../api/call.ts";
 import type { RegisterService } from "../api/compliance/registers.ts";
 import type { OpeningService } from "../api/federation/decryption.ts";
@@ -20,7 +21,7 @@ import { charterRequests, openingRequest } from "./memberRequests.ts";
 
 export interface InboxParts {
 	readonly self: PeerId;
-	readonly jobs: Pick<AllJobs, "show" | "code"> & { waitingForPerson(): WaitingJob[] };
+	readonly jobs: Pick<AllJobs, "show" | "code" | "trialOf"> & { waitingForPerson(): WaitingJob[] };
 	readonly federation: Pick<Federation, "chain" | "show" | "organizations">;
 	readonly openings: Pick<OpeningService, "list">;
 	readonly datasets: Pick<Datasets, "get">;
@@ -41,7 +42,9 @@ export class Inbox implements InboxService {
 	/** Returns the pending requests, oldest first. */
 	async list(context: CallContext): Promise<InboxItem[]> {
 		const nameOf = this.#names();
-		const jobs = this.#parts.jobs.waitingForPerson().map((job) => jobItem(job, nameOf));
+		const jobs = this.#parts.jobs
+			.waitingForPerson()
+			.map((job) => this.#marked(jobItem(job, nameOf), job, context));
 		const code = this.#parts.trainers.requests().map((request) => codeItem(request, nameOf));
 		const items = [...code, ...jobs, ...(await this.#ofMembers(context))];
 		return items.sort((a, b) => (a.askedAt ?? "").localeCompare(b.askedAt ?? ""));
@@ -56,6 +59,7 @@ export class Inbox implements InboxService {
 		if ("review" in found) return codeRequest(found, this.#names());
 		if (!("jobId" in found)) return found;
 		const { self, jobs, datasets, registers } = this.#parts;
+		const trial = await this.#trialOf(found, context)?.report();
 		const own = datasets.get(found.spec.data.set);
 		const request = jobRequest(found, {
 			detail: await jobs.show({ job: found.jobId }),
@@ -67,7 +71,7 @@ export class Inbox implements InboxService {
 		});
 		if (request.kind !== "job") return request;
 		return withCode(
-			request,
+			{ ...request, ...(trial && { trial }) },
 			jobs.code({ job: found.jobId }),
 			own === undefined ? found.spec.data.set : undefined,
 		);
@@ -85,6 +89,18 @@ export class Inbox implements InboxService {
 			this.#forecasts.get(found) ?? (await this.#parts.forecasts.make({ spec: { ...found.spec } }, context));
 		this.#forecasts.set(found, made);
 		return made;
+	}
+
+	/** An auditor reads the inbox too, but sees nothing that depends on the records. */
+	#trialOf({ jobId, spec, awaitsAgreement }: WaitingJob, { caller: { role } }: CallContext) {
+		const approves = role === "privacy_officer" || role === "admin";
+		return approves && isExactStudy(spec) && !awaitsAgreement
+			? this.#parts.jobs.trialOf({ job: jobId })
+			: undefined;
+	}
+
+	#marked(item: InboxItem, job: WaitingJob, context: CallContext): InboxItem {
+		return this.#trialOf(job, context)?.isFlagged ? { ...item, summary: `flagged ${item.summary}` } : item;
 	}
 
 	async #find(prefix: string, context: CallContext): Promise<WaitingJob | CodeRequest | InboxDetail> {

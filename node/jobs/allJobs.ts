@@ -8,6 +8,7 @@ import type { JsonObject } from "../api/common.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
+import type { LocalTrial } from "../api/operations/inbox.ts";
 import { textWithPeerIds } from "../federation/namesInJobFiles.ts";
 import type { Jobs } from "./jobs.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
@@ -69,6 +70,13 @@ export class AllJobs implements JobService {
 
 	async code(params: { job: string }): ReturnType<Jobs["code"]> {
 		return this.#with(params).code(params);
+	}
+
+	/** Returns the local trial of an exact study. Only the roles that approve may learn anything of it. */
+	trialOf(params: { job: string }): { isFlagged: boolean; report(): Promise<LocalTrial> } {
+		const jobs = this.#with(params);
+		const job = jobs.find(params.job);
+		return { isFlagged: jobs.trials.isFlagged(job), report: () => jobs.trials.report(job) };
 	}
 
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {

@@ -7,6 +7,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import type { PlannedJob } from "../../src/privacy/budget/ledger.ts";
+import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
@@ -28,6 +29,7 @@ import { keysPerYearOf } from "./admission/keyQuota.ts";
 import { refusalByExactResults } from "./admission/policyChecks.ts";
 import { refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
+import type { StudyTrials } from "./admission/studyTrials.ts";
 import type { TravelingCode } from "./admission/travelingCode.ts";
 import { jobErrorOf } from "./runs/failures.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
@@ -53,6 +55,7 @@ interface DecisionParts {
 	readonly starting: StartingParameters;
 	readonly code: TravelingCode;
 	readonly keyChecks: KeyChecks;
+	readonly trials: StudyTrials;
 	readonly progress: {
 		setState(job: JobRuntime, state: "rejected", reason: string, cause: Decision): Promise<void>;
 	};
@@ -118,9 +121,20 @@ export class JobDecisions {
 
 		const judged = await this.#withinKeyQuota(job, found);
 		const holdsAll = this.#options.holdsJobs?.() === true;
-		const isHeld =
-			judged.decision === "accept" && (holdsAll || (await this.#parts.keyChecks.holds(job.spec)));
-		return this.#prepared(job, isHeld ? { decision: "ask" } : judged);
+		const isHeld = judged.decision === "accept" && (holdsAll || (await this.#isHeldByRecords(job)));
+		const verdict: Verdict = isHeld ? { decision: "ask" } : judged;
+		if (verdict.decision === "ask" && isExactStudy(job.spec)) this.#parts.trials.begin(job);
+		return this.#prepared(job, verdict);
+	}
+
+	/** Only a job without differential privacy is ever held, and its statement says so. */
+	#isHeldByRecords(job: JobRuntime): Promise<boolean> {
+		return isExactStudy(job.spec) ? this.#parts.trials.holds(job) : this.#parts.keyChecks.holds(job.spec);
+	}
+
+	#noteDecision(job: JobRuntime): void {
+		if (isExactStudy(job.spec)) this.#parts.trials.decided(job);
+		else this.#parts.keyChecks.decided(job.spec);
 	}
 
 	/** Refuses a job that could not be judged, so that the others do not wait. They are not told the error's text. */
@@ -199,7 +213,7 @@ export class JobDecisions {
 		await this.#pin(job, verdict);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#recounted(job, verdict));
-		this.#parts.keyChecks.decided(job.spec);
+		this.#noteDecision(job);
 		// Nothing is awaited between the recount and the response, because another approval could intervene.
 		await Promise.all([
 			keys > 0 && this.#parts.work.keyQuota.approve(job, keys),
@@ -213,7 +227,7 @@ export class JobDecisions {
 	 */
 	async reject(job: JobRuntime, reason = "rejected by a person", caller?: Caller): Promise<void> {
 		requireUndecided(job);
-		this.#parts.keyChecks.decided(job.spec);
+		this.#noteDecision(job);
 		await this.#refuse(job, reason, { by: "person", caller });
 	}
 

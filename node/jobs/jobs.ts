@@ -33,6 +33,7 @@ import { KeyChecks } from "./admission/keyChecks.ts";
 import { requireCohortSize } from "./admission/minimumCohort.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
+import { StudyTrials } from "./admission/studyTrials.ts";
 import { TravelingCode } from "./admission/travelingCode.ts";
 import { JobDecisions } from "./jobDecisions.ts";
 import { JobDrafts } from "./jobDrafts.ts";
@@ -50,7 +51,7 @@ import { settlementOf } from "./runs/settlement.ts";
 import { type Absence, Absences } from "./runtime/absences.ts";
 import { AttendedClock } from "./runtime/attendedClock.ts";
 import { Departures } from "./runtime/departures.ts";
-import { exactResultsBefore } from "./runtime/exactResults.ts";
+import { exactResultsBefore, otherExactJobs } from "./runtime/exactResults.ts";
 import { hasExactResult, jobDisclosure } from "./runtime/jobDisclosure.ts";
 import { JobRuntime } from "./runtime/jobRuntime.ts";
 import { JobSlots } from "./runtime/jobSlots.ts";
@@ -84,6 +85,8 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #answers: MemberAnswers;
 	readonly #work: LocalWork;
 	readonly #keyChecks: KeyChecks;
+	readonly #restored = Promise.withResolvers<void>();
+	readonly trials: StudyTrials;
 	readonly #protocols: Protocols;
 	readonly #runs: Runs;
 	readonly #slots: JobSlots;
@@ -118,6 +121,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		const { running, taskSeconds } = options.limits;
 		this.#work = new LocalWork({ ...options, taskTimeoutMs: taskSeconds * 1000 });
 		this.#keyChecks = new KeyChecks(options.datasets, options.self.peer);
+		const othersOf = (job: Pick<JobRuntime, "spec">) => otherExactJobs(job, ...this.#exactJobs());
+		this.trials = new StudyTrials(options, othersOf, this.#restored.promise);
 		this.#protocols = new Protocols(options, this.#work);
 		this.#runs = new Runs(this.#work, options.of);
 		this.#slots = new JobSlots(running, SLOT_PATIENCE);
@@ -149,9 +154,10 @@ export class Jobs implements Omit<JobService, "check"> {
 			starting: this.#starting,
 			code: this.#code,
 			keyChecks: this.#keyChecks,
+			trials: this.trials,
 			progress: this.#progress,
 			entries: this.#entries,
-			exactResults: (job) => this.#exactResultsBefore(job),
+			exactResults: (job) => exactResultsBefore(job, ...this.#exactJobs()),
 			mayRun: (jobId) => this.#mayRun(jobId),
 		});
 		this.#recovery = new JournalRecovery(options, {
@@ -196,6 +202,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			listen: () => jobs.#listen(),
 		});
 		jobs.#restoreCommitments();
+		jobs.#restored.resolve();
 		return jobs;
 	}
 
@@ -305,6 +312,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#stopping = true;
 		for (const unsubscribe of this.#unsubscribe) unsubscribe();
 		this.#startBeacons.stop();
+		this.trials.stop();
 		await Promise.all([...this.#jobs.values()].map((job) => job.stop()));
 		await this.#progress.settled();
 		await this.#dropped;
@@ -463,13 +471,14 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#keyChecks.report(spec, caller.role, "job" in params);
 	}
 
-	#exactResultsBefore(job: Pick<JobRuntime, "spec">): number {
-		return exactResultsBefore(job, [...this.#jobs.values()], {
+	#exactJobs() {
+		const known = {
 			self: this.#options.self.peer,
 			ledger: this.#options.budgets.ledger,
 			setAside: this.#setAside.withExactResults(),
-			knownSince: (jobId) => this.#states.knownSince(jobId),
-		});
+			knownSince: (jobId: string) => this.#states.knownSince(jobId),
+		};
+		return [[...this.#jobs.values()], known] as const;
 	}
 
 	async plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {

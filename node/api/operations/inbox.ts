@@ -29,11 +29,23 @@ export const inboxItem = z.object({
 
 const facts = z.array(z.object({ name: z.string(), text: z.string() }));
 
+const localTrial = z.object({
+	state: z.enum(["clear", "flagged", "running"]),
+	/** One line. */
+	summary: z.string(),
+	findings: z.array(z.string()),
+});
+
 export const inboxDetail = inboxItem.extend({
 	facts,
 	/** The dataset's processing statement, to compare with the job's purpose. */
 	stated: facts,
 	warnings: z.array(z.string()),
+	trial: localTrial
+		.optional()
+		.describe(
+			"What the trial of an exact study on this organization's records found. Only roles that approve get it",
+		),
 	/** Present for amendments. */
 	differences: z.array(ruleChange).optional(),
 	/** Present for jobs. */
@@ -55,6 +67,7 @@ export const inboxForecast = jobPlan.pick({ forecast: true, noForecast: true });
 
 export type InboxItem = z.infer<typeof inboxItem>;
 export type InboxDetail = z.infer<typeof inboxDetail>;
+export type LocalTrial = z.infer<typeof localTrial>;
 export type InboxForecast = z.infer<typeof inboxForecast>;
 
 export interface InboxService {

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { type AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
-import type { InboxDetail, InboxForecast, InboxItem } from "../../api/operations/inbox.ts";
+import type { InboxDetail, InboxForecast, InboxItem, LocalTrial } from "../../api/operations/inbox.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { idNamed, isWholeId, looksLikeId, namedJobs, requireNameOrId } from "../common/names.ts";
 import type { Output } from "../common/output.ts";
@@ -29,6 +29,11 @@ const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> =
 };
 
 const JOB_CHECK_SECONDS = 30;
+const UNCHECKED: LocalTrial = {
+	state: "running",
+	summary: "The node is still checking this study, so nothing is known of its trial on your records.",
+	findings: [],
+};
 
 export function registerInbox(program: Command, bind: Bind): void {
 	bind<{ forecast?: boolean; files?: boolean; wait?: number }>(
@@ -81,18 +86,49 @@ export async function reviewRequests(
 	if (!yes) await confirmOnTerminal(out, "Approve?");
 }
 
-/** As {@link reviewRequests}. A job that has just arrived enters the inbox only after the node has checked it. */
+/** As {@link reviewRequests}. */
 export async function reviewJob(session: Session, job: string, yes: boolean | undefined): Promise<void> {
 	const rpc = await session.client();
-	await waitFor({ note: () => undefined }, JOB_CHECK_SECONDS, async () => {
+	await checkedRequest(rpc, job);
+	await reviewRequests(session, [job], yes, async () =>
+		jobText(await rpc.call("job.show", { job }), session.out),
+	);
+}
+
+/**
+ * Shows the local trial of a study that is about to be approved by its ID, and asks on a terminal unless it is clear.
+ * @throws AlthingError `usage.cancelled`
+ */
+export async function reviewTrial(
+	{ client, out }: Session,
+	job: string,
+	yes: boolean | undefined,
+): Promise<void> {
+	const rpc = await client();
+	const { id, technique, decision } = await rpc.call("job.status", { job });
+	if (technique !== "study" || decision !== "pending") return;
+
+	const request = await checkedRequest(rpc, id);
+	const trial = request instanceof Awaited ? UNCHECKED : request?.trial;
+	if (trial === undefined) return;
+	out.alwaysNote(trialText(trial, out));
+	if (trial.state !== "clear" && !yes) await confirmOnTerminal(out, "Approve?");
+}
+
+/** A job that has just arrived enters the inbox only after the node has checked it. Undefined if it is decided. */
+async function checkedRequest(rpc: RpcClient, job: string): Promise<InboxDetail | Awaited | undefined> {
+	return await waitFor({ note: () => undefined }, JOB_CHECK_SECONDS, async () => {
 		const { decision, now } = await rpc.call("job.status", { job });
 		return decision === "pending" && now !== undefined ? waitingRequest(rpc, job) : undefined;
 	}).catch((error) => {
 		if (!hasCode(error, "cli.wait_timeout")) throw error;
+		return new Awaited("the node to check the job");
 	});
-	await reviewRequests(session, [job], yes, async () =>
-		jobText(await rpc.call("job.show", { job }), session.out),
-	);
+}
+
+function trialText({ state, summary, findings }: LocalTrial, { colors }: Output): string {
+	const lines = findings.map((finding) => `  - ${printable(finding)}`);
+	return [state === "clear" ? printable(summary) : colors.bold(printable(summary)), ...lines].join("\n");
 }
 
 async function requestNamed(rpc: RpcClient, text: string): Promise<InboxDetail | Awaited> {
@@ -151,6 +187,7 @@ function requestText(
 	]);
 	return [
 		out.colors.bold(printable(request.title)),
+		request.trial && trialText(request.trial, out),
 		...disclosureBlocks(request.disclosure, out),
 		request.code && codeText(request.code, out, showsFiles),
 		request.differences && differencesText(request.differences, out),

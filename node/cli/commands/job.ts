@@ -15,7 +15,7 @@ import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
 import { registerJobReport } from "../jobs/reportFile.ts";
-import { reviewJob } from "./inbox.ts";
+import { reviewJob, reviewTrial } from "./inbox.ts";
 
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
@@ -187,12 +187,15 @@ export function registerJob(program: Command, bind: Bind): void {
 			.description("approve a job on behalf of this organization")
 			.option("--code <request>", "also approve the job's new code, by the ID that `althing inbox JOB` shows")
 			.option("--charter <hash>", "first confirm the charter with this hash, as `federation confirm` does")
-			.option("--yes", "do not ask for confirmation in a terminal, for a job given by name")
+			.option(
+				"--yes",
+				"do not ask for confirmation in a terminal, for a job given by name or a flagged study",
+			)
 			.option(...ACCEPT_KEYS),
 		async (session, [id = ""], { acceptKeys, code, charter, yes, isNamed }) => {
 			const { client, out } = session;
 			if (charter !== undefined) await (await client()).call("federation.confirm", { charterHash: charter });
-			if (isNamed) await reviewJob(session, id, yes);
+			await (isNamed ? reviewJob : reviewTrial)(session, id, yes);
 			await reviewKeys(session, { job: id }, acceptKeys);
 			if (code !== undefined) await (await client()).call("trainer.approve", { request: code });
 			out.result(await (await client()).call("job.approve", { job: id }), jobLine);

@@ -20,6 +20,7 @@ import type { EvaluationRequest } from "../../../src/techniques/evaluation/reque
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { StudyProgress, StudyQuestion, Tallies } from "../../../src/techniques/study/passes/question.ts";
+import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
@@ -154,6 +155,8 @@ export type MapTask =
 export type StreamTask =
 	| MapTask
 	| { readonly kind: "studyProgress"; readonly question: StudyQuestion; readonly tallies: Tallies }
+	/** Tries an exact study on all records, under the registered schema. */
+	| { readonly kind: "trial"; readonly set: RegisteredStream; readonly question: TrialQuestion }
 	/** Detects the format, validates every record, and counts the training and test sets. */
 	| { readonly kind: "survey"; readonly set: SurveyedSet }
 	/** Compares the sketch of a dataset with earlier ones, and reads `set` again if samples cannot decide. */
@@ -241,6 +244,7 @@ export type StreamResult =
 	| { readonly kind: "figures"; readonly figures: TestMetrics }
 	| { readonly kind: "studyTallies"; readonly tallies: Tallies }
 	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }
+	| { readonly kind: "trial"; readonly outcome: TrialOutcome }
 	| { readonly kind: "minimum"; readonly isMet: boolean }
 	| { readonly kind: "digest"; readonly digest: string | undefined }
 	| { readonly kind: "stored"; readonly embeddings: StoredEmbeddings[] }

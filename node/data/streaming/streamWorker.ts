@@ -12,7 +12,8 @@ import { decodeGlobalState } from "../../../src/techniques/training/release/glob
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { withVersions } from "../sources/location.ts";
-import { heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
+import { openLocation } from "../sources/openLocation.ts";
+import { groupingOf, heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
 import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import { splitIn } from "./jobRecords.ts";
@@ -132,6 +133,14 @@ async function run(
 		case "studyProgress": {
 			const { progressAfter } = await import("../../../src/techniques/study/passes/studyPass.ts");
 			return { result: { kind: "studyProgress", progress: progressAfter(task.question, task.tallies) } };
+		}
+		case "trial": {
+			const { tryStudy } = await import("../../../src/techniques/study/trial/trial.ts");
+			const { location, description, settings } = task.set;
+			const open = (signal: AbortSignal) =>
+				openLocation(location, description, settings, { raw: false, signal });
+			const outcome = await tryStudy(task.question, open, { ...groupingOf(task.set), signal });
+			return { result: { kind: "trial", outcome } };
 		}
 		case "digest":
 			return { result: { kind: "digest", digest: await digestOf(task.file, signal) } };

@@ -13,6 +13,7 @@ import type { EvaluationRequest } from "../../../src/techniques/evaluation/reque
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { Known, StudyRound } from "../../../src/techniques/study/passes/question.ts";
+import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import type { StoredEmbeddings } from "../sources/embeddingFile.ts";
 import type { DataFile } from "../sources/fileDigest.ts";
@@ -89,6 +90,12 @@ export class DataStreams {
 			if (!mapper.signal.aborted) this.#findings.set(jobId, known);
 			return values;
 		}
+	}
+
+	/** @throws AlthingError `study.trial_unfinished`, `data.*` */
+	async trial(set: RegisteredStream, question: TrialQuestion, signal: AbortSignal): Promise<TrialOutcome> {
+		const task = { kind: "trial", set, question } as const;
+		return answer(await this.#pool.using((thread) => this.#run(thread, task), signal), "trial").outcome;
 	}
 
 	async #ofJob(jobId: string, task: StreamTask): Promise<StreamResult> {

@@ -1,4 +1,4 @@
-/** Counts a dataset's jobs with exact results, across all names that its records have had. */
+/** Finds a dataset's jobs with exact results, across all names that its records have had. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
@@ -7,41 +7,46 @@ import type { JobRuntime } from "./jobRuntime.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
 
+interface Known {
+	readonly self: PeerId;
+	readonly ledger: Pick<BudgetLedger, "account">;
+	/** Uses this node's clock, because a submitter can backdate its proposal. */
+	readonly knownSince: (jobId: string) => string | undefined;
+	/** Accepted jobs with exact results that have no runtime. */
+	readonly setAside?: readonly { readonly id: string; readonly dataset: string }[];
+}
+
 /**
- * Counts the jobs with exact results on the same records within a year, including accepted ones that may
- * still start.
- * @param job excluded from the count
+ * Returns the other jobs with exact results on the same records within a year: those that were accepted and have started
+ * or still may, and those that await an answer.
  */
-export function exactResultsBefore(
+export function otherExactJobs(
 	job: Pick<JobRuntime, "spec">,
 	all: readonly JobRuntime[],
-	{
-		self,
-		ledger,
-		knownSince,
-		setAside = [],
-	}: {
-		readonly self: PeerId;
-		readonly ledger: Pick<BudgetLedger, "account">;
-		/** Uses this node's clock, because a submitter can backdate its proposal. */
-		readonly knownSince: (jobId: string) => string | undefined;
-		/** Accepted jobs with exact results that have no runtime. */
-		readonly setAside?: readonly { readonly id: string; readonly dataset: string }[];
-	},
-): number {
+	{ self, ledger, knownSince, setAside = [] }: Known,
+): { readonly jobs: JobRuntime[]; readonly unreadable: string[] } {
 	const accountOf = (dataset: string) => ledger.account(dataset)?.id ?? dataset;
 	const own = accountOf(job.spec.data.set);
 	const since = Date.now() - YEAR_MS;
 	const counts = (jobId: string, dataset: string) =>
 		accountOf(dataset) === own && !(Date.parse(knownSince(jobId) ?? "") < since);
+	const mayHaveResult = ({ agreement: { ownResponse, started, isOpen } }: JobRuntime) =>
+		ownResponse === undefined ? isOpen : ownResponse.accept && (started !== undefined || isOpen);
 
-	const restored = all.filter(
-		(other) =>
-			other !== job &&
-			answersExactly(other.spec, self) &&
-			other.agreement.ownResponse?.accept === true &&
-			(other.agreement.started !== undefined || other.agreement.isOpen) &&
-			counts(other.jobId, other.spec.data.set),
-	);
-	return restored.length + setAside.filter(({ id, dataset }) => counts(id, dataset)).length;
+	return {
+		jobs: all.filter(
+			(other) =>
+				other !== job &&
+				answersExactly(other.spec, self) &&
+				mayHaveResult(other) &&
+				counts(other.jobId, other.spec.data.set),
+		),
+		unreadable: setAside.flatMap(({ id, dataset }) => (counts(id, dataset) ? id : [])),
+	};
+}
+
+/** Counts the accepted ones among {@link otherExactJobs}. */
+export function exactResultsBefore(...given: Parameters<typeof otherExactJobs>): number {
+	const { jobs, unreadable } = otherExactJobs(...given);
+	return jobs.filter(({ agreement }) => agreement.ownResponse !== undefined).length + unreadable.length;
 }

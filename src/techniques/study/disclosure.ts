@@ -16,6 +16,7 @@ import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
 import { usesSite } from "./kinds/fitDisclosures.ts";
+import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
 
 /** Later sums depend on earlier totals, which any participant can shift at will. */
 const NO_FALSE_TOTALS =
@@ -32,6 +33,19 @@ const LAST_DIGITS =
 /** Only in the 32-bit ring. */
 const COARSE_TOTALS =
 	"for each sum in high precision, also the total of the participants' coarsely rounded and randomly blurred parts. Like the last digits of any total of rounded parts, it depends slightly on how the sum is split among the participants";
+
+/** See trial/README.md. */
+const FLAGGED: DisclosedItem = {
+	id: "flagged_study",
+	what: "whether an organization's records flag the study, because it then waits for a person",
+	details: [
+		"how long the organization's trial of the study on its records takes",
+		`a submitter can use this to test one person's values, until ${MAX_FLAGGED_STUDIES} studies of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
+	],
+	to: { kind: "members" },
+	protection: { kind: "exact" },
+	assumes: [],
+};
 
 type Numbered = readonly [index: number, spec: AnalysisSpec];
 
@@ -66,6 +80,7 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 				[...INDIRECT, isWide ? LAST_DIGITS : COARSE_TOTALS],
 			),
 			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },
+			FLAGGED,
 			PUBLIC_SIZE,
 		],
 		["exactStudies"],

@@ -5,6 +5,7 @@ import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
+import { Trial } from "./Trial.tsx";
 
 export type Request = ResultOf<"inbox.show">;
 
@@ -99,6 +100,7 @@ export function Decision({ request }: { readonly request: Request }) {
 				<p>
 					<strong>{askedBy}</strong>: {summary}.
 				</p>
+				{request.trial && <Trial {...request.trial} />}
 				<p>{kind.effect}</p>
 				{newCode && <p>You also approve its code. {KINDS.code.effect}</p>}
 			</Confirm>

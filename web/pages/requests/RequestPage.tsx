@@ -23,6 +23,7 @@ import { RuleChanges } from "../rules/RuleChanges.tsx";
 import { CodeReview } from "./CodeReview.tsx";
 import { Decision, KINDS, type Request } from "./Decision.tsx";
 import { KeyReport } from "./KeyReport.tsx";
+import { Trial } from "./Trial.tsx";
 
 export const WHEN_ASKED = {
 	on: ["job.approval_wanted", "job.response", "job.state", "federation.", "opening."],
@@ -68,6 +69,7 @@ function Grounds({ request }: { readonly request: Request }) {
 	return (
 		<>
 			{refusal && <Notice tone="bad">This request cannot be approved: {refusal}</Notice>}
+			{request.trial && <Trial {...request.trial} />}
 			{warnings.map((warning) => (
 				<Notice key={warning} tone="warning">
 					{warning}

@@ -64,7 +64,7 @@ function splinesOf({ formula }: Keys, setting: StudySetting): Spline[] {
 	return splineCalls(parseFormula(formula).predictors).map((call) => splineOf(call, setting));
 }
 
-function unplacedSplines(spec: Keys, setting: StudySetting): Spline[] {
+export function unplacedSplines(spec: Keys, setting: StudySetting): Spline[] {
 	return splinesOf(spec, setting).filter(({ states }) => !states.interior);
 }
 

@@ -92,7 +92,7 @@ describe("a study's job file", () => {
 		const { items } = disclosureOf(
 			jobOf({ analyses: [PROPENSITY, { ...GLM, formula: "outcome ~\n arm", weights: "p" }] }),
 		);
-		const ids = ["aggregate", "model_sums", "indirect", "round_count", "public_size"];
+		const ids = ["aggregate", "model_sums", "indirect", "round_count", "flagged_study", "public_size"];
 		expect(items.map(({ id }) => id)).toEqual(ids);
 		expect(items[0]!.details![1]).toMatch(/formula: outcome ~ arm;.*weights: p/);
 	});

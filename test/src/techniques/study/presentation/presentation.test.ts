@@ -51,7 +51,7 @@ describe("an exact study", () => {
 		expect(revealed).toContain("no differential privacy");
 		expect(revealed).not.toContain("analyses[");
 		expect(revealed).toMatch(/quartiles.*a single record.*every record's time.*by subtraction/);
-		expect(revealed!.split(" ").length).toBeLessThan(300);
+		expect(revealed!.split(" ").length).toBeLessThan(320);
 	});
 
 	test("quotes a disclosure that it has no summary for", () => {

@@ -1,0 +1,205 @@
+/**
+ * Runs the local trial of each exact study (src/techniques/study/trial). Its findings depend on the records, so they stay
+ * in memory, and never enter a reason, an event or a log.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { shownSchema } from "../../../src/catalog/ownSchema.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
+import {
+	isExactStudy,
+	MAX_FLAGGED_STUDIES,
+	type OtherJob,
+	type TrialOutcome,
+} from "../../../src/techniques/study/trial/question.ts";
+import type { LocalTrial } from "../../api/operations/inbox.ts";
+import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
+import { editionOf } from "../../data/deliveries/deliveryStore.ts";
+import { oneAtATime } from "../../data/oneAtATime.ts";
+import type { Logger } from "../../logging/logger.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
+import { pinnedIfPresent } from "./deliveries.ts";
+
+/** How long an approver's request waits for a trial. */
+const PATIENCE_MS = 10_000;
+const MAX_SHOWN_FINDINGS = 12;
+
+const RUNNING: LocalTrial = {
+	state: "running",
+	summary: "The trial on your records has not finished. Look again before you approve.",
+	findings: [],
+};
+
+type Job = Pick<JobRuntime, "jobId" | "spec" | "agreement" | "proposal">;
+
+export interface StudyTrialsOptions {
+	readonly self: { readonly peer: PeerId };
+	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
+	readonly limits: { readonly taskSeconds: number };
+	readonly log: Pick<Logger, "warn">;
+}
+
+/** The other exact jobs on a job's records that were accepted, or still may be. */
+export interface OtherJobs {
+	readonly jobs: readonly Job[];
+	/** The ids of those that could not be restored. */
+	readonly unreadable: readonly string[];
+}
+
+interface Trial {
+	/** The records and the other jobs that it covers. */
+	readonly scope: string;
+	readonly outcome: Promise<TrialOutcome>;
+}
+
+export class StudyTrials {
+	readonly #options: StudyTrialsOptions;
+	readonly #othersOf: (job: Job) => OtherJobs;
+	readonly #trials = new WeakMap<Job, Trial>();
+	/** The jobs whose latest trial has a finding, and those that wait because of earlier ones. */
+	readonly #flagged = new WeakSet<Job>();
+	readonly #heldAnyway = new WeakSet<Job>();
+	/** By dataset, the number of studies held since a person last decided on one. */
+	readonly #holds = new Map<string, number>();
+	/** Any member can cause a trial, so they share one thread. */
+	readonly #inTurn = oneAtATime();
+	readonly #stopping = new AbortController();
+
+	/** @param restored resolves once `othersOf` knows the stored jobs */
+	constructor(options: StudyTrialsOptions, othersOf: (job: Job) => OtherJobs, restored: Promise<void>) {
+		this.#options = options;
+		this.#othersOf = othersOf;
+		void this.#inTurn(() => restored);
+	}
+
+	/**
+	 * Whether a study that the policy accepts must wait for a person. Members see that it waits, and a submitter can
+	 * abort it before anyone looks. So after {@link MAX_FLAGGED_STUDIES} holds, all wait until a person decides on one.
+	 */
+	async holds(job: Job): Promise<boolean> {
+		const { findings } = await this.#outcomeOf(job);
+
+		const { set } = job.spec.data;
+		const held = this.#holds.get(set) ?? 0;
+		if (findings.length === 0 && held < MAX_FLAGGED_STUDIES) return false;
+		if (findings.length === 0) this.#heldAnyway.add(job);
+		this.#holds.set(set, held + 1);
+		return true;
+	}
+
+	/** Starts the trial of a study that waits for a person anyway. */
+	begin(job: Job): void {
+		void this.#outcomeOf(job);
+	}
+
+	decided({ spec }: Job): void {
+		this.#holds.delete(spec.data.set);
+	}
+
+	isFlagged(job: Job): boolean {
+		return this.#flagged.has(job) || this.#heldAnyway.has(job);
+	}
+
+	/** Returns what an approver reads. The trial is repeated if the records or the other jobs have changed since. */
+	async report(job: Job): Promise<LocalTrial> {
+		const outcome = await Promise.race([this.#outcomeOf(job), sleep(PATIENCE_MS, undefined, { ref: false })]);
+		if (outcome === undefined) return RUNNING;
+
+		const held = `${MAX_FLAGGED_STUDIES} earlier studies of this dataset were flagged, and nobody decided on them. Their submitters may be testing what gets flagged. This study has no finding of its own.`;
+		const findings = outcome.findings.length === 0 && this.#heldAnyway.has(job) ? [held] : outcome.findings;
+		return reportOf({ ...outcome, findings });
+	}
+
+	stop(): void {
+		this.#stopping.abort();
+	}
+
+	/** Never rejects. */
+	async #outcomeOf(job: Job): Promise<TrialOutcome> {
+		const known = this.#trials.get(job);
+		if (known?.scope === this.#scopeOf(job)) return known.outcome;
+
+		const outcome = this.#inTurn(() => this.#run(job)).catch((error: unknown) => this.#failure(job, error));
+		this.#trials.set(job, { scope: this.#scopeOf(job), outcome });
+		if ((await outcome).findings.length > 0) this.#flagged.add(job);
+		else this.#flagged.delete(job);
+		return outcome;
+	}
+
+	#scopeOf(job: Job): string {
+		const dataset = this.#options.datasets.get(job.spec.data.set);
+		return [dataset && editionOf(dataset), ...this.#othersOf(job).jobs.map(({ jobId }) => jobId)].join();
+	}
+
+	async #run(job: Job): Promise<TrialOutcome> {
+		const { datasets, limits } = this.#options;
+		const { spec: study, agreement } = job;
+		const dataset = datasets.get(study.data.set);
+		const isUndecided = agreement.isOpen && agreement.ownResponse === undefined;
+		if (!isExactStudy(study) || dataset === undefined || !isUndecided)
+			throw new AlthingError("study.trial_unfinished", "the job has ended, or its dataset was removed");
+
+		const { jobs, unreadable } = this.#othersOf(job);
+		const others = jobs.map((other) => this.#described(other, dataset));
+		const question = { study, others, timeoutMs: limits.taskSeconds * 1000 };
+		const outcome = await datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
+
+		const grown = jobs.flatMap((other) => this.#growthSince(other, dataset, traitsOf(study).smallestCell!));
+		return {
+			...outcome,
+			findings: [...outcome.findings, ...grown.slice(0, 1)],
+			uncompared: [...outcome.uncompared, ...unreadable.map((id) => `job ${id.slice(0, 12)}`)],
+		};
+	}
+
+	#described(job: Job, { description }: RegisteredDataset): OtherJob {
+		const { spec, proposal } = job;
+		if (isExactStudy(spec)) return { title: titleOf(job), study: spec };
+
+		const { peer } = this.#options.self;
+		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
+		return { title: titleOf(job), description: own, columns: traitsOf(spec).columns?.() };
+	}
+
+	/** The same sums before and after a small delivery differ by its records. */
+	#growthSince(other: Job, now: RegisteredDataset, smallestCell: number): string[] {
+		if (other.spec.data.set !== now.name || other.agreement.ownResponse === undefined) return [];
+		const before = pinnedIfPresent(this.#options.datasets, other) ?? now;
+		const rows = Math.abs(now.trainingRows + now.heldOutRows - before.trainingRows - before.heldOutRows);
+		if (rows === 0 || rows >= smallestCell) return [];
+		return [`Your deliveries differ by only ${rows} of your records from those that ${titleOf(other)} read.`];
+	}
+
+	#failure({ jobId }: Job, error: unknown): TrialOutcome {
+		const isExplained = hasCode(error, "study.trial_unfinished");
+		// A reader's error can have counts and line numbers, which are for the operator.
+		if (!isExplained) this.#options.log.warn({ job: jobId, err: error }, "could not try the study");
+
+		const why = isExplained ? (error as Error).message : "the node's log says why";
+		return { findings: [`The trial did not finish: ${why}.`], hasOrdinaryDifferences: false, uncompared: [] };
+	}
+}
+
+function titleOf({ jobId, spec }: Job): string {
+	return `job ${spec.name} (${jobId.slice(0, 12)})`;
+}
+
+function reportOf({ findings, hasOrdinaryDifferences, uncompared }: TrialOutcome): LocalTrial {
+	const more = findings.length - MAX_SHOWN_FINDINGS;
+	const summary = [
+		findings.length === 0
+			? "Not flagged: the trial on your records has no finding."
+			: "Flagged by the trial on your records. Only this organization's approvers see why.",
+		hasOrdinaryDifferences && "Ordinary missing values make some sums differ by a few records.",
+		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
+	];
+	return {
+		state: findings.length === 0 ? "clear" : "flagged",
+		summary: summary.filter(Boolean).join(" "),
+		findings: [
+			...findings.slice(0, MAX_SHOWN_FINDINGS),
+			...(more > 0 ? [`There are ${more} more findings.`] : []),
+		],
+	};
+}

@@ -1,0 +1,119 @@
+/** Finds out how a study uses identifying columns, by changing their values and evaluating it again. */
+import { dayOf } from "../../../data/features/featureColumns.ts";
+import type { Bins } from "../../../data/features/identifyingColumns.ts";
+import { listText } from "../../../jobs/results/methods.ts";
+import type { StudyColumn } from "../contract/table.ts";
+import { type Census, type Check, countUnits, isDifferent, valuesOf, valueText } from "./census.ts";
+import type { Readings, Slice, TriedJob, Value } from "./parts.ts";
+
+const DAY_MS = 86_400_000;
+/** Moves nearly every date to another day of the month, and to another month. */
+const SHIFT_DAYS = 32;
+/** A column with no more dates than this, such as the day of the export, is as public as a constant. */
+const MAX_FIXED_DATES = 3;
+/** Follow-up that ends on a fixed day gives the entry dates of the censored. That is usual unless it covers nearly all. */
+const MOST_UNITS = 0.9;
+
+/** A use is fine if moving every value to the start of its bin changes nothing. */
+export class MarkedColumns implements Check {
+	readonly #study: TriedJob;
+	readonly #marked: readonly { name: string; bins: Bins; users: Map<string, string> }[];
+
+	/** @param identifying as in the schema */
+	constructor(study: TriedJob, identifying: Readonly<Record<string, Bins>> = {}) {
+		this.#study = study;
+		this.#marked = Object.entries(identifying).flatMap(([name, bins]) => {
+			const users = study.parts.filter((part) => part.sources.has(name) || part.conditions.has(name));
+			const known = bins === "never" ? users.map(({ label }) => [label, label] as const) : [];
+			return users.length === 0 ? [] : { name, bins, users: new Map(known) };
+		});
+	}
+
+	add(slice: Slice, readings: Readings): void {
+		for (const { name, bins, users } of this.#marked) {
+			if (bins === "never") continue;
+			const coarse = slice.codes.get(name)!.map((code) => binStart(code, bins));
+			for (const [part, changed] of this.#study.read(withCodes(slice, [[name, coarse]]))) {
+				const { isIn, values } = readings.get(part)!;
+				if (isIn.some((own, row) => own !== changed.isIn[row]))
+					users.set(part.label, `the rows of ${part.label}`);
+				for (const value of part.values) {
+					const others = changed.values[value.index]!;
+					if (values[value.index]!.some((own, row) => isDifferent(own, others[row]!)))
+						users.set(value.key, valueText(value));
+				}
+			}
+		}
+	}
+
+	findings(): string[] {
+		return this.#marked.flatMap(({ name, bins, users }) => {
+			if (users.size === 0) return [];
+			const [first, ...more] = users.values();
+			const user = listText([first!, ...(more.length > 0 ? [`${more.length} more`] : [])]);
+			const how =
+				bins === "never" ? "" : ` more finely than by ${typeof bins === "number" ? `bins of ${bins}` : bins}`;
+			return `The identifying column \`${name}\` is used${how}, for ${user}.`;
+		});
+	}
+}
+
+function binStart(code: number, bins: Exclude<Bins, "never">): number {
+	// 0.3 / 0.1 is just below 3, and 3 × 0.1 just above 0.3.
+	if (typeof bins === "number") return Number((Math.floor(code / bins + 1e-9) * bins).toPrecision(15));
+	if (Number.isNaN(code)) return code;
+	const date = new Date(code * DAY_MS).toISOString();
+	return dayOf(bins === "year" ? `${date.slice(0, 4)}-01-01` : `${date.slice(0, 7)}-01`);
+}
+
+/** A duration stays the same if all of a record's dates move together. A listed time that changes tells a date. */
+export class ListedDates implements Check {
+	readonly #study: TriedJob;
+	readonly #census: Census;
+	readonly #dates: ReadonlySet<string>;
+	readonly #curves: readonly { value: Value; moved: number; events: number; movedEvents: number }[];
+
+	/** @param columns the registered ones */
+	constructor(study: TriedJob, columns: readonly StudyColumn[], census: Census) {
+		this.#study = study;
+		this.#census = census;
+		this.#dates = new Set(columns.flatMap(({ name, kind }) => (kind === "date" ? name : [])));
+		this.#curves = study.parts
+			.filter(({ sources }) => !sources.isDisjointFrom(this.#dates))
+			.flatMap(({ values }) => values.filter(({ listed }) => listed))
+			.map((value) => ({ value, moved: 0, events: 0, movedEvents: 0 }));
+	}
+
+	add(slice: Slice, readings: Readings): void {
+		if (this.#curves.length === 0) return;
+		const isVaried = (codes: Float64Array) => new Set(codes).size > Math.min(MAX_FIXED_DATES, slice.rows / 4);
+		const later = [...slice.codes]
+			.filter(([name, codes]) => this.#dates.has(name) && isVaried(codes))
+			.map(([name, codes]) => [name, codes.map((day) => day + SHIFT_DAYS)] as const);
+		const shifted = this.#study.read(withCodes(slice, later));
+
+		for (const curve of this.#curves) {
+			const [times, others] = [valuesOf(curve.value, readings), valuesOf(curve.value, shifted)];
+			const events = readings.get(curve.value.part)!.values[1]!;
+			const { step } = curve.value.listed!;
+			const cellOf = (time: number) => (step === undefined ? time : Math.ceil(time / step));
+			const hasMoved = (row: number) => isDifferent(cellOf(times[row]!), cellOf(others[row]!));
+			curve.moved += countUnits(slice, hasMoved);
+			curve.events += countUnits(slice, (row) => events[row]! > 0);
+			curve.movedEvents += countUnits(slice, (row) => events[row]! > 0 && hasMoved(row));
+		}
+	}
+
+	findings(): string[] {
+		return this.#curves.flatMap(({ value, moved, events, movedEvents }) => {
+			const { part } = value;
+			if (movedEvents <= events / 2 && moved <= MOST_UNITS * this.#census.sizeOf(part).units) return [];
+			const dates = listText([...part.sources.intersection(this.#dates)].map((name) => `\`${name}\``));
+			return `The sums list ${valueText(value)} and the event for ${this.#census.unitsText(moved)}. It is a calendar date, computed from ${dates}, and not a duration.`;
+		});
+	}
+}
+
+function withCodes(slice: Slice, changed: readonly (readonly [string, Float64Array])[]): Slice {
+	return { ...slice, codes: new Map([...slice.codes, ...changed]) };
+}

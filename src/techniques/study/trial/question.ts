@@ -1,0 +1,35 @@
+/** What a node asks of the local trial of an exact study, and what it finds. Both are plain data. */
+import type { DatasetSchema } from "../../../data/schema.ts";
+import type { Specification } from "../../../jobs/specification.ts";
+import type { ResolvedStudyJob } from "../job/studyJob.ts";
+
+/** After so many flagged studies of a dataset, a node holds all until a person decides on one. */
+export const MAX_FLAGGED_STUDIES = 3;
+
+/** Only these are tried. Whether a node accepts a private job must not depend on its records. */
+export function isExactStudy(spec: Specification): spec is ResolvedStudyJob {
+	return spec.technique === "study" && (spec as ResolvedStudyJob).privacy.mechanism === "none";
+}
+
+/** Another exact job on the same records. */
+export type OtherJob = { readonly title: string } & (
+	| { readonly study: ResolvedStudyJob }
+	/** Any other technique counts as a summary of each column that it reads; by default, of all. */
+	| { readonly description: DatasetSchema; readonly columns: readonly string[] | undefined }
+);
+
+export interface TrialQuestion {
+	readonly study: ResolvedStudyJob;
+	readonly others: readonly OtherJob[];
+	readonly timeoutMs: number;
+}
+
+/** It depends on the records, so it must reach this organization's approvers only. */
+export interface TrialOutcome {
+	/** Sentences with counts and the names of analyses, terms and columns, but no value of a record. */
+	readonly findings: readonly string[];
+	/** Whether missing values in registered columns make some sums differ by a few units. That is not a finding. */
+	readonly hasOrdinaryDifferences: boolean;
+	/** The titles of the other jobs that no longer fit the dataset's schema. */
+	readonly uncompared: readonly string[];
+}

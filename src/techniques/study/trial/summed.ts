@@ -1,0 +1,180 @@
+/** What each kind of analysis adds up: sets of rows, each with the quantities that are summed over it. */
+import type { AnalysisSpec } from "../contract/kind.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
+import { columnOf, findColumn, type Grouping, groupingOf, groupsBy, MAX_LEVELS } from "../formula/columns.ts";
+import type { Design, Frame } from "../formula/types.ts";
+import { glmDesign } from "../regression/glm.ts";
+import { propensityDesign } from "../regression/propensity.ts";
+import { coxDesignOf } from "../survival/coxModel.ts";
+import { incidenceRecordsOf } from "../survival/cumulativeIncidence.ts";
+import type { CurveKeys } from "../survival/survivalKeys.ts";
+import { type SurvivalRecords, survivalRecordsOf } from "../survival/survivalRecords.ts";
+import { isBeyond } from "../survival/timeGrid.ts";
+import { unplacedSplines } from "../terms/withTerms.ts";
+
+export interface Quantity {
+	readonly name: string;
+	/** Present if it is a column as it stands, or the indicator of one of its levels. */
+	readonly column?: string | undefined;
+	/** The values that mark a group of rows: none for a number, 1 for one of several levels, and otherwise 0 and 1. */
+	readonly groups: readonly number[];
+	/** Present if the sums list it, rounded up to `step`, with each row's event. That is the set's second quantity. */
+	readonly listed?: { readonly step: number | undefined } | undefined;
+	/** Returns one value per row. A row is in the set if none of the set's quantities is NaN. */
+	values(table: StudyTable): Float64Array;
+}
+
+export interface Summed {
+	/** The column that tells it from the analysis's other sets. */
+	readonly subject?: string;
+	/** Those that its quantities read. */
+	readonly columns: readonly string[];
+	readonly quantities: readonly Quantity[];
+}
+
+const BOTH = [0, 1];
+
+/** A new kind does not compile until it is listed here. */
+const SUMMED: Record<AnalysisSpec["kind"], (spec: never, setting: StudySetting) => Summed[]> = {
+	table_one: ({ columns, by }: { columns: string[]; by?: string }, setting) =>
+		columns.map((name) =>
+			summedColumn(columnOf(setting, name), by === undefined ? by : groupsBy(setting, by)),
+		),
+	kaplan_meier: curves(survivalRecordsOf),
+	cumulative_incidence: curves(incidenceRecordsOf),
+	glm: model(glmDesign),
+	propensity: model(propensityDesign),
+	cox: model(coxDesignOf),
+};
+
+/**
+ * Returns what an analysis sums over the rows that it selects.
+ * @param columns all that its kind reads. One that the kind's entry leaves out counts as summarized on its own
+ */
+export function summedBy(spec: AnalysisSpec, setting: StudySetting, columns: readonly string[]): Summed[] {
+	// The pooled records place these knots, so the submitter chose only the variable. Two knots make a straight line.
+	const knots = new Map(
+		unplacedSplines(spec, setting).map(({ name, knots }) => [name, [knots[0]!, knots.at(-1)!]]),
+	);
+	const sets = SUMMED[spec.kind](spec as never, { ...setting, knots });
+	const others = columns.filter((name) => !sets.some((set) => set.columns.includes(name)));
+	return [...sets, ...others.map((name) => summedColumn(columnOf(setting, name)))];
+}
+
+export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsBy>): Summed {
+	return {
+		subject: column.name,
+		columns: [column.name, ...(by?.columns ?? [])],
+		quantities: [...quantitiesOf(column), ...groupsOf(by)],
+	};
+}
+
+function quantitiesOf(column: StudyColumn): Quantity[] {
+	const { name } = column;
+	const hasLevels = column.kind === "category" ? column.levels.length <= MAX_LEVELS : "listed" in column;
+	if (hasLevels) return levelsOf(groupingOf(column), name);
+	return [
+		{
+			name,
+			column: name,
+			groups: column.kind === "yes-no" ? BOTH : [],
+			values: (table) => table.values(name),
+		},
+	];
+}
+
+/** All of a participant's rows are in one group of `site()`. */
+function groupsOf(by: ReturnType<typeof groupsBy> | undefined): Quantity[] {
+	return by?.columns.length ? levelsOf(by, by.name) : [];
+}
+
+function levelsOf({ name, levels, values }: Grouping, column: string | undefined): Quantity[] {
+	return levels.map((level, index) => ({
+		name: `${name} = ${level}`,
+		column,
+		groups: [1],
+		values: (table) => values(table).map((own) => (Number.isNaN(own) ? own : Number(own === index))),
+	}));
+}
+
+/** A curve lists every record up to its horizon, so comparing two horizons adds nothing. */
+function curves(recordsOf: (spec: never, setting: StudySetting) => SurvivalRecords) {
+	return (spec: CurveKeys, setting: StudySetting): Summed[] => {
+		const { columns, causes, read } = recordsOf({ ...spec, horizon: undefined } as never, setting);
+		const quantity = (name: string, field: "time" | "event" | "weight", groups: number[] = []): Quantity => ({
+			name,
+			column: findColumn(setting, name)?.name,
+			groups,
+			values(table) {
+				const own = read(table);
+				return own[field].map((value, row) => (Number.isNaN(own.group[row]) ? Number.NaN : value));
+			},
+		});
+
+		const weights = findColumn(setting, spec.weights ?? "");
+		const quantities = [
+			{ ...quantity(spec.time, "time"), listed: { step: spec.step } },
+			quantity(spec.event, "event", [...causes.keys(), causes.length]),
+			...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
+			...groupsOf(spec.by === undefined ? undefined : groupsBy(setting, spec.by)),
+		];
+		return [{ columns, quantities }];
+	};
+}
+
+interface ModelKeys {
+	readonly horizon?: number;
+	/** Of a common baseline, which then counts the events in each interval. */
+	readonly step?: number;
+}
+
+function model(designOf: (spec: never, setting: StudySetting) => Design) {
+	return (spec: never, setting: StudySetting) => [summedModel(designOf(spec, setting), spec)];
+}
+
+function summedModel(design: Design, { horizon, step }: ModelKeys): Summed {
+	const { terms, response, time, start, offset, weights, strata, columns } = design;
+	const quantity = (name: string, valueAt: (frame: Frame, row: number) => number, groups: number[] = []) => ({
+		name,
+		column: columns.find((column) => isPlain(name, column)),
+		groups,
+		values(table: StudyTable) {
+			const frame = design.frame(table);
+			const values = new Float64Array(table.rows).fill(Number.NaN);
+			for (let row = 0; row < frame.rows; row++) values[frame.sourceRows[row]!] = valueAt(frame, row);
+			return values;
+		},
+	});
+
+	const listed = step === undefined ? undefined : { step };
+	const outcome = horizon === undefined ? response.name : `${response.name} up to ${horizon}`;
+	const outcomeAt = ({ y, time }: Frame, row: number) => (isBeyond(time[row]!, horizon) ? 0 : y[row]!);
+	const quantities: Quantity[] = [
+		...(time ? [{ ...quantity(time.name, (frame, row) => frame.time[row]!), listed }] : []),
+		quantity(outcome, outcomeAt, response.levels && BOTH),
+		...(start ? [quantity(start.name, (frame, row) => frame.start![row]!)] : []),
+		...(offset ? [quantity(offset.name, (frame, row) => frame.offset[row]!)] : []),
+		...(weights ? [quantity(weights.name, (frame, row) => frame.weight[row]!)] : []),
+		...(strata.length > 0 ? [quantity(stratumName(strata), (frame, row) => frame.stratum[row]!)] : []),
+		...terms.flatMap(({ name, levels, isIndicator, columns: own }, j) => {
+			if (own.length === 0) return [];
+			const factor = levels.length === 1 ? design.factors[levels[0]!.factor]! : undefined;
+			const isLevel = factor && name === factor.name + factor.levels[levels[0]!.level];
+			const groups = factor && factor.levels.length > 2 ? [1] : BOTH;
+			const term = quantity(name, ({ x }, row) => x[row * terms.length + j]!, isIndicator ? groups : []);
+			return { ...term, column: own.find((column) => isPlain(isLevel ? factor.name : name, column)) };
+		}),
+	];
+	return { columns, quantities };
+}
+
+/** Whether a part of a formula is a column, or a factor of its levels. */
+function isPlain(text: string, column: string): boolean {
+	const inner = /^(?:factor|as\.factor|C|relevel|strata)\((.*?)(?:, .*)?\)$/.exec(text)?.[1];
+	return inner === undefined ? text === column || text === `\`${column}\`` : isPlain(inner, column);
+}
+
+/** Turns `stage=II, sex=f` into `strata(stage:sex)`. */
+function stratumName([first]: readonly string[]): string {
+	return `strata(${first!.replace(/=[^=,]*(, |$)/g, ":").slice(0, -1)})`;
+}

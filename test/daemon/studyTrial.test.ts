@@ -1,0 +1,131 @@
+/** The local trial on three nodes that approve automatically. The second one streams its records. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { createRpcClient } from "../../node/rpc/client.ts";
+import { runCli } from "../node/cli/cli.ts";
+import { TABLES } from "../src/techniques/study/trial/trying.ts";
+import { Fleet, type FleetNode } from "./fleet.ts";
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+const { age, bili, albumin, protime } = TABLES.pbc as Record<string, (number | null)[]>;
+const lines = age!.map((years, row) => {
+	const born = new Date(Date.UTC(1980, 0, 1) - Math.round(365.25 * years!) * 86_400_000);
+	return [born.toISOString().slice(0, 10), bili![row], albumin![row], protime![row] ?? ""].join();
+});
+const description = {
+	name: "patients",
+	identifying: { born: "year" },
+	features: {
+		scale: "unit",
+		columns: {
+			born: { kind: "date", bounds: ["1900-01-01", "1980-01-01"] },
+			bili: { kind: "number", bounds: [0, 30] },
+			albumin: { kind: "number", bounds: [1, 5] },
+			protime: { kind: "number", bounds: [5, 20], missing: 10 },
+		},
+	},
+};
+const PLAIN = { kind: "glm", formula: "bili ~ albumin" };
+/** The highest bilirubin is that of one patient, who is at the second node. */
+const WITHOUT_ONE = "bili < 28";
+let fleet: Fleet;
+
+beforeAll(async () => {
+	fleet = await Fleet.start(3);
+	await fleet.found({ privacyFloor: { allowExactResults: true, smallestCell: 5 } });
+	const shift = 4 - (bili!.indexOf(28) % 3);
+	await Promise.all(
+		fleet.nodes.map(async (node, index) => {
+			const path = join(node.directory, "patients.csv");
+			const own = lines.filter((_, row) => (row + shift) % 3 === index);
+			await writeFile(path, ["born,bili,albumin,protime", ...own].join("\n"));
+			await node.call("data.add", { name: "patients", path, description, stream: index === 1, accept: true });
+		}),
+	);
+});
+
+afterAll(() => fleet?.end());
+
+async function submit(node: FleetNode, name: string, analyses: object[], keys: object = {}): Promise<string> {
+	const spec = {
+		name,
+		technique: "study",
+		data: { set: "patients" },
+		privacy: { mechanism: "none" },
+		analyses,
+	};
+	return (await node.call("job.submit", { spec: { ...spec, ...keys } as never })).id;
+}
+
+async function althing({ directory }: FleetNode, ...args: string[]): Promise<string> {
+	const { code, stdout, stderr } = await runCli(["--data-dir", directory, ...args]);
+	expect(code, stderr).toBe(0);
+	return stdout + stderr;
+}
+
+async function clientOf(node: FleetNode, role: "auditor" | "data_scientist" | "privacy_officer") {
+	const { token } = await node.call("token.create", { name: role.replace("_", "-"), role });
+	return createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+}
+
+const completed = (job: string) => fleet.node(0).untilJob(job, ({ state }) => state === "completed");
+const FINDING = /differ by 1 of your records, and not because of missing values/;
+
+it("an ordinary study runs without a person, under the charter's smallest cell", async () => {
+	const job = await submit(fleet.node(0), "first", [
+		PLAIN,
+		{ ...PLAIN, formula: "bili ~ albumin + protime" },
+	]);
+	expect((await completed(job)).spec).toMatchObject({ smallestCell: 5 });
+	await expect(submit(fleet.node(0), "small", [PLAIN], { smallestCell: 4 })).rejects.toThrow("minimum of 5");
+});
+
+it("the same study without one patient waits at her hospital, whose approvers alone see why", async () => {
+	const node = fleet.node(1);
+	const job = await submit(fleet.node(0), "second", [{ ...PLAIN, where: WITHOUT_ONE }]);
+	await node.untilEvent("job.approval_wanted", (event) => event.job === job);
+	await fleet.node(2).untilJob(job, ({ decision }) => decision === "accepted");
+
+	const { stderr: log } = await node.stop();
+	await node.start();
+	const shown = await althing(node, "inbox", job, "--wait", "120");
+	expect(shown).toMatch(
+		/Flagged by the trial.*\n {2}- The rows of analyses\[0\] \(glm\) and of .* of job first/,
+	);
+	expect(await althing(node, "inbox")).toContain("flagged study on patients");
+
+	const officer = await clientOf(node, "privacy_officer");
+	expect((await officer.call("inbox.show", { request: job })).trial?.findings[0]).toMatch(FINDING);
+	const [auditor, scientist] = [await clientOf(node, "auditor"), await clientOf(node, "data_scientist")];
+	await expect(scientist.call("inbox.show", { request: job })).rejects.toMatchObject({
+		code: "rpc.forbidden",
+	});
+	const seen: unknown[] = [
+		await auditor.call("inbox.show", { request: job }),
+		await auditor.call("inbox.list", {}),
+	];
+
+	expect(await althing(node, "job", "approve", job)).toMatch(FINDING);
+	seen.push(
+		await completed(job),
+		await scientist.call("job.show", { job }),
+		await althing(node, "audit", "tail", "--job", job, "--json"),
+	);
+	seen.push(node.events, log);
+	expect(JSON.stringify(seen)).not.toMatch(/differ by 1|Flagged by|flagged study on/);
+});
+
+it("a marked column holds an exact study at the submitter's node too, but no private one", async () => {
+	const node = fleet.node(0);
+	const analyses = [{ kind: "table_one", columns: ["born"] }];
+	const exact = await submit(node, "births", analyses);
+	expect(await althing(node, "inbox", exact, "--wait", "120")).toContain(
+		"`born` is used more finely than by year",
+	);
+
+	const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
+	const noised = await submit(node, "noised", [{ ...analyses[0], where: WITHOUT_ONE }], { privacy });
+	for (const member of fleet.nodes) await member.untilJob(noised, ({ decision }) => decision === "accepted");
+});

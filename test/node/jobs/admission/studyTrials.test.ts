@@ -1,0 +1,96 @@
+/** When a node holds a study, and what it tells its approvers. */
+import { expect, it, vi } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
+import { StudyTrials } from "../../../../node/jobs/admission/studyTrials.ts";
+import type { TrialQuestion } from "../../../../src/techniques/study/trial/question.ts";
+import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
+
+const description = schemaOf({ age: [20, 30] });
+const spec = jobOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] });
+const jobWith = (jobId: string, agreement: object = { isOpen: true }) =>
+	({ jobId, spec, agreement, proposal: { submitter: "them" } }) as unknown as Parameters<StudyTrials["holds"]>[0];
+
+/** @param rowsOf the size of the dataset that a job has pinned */
+function trialsWith(findingsOf: (question: TrialQuestion) => string[], rowsOf = (_job?: string) => 100) {
+	const others: ReturnType<typeof jobWith>[] = [];
+	const trial = vi.fn(async (_: unknown, question: TrialQuestion) => ({
+		findings: findingsOf(question),
+		hasOrdinaryDifferences: false,
+		uncompared: [],
+	}));
+	const get = (name: string, job?: string) => ({
+		name,
+		description,
+		addedAt: "",
+		trainingRows: rowsOf(job),
+		heldOutRows: 0,
+	});
+	const log = { warn: vi.fn() };
+	const options = {
+		self: { peer: "us" },
+		limits: { taskSeconds: 1 },
+		log,
+		datasets: { get, source() {}, streams: { trial } },
+	};
+	const trials = new StudyTrials(
+		options as never,
+		() => ({ jobs: others, unreadable: [] }),
+		Promise.resolve(),
+	);
+	return { trials, others, trial, log };
+}
+
+it("tries a study once, and again after another job has come", async () => {
+	const { trials, others, trial } = trialsWith((question) => question.others.map(({ title }) => title));
+	const job = jobWith("new");
+	expect(await trials.holds(job)).toBe(false);
+	expect(await trials.report(job)).toEqual({
+		state: "clear",
+		summary: expect.stringMatching(/^Not flagged.*\.$/),
+		findings: [],
+	});
+	expect(trial).toHaveBeenCalledOnce();
+
+	others.push(jobWith("other"));
+	expect(await trials.report(job)).toMatchObject({ state: "flagged", findings: ["job s (other)"] });
+	expect(trials.isFlagged(job)).toBe(true);
+});
+
+it.each([
+	[new AlthingError("study.trial_unfinished", "it took too long"), "it took too long", 0],
+	[new AlthingError("data.not_numeric", "Line 17 has no number."), "the node's log says why", 1],
+	[new RangeError("63.2"), "the node's log says why", 1],
+])("holds a study whose trial fails: %s", async (error, why, logged) => {
+	const { trials, log } = trialsWith(() => {
+		throw error;
+	});
+	const job = jobWith("new");
+	expect(await trials.holds(job)).toBe(true);
+	expect((await trials.report(job)).findings).toEqual([`The trial did not finish: ${why}.`]);
+	expect(log.warn).toHaveBeenCalledTimes(logged);
+});
+
+it("holds every study after three flagged ones, until a person decides", async () => {
+	const outcomes = [["a"], ["b"], [], ["c"], [], []];
+	const { trials } = trialsWith(() => outcomes.shift()!);
+	const jobs = outcomes.map((_, at) => jobWith(String(at)));
+	const held = await Promise.all(jobs.slice(0, 5).map((job) => trials.holds(job)));
+	expect(held).toEqual([true, true, false, true, true]);
+	expect((await trials.report(jobs[4]!)).findings).toEqual([expect.stringContaining("3 earlier studies")]);
+
+	trials.decided(jobs[0]!);
+	expect(await trials.holds(jobs[5]!)).toBe(false);
+});
+
+it.each([
+	[100, false],
+	[91, true],
+	[90, false],
+])("after a job on %i of 100 records, holds a study: %s", async (rows, isHeld) => {
+	const { trials, others } = trialsWith(
+		() => [],
+		(job) => (job === undefined ? 100 : rows),
+	);
+	others.push(jobWith("old", { ownResponse: { accept: true } }));
+	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
+});
