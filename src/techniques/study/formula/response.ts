@@ -10,9 +10,11 @@ import { columnsIn, FACTOR_FUNCTIONS, factorOf } from "./variables.ts";
 /** A public description, with the way to compute it. */
 export type Computed<Described> = Described & Pick<Numeric, "values">;
 
+type Stop = Computed<NonNullable<Design["time"]>>;
+
 export interface Outcome {
 	readonly response: Computed<Response>;
-	readonly time?: Computed<NonNullable<Design["time"]>>;
+	readonly time?: Stop;
 	readonly start?: Computed<Response>;
 }
 
@@ -31,7 +33,7 @@ export function outcomeOf(node: Syntax, setting: StudySetting, { survival, binar
 	return {
 		response: { ...response, values: followUp.event },
 		time,
-		...(start && { start: startOf(start, time, setting) }),
+		...(start && withStart(start, time, setting)),
 	};
 }
 
@@ -48,18 +50,33 @@ function timeOf(node: Syntax, setting: StudySetting): Computed<Response> {
 
 /**
  * As in R, a start that is not before the stop is missing. So is a negative one, and one above its bound: clamping it
- * would put the row at risk before it was.
+ * would put the row at risk before it was. The stop's `faults` count these rows too.
  */
-function startOf(node: Syntax, stop: Computed<Response>, setting: StudySetting): Computed<Response> {
+function withStart(node: Syntax, stop: Stop, setting: StudySetting): Pick<Outcome, "time" | "start"> {
 	const start = timeOf(node, setting);
-	const values: Numeric["values"] = (table) => {
-		const [stops, recorded] = [stop.values(table), start.values({ ...table, values: table.codes })];
-		return start.values(table).map((value, row) => {
-			const isUsable = recorded[row]! >= 0 && recorded[row]! <= value && value < stops[row]!;
-			return isUsable ? value : Number.NaN;
-		});
+	const recorded: Numeric["values"] = (table) => start.values({ ...table, values: table.codes });
+	const faulty: Numeric["values"] = (table) => {
+		const stops = stop.values(table);
+		return recorded(table).map((time, row) => Number(time < 0 || time > start.bounds[1] || time >= stops[row]!));
 	};
-	return { ...start, values };
+	const values: Numeric["values"] = (table) => {
+		const isFaulty = faulty(table);
+		return recorded(table).map((time, row) => (isFaulty[row] ? Number.NaN : time));
+	};
+
+	const { columns, length, local, warnings } = stop.faults;
+	const warning = (count: number) => ({
+		code: "study.bad_starts",
+		message: `The start "${start.name}" is negative, above its upper bound or not before the stop in ${count === 1 ? "1 record" : `${count} records`}, which the analysis dropped. Correct the times or the bound, or exclude such records with \`where\`.`,
+	});
+	const faults: Stop["faults"] = {
+		...stop.faults,
+		columns: [...columns, ...columnsIn(node, setting)],
+		length: length + 1,
+		local: (table) => [...local(table), faulty(table).reduce((sum, one) => sum + one, 0)],
+		warnings: (totals) => [...warnings(totals), ...(totals[length] ? [warning(totals[length])] : [])],
+	};
+	return { time: { ...stop, faults }, start: { ...start, values } };
 }
 
 function responseOf(node: Syntax, setting: StudySetting): Computed<Response> {

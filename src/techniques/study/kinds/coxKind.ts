@@ -4,6 +4,8 @@ import { needsOf } from "../cohort/needs.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { hasStart } from "../formula/response.ts";
 import { privateCox } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { exactCox } from "../survival/cox.ts";
@@ -30,6 +32,9 @@ function reveals(spec: CoxSpec, setting: StudySetting): string[] {
 		...guardsReveal(spec, setting),
 		`the numbers of events and of persons with one${weighted}`,
 		...(setting.isRevised ? ["the numbers of times that are negative or above their bound"] : []),
+		...(hasStart(parseFormula(spec.formula).response)
+			? ["the number of starts that are negative, above their bound or not before their stop"]
+			: []),
 		"at every step of the fit, how well it fits (the log partial likelihood) and weighted sums of the terms and of the products of any two terms, which reveal more than the coefficients do",
 		"with robust errors, the same products of the records' or persons' residuals",
 		"possibly the values of a single record that dominates these sums, such as an extreme outlier",

@@ -10,6 +10,7 @@ import { effectName, effectText, INTERCEPT, noInterceptNote, referenceText } fro
 import { flowFigures } from "./flowSection.ts";
 import { incidenceFigures } from "./incidenceSection.ts";
 import { pText } from "./numbers.ts";
+import { isOfSpline, splineFigures } from "./splineFigures.ts";
 import { survivalFigures } from "./survivalSection.ts";
 import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts";
 
@@ -33,12 +34,15 @@ function figuresOf(answer: AnalysisAnswer, context: Context): Figure[] {
 }
 
 function forestFigures(fit: AnyFit, context: Context): Figure[] {
-	const shown = termRows(fit, context).filter(({ kind, label }) => kind !== "term" || label !== INTERCEPT);
+	const shown = termRows(fit, context).filter(
+		(row) => row.kind !== "term" || (row.label !== INTERCEPT && !isOfSpline(row.coefficient.term, fit)),
+	);
 	const rows = shown.map((row) => forestRow(row, fit));
 	const effect = effectName(fit);
 	const hasHollow = rows.some(({ estimate, interval }) => estimate !== undefined && interval === undefined);
 	const caption = `Squares are estimates and lines are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect. The effect of a number is per unit.${noInterceptNote(fit)}${hasHollow ? " A hollow square has no interval, and may be far off." : ""}`;
-	return pagedFigures(`${effect}s`, caption, forestPlots({ effect, isRatio: fit.ratio !== undefined, rows }));
+	const pages = forestPlots({ effect, isRatio: fit.ratio !== undefined, rows });
+	return [...pagedFigures(`${effect}s`, caption, pages), ...splineFigures(fit, context)];
 }
 
 function forestRow(row: TermRow, fit: AnyFit): ForestRow {

@@ -18,6 +18,7 @@ import { studyMethods } from "./methods.ts";
 import { survivalSection } from "./survivalSection.ts";
 import { tableOneSection } from "./tableOneSection.ts";
 import { namedTerm } from "./termRows.ts";
+import { termNotes, termTables } from "./termSection.ts";
 
 const TITLES: Record<AnalysisResult["kind"], string> = {
 	table_one: "Table 1",
@@ -90,10 +91,10 @@ function sectionOf(answer: AnalysisAnswer, at: number, context: Context): Result
 			`${capitalized(countsText(answer, context))}.`,
 			...(context.isPrivate ? [NOISY] : []),
 		],
-		tables: [...tables, ...flowTables(answer, context)].map((table) =>
+		tables: [...tables, ...termTables(answer, context), ...flowTables(answer, context)].map((table) =>
 			context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table,
 		),
-		notes,
+		notes: [...notes, ...termNotes(answer, context)],
 	};
 }
 

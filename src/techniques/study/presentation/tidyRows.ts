@@ -15,6 +15,7 @@ import type {
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { flowRows } from "./flowSection.ts";
 import { type AnyFit, namedTerm } from "./termRows.ts";
+import { termTidyRows } from "./termSection.ts";
 
 const COLUMNS = [
 	"analysis",
@@ -53,7 +54,7 @@ export function tidyRows(
 ): CsvValue[][] {
 	const named = (cell: Row["term"]) => (typeof cell === "string" ? namedTerm(cell, { nameOf }) : cell);
 	const rows = (answer as StudyAnswer).analyses.flatMap((one, at) =>
-		[...rowsOf(one), ...flowRows(one, analyses[at]!)].map((row) => {
+		[...rowsOf(one), ...termTidyRows(one), ...flowRows(one, analyses[at]!)].map((row) => {
 			const full: Row = {
 				...row,
 				analysis: at + 1,

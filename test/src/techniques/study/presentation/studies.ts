@@ -15,7 +15,7 @@ export const ANALYSES = [
 ];
 
 /** Runs a study at three organizations. With `epsilon`, each analysis gets an equal share of it. */
-export function finishedStudy(analyses: readonly object[], epsilon?: number) {
+export function finishedStudy(analyses: readonly object[], epsilon?: number, keys: object = {}) {
 	const { setting, tables } = gbsg2();
 	const columns = setting.columns.map(({ name, ...column }) => [
 		name,
@@ -32,6 +32,7 @@ export function finishedStudy(analyses: readonly object[], epsilon?: number) {
 		data: { set: "gbsg2", description, where: "age >= 18" },
 		privacy: epsilon === undefined ? { mechanism: "none" } : { mechanism: "distributed_gaussian", epsilon },
 		analyses,
+		...keys,
 	};
 	const job = resolveSpecification(checkAnyJob(submitted)) as ResolvedStudyJob;
 	const study = studyOf(job, setting.organizations);

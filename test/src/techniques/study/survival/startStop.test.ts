@@ -27,7 +27,14 @@ describe("Surv(start, stop, event)", () => {
 			return fitOf(tableOf("heart", { change, bounds: { start: [0, 400] } }), FORMULA);
 		};
 		const { coefficients } = fitWith(() => Number.NaN);
-		expect(fitWith(startOf)).toMatchObject({ dropped: 20, coefficients });
+		const warnings = [{ code: "study.bad_starts", message: expect.stringContaining("20 records") }];
+		expect(fitWith(startOf)).toMatchObject({ dropped: 20, coefficients, warnings });
+	});
+
+	test("censors a stop above its bound", () => {
+		const fit = fitOf(tableOf("heart", { bounds: { stop: [0, 60] } }), FORMULA);
+		expectAsInR(fit, "heartHorizon");
+		expect(fit.warnings.map(({ code }) => code)).toEqual(["study.late_times", "study.bad_starts"]);
 	});
 
 	test("refuses a term that depends on the time alone", () => {
