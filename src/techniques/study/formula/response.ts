@@ -1,7 +1,7 @@
 /** Compiles the left side of a formula: a number, a value with two levels, or `Surv()`. */
 import type { StudySetting } from "../contract/table.ts";
-import { followUpOf } from "../survival/followUp.ts";
 import { binaryOf, type Grouping } from "./columns.ts";
+import { followUpOf } from "./followUp.ts";
 import { columnAt, type Numeric, numericOf } from "./numbers.ts";
 import { argumentsOf, invalid, isCall, located, type Syntax, textOf } from "./syntax.ts";
 import type { Design, DesignOptions, Response } from "./types.ts";
@@ -57,7 +57,9 @@ function withStart(node: Syntax, stop: Stop, setting: StudySetting): Pick<Outcom
 	const recorded: Numeric["values"] = (table) => start.values({ ...table, values: table.codes });
 	const faulty: Numeric["values"] = (table) => {
 		const stops = stop.values(table);
-		return recorded(table).map((time, row) => Number(time < 0 || time > start.bounds[1] || time >= stops[row]!));
+		return recorded(table).map((time, row) =>
+			Number(time < 0 || time > start.bounds[1] || time >= stops[row]!),
+		);
 	};
 	const values: Numeric["values"] = (table) => {
 		const isFaulty = faulty(table);

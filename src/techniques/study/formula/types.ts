@@ -2,7 +2,7 @@
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyTable } from "../contract/table.ts";
-import type { TimeFaults } from "../survival/followUp.ts";
+import type { TimeFaults } from "./followUp.ts";
 
 /** The least and the greatest possible value. Either may be infinite, as for `log(x)` if x can be 0. */
 export type Bounds = readonly [number, number];

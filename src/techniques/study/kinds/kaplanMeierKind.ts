@@ -1,23 +1,34 @@
 /** The analysis `kaplan_meier`. */
+import { levelIn, valueIn, weightIn } from "../cohort/needs.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
-import type { AnalysisKind } from "../contract/kind.ts";
+import type { AnalysisKind, Need } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { foreseeKaplanMeier, privateKaplanMeier } from "../privateSurvival/privateKaplanMeier.ts";
 import { exactKaplanMeier } from "../survival/kaplanMeier.ts";
 import { type CurveKeys, type KaplanMeierSpec, kaplanMeierKeys } from "../survival/survivalKeys.ts";
-import { survivalRecordsOf } from "../survival/survivalRecords.ts";
+import { type SurvivalRecords, survivalRecordsOf } from "../survival/survivalRecords.ts";
 
 export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	keys: kaplanMeierKeys,
 	budgetWeight: 1,
 	columns: (spec, setting) => survivalRecordsOf(spec, setting).columns,
-	needs: (spec, setting) => survivalRecordsOf(spec, setting).needs,
+	needs: (spec, setting) => curveNeeds(survivalRecordsOf(spec, setting)),
 	exact: exactKaplanMeier,
 	private: privateKaplanMeier,
 	foresee: foreseeKaplanMeier,
 	reveals: (spec, setting) =>
 		curvesReveal(spec, setting, `whether it ended in ${spec.event} or was censored`),
 };
+
+export function curveNeeds({ columns: [time], faults, status, by, weights }: SurvivalRecords): Need[] {
+	return [
+		...faults.needs,
+		valueIn(time!),
+		{ ...levelIn(status), isGrouping: false },
+		...(by ? [levelIn(by)] : []),
+		...(weights ? [weightIn(weights.name, weights.values)] : []),
+	];
+}
 
 /**
  * The sums of survival/exits.ts.

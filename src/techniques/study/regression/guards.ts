@@ -7,8 +7,8 @@ import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
+import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design, Frame } from "../formula/types.ts";
-import { NO_FAULTS } from "../survival/followUp.ts";
 import type { Moments } from "./moments.ts";
 import {
 	disclosive,

@@ -33,12 +33,19 @@ export function commonLength(cells: number, terms: number): number {
  * Guards the grid, and returns a baseline that adds each occupied cell's risks at every point.
  * @throws AlthingError `study.disclosive` if a cell has only a few events or censorings
  */
-export function* commonBaseline(pool: Guarded, grid: TimeGrid): Steps<ExactSum, Baselines> {
+export function* commonBaseline(
+	pool: Guarded,
+	grid: TimeGrid,
+	isRevised: boolean,
+): Steps<ExactSum, Baselines> {
 	const { design, frameOf, terms, offset, organizations } = pool;
 	const strata = Math.max(1, design.strata.length);
 	const cellOf = (frame: Frame, row: number) =>
 		frame.stratum[row]! * grid.cells + grid.cellOf(frame.time[row]!);
-	const { rows, rounded } = yield* guardCells(pool, grid, strata * grid.cells, cellOf);
+	const advice = isRevised
+		? "Remove `step`, and the study chooses intervals that are long enough."
+		: "Use a coarser step, an earlier horizon or `baseline: per_site`.";
+	const { rows, rounded } = yield* guardCells(pool, grid, strata * grid.cells, cellOf, advice);
 
 	const occupied = Array.from({ length: strata * grid.cells }, (_, cell) => cell).filter(
 		(cell) => rows[2 * cell]! + rows[2 * cell + 1]! > 0,
@@ -89,6 +96,7 @@ function* guardCells(
 	grid: TimeGrid,
 	cells: number,
 	cellOf: (frame: Frame, row: number) => number,
+	advice: string,
 ): Steps<ExactSum, { rows: Float64Array; rounded: number }> {
 	const parts = 2 * cells;
 	const partOf = (frame: Frame, row: number) => 2 * cellOf(frame, row) + 1 - frame.y[row]!;
@@ -105,7 +113,7 @@ function* guardCells(
 	if (small < 0) return { rows: total.subarray(parts, 2 * parts), rounded: total[2 * parts]! };
 	const [ends, time] = [small % 2 === 0 ? "events" : "censorings", grid.timeOf((small >> 1) % grid.cells)];
 	throw disclosive(
-		`The ${ends} of the interval that ends at ${time} belong to fewer than ${smallestCell} records or persons, whose columns a common baseline would reveal. Use a coarser step, an earlier horizon or \`baseline: per_site\`.`,
+		`The ${ends} of the interval that ends at ${time} belong to fewer than ${smallestCell} records or persons, whose columns a common baseline would reveal. ${advice}`,
 	);
 }
 

@@ -67,12 +67,13 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
 		);
 	checkHorizon(design.time!.bounds, spec.horizon);
-	return { spec, setting, design, common: commonOf(spec, design) };
+	return { spec, setting, design, common: commonOf(spec, design, setting) };
 }
 
 function commonOf(
 	{ baseline, step, horizon }: CoxSpec,
 	{ time, terms, strata }: Design,
+	{ isRevised }: StudySetting,
 ): CommonBaseline | undefined {
 	if (baseline !== "common") {
 		if (step === undefined) return undefined;
@@ -86,7 +87,7 @@ function commonOf(
 		return {
 			maxSums: 2,
 			maxLength: commonLength(grid.cells * count, p),
-			prepare: (pool) => commonBaseline(pool, grid),
+			prepare: (pool) => commonBaseline(pool, grid, isRevised),
 		};
 	}
 

@@ -179,7 +179,7 @@ function* guardWeights(plan: Plan, sizes: Float64Array): Steps<ExactSum, [number
 	const occupied = [...sizes.keys()].filter((group) => sizes[group]! > 0);
 	const samples = occupied.map((group) => ({
 		count: sizes[group]!,
-		bounds: records.weightBounds,
+		bounds: records.weights?.bounds ?? ([0, Number.POSITIVE_INFINITY] as const),
 		values: (table: StudyTable) => unitWeights(plan, table, group),
 	}));
 	const moments = yield* momentsOf(samples, setting.organizations.length, MAX_MOMENT_SUMS);

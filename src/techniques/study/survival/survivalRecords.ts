@@ -1,22 +1,22 @@
 /** The columns of an analysis of survival curves, and each row's place in it. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import { levelIn, valueIn, weightIn } from "../cohort/needs.ts";
 import type { RowWeights } from "../contract/analysis.ts";
-import type { Need } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { binaryOf, columnOf, findColumn, type Grouping, groupsBy } from "../formula/columns.ts";
+import { followUpOf, type TimeFaults } from "../formula/followUp.ts";
 import { weightsOf } from "../formula/model.ts";
-import { followUpOf, type TimeFaults } from "./followUp.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
 
 export interface SurvivalRecords {
 	/** The names of the columns in the schema: the time, the event and, if there are any, the group and the weights. */
 	readonly columns: readonly string[];
-	readonly needs: readonly Need[];
+	/** The event column with the level of censoring first, the column of `by`, and that of `weights`. */
+	readonly status: Grouping;
+	readonly by: Grouping | undefined;
+	readonly weights: ReturnType<typeof weightsOf> | undefined;
 	/** The public bounds of the time. */
 	readonly bounds: readonly [number, number];
-	readonly weightBounds: readonly [number, number];
 	/** The levels of the event column that count as events. */
 	readonly causes: readonly string[];
 	/** The levels of `by`, or `all`. */
@@ -54,15 +54,10 @@ export function survivalRecordsOf(
 	const followUp = followUpOf(time, outcome.values, setting);
 	return {
 		columns: [...new Set([name, outcome.name, ...(by?.columns ?? []), ...(own ? [own.name] : [])])],
-		needs: [
-			...followUp.faults.needs,
-			valueIn(name),
-			{ ...levelIn(outcome), isGrouping: false },
-			...(by ? [levelIn(by)] : []),
-			...(own ? [weightIn(own.name, own.values)] : []),
-		],
+		status: outcome,
+		by,
+		weights: own,
 		bounds,
-		weightBounds: own?.bounds ?? [0, Number.POSITIVE_INFINITY],
 		causes: outcome.levels.slice(1),
 		groups: by?.levels ?? ["all"],
 		faults: followUp.faults,

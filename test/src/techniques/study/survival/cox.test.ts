@@ -250,7 +250,7 @@ describe("a Cox model is refused", () => {
 		expect(cox(trial(20), keys).method).toBe("common_baseline");
 		const sums: string[] = [];
 		expect(() => cox(trial(19), keys, { sums })).toThrow(
-			/events of the interval that ends at 20 .* coarser step/,
+			/events of the interval that ends at 20 .* Remove `step`/,
 		);
 		const persons = sequence(60, (row) => Math.min(row, 58));
 		expect(() => cox(trial(20, persons), keys, { sums })).toThrow(

@@ -5,7 +5,6 @@
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import type { Need } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { isBeyond } from "./timeGrid.ts";
 
 type Values = (table: StudyTable) => Float64Array;
 
@@ -59,10 +58,15 @@ export function followUpOf(time: Time, event: Values, { isRevised }: StudySettin
 		event(table) {
 			const times = recorded(table);
 			// A missing status stays missing.
-			return event(table).map((value, row) => value * Number(!isBeyond(times[row]!, upper)));
+			return event(table).map((value, row) => value * Number(!isLate(times[row]!, upper)));
 		},
 		faults: isRevised ? faultsOf(time, recorded) : NO_FAULTS,
 	};
+}
+
+/** A time at its bound may have been rounded up to a float32. */
+function isLate(time: number, upper: number): boolean {
+	return Math.fround(time) > Math.fround(upper);
 }
 
 function faultsOf({ name, bounds: [, upper], columns }: Time, recorded: Values): TimeFaults {
@@ -82,7 +86,7 @@ function faultsOf({ name, bounds: [, upper], columns }: Time, recorded: Values):
 		length: 2,
 		local(table) {
 			const times = recorded(table);
-			return [times.filter((time) => time < 0).length, times.filter((time) => isBeyond(time, upper)).length];
+			return [times.filter((time) => time < 0).length, times.filter((time) => isLate(time, upper)).length];
 		},
 		warnings: (totals) => [negative, late].flatMap((warning, at) => (totals[at] ? warning(totals[at]) : [])),
 	};
