@@ -16,6 +16,8 @@ import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
 import { usesSite } from "./kinds/fitDisclosures.ts";
+import { clusterHeadlines } from "./mixed/clusterDisclosures.ts";
+import { formulaOfTerms } from "./mixed/clusterTerm.ts";
 import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
 
 /** Later sums depend on earlier totals, which any participant can shift at will. */
@@ -70,7 +72,11 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 			item("aggregate", `sums over the participants for ${count}, which can reveal single records`, listed),
 			...families.map(([family, members]) =>
 				assuming(
-					item(`${family}_sums`, HEADLINES[family](members) + bySite(members), factsOf(members, setting)),
+					item(
+						`${family}_sums`,
+						HEADLINES[family](members, setting) + bySite(members),
+						factsOf(members, setting),
+					),
 					NO_FALSE_TOTALS,
 				),
 			),
@@ -98,13 +104,14 @@ const HEADLINES = {
 	table_one: () => "for Table 1, counts, means, variances, and the values at and near the quartiles",
 	kaplan_meier: (members: readonly Numbered[]) =>
 		`for the survival curves, every record's time on the grid, event status and group${members.some(([, { weights }]) => weights !== undefined) ? ", and usually its weight" : ""}`,
-	model: (members: readonly Numbered[]) => {
+	model: (members: readonly Numbered[], setting: StudySetting) => {
 		const models = members.map(([, spec]) => spec as AnalysisSpec & { formula: string; baseline?: string });
 		return [
 			"for each model, counts of levels and sums of products of its terms at every step, which reveal more than the coefficients, possibly one organization's totals or a single record's values",
-			...(models.some(({ formula }) => usesSite(formula))
+			...(models.some((spec) => usesSite(formulaOfTerms(spec)))
 				? ["with site(), each organization's own totals"]
 				: []),
+			...clusterHeadlines(models, setting),
 			...(models.some(({ baseline }) => baseline === "common")
 				? ["with a common baseline, counts and sums of the terms in each time interval"]
 				: []),

@@ -117,6 +117,20 @@ export interface GlmFit extends Fit {
 	readonly deviance?: number;
 	readonly nullDeviance?: number;
 	readonly aic?: number;
+	readonly randomIntercepts?: RandomIntercepts;
+	/** With `strata(site())`, the number of organizations that have an intercept of their own. None is among the coefficients. */
+	readonly siteStrata?: number;
+}
+
+export interface RandomIntercepts {
+	readonly cluster: "site" | "person";
+	/** The number of those that have a complete record. */
+	readonly clusters: number;
+	/** Restricted or plain maximum likelihood. It also defines the fit's `logLikelihood` and `aic`. */
+	readonly method: "reml" | "ml";
+	/** On the scale of the linear predictor, like the correlation. */
+	readonly standardDeviation: number;
+	readonly intraclassCorrelation: number;
 }
 
 export interface CoxFit extends Fit {

@@ -39,6 +39,8 @@ export interface StudySetting {
 	readonly recordColumns?: readonly string[];
 	/** Whether the schema names a person. */
 	readonly hasPersons: boolean;
+	/** The name of the column that identifies a person. It is not among the `columns`. */
+	readonly personColumn?: string | undefined;
 	/** The participants' peer ids, in the same order at every node. */
 	readonly organizations: readonly string[];
 	/** The fewest records or persons that a revealed sum may single out. */

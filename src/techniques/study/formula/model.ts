@@ -69,7 +69,10 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 function checkTerm(term: readonly Syntax[], response: Syntax, { survival }: DesignOptions): void {
 	for (const node of term) {
 		if (isCall(node, "strata") && !survival)
-			throw invalid(node, "strata() belongs in a cox analysis. Write the column as a term instead.");
+			throw invalid(
+				node,
+				"strata() belongs in a cox analysis, or in a glm analysis as the term strata(site()). Write the column as a term instead.",
+			);
 		if (isCall(node, "offset", "strata") && term.length > 1)
 			throw invalid(node, `${node.name}() cannot be part of an interaction. Add it as a term of its own.`);
 		if (textOf(node) === textOf(response))

@@ -98,7 +98,7 @@ class Expander {
 		if (operator === "|")
 			throw invalid(
 				node,
-				"Random effects are not supported. Write a fixed effect, such as site() or factor(g).",
+				"Random effects are supported only in a glm analysis, as a term of its own: (1 | site) or (1 | person). Otherwise, write a fixed effect, such as factor(g).",
 			);
 		if (!["+", "-", "*", ":", "/", "%in%", "^"].includes(operator))
 			throw invalid(node, "Put a comparison inside I(), as in I(age > 50).");

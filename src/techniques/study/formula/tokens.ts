@@ -28,7 +28,7 @@ const ADVICE = new Map([
 	["::", "Write the function without its package."],
 	["**", "Write ^."],
 	["&&", "Write &."],
-	["||", "Write | inside I(). Random effects are not supported."],
+	["||", "Write | inside I(). Random slopes are not supported."],
 	["<-", "Put a space between < and -."],
 	["$", "Write the column's name alone."],
 	["%", "The only operator with % is %in%."],

@@ -32,9 +32,6 @@ const SHARED_FIELDS = [
 	...["records", "dropped", "persons", "events"],
 ];
 
-const SITE_EFFECTS =
-	"A model with random or hidden intercepts cannot impute. Remove `impute`, or use site() as a term.";
-
 const REVEALED = [
 	"for the imputation, the number of records or persons that lack each column, and each column's own counts, mean and variance",
 	"at every step of the imputation, sums of the products of any two columns, the outcome included, over the records that have one of them",
@@ -92,7 +89,6 @@ function subjectOf(spec: AnalysisSpec & Imputing, design: Design, setting: Study
 		throw invalid(
 			"The proportional-hazards test has no pooled form. Run it in an analysis without `impute`.",
 		);
-	if (design.time === undefined && design.strata.length > 0) throw invalid(SITE_EFFECTS);
 
 	const own = new Set(design.terms.flatMap(({ columns }) => columns));
 	const auxiliary = imputingOf(spec)!.auxiliary.map((name) => columnOf(setting, name).name);

@@ -136,6 +136,7 @@ export function settingOf(
 		columns,
 		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),
 		hasPersons: schema.person !== undefined,
+		personColumn: schema.person?.normalize("NFC"),
 		organizations,
 		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
 		isRevised: job.revision !== undefined,

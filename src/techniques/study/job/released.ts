@@ -1,9 +1,11 @@
 /** The studies that release 0.3 reads. One of these need not shut out a member that runs it. */
+
 import { hasCode } from "../../../../crypto/error.ts";
 import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { splineCalls } from "../formula/splines.ts";
+import { hasClusterTerm } from "../mixed/clusterTerm.ts";
 import type { StudyJob } from "./studyJob.ts";
 
 const FIT_KEYS = ["formula", "reference", "weights", "errors", "ridge"];
@@ -32,7 +34,8 @@ function hasReleasedFormula(spec: object): boolean {
 	if (!("formula" in spec)) return true;
 	try {
 		const { response, predictors } = parseFormula(spec.formula as string);
-		return !hasStart(response) && splineCalls(predictors).length === 0;
+		const isClustered = "kind" in spec && spec.kind === "glm" && hasClusterTerm(predictors);
+		return !isClustered && !hasStart(response) && splineCalls(predictors).length === 0;
 	} catch (error) {
 		// Building the analysis reports this, with the analysis's name.
 		if (hasCode(error, "job.invalid")) return true;

@@ -1,7 +1,12 @@
 /** The analysis `glm`. */
+import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { clusterReveals } from "../mixed/clusterDisclosures.ts";
+import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
+import { type ClusterTerm, clusterTermOf } from "../mixed/clusterTerm.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { exactGlm, glmDesign, withFamily } from "../regression/glm.ts";
@@ -11,16 +16,45 @@ import { glmReveals } from "./fitDisclosures.ts";
 export const glmKind: AnalysisKind<StatedGlm, GlmFit> = {
 	keys: glmKeys,
 	budgetWeight: 4,
-	resolved: withFamily,
-	columns: (spec, setting) => glmDesign(spec, setting).columns,
-	needs: (spec, setting) => needsOf(glmDesign(spec, setting), setting, spec.offset),
-	reveals: (spec, setting) => [
-		...glmReveals(spec, setting),
-		"the same sums for the model with only an intercept, and the part of the log likelihood that depends on the outcomes and weights alone",
-	],
-	private: (spec, setting, bounds) =>
-		privateGlm(withFamily(spec, setting), glmDesign(spec, setting), setting, bounds),
+	resolved: (spec, setting) => ({ ...withFamily(sharedPart(spec), setting), formula: spec.formula }),
+	columns: (spec, setting) => glmDesign(sharedPart(spec), setting).columns,
+	needs: (spec, setting) => needsOf(glmDesign(sharedPart(spec), setting), setting, spec.offset),
+	reveals(spec, setting) {
+		const term = clusterTermOf(spec.formula, setting);
+		return [
+			...glmReveals(sharedPart(spec), setting),
+			...(term ? clusterReveals(term, setting) : [NULL_MODEL]),
+		];
+	},
+	private(spec, setting, bounds) {
+		if (checkedTerm(spec, setting) !== undefined)
+			throw new AlthingError(
+				"job.invalid",
+				"Random intercepts and strata(site()) have no differentially private form. Remove the term, or set privacy.mechanism to none.",
+			);
+		return privateGlm(withFamily(spec, setting), glmDesign(spec, setting), setting, bounds);
+	},
 	foresee: (spec, setting, prospect) =>
 		foreseeIntervals(glmDesign(spec, setting), prospect, spec.family !== "gaussian"),
-	exact: exactGlm,
+	exact(spec, setting) {
+		const term = checkedTerm(spec, setting);
+		return term ? clusteredGlm(spec, term, setting) : exactGlm(spec, setting);
+	},
 };
+
+const NULL_MODEL =
+	"the same sums for the model with only an intercept, and the part of the log likelihood that depends on the outcomes and weights alone";
+
+/** @throws AlthingError `job.invalid`, also if `reml` would have no effect */
+function checkedTerm(spec: StatedGlm, setting: StudySetting): ClusterTerm | undefined {
+	const term = clusterTermOf(spec.formula, setting);
+	if (
+		spec.reml === undefined ||
+		(term?.isRandom && withFamily(sharedPart(spec), setting).family === "gaussian")
+	)
+		return term;
+	throw new AlthingError(
+		"job.invalid",
+		"`reml` applies only to the gaussian family with random intercepts. Remove it.",
+	);
+}

@@ -3,6 +3,7 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
+import { clusterNotes, clusterTables } from "./clusterSection.ts";
 import { type Context, levelLabel, type SectionBody } from "./context.ts";
 import { imputationNotes } from "./imputationText.ts";
 import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
@@ -52,12 +53,14 @@ export function fitSection(fit: AnyFit, context: Context): SectionBody {
 		summary: [`Model: ${fit.formula}${eventText}.`, ...(fit.kind === "cox" ? [BASELINES[fit.method]] : [])],
 		tables: [
 			coefficientTable(fit, context),
+			...(fit.kind === "glm" ? clusterTables(fit) : []),
 			...(fit.kind === "propensity" ? balanceTables(fit, context) : []),
 		],
 		notes: [
 			...cautionNotes(fit),
 			...measuresOf(fit),
 			inferenceNote(fit),
+			...(fit.kind === "glm" ? clusterNotes(fit) : []),
 			...imputationNotes(fit),
 			...withheldNotes(fit, context),
 		],
@@ -165,7 +168,7 @@ function hasIntercept({ coefficients }: AnyFit): boolean {
 
 /** Returns a sentence with a leading space, or nothing. */
 export function noInterceptNote(fit: AnyFit): string {
-	if (fit.kind === "cox" || fit.ratio === undefined || hasIntercept(fit)) return "";
+	if (fit.kind === "cox" || "siteStrata" in fit || fit.ratio === undefined || hasIntercept(fit)) return "";
 	return ` The model has no intercept, so each level of a factor without a reference gives its baseline ${fit.ratio}, not a ratio.`;
 }
 

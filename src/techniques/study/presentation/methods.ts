@@ -7,6 +7,7 @@ import { PAIR } from "../../../jobs/smallSums.ts";
 import type { AnalysisAnswer, AnalysisResult, CoxFit, StudyAnswer, TableOne } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
+import { clusterMethod } from "./clusterSection.ts";
 import { type Context, countsText } from "./context.ts";
 import { ERRORS } from "./fitSection.ts";
 import { selectionText } from "./flowSection.ts";
@@ -72,7 +73,7 @@ function methodText(result: AnalysisResult, context: Context): string {
 			return `fitted ${coxText(result, context)}${fitText(result, context)}`;
 		case "glm": {
 			const how = context.isPrivate ? " by noisy Newton steps that bound each record's influence" : "";
-			return `fitted the ${REGRESSIONS[result.family]} regression ${result.formula}${how}${fitText(result, context)}`;
+			return `fitted the ${REGRESSIONS[result.family]} regression ${result.formula}${how}${clusterMethod(result)}${fitText(result, context)}`;
 		}
 		case "propensity":
 			return `estimated propensity scores with the logistic regression ${result.formula}, derived ${context.spec.stabilized ? "stabilized " : ""}weights for ${ESTIMANDS[result.estimand]}, and assessed balance by standardized mean differences`;

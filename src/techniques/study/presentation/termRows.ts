@@ -1,8 +1,10 @@
 /** Arranges a fit's coefficients for tables and forest plots: the levels of a factor under its name, the reference first. */
+
 import type { Coefficient, CoxFit, GlmFit, HypothesisTest, Propensity } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import type { DesignFactor } from "../formula/types.ts";
+import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { type Context, groupText, labelOf, levelLabel } from "./context.ts";
 import { jointTerms } from "./termSection.ts";
 
@@ -22,7 +24,10 @@ export function namedTerm(term: string, { nameOf }: Pick<Context, "nameOf">): st
 }
 
 function designOfFit({ kind, formula }: AnyFit, { setting, spec }: Context) {
-	return designOf(formula, setting, { survival: kind === "cox", reference: spec.reference });
+	return designOf(formulaOfTerms({ kind, formula }), setting, {
+		survival: kind === "cox",
+		reference: spec.reference,
+	});
 }
 
 /** Returns a function from a term to its label, such as `Age × Sex: Female` for `age:sexf`. */

@@ -1,4 +1,5 @@
 /** A study's answer as one tidy table: a row for each quantity, with all digits. */
+
 import type { CsvValue } from "../../../csv.ts";
 import type { Answered } from "../../../jobs/results/reporting.ts";
 import type {
@@ -13,6 +14,7 @@ import type {
 	TableOne,
 } from "../contract/answer.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { clusterRows } from "./clusterSection.ts";
 import { flowRows } from "./flowSection.ts";
 import { type AnyFit, namedTerm } from "./termRows.ts";
 import { termTidyRows } from "./termSection.ts";
@@ -108,6 +110,7 @@ function fitRows(fit: AnyFit): Row[] {
 		),
 		...fit.references.map(({ column, level }) => ({ quantity: "reference", term: column, level })),
 		...fieldRows(fit, MEASURES),
+		...(fit.kind === "glm" ? clusterRows(fit) : []),
 		...(fit.kind === "cox" ? (fit.tests ?? []).flatMap((test) => testRows(test)) : []),
 		...(fit.kind === "propensity"
 			? [

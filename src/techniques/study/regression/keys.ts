@@ -35,7 +35,15 @@ export const glmKeys = z.strictObject({
 			"The outcome's distribution. The links are the identity, the logit and the logarithm. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
 		)
 		.optional(),
-	formula: text.describe("The model in R's notation, such as `died ~ age + sex * stage + site()`."),
+	formula: text.describe(
+		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts.",
+	),
+	reml: z
+		.boolean()
+		.describe(
+			"Whether a linear model with random intercepts is fitted by restricted maximum likelihood, which is the default. Set it to false to compare the likelihoods of models with different terms.",
+		)
+		.optional(),
 	weights: weightsKey.optional(),
 	offset: text
 		.describe("A column or an expression, such as `log(years)`, that is added to the linear predictor.")

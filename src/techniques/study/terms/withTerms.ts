@@ -1,4 +1,5 @@
 /** Gives every kind of analysis that has a formula its splines' knots beforehand, and its terms' tests afterward. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
@@ -10,6 +11,7 @@ import { hasStart } from "../formula/response.ts";
 import { type Spline, splineCalls, splineOf } from "../formula/splines.ts";
 import { isCall, textOf } from "../formula/syntax.ts";
 import type { DesignOptions } from "../formula/types.ts";
+import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { describeTerms, knotsOf, splineEffect } from "./describeTerms.ts";
 import { MAX_KNOT_LENGTH, MAX_KNOT_SUMS, placeKnots, SPLIT_CELLS } from "./knots.ts";
 
@@ -74,7 +76,8 @@ function described<Result extends AnalysisResult>(result: Result, spec: Keys, se
 
 	const fit = "covariance" in result ? (result as Fit) : undefined;
 	const survival = isCall(parseFormula(formula).response, "Surv");
-	const design = fit && designOf(formula, setting, { survival, reference, offset });
+	const design =
+		fit && designOf(formulaOfTerms({ kind: spec.kind, formula }), setting, { survival, reference, offset });
 	const splines = splinesOf(spec, setting).map((spline) => ({
 		...knotsOf(spline, setting.knots !== undefined),
 		...(design && splineEffect(spline, design, fit, !ridge)),

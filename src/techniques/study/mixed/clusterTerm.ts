@@ -1,0 +1,111 @@
+/** Splits the term that gives each cluster an intercept, `(1 | site)`, `(1 | person)` or `strata(site())`, off a formula. */
+import type { StudySetting } from "../contract/table.ts";
+import { findColumn } from "../formula/columns.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { invalid, isCall, type Syntax, textOf } from "../formula/syntax.ts";
+import { type Token, tokensOf } from "../formula/tokens.ts";
+
+/** All rows of a cluster are at one organization. */
+export type Cluster = "site" | "person";
+
+export interface ClusterTerm {
+	readonly cluster: Cluster;
+	/** False for `strata(site())`, whose intercepts are fixed effects. */
+	readonly isRandom: boolean;
+}
+
+/** Whether the right side of a `glm`'s formula has such a term. */
+export function hasClusterTerm(predictors: Syntax): boolean {
+	return candidatesIn(predictors).length > 0;
+}
+
+/** @throws AlthingError `job.invalid` for several such terms, a random slope or another grouping */
+export function clusterTermOf(formula: string, setting: StudySetting): ClusterTerm | undefined {
+	const term = onlyCandidate(formula);
+	if (term === undefined) return undefined;
+
+	if (term.kind === "group" && term.operand.kind === "binary") {
+		const { left, right } = term.operand;
+		if (textOf(left) !== "1") throw invalid(left, NO_SLOPES);
+		return { cluster: clusterOf(right, setting), isRandom: true };
+	}
+	if (textOf(term) === "strata(site())") return { cluster: "site", isRandom: false };
+	throw invalid(term, "A glm takes only strata(site()). Write a column as a term instead.");
+}
+
+/** Returns the formula of a `glm` with blanks for that term, so that errors still point to the right character. */
+export function sharedFormula(formula: string): string {
+	const term = onlyCandidate(formula);
+	if (term === undefined) return formula;
+
+	const tokens = tokensOf(formula, "formula");
+	const first = tokens.findIndex(({ position }) => position === term.position);
+	const before = tokens[first - 1]!;
+	const start = before.value === "+" ? before.position : term.position;
+	const end = closingOf(tokens.slice(first)).position;
+	const characters = [...formula].fill(" ", start - 1, end);
+	if (before.value !== "+") characters[start - 1] = "1";
+	return characters.join("");
+}
+
+/** Returns the formula that the design of any kind of analysis is made from. */
+export function formulaOfTerms({
+	kind,
+	formula,
+}: {
+	readonly kind: string;
+	readonly formula: string;
+}): string {
+	return kind === "glm" ? sharedFormula(formula) : formula;
+}
+
+const ONE_GROUPING =
+	"A model takes one grouping, so crossed and nested effects are not supported. For persons within organizations, write site() + (1 | person).";
+const NO_SLOPES =
+	"Random slopes are not supported. Write (1 | site) or (1 | person), or let an effect vary between organizations with `kind: meta_analysis`.";
+
+function onlyCandidate(formula: string): Syntax | undefined {
+	const [term, second] = candidatesIn(parseFormula(formula).predictors);
+	if (second !== undefined) throw invalid(second, ONE_GROUPING);
+	return term;
+}
+
+/** Returns the added terms that have the form `(a | b)` or `strata(...)`. */
+function candidatesIn(node: Syntax): Syntax[] {
+	if (node.kind === "binary" && node.operator === "+") return [node.left, node.right].flatMap(candidatesIn);
+	if (node.kind === "binary" && node.operator === "-") return candidatesIn(node.left);
+	const isBar = node.kind === "group" && node.operand.kind === "binary" && node.operand.operator === "|";
+	return isBar || isCall(node, "strata") ? [node] : [];
+}
+
+function clusterOf(node: Syntax, setting: StudySetting): Cluster {
+	if (node.kind === "binary") throw invalid(node, ONE_GROUPING);
+	if (textOf(node) === "site()") return "site";
+	const name = node.kind === "name" ? node.name : undefined;
+	if (name !== undefined && name === setting.personColumn) return "person";
+
+	// A column that is called `site` need not hold the organization.
+	const isKeyword = name !== undefined && findColumn(setting, name) === undefined;
+	if (isKeyword && name === "site") return "site";
+	if (isKeyword && name === "person") {
+		if (setting.hasPersons) return "person";
+		throw invalid(
+			node,
+			"The schema names no person. Set its key `person` to the column that identifies one.",
+		);
+	}
+	const person = textOf({ ...node, kind: "name", name: setting.personColumn ?? "person" });
+	throw invalid(
+		node,
+		`${textOf(node)} cannot have random intercepts, because its groups may span organizations. Write (1 | site()) or (1 | ${person}), or add the column as a factor.`,
+	);
+}
+
+/** Returns the parenthesis that closes the first one. */
+function closingOf(tokens: readonly Token[]): Token {
+	let depth = 0;
+	return tokens.find(({ kind, value }) => {
+		if (kind === "symbol" && value === "(") depth++;
+		return kind === "symbol" && value === ")" && --depth === 0;
+	})!;
+}

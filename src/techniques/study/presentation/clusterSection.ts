@@ -1,0 +1,71 @@
+/** What a GLM's section, methods and tidy rows say of its random intercepts or its strata. */
+import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import type { GlmFit, RandomIntercepts } from "../contract/answer.ts";
+import { countText, decimalsOf, fixed } from "./numbers.ts";
+
+const CLUSTERS = { site: "organizations", person: "persons" };
+
+const CORRELATION_SCALES = {
+	gaussian: "",
+	binomial: " It is on the logit scale, with π²/3 as the variance within a cluster.",
+	poisson: " It is on the log scale, with log(1 + 1 / mean count) as the variance within a cluster.",
+};
+
+export function clusterTables({ randomIntercepts: random, family, dispersion }: GlmFit): PrintedTable[] {
+	if (random === undefined) return [];
+	const text = (value: number) => fixed(value, decimalsOf(value, 3));
+	const residual =
+		family === "gaussian" ? [["Residual standard deviation", text(Math.sqrt(dispersion!))]] : [];
+	return [
+		{
+			title: `Random intercepts of ${clustersText(random)}`,
+			columns: ["Quantity", "Estimate"],
+			rows: [
+				["Standard deviation", text(random.standardDeviation)],
+				...residual,
+				["Intraclass correlation", fixed(random.intraclassCorrelation, 3)],
+			],
+		},
+	];
+}
+
+export function clusterNotes({ randomIntercepts: random, siteStrata, family }: GlmFit): string[] {
+	if (siteStrata !== undefined)
+		return [
+			`Each of the ${countText(siteStrata)} organizations has its own intercept, which is not revealed.`,
+		];
+	if (random === undefined) return [];
+	return [
+		`The intraclass correlation is the intercepts' share of the variance that the terms leave.${CORRELATION_SCALES[family]}`,
+		...(family === "binomial" ? ["The odds ratios are conditional on the cluster."] : []),
+		...(random.method === "reml"
+			? [
+					"The log likelihood and the AIC are restricted (REML), so they cannot compare models with different terms.",
+				]
+			: []),
+	];
+}
+
+/** Continues "fitted the linear regression y ~ x", with a leading comma. It is empty for other models. */
+export function clusterMethod({ randomIntercepts: random, siteStrata, family }: GlmFit): string {
+	if (siteStrata !== undefined)
+		return `, in which each of ${countText(siteStrata)} organizations has a fixed intercept that it profiled out`;
+	if (random === undefined) return "";
+	const quadrature = family === "gaussian" ? "" : " and adaptive quadrature";
+	return `, in which ${clustersText(random)} have normal random intercepts, by ${random.method === "reml" ? "restricted " : ""}maximum likelihood${quadrature}`;
+}
+
+export function clusterRows({ randomIntercepts: random, siteStrata }: GlmFit) {
+	if (siteStrata !== undefined) return [{ quantity: "siteStrata", estimate: siteStrata }];
+	if (random === undefined) return [];
+	return (["clusters", "standardDeviation", "intraclassCorrelation"] as const).map((quantity) => ({
+		quantity,
+		term: `(1 | ${random.cluster})`,
+		estimate: random[quantity],
+		note: random.method,
+	}));
+}
+
+function clustersText({ clusters, cluster }: RandomIntercepts): string {
+	return `${countText(clusters)} ${CLUSTERS[cluster]}`;
+}
