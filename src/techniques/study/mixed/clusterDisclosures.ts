@@ -8,12 +8,12 @@ export function clusterReveals({ cluster, isRandom }: ClusterTerm, { smallestCel
 	if (!isRandom)
 		return [
 			CONSTANT,
-			"because of strata(site()), the number of organizations with complete records. The fit's sums are of differences from each organization's own means, so with the pooled variances they show how far the organizations' means lie apart, and with two or three organizations they can give those means. A term that varies at only one organization gives that organization's own sums",
+			"because of strata(site()), the number of organizations with complete records. The fit's sums are of differences from each organization's own means, so with the pooled variances they show how far the organizations' means lie apart, and with few organizations they can give those means, such as a small organization's share of events. A term that varies at only one organization gives that organization's own sums",
 		];
 	if (cluster === "site")
 		return [
 			CONSTANT,
-			`because of (1 | site), the numbers of organizations with complete records and with fewer than ${smallestCell}, and at every step, sums over the organizations of functions of their own totals. With a few dozen organizations or fewer, these can be solved for each one's number of records and its totals of the outcome and of every term, even if it has only a few events or a few records with some level. Its size can tell which organization it is`,
+			`because of (1 | site), the numbers of organizations with complete records and with fewer than ${smallestCell}, and at every step, sums over the organizations of functions of their own totals. Especially with few organizations, these can be solved for each one's number of records and its totals of the outcome and of every term, even if it has only a few events or a few records with some level. Its size can tell which organization it is`,
 		];
 	return [
 		CONSTANT,
@@ -33,7 +33,8 @@ export function clusterHeadlines(
 }
 
 function headlineOf({ cluster, isRandom }: ClusterTerm): string {
-	if (!isRandom) return "with strata(site()), how far the organizations' means lie apart";
+	if (!isRandom)
+		return "with strata(site()), how far the organizations' means lie apart, and with few organizations possibly those means";
 	return cluster === "site"
 		? "with (1 | site), each organization's own totals"
 		: "with (1 | person), the totals of a person with an unusual number of records";

@@ -59,7 +59,7 @@ function contradictionOf(
 	setting: StudySetting,
 ) {
 	if ("impute" in spec && spec.impute)
-		return "A model with random or hidden intercepts cannot impute. Remove `impute`, or use site() as a term.";
+		return "A model with random intercepts or strata(site()) cannot impute. Remove `impute`, or use site() as a term.";
 	if (cluster === "site" && design.usesSite)
 		return "The formula adjusts for organizations twice. Keep one of site(), strata(site()) and (1 | site).";
 	if (!isRandom && !design.hasIntercept)

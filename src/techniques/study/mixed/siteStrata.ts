@@ -1,4 +1,4 @@
-/** A GLM with a fixed intercept for each organization, which that organization profiles out and keeps to itself. */
+/** A GLM with a fixed intercept for each organization, which that organization profiles out. */
 import { dot } from "../../../statistics/matrices.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { Frame } from "../formula/types.ts";

@@ -32,7 +32,7 @@ export function clusterTables({ randomIntercepts: random, family, dispersion }: 
 export function clusterNotes({ randomIntercepts: random, siteStrata, family }: GlmFit): string[] {
 	if (siteStrata !== undefined)
 		return [
-			`Each of the ${countText(siteStrata)} organizations has its own intercept, which is not revealed.`,
+			`Each of the ${countText(siteStrata)} organizations has its own intercept, which is not reported.`,
 		];
 	if (random === undefined) return [];
 	return [

@@ -216,7 +216,7 @@ function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, void> {
 			: `has a level or value of "${subjects[first - 1]}" that singles out fewer than ${options.setting.smallestCell} records or persons`;
 	const advice =
 		options.setting.isRevised && options.design.time === undefined
-			? "In a glm, write strata(site()) instead, which adjusts for organizations and keeps their intercepts hidden. Otherwise, remove"
+			? "In a glm, write strata(site()) instead, which adjusts for organizations without reporting their intercepts. Otherwise, remove"
 			: "Remove";
 	throw disclosive(
 		`With site(), each organization's own totals are revealed, and an organization ${fault}. ${advice} site(), or simplify the model.`,

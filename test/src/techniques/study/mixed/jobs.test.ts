@@ -53,7 +53,7 @@ describe("a cluster term", () => {
 	it.each([
 		["(1 | site)", "with (1 | site), each organization's own totals", "can be solved for each one's"],
 		["(1 | person)", "with (1 | person), the totals of a person", "one person's totals"],
-		["strata(site())", "with strata(site()), how far", "with two or three organizations"],
+		["strata(site())", "with strata(site()), how far", "share of events"],
 	])("is in the statement: %s", (term, headline, detail) => {
 		const statement = JSON.stringify(
 			studyDisclosure(jobOf({ formula: `y ~ x + ${term}` }, { person: "id" })),
