@@ -1,5 +1,4 @@
 /** The disclosure statement of a study. */
-
 import {
 	aggregated,
 	assuming,
@@ -112,6 +111,14 @@ const HEADLINES = {
 				? ["with site(), each organization's own totals"]
 				: []),
 			...clusterHeadlines(models, setting),
+			...(models.some(({ kind }) => kind === "meta_analysis")
+				? ["in a meta-analysis, each organization's own counts, estimates and standard errors, by name"]
+				: []),
+			...(models.some(({ kind }) => kind === "validation")
+				? [
+						"in a validation, histograms of the predictions by outcome and, with cross-validation, each organization's own totals and performance, by name",
+					]
+				: []),
 			...(models.some(({ baseline }) => baseline === "common")
 				? ["with a common baseline, counts and sums of the terms in each time interval"]
 				: []),

@@ -1,5 +1,4 @@
 /** The report section with the jobs' disclosure statements. */
-
 import { fullText, type StatedDisclosure } from "../../../audit/statedDisclosure.ts";
 import { type Block, fields, heading, paragraph, type Section, table } from "../../../documents/blocks.ts";
 import type { JobRecord } from "../../registers/jobs.ts";
@@ -16,6 +15,8 @@ const ANALYSES: ReadonlyMap<string, string> = new Map([
 	["cumulative_incidence", "cumulative incidence curves"],
 	["cox", "Cox model"],
 	["glm", "generalized linear model"],
+	["meta_analysis", "meta-analysis"],
+	["validation", "validation of a model"],
 ]);
 
 /** The disclosure statements of the jobs that read records here. No section where the log has none. */

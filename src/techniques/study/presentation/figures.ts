@@ -1,4 +1,5 @@
 /** The figures of a study: forest plots, survival curves and balance plots. */
+
 import { BALANCE_THRESHOLD, balancePlots } from "../../../charts/balancePlot.ts";
 import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
@@ -9,10 +10,12 @@ import { type Context, contextsOf } from "./context.ts";
 import { effectName, effectText, INTERCEPT, noInterceptNote, referenceText } from "./fitSection.ts";
 import { flowFigures } from "./flowSection.ts";
 import { incidenceFigures } from "./incidenceSection.ts";
+import { metaAnalysisFigures } from "./metaAnalysisSection.ts";
 import { pText } from "./numbers.ts";
 import { isOfSpline, splineFigures } from "./splineFigures.ts";
 import { survivalFigures } from "./survivalSection.ts";
 import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts";
+import { validationFigures } from "./validationSection.ts";
 
 export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered): Figure[] {
 	const contexts = contextsOf(job, nameOf);
@@ -28,6 +31,8 @@ export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered
 
 function figuresOf(answer: AnalysisAnswer, context: Context): Figure[] {
 	if ("refused" in answer || answer.kind === "table_one") return [];
+	if (answer.kind === "meta_analysis") return metaAnalysisFigures(answer, context);
+	if (answer.kind === "validation") return validationFigures(answer, context);
 	if (answer.kind === "kaplan_meier") return survivalFigures(answer, context);
 	if (answer.kind === "cumulative_incidence") return incidenceFigures(answer, context);
 	return answer.kind === "propensity" ? balanceFigures(answer, context) : forestFigures(answer, context);

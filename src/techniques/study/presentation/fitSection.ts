@@ -1,5 +1,4 @@
 /** The tables of a regression: its coefficients, and for a propensity model the balance. */
-
 import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
@@ -24,7 +23,7 @@ const BASELINES: Record<CoxFit["method"], string> = {
 };
 
 /** Such as `Odds ratio`. */
-export function effectName({ ratio }: AnyFit): string {
+export function effectName({ ratio }: Pick<AnyFit, "ratio">): string {
 	return ratio === undefined ? "Coefficient" : `${capitalized(ratio)} ratio`;
 }
 

@@ -1,5 +1,4 @@
 /** How a fit's notes and methods describe its imputation. */
-
 import { listText } from "../../../jobs/results/methods.ts";
 import type { Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
@@ -16,7 +15,10 @@ export function imputationNotes({ imputation, coefficients }: Fit): string[] {
 }
 
 /** Returns the end of a sentence about the fit, or nothing. */
-export function imputationMethod({ imputation }: Fit, spec: AnalysisSpec & Imputing): string {
+export function imputationMethod(
+	{ imputation }: Pick<Fit, "imputation">,
+	spec: AnalysisSpec & Imputing,
+): string {
 	if (imputation === undefined) return "";
 	const predictors = ["the model's columns", "its outcome", ...(imputingOf(spec)?.auxiliary ?? [])];
 	return `, after imputing ${listText(imputation.columns.map(({ column }) => column))} ${imputation.copies} times by chained equations (${imputation.sweeps} iterations on ${listText(predictors)}, without a term for the organization; logistic regressions for categories; for numbers, predictive mean matching within each organization, or normal draws where it had few donors), and pooled the fits by Rubin's rules; the result has Monte Carlo error`;

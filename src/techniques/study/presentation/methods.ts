@@ -13,10 +13,12 @@ import { ERRORS } from "./fitSection.ts";
 import { selectionText } from "./flowSection.ts";
 import { imputationMethod } from "./imputationText.ts";
 import { incidenceMethod } from "./incidenceSection.ts";
+import { metaAnalysisText } from "./metaAnalysisSection.ts";
 import { revealedParagraph } from "./revealed.ts";
 import { survivalMethod } from "./survivalSection.ts";
 import { testsUsed } from "./tableOneSection.ts";
 import type { AnyFit } from "./termRows.ts";
+import { validationText } from "./validationSection.ts";
 
 const REGRESSIONS = { gaussian: "linear", binomial: "logistic", poisson: "Poisson" };
 const ESTIMANDS = {
@@ -75,6 +77,10 @@ function methodText(result: AnalysisResult, context: Context): string {
 			const how = context.isPrivate ? " by noisy Newton steps that bound each record's influence" : "";
 			return `fitted the ${REGRESSIONS[result.family]} regression ${result.formula}${how}${clusterMethod(result)}${fitText(result, context)}`;
 		}
+		case "meta_analysis":
+			return metaAnalysisText(result, context, horizonText(context) + fitText(result, context));
+		case "validation":
+			return validationText(result, context);
 		case "propensity":
 			return `estimated propensity scores with the logistic regression ${result.formula}, derived ${context.spec.stabilized ? "stabilized " : ""}weights for ${ESTIMANDS[result.estimand]}, and assessed balance by standardized mean differences`;
 	}
@@ -103,7 +109,10 @@ function horizonText({ spec: { horizon } }: Context): string {
 	return horizon === undefined ? "" : `, with follow-up censored at ${horizon}`;
 }
 
-function fitText(fit: AnyFit, { spec, hasPropensityWeights }: Context): string {
+function fitText(
+	fit: Pick<AnyFit, "errors" | "imputation">,
+	{ spec, hasPropensityWeights }: Context,
+): string {
 	const { weights, offset, ridge } = spec;
 	const weighted = hasPropensityWeights
 		? `the propensity weights "${weights}" (treated as known)`

@@ -1,4 +1,5 @@
 /** Presents a study to approvers and analysts: one section for each analysis, and the methods. */
+
 import {
 	capitalized,
 	type JobOutcome,
@@ -14,11 +15,13 @@ import { type Context, contextsOf, countsText, type SectionBody } from "./contex
 import { fitSection } from "./fitSection.ts";
 import { flowTables, selectionSentences } from "./flowSection.ts";
 import { incidenceSection } from "./incidenceSection.ts";
+import { metaAnalysisSection } from "./metaAnalysisSection.ts";
 import { studyMethods } from "./methods.ts";
 import { survivalSection } from "./survivalSection.ts";
 import { tableOneSection } from "./tableOneSection.ts";
 import { namedTerm } from "./termRows.ts";
 import { termNotes, termTables } from "./termSection.ts";
+import { validationSection } from "./validationSection.ts";
 
 const TITLES: Record<AnalysisResult["kind"], string> = {
 	table_one: "Table 1",
@@ -27,6 +30,8 @@ const TITLES: Record<AnalysisResult["kind"], string> = {
 	cumulative_incidence: "Cumulative incidence",
 	cox: "Proportional hazards regression",
 	propensity: "Propensity weights",
+	meta_analysis: "Meta-analysis",
+	validation: "Validation",
 };
 const GLM_TITLES = {
 	gaussian: "Linear regression",
@@ -101,5 +106,7 @@ function sectionOf(answer: AnalysisAnswer, at: number, context: Context): Result
 function bodyOf(result: AnalysisResult, context: Context): SectionBody {
 	if (result.kind === "cumulative_incidence") return incidenceSection(result, context);
 	if (result.kind === "table_one") return tableOneSection(result, context);
+	if (result.kind === "meta_analysis") return metaAnalysisSection(result, context);
+	if (result.kind === "validation") return validationSection(result, context);
 	return result.kind === "kaplan_meier" ? survivalSection(result, context) : fitSection(result, context);
 }

@@ -1,5 +1,4 @@
 /** Arranges a fit's coefficients for tables and forest plots: the levels of a factor under its name, the reference first. */
-
 import type { Coefficient, CoxFit, GlmFit, HypothesisTest, Propensity } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
@@ -23,7 +22,7 @@ export function namedTerm(term: string, { nameOf }: Pick<Context, "nameOf">): st
 	return term.replace(PEER_ID, (peer) => nameOf(peer));
 }
 
-function designOfFit({ kind, formula }: AnyFit, { setting, spec }: Context) {
+function designOfFit({ kind, formula }: Pick<AnyFit, "kind" | "formula">, { setting, spec }: Context) {
 	return designOf(formulaOfTerms({ kind, formula }), setting, {
 		survival: kind === "cox",
 		reference: spec.reference,
@@ -31,7 +30,10 @@ function designOfFit({ kind, formula }: AnyFit, { setting, spec }: Context) {
 }
 
 /** Returns a function from a term to its label, such as `Age × Sex: Female` for `age:sexf`. */
-export function termLabeler(fit: AnyFit, context: Context): (term: string) => string {
+export function termLabeler(
+	fit: Pick<AnyFit, "kind" | "formula" | "splines">,
+	context: Context,
+): (term: string) => string {
 	const parts = new Map<string, string>();
 	for (const factor of designOfFit(fit, context).factors) {
 		const column = columnIn(factor, context);

@@ -16,8 +16,10 @@ import type {
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { clusterRows } from "./clusterSection.ts";
 import { flowRows } from "./flowSection.ts";
+import { metaAnalysisRows } from "./metaAnalysisSection.ts";
 import { type AnyFit, namedTerm } from "./termRows.ts";
 import { termTidyRows } from "./termSection.ts";
+import { validationRows } from "./validationSection.ts";
 
 const COLUMNS = [
 	"analysis",
@@ -76,6 +78,9 @@ function rowsOf(answer: AnalysisAnswer): Row[] {
 	const counts = fieldRows(answer, COUNTS);
 	if (answer.kind === "cumulative_incidence") return [...incidenceRows(answer), ...counts, ...warnings];
 	if (answer.kind === "table_one") return [...counts, ...tableRows(answer), ...warnings];
+	if (answer.kind === "meta_analysis") return [...metaAnalysisRows(answer), ...counts, ...warnings];
+	if (answer.kind === "validation")
+		return [...fitRows(answer.fit), ...validationRows(answer), ...counts, ...warnings];
 	const results = answer.kind === "kaplan_meier" ? curveRows(answer) : fitRows(answer);
 	const level = answer.kind === "propensity" ? answer.groups[1]?.group : answer.eventLevel;
 	return [...results, ...(level === undefined ? [] : [{ quantity: "event", level }]), ...counts, ...warnings];

@@ -1,0 +1,24 @@
+/** The analysis `meta_analysis`. */
+
+import type { MetaAnalysis } from "../contract/answer.ts";
+import type { AnalysisKind } from "../contract/kind.ts";
+import { type MetaAnalysisSpec, metaAnalysisKeys } from "../metaAnalysis/keys.ts";
+import { exactMetaAnalysis } from "../metaAnalysis/metaAnalysis.ts";
+import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
+import { modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
+
+export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
+	keys: metaAnalysisKeys,
+	budgetWeight: 4,
+	resolved: withModelFamily,
+	columns: (spec, setting) => siteModelOf(spec, setting).design.columns,
+	needs: modelNeeds,
+	exact: exactMetaAnalysis,
+	reveals: (_, { smallestCell }) => [
+		`how many organizations have at least ${smallestCell} records or persons with each level, and how many have values outside the schema in each column`,
+		"for each organization by name, whether its own fit passes the disclosure guards and has an estimate, and if not, why and for which term",
+		"for each organization that passes, its numbers of complete and dropped records, of persons and of a Cox model's events, which levels it lacks, and its own coefficients and standard errors with all digits",
+		"what follows from those, such as an organization's table of a yes-no outcome by a factor, however small its cells, or the values of a record that dominates its fit",
+		EXCLUDED_RECORDS,
+	],
+};

@@ -1,0 +1,50 @@
+/** The analysis `validation`. */
+
+import type { Validation } from "../contract/answer.ts";
+import type { AnalysisKind } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { EXCLUDED_RECORDS } from "../siteFits/exclusions.ts";
+import { isSurvival, modelNeeds, siteModelOf, withModelFamily } from "../siteFits/siteModel.ts";
+import { BINS } from "../validation/histogram.ts";
+import { type ValidationSpec, validationKeys } from "../validation/keys.ts";
+import { exactValidation } from "../validation/validation.ts";
+import { coxKind } from "./coxKind.ts";
+import { glmKind } from "./glmKind.ts";
+
+export const validationKind: AnalysisKind<ValidationSpec, Validation> = {
+	keys: validationKeys,
+	budgetWeight: 4,
+	resolved: withModelFamily,
+	columns: (spec, setting) => siteModelOf(spec, setting).design.columns,
+	needs: modelNeeds,
+	exact: exactValidation,
+	reveals,
+};
+
+function reveals(spec: ValidationSpec, setting: StudySetting): string[] {
+	const { formula, horizon, family } = spec;
+	const cell = `${setting.smallestCell} records or persons`;
+	const isCox = isSurvival(formula);
+	return [
+		...(isCox
+			? coxKind.reveals({ kind: "cox", formula, horizon }, setting)
+			: glmKind.reveals({ kind: "glm", formula, family }, setting)),
+		`for each organization by name, whether it has ${cell} with each outcome, without which it is excluded`,
+		EXCLUDED_RECORDS,
+		"the mean and variance of the predictions (in a linear model also of the residuals), and the sums of a model whose only term is the prediction",
+		`a histogram of the predictions in ${BINS} bins by outcome, to which each organization adds clusters of at least ${cell} as normal curves, which show their sizes, means and variances, and for a logistic model the sums of the records' ranks in it and of their squares`,
+		"for up to 10 groups of predictions, the numbers of records or persons with each outcome, even small ones that make groups merge, and for the merged groups the sums of the predictions, the outcomes and their squares",
+		...(isCox
+			? [
+					"the mean of the organizations' log baseline hazards at the horizon, the groups' sums of weights that undo censoring, and sums of products of each record's numbers of comparable and correctly ordered pairs",
+				]
+			: []),
+		...(spec.crossValidation === false
+			? []
+			: [
+					"for each organization by name, whether it passes the disclosure guards alone, and if not, why and for which term",
+					"the sums of the fit once more without each organization that passes, and so by subtraction its own counts, means, variances and sums of products of the terms and the outcome, and its own baseline hazard in a Cox model",
+					`the sums about predictions also for the models without each organization, and each organization's own measures of performance and calibration groups of at least ${cell} with each outcome. Differences between these tables can cover fewer`,
+				]),
+	];
+}

@@ -1,0 +1,32 @@
+/** The keys of the analysis `meta_analysis`. */
+import { z } from "zod";
+import { analysisName } from "../contract/kind.ts";
+import { glmKeys } from "../regression/keys.ts";
+import { coxKeys } from "../survival/survivalKeys.ts";
+
+const { formula, family, weights, offset, errors, reference } = glmKeys.shape;
+
+export const metaAnalysisKeys = z.strictObject({
+	kind: z
+		.literal("meta_analysis")
+		.describe(
+			"One fit at each site, pooled with fixed and random effects. It reveals each site's estimates.",
+		),
+	name: analysisName.optional(),
+	formula: formula.describe("The model in R's notation. A `Surv(time, event)` outcome means a Cox model."),
+	family,
+	weights,
+	offset,
+	errors: errors.describe(
+		"Each site's standard errors, as in `glm`. The default is `robust` with persons, propensity weights or a weighted Cox model, and otherwise `model`.",
+	),
+	reference,
+	horizon: coxKeys.shape.horizon,
+	knappHartung: z
+		.boolean()
+		.describe(
+			"Uses Knapp and Hartung's standard errors and Student's t for the random-effects intervals, which cover better with few sites. The default is false.",
+		)
+		.optional(),
+});
+export type MetaAnalysisSpec = z.infer<typeof metaAnalysisKeys>;

@@ -1,0 +1,48 @@
+/** What the presentations of a meta-analysis and a validation share. */
+import type { ForestRow } from "../../../charts/forestPlot.ts";
+import { capitalized } from "../../../jobs/results/presentation.ts";
+import type { Estimate, ExcludedSite, MetaAnalysis, SiteCounts, Validation } from "../contract/answer.ts";
+import { countText } from "./numbers.ts";
+
+const COUNTS = ["records", "persons", "events"] as const;
+const MODELS = {
+	gaussian: "linear regression",
+	binomial: "logistic regression",
+	poisson: "Poisson regression",
+	cox: "Cox model",
+};
+
+export function modelText({ model, formula }: MetaAnalysis | Validation): string {
+	return `the ${MODELS[model]} ${formula}`;
+}
+
+export function modelSentence(result: MetaAnalysis | Validation): string {
+	const { eventLevel } = result;
+	return `Model: ${modelText(result)}${eventLevel === undefined ? "" : `, where "${eventLevel}" is the event`}.`;
+}
+
+export function countTitles(counts: Partial<SiteCounts>): string[] {
+	return COUNTS.filter((key) => counts[key] !== undefined).map(capitalized);
+}
+
+export function countCells(counts: Partial<SiteCounts>): string[] {
+	return COUNTS.flatMap((key) => counts[key] ?? []).map(countText);
+}
+
+/** Returns the tidy rows of a site's counts, or of its exclusion. */
+export function siteRows(
+	site: Partial<SiteCounts> | ExcludedSite,
+	group: string,
+): { quantity: string; group: string; estimate?: number; note?: string }[] {
+	if ("excluded" in site) return [{ quantity: "excluded", group, note: site.excluded.reason }];
+	return [...COUNTS, "dropped" as const].flatMap((quantity) =>
+		site[quantity] === undefined ? [] : [{ quantity, group, estimate: site[quantity] }],
+	);
+}
+
+export function forestPlace({ estimate, lower, upper }: Estimate): Pick<ForestRow, "estimate" | "interval"> {
+	return {
+		estimate: estimate ?? undefined,
+		interval: lower === null || upper === null ? undefined : [lower, upper],
+	};
+}

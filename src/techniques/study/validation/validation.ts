@@ -1,0 +1,192 @@
+/** Validates a prediction model: on its own records, and by leaving out one site at a time (Royston and others, 2004). */
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
+import type { CoxFit, GlmFit, Performance, Validation } from "../contract/answer.ts";
+import { overView, together } from "../contract/composition.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { MAX_GUARD_SUMS } from "../regression/guards.ts";
+import { exclusionWarnings, isRefusal } from "../siteFits/exclusions.ts";
+import { ownResultsLength } from "../siteFits/ownResults.ts";
+import { invalid, type SiteModel, siteModelOf } from "../siteFits/siteModel.ts";
+import { type Admission, admitSites } from "./admission.ts";
+import { meanLogHazard } from "./followUp.ts";
+import type { ValidationSpec } from "./keys.ts";
+import { performanceLimits, performanceOf } from "./performance.ts";
+import { onlySites, type Predictor, type Scoring, scoredView } from "./scores.ts";
+import { PERFORMANCE_VALUES, sitePerformances } from "./sitePerformance.ts";
+
+type Fitter = SiteModel["analysis"];
+
+interface Trained extends Predictor {
+	readonly fit: GlmFit | CoxFit;
+}
+
+/** The model without one site, or why there is none. */
+type Fold = Trained | string;
+
+/** @throws AlthingError `job.invalid` for a bad formula or combination of keys */
+export function exactValidation(spec: ValidationSpec, setting: StudySetting): ExactAnalysis<Validation> {
+	const model = siteModelOf(spec, setting);
+	const scoring = scoringOf(model, spec, setting);
+	// Only their coefficients are used, so these fits save the sums of robust errors.
+	const foldFitter = siteModelOf({ ...spec, errors: "model" }, setting).analysis;
+	const folds = spec.crossValidation === false ? 0 : setting.organizations.length;
+	const limits = performanceLimits(scoring);
+	return {
+		// Computations in shared sums wait while others count.
+		maxSums: model.analysis.maxSums + limits.maxSums + 2 * MAX_GUARD_SUMS,
+		maxLength: Math.max(
+			(1 + folds) * model.analysis.maxLength,
+			2 * limits.maxLength + ownResultsLength(PERFORMANCE_VALUES, setting),
+		),
+		steps: () => stepsOf(scoring, model.analysis, folds > 0 ? foldFitter : undefined),
+	};
+}
+
+function scoringOf({ type, design }: SiteModel, { horizon }: ValidationSpec, setting: StudySetting): Scoring {
+	if (type === "poisson")
+		throw invalid(
+			"Validation covers logistic, linear and Cox models. Choose the family binomial or gaussian.",
+		);
+	if (type === "cox" && horizon === undefined)
+		throw invalid(
+			"A Cox model is calibrated at a chosen time. Set `horizon`, such as 1825 for five years in days.",
+		);
+	if (design.strata.length > 0)
+		throw invalid("Validation predicts from one baseline hazard. Write the column of strata() as a term.");
+	return { type, design, setting, horizon };
+}
+
+function* stepsOf(
+	scoring: Scoring,
+	fitter: Fitter,
+	foldFitter: Fitter | undefined,
+): Steps<ExactSum, Validation> {
+	const admission = yield* admitSites(scoring, foldFitter !== undefined);
+	const { sites, canCrossValidate } = admission;
+
+	const leftOut = canCrossValidate ? sites : [];
+	const [first, ...others] = yield* together<Fold>(
+		[
+			train(scoring, fitter, sites),
+			...leftOut.map((site) => trainWithout(scoring, foldFitter!, sites, site)),
+		],
+		"fit ",
+	);
+	const whole = first as Trained;
+	const folds = new Map(leftOut.map((site, at) => [site, comparable(others[at]!, whole)]));
+
+	const measured = yield* measureAll(scoring, sites, whole, folds);
+	const { fit, shift } = whole;
+	const { records, persons, events } = measured.apparent;
+	const reported = scoring.setting.organizations.map((site, at) => ({
+		site,
+		...siteOutcome(at, admission, folds.get(at), measured.bySite[at]),
+	}));
+	return {
+		kind: "validation",
+		formula: fit.formula,
+		model: scoring.type,
+		...(fit.eventLevel !== undefined && { eventLevel: fit.eventLevel }),
+		records,
+		dropped: fit.dropped,
+		...(persons !== undefined && { persons }),
+		...(events !== undefined && { events }),
+		fit,
+		...(scoring.type === "cox" && { logBaselineHazard: shift }),
+		apparent: measured.apparent,
+		...(measured.crossValidated && { crossValidated: measured.crossValidated }),
+		sites: reported,
+		warnings: [
+			...fit.warnings,
+			...exclusionWarnings(reported),
+			...(foldFitter && !measured.crossValidated ? [NOT_CROSS_VALIDATED] : []),
+			...(measured.crossValidated && measured.crossValidated.records < records
+				? [PARTLY_CROSS_VALIDATED]
+				: []),
+		],
+	};
+}
+
+function* train(scoring: Scoring, fitter: Fitter, sites: readonly number[]): Steps<ExactSum, Trained> {
+	const fit = yield* overView(fitter.steps(), onlySites(sites));
+	const estimates = new Map(fit.coefficients.map(({ term, estimate }) => [term, estimate]));
+	const beta = Float64Array.from(scoring.design.terms, ({ name }) => estimates.get(name) ?? 0);
+	if (fit.kind !== "cox") return { fit, beta, shift: 0 };
+
+	const scored = scoredView(scoring, new Map(sites.map((site) => [site, { beta, shift: 0 }])));
+	return { fit, beta, shift: yield* overView(meanLogHazard(scoring.horizon!, fit.events), scored) };
+}
+
+function* trainWithout(
+	scoring: Scoring,
+	fitter: Fitter,
+	sites: readonly number[],
+	site: number,
+): Steps<ExactSum, Fold> {
+	try {
+		return yield* train(
+			scoring,
+			fitter,
+			sites.filter((other) => other !== site),
+		);
+	} catch (error) {
+		if (isRefusal(error)) return `The fit without it was refused: ${error.message}`;
+		throw error;
+	}
+}
+
+function comparable(fold: Fold, whole: Trained): Fold {
+	if (typeof fold === "string" || fold.fit.coefficients.length === whole.fit.coefficients.length) return fold;
+	return "It has a level that no other site has, so their model cannot predict its records.";
+}
+
+function* measureAll(
+	scoring: Scoring,
+	sites: readonly number[],
+	whole: Trained,
+	folds: ReadonlyMap<number, Fold>,
+) {
+	const predictors = new Map(
+		[...folds].flatMap(([site, fold]) => (typeof fold === "string" ? [] : [[site, fold] as const])),
+	);
+	const [own, foreign] = [
+		scoredView(scoring, new Map(sites.map((site) => [site, whole]))),
+		scoredView(scoring, predictors),
+	];
+	const crossValidation = () => [
+		overView(performanceOf(scoring, true), foreign),
+		sitePerformances(scoring, foreign, [...predictors.keys()]),
+	];
+	const [apparent, crossValidated, bySite = []] = (yield* together<unknown>(
+		[overView(performanceOf(scoring, true), own), ...(predictors.size > 0 ? crossValidation() : [])],
+		"performance ",
+	)) as [Performance, Performance?, (Performance | undefined)[]?];
+	return { apparent, crossValidated, bySite };
+}
+
+function siteOutcome(
+	site: number,
+	{ sites, failures }: Admission,
+	fold: Fold | undefined,
+	performance: Performance | undefined,
+) {
+	const failure = failures[site];
+	if (!sites.includes(site)) return { excluded: failure! };
+	if (failure) return { withheld: failure.reason };
+	if (fold === undefined) return {};
+	if (typeof fold === "string") return { withheld: fold };
+	return performance ? { performance } : { withheld: "Its predictions are too extreme to measure." };
+}
+
+const NOT_CROSS_VALIDATED: AnswerWarning = {
+	code: "study.not_cross_validated",
+	message:
+		"No site could be left out, so there is only the apparent performance, which is optimistic. Cross-validation needs two sites that pass the disclosure guards alone, and a fit without one of them. Merge rare levels, or remove terms.",
+};
+
+const PARTLY_CROSS_VALIDATED: AnswerWarning = {
+	code: "study.partly_cross_validated",
+	message:
+		"Some sites could not be left out, so the cross-validated performance covers fewer records than the apparent one.",
+};

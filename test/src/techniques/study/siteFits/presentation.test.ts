@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { presentation } from "../../../../../node/api/jobs/presentation.ts";
+import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
+import { studyFigures } from "../../../../../src/techniques/study/presentation/figures.ts";
+import { tidyRows } from "../../../../../src/techniques/study/presentation/tidyRows.ts";
+import { finishedStudy } from "../presentation/studies.ts";
+
+const META = {
+	kind: "meta_analysis",
+	formula: "Surv(time, cens) ~ horTh + ns(age, 2)",
+	where: "pnodes < 30",
+};
+const VALIDATION = { kind: "validation", formula: "cens ~ tgrade + log(pnodes)" };
+const NAMES: Record<string, string> = { "site-0": "North", "site-1": "South", "site-2": "West" };
+
+const { job, answer } = finishedStudy([META, VALIDATION]);
+const outcome = { answer, contributors: 3, nameOf: (peer: string) => NAMES[peer] ?? peer };
+const result = presentation.parse(presentJob(job, outcome)).result!;
+
+test("the tables and figures name the sites", () => {
+	const tables = result.sections!.flatMap(({ tables }) => tables);
+	const labelsIn = (title: string) =>
+		tables.find((one) => one.title.startsWith(title))!.rows.map(([label]) => label);
+	expect(labelsIn("Estimates by site").slice(0, 4)).toEqual(["horThyes", "North", "South", "West"]);
+	expect(labelsIn("Discrimination")).toEqual(["Apparent", "Cross-validated", "North", "South", "West"]);
+
+	const figures = studyFigures(job, outcome);
+	const svgOf = (title: string) => figures.find((one) => one.title.startsWith(title))!.svg;
+	expect(svgOf("Hazard ratios of horThyes")).toMatch(
+		/Weight.*North.*3\d\.\d%.*Random effects.*Prediction interval/s,
+	);
+	expect(svgOf("Cross-validated performance")).toMatch(/ROC curve.*AUC 0\.6\d+.*Calibration/s);
+	expect(figures.filter(({ svg }) => svg.includes("NaN"))).toEqual([]);
+});
+
+test("the methods say what is approximate and what was revealed", () => {
+	const [computed, revealed] = result.methods!;
+	expect(computed).toMatch(/separately at 3 of 3 organizations.*REML.*approximated.*leaving out each of 3/);
+	expect(revealed).toMatch(/own counts, estimates and standard errors.*own totals and performance/);
+	expect(JSON.stringify(disclosureOf(job))).toMatch(/by subtraction its own counts/);
+});
+
+test("the tidy rows hold the pooled and the sites' values", () => {
+	const [header, ...rows] = tidyRows(job, outcome);
+	const groupsOf = (quantity: string) =>
+		rows
+			.filter((row) => row[header!.indexOf("quantity")] === quantity)
+			.map((row) => row[header!.indexOf("group")]);
+	expect(groupsOf("hazardRatio").slice(2, 6)).toEqual(["site-2", "fixed", "random", "prediction"]);
+	expect(groupsOf("auc")).toHaveLength(5);
+});
+
+test.each([META, VALIDATION])("$kind refuses noise, random intercepts and start times", (spec) => {
+	expect(() => finishedStudy([spec], 1)).toThrow(/no differentially private form/);
+	expect(() => finishedStudy([{ ...spec, formula: "cens ~ age + (1 | site)" }])).toThrow(/[Rr]andom/);
+	expect(() => finishedStudy([{ ...spec, formula: "Surv(age, time, cens) ~ horTh" }])).toThrow(/Only a cox/);
+});
