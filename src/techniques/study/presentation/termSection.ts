@@ -36,11 +36,12 @@ export function termTables(answer: AnalysisAnswer, context: Context): PrintedTab
 		return [labeled(one), ...(nonlinearity ? [testCells("Nonlinear part", nonlinearity)] : [])];
 	});
 
+	const isF = jointTerms(termsOf(answer)).some(({ test }) => test!.degreesOfFreedom.length > 1);
 	const tables: PrintedTable[] = [];
 	if (joint.length > 0)
 		tables.push({
 			title: "Joint Wald tests",
-			columns: ["Term", "degreesOfFreedom" in answer ? "F" : "Chi-squared", "df", "p"],
+			columns: ["Term", isF ? "F" : "Chi-squared", "df", "p"],
 			rows: joint,
 			indented: joint.flatMap(([label], at) => (label === "Nonlinear part" ? [at] : [])),
 		});
@@ -57,7 +58,7 @@ function testCells(label: string, test: HypothesisTest | undefined): string[] {
 	return [
 		label,
 		fixed(test?.statistic, 2),
-		test?.degreesOfFreedom.join(", ") ?? NO_VALUE,
+		test?.degreesOfFreedom.map((degrees) => Number(degrees.toFixed(1))).join(", ") ?? NO_VALUE,
 		pText(test?.pValue),
 	];
 }
@@ -98,7 +99,9 @@ export function termMethods(answer: AnalysisAnswer, context: Context): string[] 
 	return [
 		...splines.map((spline) => `We modeled ${spline.variable} by ${splineText(spline, context)}.`),
 		...(jointTerms(termsOf(answer)).length > 0
-			? ["Terms with several coefficients had joint Wald tests."]
+			? [
+					`Terms with several coefficients had ${"imputation" in answer ? "approximate " : ""}joint Wald tests.`,
+				]
 			: []),
 		...(hazards
 			? [

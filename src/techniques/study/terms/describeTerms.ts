@@ -5,7 +5,14 @@ import type { ModelTerms, SplineTerm } from "../contract/modelTerms.ts";
 import type { Spline } from "../formula/splines.ts";
 import { textOf } from "../formula/syntax.ts";
 import type { Design } from "../formula/types.ts";
-import { combine, contrastTest, type Estimates, jointTests, placesOfTerms } from "./jointTests.ts";
+import {
+	combine,
+	contrastTest,
+	type Estimates,
+	jointTests,
+	placesOfTerms,
+	residualDegrees,
+} from "./jointTests.ts";
 
 /** The steps of a curve from one boundary knot to the other. */
 const CURVE_STEPS = 40;
@@ -68,7 +75,7 @@ export function splineEffect(
 
 	const reference = knots[(knots.length - 1) >> 1]!;
 	const steps = Array.from({ length: CURVE_STEPS }, (_, k) => first + ((last - first) * k) / CURVE_STEPS);
-	const quantile = studentQuantile(0.975, fit.degreesOfFreedom ?? Number.POSITIVE_INFINITY);
+	const quantile = studentQuantile(0.975, residualDegrees(fit, places));
 	const finite = (value: number) => (Number.isFinite(value) ? value : null);
 	const points = [...new Set([...steps, ...knots])]
 		.sort((one, other) => one - other)

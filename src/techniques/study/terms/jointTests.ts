@@ -63,11 +63,22 @@ export function contrastTest(
 ): HypothesisTest | undefined {
 	const { estimates, covariance } = combine(fit, places, contrasts);
 	const test = quadraticTest("Wald", estimates, covariance);
-	if (test === undefined || fit.degreesOfFreedom === undefined) return test;
+	const residual = residualDegrees(fit, places);
+	if (test === undefined || residual === Number.POSITIVE_INFINITY) return test;
 
 	const statistic = test.statistic / estimates.length;
-	const degreesOfFreedom = [estimates.length, fit.degreesOfFreedom] as const;
+	const degreesOfFreedom = [estimates.length, residual] as const;
 	return { name: "Wald F", statistic, degreesOfFreedom, pValue: fTail(statistic, ...degreesOfFreedom) };
+}
+
+/** After imputation each coefficient has its own degrees of freedom, and several together get the least of them. */
+export function residualDegrees(
+	{ coefficients, degreesOfFreedom }: Estimates,
+	places: readonly number[],
+): number {
+	return Math.min(
+		...places.map((i) => coefficients[i]!.degreesOfFreedom ?? degreesOfFreedom ?? Number.POSITIVE_INFINITY),
+	);
 }
 
 /** Returns the chi-squared test that normal values have the mean 0, unless their covariance is singular. */

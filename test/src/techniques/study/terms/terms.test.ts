@@ -111,7 +111,9 @@ describe("ns(x, df)", () => {
 		expect(revealed(LOGISTIC)).not.toContain("histogram");
 
 		const formulas = ["Surv(time, cens) ~ ns", COX, "Surv(a, b, c) ~ x"];
-		const released = formulas.map((formula) => isReleased({ analyses: [{ kind: "cox", formula }] } as never));
+		const released = formulas.map((formula) =>
+			isReleased({ privacy: {}, analyses: [{ kind: "cox", formula }] } as never),
+		);
 		expect(released).toEqual([true, false, false]);
 	});
 
@@ -153,6 +155,16 @@ describe("joint tests", () => {
 			1,
 			...[1, 2, 3].map((level) => ({ call: "==", of: [column, level] })),
 		]);
+	});
+
+	test("take the coefficients' degrees of freedom after imputation", () => {
+		const fit = fitOf(tableOf("lung"), "Surv(time, status) ~ sex + ns(wt.loss, 2)", {
+			impute: { copies: 3 },
+		});
+		const [sex, ...spline] = fit.coefficients;
+		expect(fit.terms![0]!.test!.pValue).toBeCloseTo(sex!.pValue!, 8);
+		const least = Math.min(...spline.map(({ degreesOfFreedom }) => degreesOfFreedom!));
+		expect(fit.terms![1]!.test!.degreesOfFreedom).toEqual([2, least]);
 	});
 
 	test("are absent with a ridge, or a withheld or singular covariance", () => {
