@@ -18,6 +18,7 @@ import { revealedParagraph } from "./revealed.ts";
 import { survivalMethod } from "./survivalSection.ts";
 import { testsUsed } from "./tableOneSection.ts";
 import type { AnyFit } from "./termRows.ts";
+import { termMethods } from "./termSection.ts";
 import { validationText } from "./validationSection.ts";
 
 const REGRESSIONS = { gaussian: "linear", binomial: "logistic", poisson: "Poisson" };
@@ -43,7 +44,10 @@ export function studyMethods(
 		...dataSentences(job.data.set, answer.organizations, cohort),
 		`The organizations combined sums over their own records by secure aggregation${isPrivate ? `, and each added ${noise}` : ""}.`,
 		...personSentences(job),
-		...answer.analyses.map((one, at) => analysisSentence(one, at, contexts[at]!)),
+		...answer.analyses.flatMap((one, at) => [
+			analysisSentence(one, at, contexts[at]!),
+			...termMethods(one, contexts[at]!),
+		]),
 		`Intervals are at 95% and tests are two-sided, without adjustment for multiple comparisons.${isPrivate ? " Both account for the noise, and all counts are noisy." : ""}`,
 	];
 	return [computed.join(" "), revealedParagraph(disclosure, nameOf)];

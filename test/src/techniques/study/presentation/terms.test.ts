@@ -15,7 +15,7 @@ const { job, answer } = finishedStudy(
 const outcome = { answer, contributors: 3, nameOf: (peer: string) => peer };
 
 test("shows joint tests, knots and the test of proportional hazards", () => {
-	const { sections = [] } = presentStudy(job, outcome).result!;
+	const { sections = [], methods = [] } = presentStudy(job, outcome).result!;
 	const [coefficients, joint, hazards] = sections[0]!.tables;
 	expect(joint!.rows.map(([term, , df]) => [term, df])).toEqual([
 		["tgrade", "2"],
@@ -28,6 +28,7 @@ test("shows joint tests, knots and the test of proportional hazards", () => {
 
 	const knots = "knots at 48 and 59, and boundary knots at 36 and 68";
 	expect(sections[0]!.notes.join()).toContain(knots);
+	expect(methods[0]).toMatch(new RegExp(`${knots}.*joint Wald.*score test against time`));
 });
 
 test("draws a spline as a curve, and leaves it out of the forest plot", () => {
