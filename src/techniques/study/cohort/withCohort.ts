@@ -96,7 +96,9 @@ function exactOver<Result extends AnalysisResult>(
 				weights ? weightedBy(weights) : cohort,
 				result.records,
 			);
-			return { ...result, ...counted, warnings: [...warnings, ...result.warnings] };
+			// An analysis that excludes sites counts its own contributors.
+			const contributors = result.contributors ?? counted.contributors;
+			return { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };
 		},
 	};
 }

@@ -15,7 +15,7 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 	needs: modelNeeds,
 	exact: exactMetaAnalysis,
 	reveals: (_, { smallestCell }) => [
-		`how many organizations have at least ${smallestCell} records or persons with each level, and how many have values outside the schema in each column`,
+		`how many organizations have at least ${smallestCell} records or persons with each level, how many have values outside the schema in each column, and a Cox model's numbers of negative times and of times above their bound`,
 		"for each organization by name, whether its own fit passes the disclosure guards and has an estimate, and if not, why and for which term",
 		"for each organization that passes, its numbers of complete and dropped records, of persons and of a Cox model's events, which levels it lacks, and its own coefficients and standard errors with all digits",
 		"what follows from those, such as an organization's table of a yes-no outcome by a factor, however small its cells, or the values of a record that dominates its fit",

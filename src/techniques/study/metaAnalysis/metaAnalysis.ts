@@ -5,6 +5,7 @@ import type { MetaAnalysis, SiteCounts } from "../contract/answer.ts";
 import { sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
+import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design } from "../formula/types.ts";
 import { outsideWarnings } from "../regression/guards.ts";
 import { factorPartitions, unitsByPart } from "../regression/smallCounts.ts";
@@ -55,7 +56,7 @@ function* stepsOf(
 	weights: RowWeights | undefined,
 ): Steps<ExactSum, MetaAnalysis> {
 	const { design, type } = model;
-	const { references, outside } = yield* surveySites(design, setting, weights);
+	const { references, warnings } = yield* surveySites(design, setting, weights);
 	const steps = () => fitOwnRecords(model, references, weights);
 	const results = yield* ownResults({ name: "site fits", length: valuesPerSite(design), steps }, setting);
 
@@ -91,13 +92,14 @@ function* stepsOf(
 		model: type,
 		...(design.response.levels && { eventLevel: design.response.levels[1] }),
 		...countsOf(included.map(({ values }) => values)),
+		contributors: included.length,
 		errors: spec.errors === "model" ? "model" : setting.hasPersons ? "clustered" : "robust",
 		...(ratio && { ratio }),
 		references,
 		sites,
 		pooled,
 		warnings: [
-			...outsideWarnings(outside),
+			...warnings,
 			...exclusionWarnings(sites),
 			...(spec.errors === "model" && !isIndependent ? [MODEL_ERRORS] : []),
 		],
@@ -105,19 +107,23 @@ function* stepsOf(
 }
 
 /**
- * Counts the sites that have enough units of each level, and those with values outside the schema. A factor's reference
+ * Counts the sites that have enough units of each level, those with values outside the schema, and faulty times. A factor's reference
  * is its first level that any site can use.
  */
 function* surveySites(design: Design, { smallestCell }: StudySetting, weights: RowWeights | undefined) {
 	const { columns, factors } = design;
 	const partitions = factorPartitions(design).slice(0, factors.length);
+	const faults = design.time?.faults ?? NO_FAULTS;
 	const length = surveyLength(design);
+	const firstFault = length - faults.length;
 	function* scans() {
 		const counts = yield* sumOverBlocks(length, (block) => [
 			...columns.map((column) => block.outside(column)),
 			...partitions.flatMap((partition) => [...unitsByPart(design.frame(block, weights), partition)]),
+			...faults.local(block),
 		]);
-		return counts.map((count, at) => Number(count >= (at < columns.length ? 1 : smallestCell)));
+		const leastAt = (at: number) => (at < columns.length ? 1 : smallestCell);
+		return counts.map((count, at) => (at < firstFault ? Number(count >= leastAt(at)) : count));
 	}
 	const totals: Float64Array = yield {
 		name: "levels",
@@ -131,13 +137,18 @@ function* surveySites(design: Design, { smallestCell }: StudySetting, weights: R
 		end += levels.length;
 		return totals.slice(end - levels.length, end);
 	});
-	const outside = columns.filter((_, c) => totals[c]! > 0);
+	const isClamped = (column: string) =>
+		!faults.columns.includes(column) || design.terms.some((term) => term.columns.includes(column));
+	const warnings = [
+		...faults.warnings(totals.subarray(firstFault)),
+		...outsideWarnings(columns.filter((column, c) => totals[c]! > 0 && isClamped(column))),
+	];
 	try {
-		return { references: design.withoutEmptyLevels(usable).references, outside };
+		return { references: design.withoutEmptyLevels(usable).references, warnings };
 	} catch (error) {
 		if (!hasCode(error, "study.empty_level")) throw error;
 		// Every site will fail on this factor, and say why.
-		return { references: design.references, outside };
+		return { references: design.references, warnings };
 	}
 }
 
@@ -168,8 +179,11 @@ function valuesPerSite({ terms }: Design): number {
 	return FIRST_ESTIMATE + 2 * terms.length;
 }
 
-function surveyLength({ columns, factors }: Design): number {
-	return factors.reduce((sum, { levels }) => sum + levels.length, columns.length);
+function surveyLength({ columns, factors, time }: Design): number {
+	return factors.reduce(
+		(sum, { levels }) => sum + levels.length,
+		columns.length + (time?.faults.length ?? 0),
+	);
 }
 
 const MODEL_ERRORS = {

@@ -90,6 +90,7 @@ function* stepsOf(
 		...(fit.eventLevel !== undefined && { eventLevel: fit.eventLevel }),
 		records,
 		dropped: fit.dropped,
+		contributors: sites.length,
 		...(persons !== undefined && { persons }),
 		...(events !== undefined && { events }),
 		fit,

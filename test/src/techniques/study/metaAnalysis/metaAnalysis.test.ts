@@ -139,6 +139,19 @@ describe("a site", () => {
 	});
 });
 
+test("warns of negative times and of values outside the schema", () => {
+	const times = numbers("dtime").map((time, row) => (row < 3 ? -time : time));
+	const { warnings, dropped } = run(
+		CASES.cox!,
+		periods({}, numeric("dtime", 8000, times), numeric("nodes", 20, numbers("nodes"))),
+	);
+	expect(dropped).toBe(3);
+	expect(warnings.map(({ message }) => message)).toEqual([
+		expect.stringMatching(/negative in 3 records/),
+		expect.stringMatching(/"nodes" are outside/),
+	]);
+});
+
 test("reports every site if none has an estimate", () => {
 	const result = run(BY_SIZE, periods({ smallestCell: 400 }));
 	expect(result.pooled).toEqual([]);

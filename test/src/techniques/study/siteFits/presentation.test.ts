@@ -11,9 +11,10 @@ const META = {
 	where: "pnodes < 30",
 };
 const VALIDATION = { kind: "validation", formula: "cens ~ tgrade + log(pnodes)" };
+const REVISED = { revision: 2 };
 const NAMES: Record<string, string> = { "site-0": "North", "site-1": "South", "site-2": "West" };
 
-const { job, answer } = finishedStudy([META, VALIDATION]);
+const { job, answer } = finishedStudy([META, VALIDATION], undefined, REVISED);
 const outcome = { answer, contributors: 3, nameOf: (peer: string) => NAMES[peer] ?? peer };
 const result = presentation.parse(presentJob(job, outcome)).result!;
 
@@ -31,6 +32,14 @@ test("the tables and figures name the sites", () => {
 	);
 	expect(svgOf("Cross-validated performance")).toMatch(/ROC curve.*AUC 0\.6\d+.*Calibration/s);
 	expect(figures.filter(({ svg }) => svg.includes("NaN"))).toEqual([]);
+});
+
+test("an excluded site is not counted as a contributor", () => {
+	const [meta] = finishedStudy([{ ...META, formula: "cens ~ tgrade" }], undefined, {
+		...REVISED,
+		smallestCell: 27,
+	}).answer.analyses;
+	expect(meta).toMatchObject({ contributors: 2, warnings: [{ code: "study.sites_excluded" }] });
 });
 
 test("the methods say what is approximate and what was revealed", () => {

@@ -51,10 +51,10 @@ function expectMeasures(
 }
 
 describe.each([
-	["in memory", {}],
-	["streamed", { blockUnits: 400 }],
-] as const)("%s", (_, options) => {
-	test.each(Object.keys(CASES))("the %s model agrees with R", (name) => {
+	["in memory", {}, []],
+	["streamed", { blockUnits: 400 }, ["slow"]],
+] as const)("%s", (_, options, tags) => {
+	test.each(Object.keys(CASES))("the %s model agrees with R", { tags: [...tags] }, (name) => {
 		const result = run(CASES[name]!, periods(), options);
 		const expected = references.validation[name]!;
 		const isStreamed = "blockUnits" in options;
