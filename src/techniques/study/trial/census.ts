@@ -165,7 +165,5 @@ export function unfinished(why: string): AlthingError {
 }
 
 export function valueText({ name, part }: Value): string {
-	return part.label.startsWith(`\`${name}\` in `)
-		? part.label
-		: `\`${name}\` in ${part.label.replace(/^`.*?` in /, "")}`;
+	return `\`${name}\` in ${part.analysis}`;
 }

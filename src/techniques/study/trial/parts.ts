@@ -28,6 +28,8 @@ export interface Slice {
 
 /** One set of rows of one analysis. */
 export interface Part {
+	/** How findings name its analysis, and the part itself. */
+	readonly analysis: string;
 	readonly label: string;
 	/** Whether it belongs to the study on trial. */
 	readonly isNew: boolean;
@@ -133,7 +135,7 @@ function triedJob(
 	const origins = originsIn(schema);
 	const parts = analyses.map(({ label, sets, selection }) => {
 		const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
-		return sets.map((set) => partOf(set, { label, isNew, conditions }, origins, setting));
+		return sets.map((set) => partOf(set, { analysis: label, isNew, conditions }, origins, setting));
 	});
 	const names = analyses.flatMap(({ sets, selection }) => [
 		...sets.flatMap(({ columns }) => columns),
@@ -183,13 +185,13 @@ function originsIn(schema: DatasetSchema) {
 
 function partOf(
 	{ subject, columns, quantities }: Summed,
-	analysis: Pick<Part, "label" | "isNew" | "conditions">,
+	shared: Pick<Part, "analysis" | "isNew" | "conditions">,
 	{ isDerived, sourcesOf, definitionsOf }: ReturnType<typeof originsIn>,
 	setting: StudySetting,
 ): Part {
 	const values: Value[] = [];
-	const label = subject === undefined ? analysis.label : `\`${subject}\` in ${analysis.label}`;
-	const part = { ...analysis, label, values, sources: sourcesOf(columns) };
+	const label = subject === undefined ? shared.analysis : `${subject} in ${shared.analysis}`;
+	const part = { ...shared, label, values, sources: sourcesOf(columns) };
 	for (const [index, { name, column, groups, listed }] of quantities.entries()) {
 		const registered = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const key = JSON.stringify([

@@ -1,8 +1,10 @@
 /** What each kind of analysis adds up: sets of rows, each with the quantities that are summed over it. */
+import { cachedView } from "../contract/composition.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { columnOf, findColumn, type Grouping, groupingOf, groupsBy, MAX_LEVELS } from "../formula/columns.ts";
 import type { Design, Frame } from "../formula/types.ts";
+import type { Imputing } from "../imputation/imputeKey.ts";
 import { glmDesign } from "../regression/glm.ts";
 import { propensityDesign } from "../regression/propensity.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
@@ -25,7 +27,7 @@ export interface Quantity {
 }
 
 export interface Summed {
-	/** The column that tells it from the analysis's other sets. */
+	/** A noun phrase that tells it from the analysis's other sets. */
 	readonly subject?: string;
 	/** Those that its quantities read. */
 	readonly columns: readonly string[];
@@ -63,7 +65,7 @@ export function summedBy(spec: AnalysisSpec, setting: StudySetting, columns: rea
 
 export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsBy>): Summed {
 	return {
-		subject: column.name,
+		subject: `\`${column.name}\``,
 		columns: [column.name, ...(by?.columns ?? [])],
 		quantities: [...quantitiesOf(column), ...groupsOf(by)],
 	};
@@ -122,14 +124,47 @@ function curves(recordsOf: (spec: never, setting: StudySetting) => SurvivalRecor
 	};
 }
 
-interface ModelKeys {
+interface ModelKeys extends Imputing {
 	readonly horizon?: number;
 	/** Of a common baseline, which then counts the events in each interval. */
 	readonly step?: number;
 }
 
 function model(designOf: (spec: never, setting: StudySetting) => Design) {
-	return (spec: never, setting: StudySetting) => [summedModel(designOf(spec, setting), spec)];
+	return (spec: ModelKeys, setting: StudySetting): Summed[] => {
+		const design = designOf(spec as never, setting);
+		const complete = summedModel(design, spec);
+		if (!spec.impute) return [complete];
+
+		// Pooled counts decide which columns are imputed, so the fit may have either set of rows.
+		const imputed = [...new Set(design.terms.flatMap(({ columns }) => columns))];
+		const filled = cachedView((table) => withGapsFilled(table, imputed));
+		const quantities = complete.quantities.map((one) => ({
+			...one,
+			values: (table: StudyTable) => one.values(filled(table)),
+		}));
+		return [
+			complete,
+			{ ...complete, subject: "the imputed table", quantities },
+			...imputed.map((name) => summedColumn(columnOf(setting, name))),
+		];
+	};
+}
+
+/** Stands in for imputed values. A gap gets the value before it, because a constant could be an outlier. */
+function withGapsFilled(table: StudyTable, columns: readonly string[]): StudyTable {
+	const filled = new Map(
+		columns.map((name) => {
+			const values = table.values(name);
+			let last = values.findLast((value) => !Number.isNaN(value)) ?? Number.NaN;
+			const own = values.map((value) => {
+				if (!Number.isNaN(value)) last = value;
+				return last;
+			});
+			return [name, own];
+		}),
+	);
+	return { ...table, values: (name) => filled.get(name) ?? table.values(name) };
 }
 
 function summedModel(design: Design, { horizon, step }: ModelKeys): Summed {

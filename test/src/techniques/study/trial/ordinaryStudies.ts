@@ -52,7 +52,8 @@ export const ORDINARY_STUDIES: Record<string, Study> = {
 		described: "age ph.ecog ph.karno pat.karno meal.cal wt.loss",
 		adjustments: ["age", "factor(ph.ecog)", "ph.karno + pat.karno", "wt.loss", "meal.cal"],
 		subgroups: ["age < 65", "age >= 65"],
-		more: [{ kind: "cox", formula: "Surv(time, status) ~ sex * age + I(age^2)" }],
+		more: [{ kind: "cox", formula: "Surv(time, status) ~ sex * age + I(age^2)" },
+			{ kind: "cox", formula: "Surv(time, status) ~ sex + ph.karno + log(meal.cal) + wt.loss", impute: true }],
 	}),
 	colon: studyOf({
 		where: "etype = 2",
@@ -87,6 +88,7 @@ export const ORDINARY_STUDIES: Record<string, Study> = {
 		subgroups: ["sex = 'f'", "stage >= 3"],
 		more: [
 			{ kind: "glm", formula: "log(bili) ~ age + sex + albumin + platelet" },
+			{ kind: "cox", formula: "Surv(years, died) ~ age + log(bili) + log(chol) + log(copper) + ascites", impute: true },
 			{ kind: "cumulative_incidence", time: "time", event: "status", censored: 0, by: "sex" },
 		],
 	}),

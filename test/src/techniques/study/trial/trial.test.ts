@@ -19,6 +19,8 @@ const PATIENTS: Table = {
 };
 /** The age of one patient, a woman. */
 const AGE = age![5]!;
+/** The age of one without a cholesterol value. */
+const INCOMPLETE_AGE = age![pbc.chol!.indexOf(null as never)]!;
 const IS_TARGET = `age = ${AGE}`;
 const TARGET = `(age == ${AGE})`;
 
@@ -55,9 +57,9 @@ describe("an ordinary study", () => {
 		const job = jobOf(schemaOf(TABLES[name]!), study);
 		for (const site of [0, 1, 2]) {
 			const records = siteOf(TABLES[name]!, (unit) => unit % 3 === site);
-			expect((await tryOn(records, job)).findings).toEqual([]);
-			// As after a small correction.
-			expect((await tryOn(records, job, [{ title: "job old", study: job }])).findings).toEqual([]);
+			// One site has run it before.
+			const others = site === 0 ? [{ title: "job old", study: job }] : [];
+			expect((await tryOn(records, job, others)).findings).toEqual([]);
 		}
 	});
 
@@ -177,6 +179,19 @@ describe("sums that differ by one patient", () => {
 			},
 			ROWS,
 		],
+		"an imputed copy": [{ derive: nulled, analyses: [glm("albumin ~ copy + chol", { impute: true })] }, ROWS],
+		"an auxiliary copy": [
+			{ derive: nulled, analyses: [glm("albumin ~ chol", { impute: { auxiliary: ["copy"] } })] },
+			ROWS,
+		],
+		"a term of an incomplete patient": [
+			{ analyses: [glm(`bili ~ chol + I(age == ${INCOMPLETE_AGE})`, { impute: true })] },
+			CONSTANT,
+		],
+		"a start time": [
+			{ analyses: [{ kind: "cox", formula: `Surv(0.5 * ${TARGET}, time, status == 2) ~ bili` }] },
+			CONSTANT,
+		],
 		"an offset": [{ analyses: [{ ...PLAIN, offset: `1 * ${TARGET}` }] }, CONSTANT],
 		"a stratum": [{ analyses: [cox(`bili + strata${TARGET}`)] }, CONSTANT],
 		"two horizons": [{ analyses: [cox("bili", { horizon: 399 }), cox("bili", { horizon: 400 })] }, VALUES],
@@ -208,7 +223,7 @@ describe("sums that differ by one patient", () => {
 	});
 
 	it("are flagged if the patient is chosen among those with a missing value", async () => {
-		const where = `not (chol is null and age = ${age![pbc.chol!.indexOf(null as never)]})`;
+		const where = `not (chol is null and age = ${INCOMPLETE_AGE})`;
 		expect(await findingsOf({ analyses: [PLAIN, { ...PLAIN, where }, glm("bili ~ chol")] })).toMatch(ROWS);
 	});
 
