@@ -5,8 +5,10 @@ import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts
 import { columnOf, findColumn, type Grouping, groupingOf, groupsBy, MAX_LEVELS } from "../formula/columns.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Imputing } from "../imputation/imputeKey.ts";
+import { sharedPart } from "../mixed/clusteredGlm.ts";
 import { glmDesign } from "../regression/glm.ts";
 import { propensityDesign } from "../regression/propensity.ts";
+import { siteModelOf } from "../siteFits/siteModel.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
 import { incidenceRecordsOf } from "../survival/cumulativeIncidence.ts";
 import type { CurveKeys } from "../survival/survivalKeys.ts";
@@ -44,9 +46,12 @@ const SUMMED: Record<AnalysisSpec["kind"], (spec: never, setting: StudySetting) 
 		),
 	kaplan_meier: curves(survivalRecordsOf),
 	cumulative_incidence: curves(incidenceRecordsOf),
-	glm: model(glmDesign),
+	// An intercept for each site or person is no expression of the submitter's.
+	glm: model((spec, setting) => glmDesign(sharedPart(spec), setting)),
 	propensity: model(propensityDesign),
 	cox: model(coxDesignOf),
+	meta_analysis: model((spec, setting) => siteModelOf(spec, setting).design),
+	validation: model((spec, setting) => siteModelOf(spec, setting).design),
 };
 
 /**

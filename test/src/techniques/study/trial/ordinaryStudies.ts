@@ -52,8 +52,10 @@ export const ORDINARY_STUDIES: Record<string, Study> = {
 		described: "age ph.ecog ph.karno pat.karno meal.cal wt.loss",
 		adjustments: ["age", "factor(ph.ecog)", "ph.karno + pat.karno", "wt.loss", "meal.cal"],
 		subgroups: ["age < 65", "age >= 65"],
-		more: [{ kind: "cox", formula: "Surv(time, status) ~ sex * age + I(age^2)" },
-			{ kind: "cox", formula: "Surv(time, status) ~ sex + ph.karno + log(meal.cal) + wt.loss", impute: true }],
+		more: [
+			{ kind: "cox", formula: "Surv(time, status) ~ sex * age + I(age^2)" },
+			{ kind: "cox", formula: "Surv(time, status) ~ sex + ph.karno + log(meal.cal) + wt.loss", impute: true },
+		],
 	}),
 	colon: studyOf({
 		where: "etype = 2",
@@ -69,7 +71,11 @@ export const ORDINARY_STUDIES: Record<string, Study> = {
 			"factor(differ) + factor(extent)",
 		],
 		subgroups: ["sex = true", "sex = false", "many_nodes"],
-		more: [{ kind: "cox", formula: "Surv(time, status) ~ rx * sex + ns(age, df = 3) + strata(surg)" }],
+		more: [
+			{ kind: "cox", formula: "Surv(time, status) ~ rx * sex + ns(age, df = 3) + strata(surg)" },
+			{ kind: "meta_analysis", formula: "Surv(time, status) ~ rx + age + nodes" },
+			{ kind: "glm", formula: "status ~ rx + age + (1 | site())" },
+		],
 	}),
 	pbc: studyOf({
 		derive: { died: { expression: "status = 2" }, years: { expression: "time / 365.25", bounds: [0, 15] } },
@@ -88,7 +94,11 @@ export const ORDINARY_STUDIES: Record<string, Study> = {
 		subgroups: ["sex = 'f'", "stage >= 3"],
 		more: [
 			{ kind: "glm", formula: "log(bili) ~ age + sex + albumin + platelet" },
-			{ kind: "cox", formula: "Surv(years, died) ~ age + log(bili) + log(chol) + log(copper) + ascites", impute: true },
+			{
+				kind: "cox",
+				formula: "Surv(years, died) ~ age + log(bili) + log(chol) + log(copper) + ascites",
+				impute: true,
+			},
 			{ kind: "cumulative_incidence", time: "time", event: "status", censored: 0, by: "sex" },
 		],
 	}),
@@ -139,6 +149,7 @@ export const ORDINARY_STUDIES: Record<string, Study> = {
 		more: [
 			{ kind: "kaplan_meier", time: "rtime", event: "failed", by: "size" },
 			{ kind: "glm", family: "poisson", formula: "death ~ hormon + age", offset: "log(dtime)" },
+			{ kind: "validation", formula: "Surv(dtime, death) ~ age + size + log1p(nodes)", horizon: 1825 },
 		],
 	}),
 };

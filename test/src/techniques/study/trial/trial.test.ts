@@ -192,6 +192,26 @@ describe("sums that differ by one patient", () => {
 			{ analyses: [{ kind: "cox", formula: `Surv(0.5 * ${TARGET}, time, status == 2) ~ bili` }] },
 			CONSTANT,
 		],
+		"random intercepts": [{ analyses: [PLAIN, glm(`bili ~ I(albumin + ${TARGET}) + (1 | site())`)] }, VALUES],
+		"a meta-analysis": [
+			{ analyses: [PLAIN, { ...PLAIN, kind: "meta_analysis", where: `not ${IS_TARGET}` }] },
+			ROWS,
+		],
+		"a validation": [
+			{ analyses: [cox("bili"), cox(`I(bili + ${TARGET})`, { kind: "validation", horizon: 1000 })] },
+			VALUES,
+		],
+		"a spline of a copy": [
+			{
+				derive: changed("0"),
+				analyses: [glm("albumin ~ ns(bili, df = 3)"), glm("albumin ~ ns(copy, df = 3)")],
+			},
+			LEVERAGE,
+		],
+		"knots around one patient": [
+			{ analyses: [glm(`bili ~ ns(age, knots = c(${[-2, -1, 0, 1, 2].map((step) => AGE + step / 1000)}))`)] },
+			CONSTANT,
+		],
 		"an offset": [{ analyses: [{ ...PLAIN, offset: `1 * ${TARGET}` }] }, CONSTANT],
 		"a stratum": [{ analyses: [cox(`bili + strata${TARGET}`)] }, CONSTANT],
 		"two horizons": [{ analyses: [cox("bili", { horizon: 399 }), cox("bili", { horizon: 400 })] }, VALUES],
