@@ -30,7 +30,7 @@ describe("random intercepts agree with lme4", () => {
 		(name) => expectLme4(fitCase(random[name]!, "(1 | person)", { blockUnits: 4 }), random[name]!),
 	);
 
-	it("for persons whose intercepts vary widely", () => {
+	it("for persons whose intercepts vary widely", { tags: "slow" }, () => {
 		expectLme4(fitCase(toenail!, "(1 | person)"), toenail!);
 	});
 
