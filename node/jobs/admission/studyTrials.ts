@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import {
 	isExactStudy,
@@ -18,7 +19,6 @@ import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import { oneAtATime } from "../../data/oneAtATime.ts";
 import type { Logger } from "../../logging/logger.ts";
-import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
 
 /** How long an approver's request waits for a trial. */
@@ -31,7 +31,12 @@ const RUNNING: LocalTrial = {
 	findings: [],
 };
 
-type Job = Pick<JobRuntime, "jobId" | "spec" | "agreement" | "proposal">;
+interface Job {
+	readonly jobId: string;
+	readonly spec: ResolvedSpecification;
+	readonly agreement: { readonly isOpen: boolean; readonly ownResponse: object | undefined };
+	readonly proposal: { readonly submitter: PeerId };
+}
 
 export interface StudyTrialsOptions {
 	readonly self: { readonly peer: PeerId };

@@ -136,11 +136,12 @@ export class RowSets implements Check {
 		const near = this.#pairs.filter(
 			(pair) => census.isFew(pair.chosen) && (!pair.other.group || isMatch(pair)),
 		);
+		// Each column of a Table 1 would repeat the finding.
 		const found = [
-			...small.map(
+			...distinctBy(small, ({ analysis }) => analysis).map(
 				(part) => `The sums of ${part.label} cover only ${census.unitsText(census.sizeOf(part).units)}.`,
 			),
-			...distinctBy(near, ({ one, other }) => (other.group ? one : other)).map(
+			...distinctBy(near, ({ one, other }) => one.analysis + other.part.analysis).map(
 				({ one, other, chosen }) =>
 					`The rows of ${one.label} and of ${setText(other)} differ by ${census.unitsText(chosen)}, and not because of missing values.`,
 			),
