@@ -73,7 +73,7 @@ wald_table <- function(estimates, vcov, df) {
   errors <- sqrt(diag(vcov))
   ratios <- estimates / errors
   table <- cbind(estimates, errors, ratios, 2 * stats::pt(-abs(ratios), df))
-  colnames(table) <- c("Estimate", "Std. Error", if (is.finite(df)) c("t value", "Pr(>|t|)") else c("z value", "Pr(>|z|)"))
+  colnames(table) <- c("Estimate", "Std. Error", if (all(is.finite(df))) c("t value", "Pr(>|t|)") else c("z value", "Pr(>|z|)"))
   table
 }
 

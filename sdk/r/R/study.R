@@ -24,6 +24,9 @@
 #' @param force Whether to submit a private study that the check warns about. Otherwise an interactive session asks, and
 #'   any other raises an error of class `job.not_submitted`.
 #' @param wait Whether to wait for the results. Otherwise the result is the job's id.
+#' @param labels How tables and figures name columns, such as `list(age = "Age", sex = list(levels = list(f = "Female")))`.
+#' @param levels The levels of numeric columns, such as `list(dose = c(0.5, 1, 2))`.
+#' @param smallest_cell The fewest records or persons in a cell of an exact study. The default is the charter's.
 #' @param job A study's id. It may have been submitted from anywhere.
 #' @return A list of class `althing_study`, with [one result][study_fit] for each analysis. An analysis without a name is
 #'   named by its kind. `as.data.frame` and `glance` give a row for each analysis, and `tidy` the coefficients of all fits.
@@ -44,13 +47,15 @@
 #' @export
 althing_study <- function(node, analyses, data, where = NULL, epsilon = getOption("althing.epsilon"), delta = NULL,
                           rows_per_person = NULL, sites_per_person = NULL, name = "r-study", check = FALSE,
-                          force = FALSE, wait = TRUE) {
+                          force = FALSE, wait = TRUE, labels = NULL, levels = NULL, smallest_cell = NULL) {
   if (!is_text(data)) stop(invalid("`data` must be the name of a registered dataset, such as \"admissions\"."))
   if (!is.null(where) && !is_text(where)) stop(invalid("`where` must be one text, such as \"age >= 18\"."))
   bounds <- given(delta = delta, rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person)
-  spec <- structure(class = c("althing_study_job", "list"), list(
+  spec <- structure(class = c("althing_study_job", "list"), given(
     name = name, technique = "study", data = given(set = data, where = where),
-    privacy = study_privacy(node, data, epsilon, bounds), analyses = named_analyses(analyses)
+    privacy = study_privacy(node, data, epsilon, bounds), analyses = named_analyses(analyses),
+    labels = if (length(labels) > 0) as.list(labels), levels = if (length(levels) > 0) lapply(levels, as.list),
+    smallestCell = smallest_cell
   ))
   checked <- checked_study(node, spec)
   if (check) return(checked)
@@ -88,7 +93,8 @@ study_result <- function(node, job) {
 #'
 #' @inheritParams althing_study
 #' @inheritParams study_analyses
-#' @param ... `where`, `epsilon` and the other arguments of [althing_study()].
+#' @param ... `where`, `epsilon` and the other arguments of [althing_study()], or further keys of the
+#'   [analysis][study_analyses], such as `impute = TRUE`.
 #' @return A [fit][study_fit], [survival curves or Table 1][study_tables]. If a disclosure guard refuses the analysis,
 #'   the error's class is the refusal's code.
 #' @examples
@@ -112,8 +118,8 @@ study_coxph <- function(node, formula, data, weights = NULL, errors = NULL, ridg
 
 #' @rdname study_glm
 #' @export
-study_kaplan_meier <- function(node, formula, data, step = NULL, horizon = NULL, ...) {
-  single_result(node, kaplan_meier_analysis(formula, step, horizon), data, ...)
+study_kaplan_meier <- function(node, formula, data, step = NULL, horizon = NULL, ..., weights = NULL) {
+  single_result(node, kaplan_meier_analysis(formula, step, horizon, weights), data, ...)
 }
 
 #' @rdname study_glm
@@ -121,7 +127,13 @@ study_kaplan_meier <- function(node, formula, data, step = NULL, horizon = NULL,
 study_table_one <- function(node, formula, data, ...) single_result(node, table_one_analysis(formula), data, ...)
 
 single_result <- function(node, analysis, data, ...) {
-  study <- suppressWarnings(althing_study(node, list(analysis), data, ...), classes = "althing_refusal_warning")
+  arguments <- list(...)
+  named <- names(arguments) %||% character(length(arguments))
+  isKey <- nzchar(named) & is.na(pmatch(named, names(formals(althing_study))))
+  analysis <- do.call(analysis_keys, c(analysis, arguments[isKey]))
+  study <- suppressWarnings(
+    do.call("althing_study", c(list(node, list(analysis), data), arguments[!isKey])), classes = "althing_refusal_warning"
+  )
   if (!inherits(study, "althing_study")) return(study)
   if (inherits(study[[1]], "althing_refused")) raise_refusal(study[[1]])
   study[[1]]

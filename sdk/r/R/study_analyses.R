@@ -6,8 +6,10 @@
 #' @param formula A formula, or its text.
 #'
 #'   * `glm_analysis`: as for [stats::glm()], such as `died ~ age + sex * stage + site()`.
-#'   * `cox_analysis`: `Surv(months, died) ~ arm + age + strata(stage)`.
+#'   * `cox_analysis`: `Surv(months, died) ~ arm + ns(age, 3) + strata(stage)`, or with `Surv(start, stop, died)`.
 #'   * `kaplan_meier_analysis`: `Surv(months, died) ~ arm`, or `~ 1` on the right for one curve.
+#'   * `cumulative_incidence_analysis`: the same, with an event whose levels are censoring and the causes.
+#'   * `meta_analysis` and `validation_analysis`: as for a GLM or, with `Surv()`, a Cox model.
 #'   * `table_one_analysis`: `~ age + sex`, or by group `~ age + sex | arm` or `arm ~ age + sex`.
 #'   * `propensity_analysis`: the treatment and its confounders, such as `treated ~ age + stage`.
 #' @param family `gaussian`, `binomial` or `poisson` with its default link, as a name, a function or a family object.
@@ -18,11 +20,13 @@
 #'   They are the default with persons or propensity weights.
 #' @param ridge The ridge penalty on the standardized coefficients.
 #' @param reference Reference levels by column, such as `c(stage = "II")`.
-#' @param baseline `"per_site"`, the default, gives each organization its own baseline hazard. `"common"` needs `step`.
+#' @param baseline `"per_site"`, the default, gives each organization its own baseline hazard. `"common"` fits one.
 #' @param step Times are rounded up to multiples of this. A larger step reveals less.
 #' @param horizon The end of follow-up. Records that last longer are censored there.
 #' @param estimand `"ate"`, the default, `"att"` or `"overlap"`.
 #' @param stabilized Whether each weight is multiplied by the share of its treatment group.
+#' @param ... Further keys of the analysis in a job file, in snake case, such as `where = "age >= 65"`,
+#'   `one_per_person = list(first = "admitted")`, `impute = TRUE`, `proportional_hazards_test = TRUE` or `times = c(365, 1825)`.
 #' @return A list with the keys that the analysis has in a job file. A bad argument is an error of class `job.invalid`.
 #' @name study_analyses
 NULL
@@ -32,54 +36,79 @@ STUDY_LINKS <- c(gaussian = "identity", binomial = "logit", poisson = "log")
 #' @rdname study_analyses
 #' @export
 glm_analysis <- function(formula, family = stats::gaussian(), weights = NULL, offset = NULL, errors = NULL, ridge = NULL,
-                         reference = NULL) {
-  given(
+                         reference = NULL, ...) {
+  analysis_keys(
     kind = "glm", family = family_name(family), formula = formula_text(formula), weights = weights_name(weights),
-    offset = offset_text(offset), errors = errors, ridge = ridge, reference = reference_levels(reference)
+    offset = offset_text(offset), errors = errors, ridge = ridge, reference = reference_levels(reference), ...
   )
 }
 
 #' @rdname study_analyses
 #' @export
 cox_analysis <- function(formula, weights = NULL, errors = NULL, ridge = NULL, reference = NULL, baseline = NULL,
-                         step = NULL, horizon = NULL) {
-  given(
+                         step = NULL, horizon = NULL, ...) {
+  analysis_keys(
     kind = "cox", formula = formula_text(formula), weights = weights_name(weights), errors = errors, ridge = ridge,
-    reference = reference_levels(reference), baseline = baseline, step = step, horizon = horizon
+    reference = reference_levels(reference), baseline = baseline, step = step, horizon = horizon, ...
   )
 }
 
 #' @rdname study_analyses
 #' @export
-kaplan_meier_analysis <- function(formula, step = NULL, horizon = NULL) {
+kaplan_meier_analysis <- function(formula, step = NULL, horizon = NULL, weights = NULL, ...) {
   advice <- "Write the formula with plain columns, as in Surv(months, died) ~ arm or Surv(months, died) ~ 1."
   sides <- sides_of(formula)
   if (!is_call(sides$left, "Surv")) stop(invalid(advice))
   response <- tryCatch(match.call(function(time, event) NULL, sides$left), error = function(error) stop(invalid(advice)))
-  given(
+  analysis_keys(
     kind = "kaplan_meier", time = column_name(response$time, advice), event = column_name(response$event, advice),
-    by = if (!identical(sides$right, 1)) column_name(sides$right, advice), step = step, horizon = horizon
+    by = if (!identical(sides$right, 1)) group_name(sides$right, advice), step = step, horizon = horizon,
+    weights = weights_name(weights), ...
   )
 }
 
 #' @rdname study_analyses
 #' @export
-table_one_analysis <- function(formula) {
+cumulative_incidence_analysis <- function(formula, ...) replace(kaplan_meier_analysis(formula, ...), "kind", "cumulative_incidence")
+
+#' @rdname study_analyses
+#' @export
+table_one_analysis <- function(formula, ...) {
   advice <- "Write the formula with plain columns, as in ~ age + sex or ~ age + sex | arm."
   sides <- sides_of(formula)
   if (is.null(sides$left) && is_call(sides$right, "|")) sides <- list(left = sides$right[[3]], right = sides$right[[2]])
   columns <- function(sum) if (is_call(sum, "+")) unlist(lapply(as.list(sum)[-1], columns)) else column_name(sum, advice)
-  given(kind = "table_one", by = if (!is.null(sides$left)) column_name(sides$left, advice), columns = I(columns(sides$right)))
+  analysis_keys(kind = "table_one", by = if (!is.null(sides$left)) group_name(sides$left, advice), columns = I(columns(sides$right)), ...)
 }
 
 #' @rdname study_analyses
 #' @export
-propensity_analysis <- function(formula, estimand = NULL, stabilized = NULL, reference = NULL) {
-  given(
+propensity_analysis <- function(formula, estimand = NULL, stabilized = NULL, reference = NULL, ...) {
+  analysis_keys(
     kind = "propensity", formula = formula_text(formula), estimand = estimand, stabilized = stabilized,
-    reference = reference_levels(reference)
+    reference = reference_levels(reference), ...
   )
 }
+
+#' @rdname study_analyses
+#' @export
+meta_analysis <- function(formula, family = NULL, ...) replace(glm_analysis(formula, family, ...), "kind", "meta_analysis")
+
+#' @rdname study_analyses
+#' @export
+validation_analysis <- function(formula, family = NULL, ...) replace(glm_analysis(formula, family, ...), "kind", "validation")
+
+# The keys of an analysis as a job file has them. JSON would take a single value for no list.
+analysis_keys <- function(...) {
+  keys <- given(...)
+  if (!all(nzchar(names(keys)))) stop(invalid("Name every further argument, as in impute = TRUE."))
+  names(keys) <- gsub("_(.)", "\\U\\1", names(keys), perl = TRUE)
+  if (!is.null(keys[["times"]])) keys$times <- as.list(unname(keys$times))
+  if (is.list(keys[["impute"]]) && !is.null(keys$impute[["auxiliary"]])) keys$impute$auxiliary <- I(keys$impute$auxiliary)
+  keys
+}
+
+group_name <- function(expression, advice) if (identical(expression, quote(site()))) "site()" else column_name(expression, advice)
 
 given <- function(...) Filter(Negate(is.null), list(...))
 invalid <- function(...) refusal(paste0(...), "job.invalid")
@@ -110,15 +139,15 @@ family_name <- function(family) {
 sides_of <- function(formula) {
   parsed <- if (is_text(formula)) tryCatch(str2lang(formula), error = function(error) NULL) else formula
   if (!is_call(parsed, "~")) stop(invalid("`formula` must be a formula, such as died ~ age."))
-  parts <- lapply(as.list(unclass(parsed))[-1], without_survival)
+  parts <- lapply(as.list(unclass(parsed))[-1], without_packages)
   list(left = if (length(parts) == 2) parts[[1]], right = parts[[length(parts)]])
 }
 
-# Turns survival::Surv into Surv, because the node knows no packages.
-without_survival <- function(expression) {
+# Turns survival::Surv into Surv and splines::ns into ns, because the node knows no packages.
+without_packages <- function(expression) {
   if (!is.call(expression)) return(expression)
-  if (is_call(expression, "::") && identical(expression[[2]], quote(survival))) return(expression[[3]])
-  as.call(lapply(expression, without_survival))
+  if (is_call(expression, "::") && as.character(expression[[2]]) %in% c("survival", "splines")) return(expression[[3]])
+  as.call(lapply(expression, without_packages))
 }
 
 # deparse() breaks long expressions into lines, and rounds numbers to 15 digits. 17 are used only if that changes one,

@@ -1,8 +1,8 @@
 #' Coefficients, intervals and measures of a study's fit
 #'
 #' A GLM, a Cox model and a propensity model answer [print()], [summary()], [coef()], [vcov()], [confint()], [nobs()],
-#' [logLik()], [AIC()] and [as.data.frame()], and `tidy()` and `glance()` of the packages broom and generics. For curves
-#' and Table 1, see [study_tables].
+#' [logLik()], [AIC()] and [as.data.frame()], and `tidy()` and `glance()` of the packages broom and generics. They also
+#' answer [predict() and anova()][study_predict], and [plot()][study_plots]. For other results, see [study_tables].
 #'
 #' Intervals are Wald intervals, unlike the profile intervals of `confint()` on a `glm`. They use Student's t where the
 #' node's p-values do. In a private fit they include the noise, and a value that the data cannot support is `NA`:
@@ -19,7 +19,8 @@
 #'   `NA` for what the node does not report. `logLik` and `AIC` are errors of class `study.no_likelihood` for a fit that
 #'   has none, such as a private fit. As in the package survival, `nobs` of a Cox model is the number of events.
 #'
-#'   A propensity model also has the data frames `balance` and `groups`.
+#'   A propensity model also has the data frames `balance` and `groups`. A Cox model with `proportional_hazards_test` has
+#'   `proportional_hazards`, the table of `cox.zph`.
 #' @name study_fit
 #' @importFrom stats coef confint logLik nobs vcov
 NULL
@@ -31,17 +32,28 @@ FIT_TITLES <- c(
 )
 
 study_fit_of <- function(answer, spec) {
-  rows <- frame_of(answer$coefficients, c(term = "term", withheld = "withheld"), c(estimate = "estimate"))
+  rows <- frame_of(answer$coefficients, c(term = "term", withheld = "withheld"), c(estimate = "estimate", df = "degreesOfFreedom"))
   covariance <- unlist(lapply(answer$covariance, function(row) lapply(row, `%||%`, NA_real_)))
   fit <- list(
     coefficients = stats::setNames(rows$estimate, rows$term),
     vcov = matrix(as.numeric(covariance), nrow(rows), byrow = TRUE, dimnames = list(rows$term, rows$term)),
     withheld = stats::setNames(rows$withheld, rows$term),
-    # Of Student's t, which at infinity is the normal distribution.
-    df = answer[["degreesOfFreedom"]] %||% Inf,
+    # Of Student's t, which at infinity is the normal distribution. After imputation, each coefficient has its own.
+    df = if (anyNA(rows$df)) answer[["degreesOfFreedom"]] %||% Inf else rows$df,
     references = frame_of(answer$references, c(column = "column", level = "level")),
-    penalized = isTRUE(spec[["ridge"]] > 0)
+    penalized = isTRUE(spec[["ridge"]] > 0),
+    # Likelihoods compare only among fits that agree in this.
+    sample = c(
+      spec[intersect(c("cohort", "where", "onePerPerson", "weights", "horizon", "step"), names(spec))],
+      sub(" *~.*", "", answer$formula), regmatches(answer$formula, gregexpr("strata\\([^)]*\\)", answer$formula)),
+      answer[["randomIntercepts"]][c("cluster", "method")]
+    )
   )
+  tests <- answer[["proportionalHazards"]]
+  if (!is.null(tests)) {
+    terms <- c(unclass(tests$terms), list(list(term = "GLOBAL", test = tests[["global"]])))
+    fit$proportional_hazards <- test_table(terms, paste0("Tests of proportional hazards, with the transform ", tests$transform))
+  }
   if (answer$kind == "propensity") {
     fit$balance <- frame_of(answer$balance, c(term = "term"), c(before = "before", after = "after"))
     fit$groups <- frame_of(answer$groups, c(group = "group"), c(records = "records", effective = "effectiveRecords"))
@@ -62,7 +74,7 @@ vcov.althing_fit <- function(object, ...) object$vcov
 confint.althing_fit <- function(object, parm, level = 0.95, ...) {
   if (!is.numeric(level) || !isTRUE(level > 0 & level < 1)) stop("The confidence level must be between 0 and 1.", call. = FALSE)
   tails <- c(1 - level, 1 + level) / 2
-  ends <- object$coefficients + sqrt(diag(object$vcov)) %o% stats::qt(tails, object$df)
+  ends <- object$coefficients + (sqrt(diag(object$vcov)) * stats::qt(tails[2], object$df)) %o% c(-1, 1)
   dimnames(ends) <- list(names(object$coefficients), paste(format(100 * tails, trim = TRUE, scientific = FALSE, digits = 3), "%"))
   if (missing(parm)) ends else ends[parm, , drop = FALSE]
 }
@@ -80,7 +92,8 @@ logLik.althing_fit <- function(object, ...) {
       "study.no_likelihood"
     ))
   }
-  parameters <- length(object$coefficients) + identical(object$family, "gaussian")
+  parameters <- length(object$coefficients) + identical(object$family, "gaussian") +
+    (object$answer[["siteStrata"]] %||% !is.null(object$answer[["randomIntercepts"]]))
   structure(object$logLikelihood, df = parameters, nobs = nobs(object), class = "logLik")
 }
 
@@ -135,7 +148,7 @@ summary.althing_fit <- function(object, conf.level = 0.95, ...) {
 print.althing_fit <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
   print_title(x)
   print(format(x$coefficients, digits = digits), quote = FALSE)
-  print_footer(x, withheld_notes(x))
+  print_footer(x, c(model_notes(x), withheld_notes(x)))
   invisible(x)
 }
 
@@ -148,12 +161,26 @@ print.summary.althing_fit <- function(x, digits = max(3L, getOption("digits") - 
     cat("\n")
     print(table, digits = digits)
   }
-  print_footer(fit, c(measure_notes(fit, digits), withheld_notes(fit)))
+  if (fit$kind != "propensity") print_tables(fit$tables[-1])
+  print_footer(fit, c(measure_notes(fit, digits), model_notes(fit), withheld_notes(fit)))
   invisible(x)
 }
 
 print_title <- function(fit) {
   cat(FIT_TITLES[[fit$family %||% fit$method %||% fit$kind]], ": ", printable(fit$formula), "\n\n", sep = "")
+}
+
+model_notes <- function(fit) {
+  random <- fit$answer[["randomIntercepts"]]
+  knots <- function(one) toString(sort(c(unlist(one$knots), one$boundaryKnots)))
+  c(
+    vapply(fit$answer[["splines"]], function(one) paste0("Knots of ", one$term, ", with the boundary knots: ", knots(one), "."), ""),
+    sprintf(
+      "Random intercepts by %s (%s): %s clusters, standard deviation %.4g.", random$cluster, toupper(random$method),
+      random$clusters, random$standardDeviation
+    ),
+    sprintf("Pooled from %s imputed copies.", fit$answer[["imputation"]]$copies)
+  )
 }
 
 withheld_notes <- function(fit) {

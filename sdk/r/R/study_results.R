@@ -2,9 +2,11 @@
 
 # detail: a completed job, as `job.show` has it. Raises the study's warnings.
 study_of <- function(detail) {
-  answer <- detail$answer
+  answer <- with_site_names(detail$answer, detail[["participants"]])
   about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]])
-  results <- Map(analysis_result, unclass(answer$analyses), unclass(detail$spec$analyses), list(about))
+  sections <- unclass(detail$presentation$result$sections) %||% list(NULL)
+  specs <- lapply(detail$spec$analyses, c, list(cohort = detail$spec$data))
+  results <- Map(analysis_result, unclass(answer$analyses), specs, sections, list(about))
   named <- vapply(answer$analyses, function(one) one[["name"]] %||% NA_character_, "")
   # A name that the analyst chose is never changed.
   labels <- ifelse(is.na(named), vapply(answer$analyses, `[[`, "", "kind"), named)
@@ -15,23 +17,66 @@ study_of <- function(detail) {
   structure(results, class = "althing_study", job = detail$id)
 }
 
+# Replaces peer ids with the organizations' names. A shared name gets the end of the id.
+with_site_names <- function(answer, participants) {
+  sites <- frame_of(participants, c(peer = "peer", name = "organization"))
+  isShared <- sites$name %in% sites$name[duplicated(sites$name)]
+  sites$name[isShared] <- paste0(sites$name, " (", substring(sites$peer, nchar(sites$peer) - 5), ")")[isShared]
+  named <- function(value) {
+    if (!is.character(value)) return(value)
+    for (site in seq_len(nrow(sites))) value[] <- gsub(sites$peer[site], printable(sites$name[site]), value, fixed = TRUE)
+    value
+  }
+  rapply(answer, named, how = "replace")
+}
+
 warn_of_analysis <- function(result, prefix) {
   for (one in result$warnings) warning(coded_caution(one, prefix))
   if (inherits(result, "althing_refused")) warning(coded_caution(result, prefix, "althing_refusal_warning"))
 }
 
-analysis_result <- function(answer, spec, about) {
+# section: the node's presentation of the analysis.
+analysis_result <- function(answer, spec, section, about) {
   common <- c(list(kind = answer$kind), about)
   if (!is.null(answer$refused)) {
     refused <- list(code = answer$refused$code, message = paste("The analysis was refused:", printable(answer$refused$reason)))
     return(structure(c(common, refused), class = "althing_refused"))
   }
   common <- c(common, answer[intersect(c("records", "dropped", "persons", "eventLevel", "warnings"), names(answer))])
+  common <- c(common, list(answer = answer, section = section, tables = section_tables(section)))
+  result <- function(fields, class = answer$kind) {
+    structure(c(common, fields), class = c(paste0("althing_", class), "althing_analysis"))
+  }
   switch(answer$kind,
-    table_one = structure(c(common, table_one_of(answer)), class = c("althing_table_one", "althing_analysis")),
-    kaplan_meier = structure(c(common, kaplan_meier_of(answer)), class = c("althing_kaplan_meier", "althing_analysis")),
-    structure(c(common, study_fit_of(answer, spec)), class = c("althing_fit", "althing_analysis"))
+    table_one = result(table_one_of(answer)),
+    kaplan_meier = result(kaplan_meier_of(answer)),
+    cumulative_incidence = result(incidence_of(answer)),
+    glm = , cox = , propensity = result(study_fit_of(answer, spec), "fit"),
+    meta_analysis = result(list(rows = stacked(lapply(answer$pooled, pooled_rows)))),
+    validation = result(list(rows = performance_rows(answer))),
+    # A newer node may know other kinds. Its tables are all that can be read of them.
+    result(list(rows = c(common$tables, list(data.frame()))[[1]]), "unknown")
   )
+}
+
+# The node's tables by their titles, as data frames of rounded text.
+section_tables <- function(section) {
+  tables <- lapply(section$tables, function(table) {
+    cells <- matrix(printable(as.character(unlist(table$rows))), ncol = length(table$columns), byrow = TRUE)
+    indented <- unlist(table[["indented"]]) + 1
+    cells[indented, 1] <- paste0("  ", cells[indented, 1])
+    stats::setNames(as.data.frame(cells), printable(table$columns))
+  })
+  stats::setNames(tables, printable(vapply(section$tables, `[[`, "", "title")))
+}
+
+print_tables <- function(tables) {
+  for (index in seq_along(tables)) {
+    cat("\n", names(tables)[index], "\n", sep = "")
+    cells <- as.matrix(tables[[index]])[, -1, drop = FALSE]
+    rownames(cells) <- tables[[index]][[1]]
+    print(cells, quote = FALSE, right = TRUE)
+  }
 }
 
 # JSON's null, and a field that is absent, are NA.
@@ -56,19 +101,39 @@ test_text <- function(test, digits) {
 }
 
 # Prints the counts, the privacy guarantee, `notes` and the warnings.
-print_footer <- function(result, notes = NULL) {
-  counts <- paste0(
+print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
+  counts <- if (hasCounts) paste0(
     whole(round(result$records)), " records", if (!is.null(result$persons)) paste(" of", whole(round(result$persons)), "persons"),
-    " at ", result$organizations, " organizations",
+    " at ", result$answer[["contributors"]] %||% result$organizations, " organizations",
     if (result$dropped > 0) paste0("; ", whole(round(result$dropped)), " dropped for missing values"), "."
   )
-  event <- if (!is.null(result$eventLevel)) paste0("The event is \"", result$eventLevel, "\".")
+  event <- if (hasCounts && !is.null(result$eventLevel)) paste0("The event is \"", result$eventLevel, "\".")
   warnings <- vapply(result$warnings, function(one) paste("Warning:", one$message), "")
   writeLines(c("", strwrap(printable(c(paste(counts, event), notes, promise_text(result$promise), warnings)), exdent = 2)))
 }
 
 #' @export
 nobs.althing_analysis <- function(object, ...) object$records
+
+#' @export
+print.althing_analysis <- function(x, ...) {
+  writeLines(strwrap(printable(c(x$section$title %||% x$kind, paste(x$section$summary, collapse = " ")))))
+  print_tables(x$tables)
+  print_footer(x, unlist(x$section$notes), hasCounts = FALSE)
+  invisible(x)
+}
+
+#' @export
+summary.althing_analysis <- function(object, ...) object
+
+#' @export
+as.data.frame.althing_analysis <- function(x, ...) x$rows
+
+#' @exportS3Method generics::tidy
+tidy.althing_analysis <- function(x, conf.level = 0.95, ...) {
+  require_node_level(conf.level)
+  x$rows
+}
 
 #' @export
 print.althing_study <- function(x, ...) {
@@ -115,6 +180,15 @@ summary.althing_refused <- function(object, ...) raise_refusal(object)
 
 #' @export
 coef.althing_refused <- function(object, ...) raise_refusal(object)
+
+#' @export
+predict.althing_refused <- function(object, ...) raise_refusal(object)
+
+#' @export
+anova.althing_refused <- function(object, ...) raise_refusal(object)
+
+#' @export
+plot.althing_refused <- function(x, ...) raise_refusal(x)
 
 #' @export
 vcov.althing_refused <- function(object, ...) raise_refusal(object)

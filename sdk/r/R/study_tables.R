@@ -1,33 +1,58 @@
-#' Survival curves and Table 1 of a study
+#' Curves, Table 1, meta-analyses and validations of a study
 #'
-#' Both answer [print()], [summary()], [nobs()] and [as.data.frame()], and `tidy()` and `glance()` of the packages broom
-#' and generics. A value that the node withholds, or that the data cannot support, is `NA`.
+#' All answer [print()], [summary()], [nobs()] and [as.data.frame()], and `tidy()` of the packages broom and generics.
+#' Kaplan-Meier curves and Table 1 answer `glance()` too, and all but Table 1 have a [plot][study_plots]. A value that the
+#' node withholds, or that the data cannot support, is `NA`.
 #'
 #' @param object,x From [study_kaplan_meier()] or [study_table_one()], or an element of [althing_study()].
 #' @param conf.level The node computes these intervals at 0.95, so any other level is an error.
 #' @param ... Not used.
 #' @return For curves, `as.data.frame` and `tidy` have a row for each group and time, with broom's columns for `survfit`.
-#'   `groups` has each group's median, and `glance` the log-rank test.
+#'   `groups` has each group's median, and `glance` the log-rank test. `at_times` has the estimates at the analysis's
+#'   `times`. Under competing risks, the rows also have a `cause`.
 #'
 #'   For Table 1, they have a row for each column, group and level. The group is `NA` in the rows for all records. In a
 #'   private study, `conf.low` and `conf.high` are the interval of the mean or proportion.
+#'
+#'   A meta-analysis has rows for each term, on the coefficients' scale: by `model`, each `site`, `fixed` and `random`. A
+#'   validation has a row for each `measure` and `sample`: `apparent`, `crossValidated` or a `site`.
+#'
+#'   Every result, also a fit, has `answer`, the node's whole answer to it, and `tables`, the report's tables as text, such as
+#'   the cohort flow.
 #' @name study_tables
 NULL
 
 INTERVAL_FIELDS <- c(conf.low = "lower", conf.high = "upper")
+ESTIMATE_FIELDS <- c(estimate = "estimate", INTERVAL_FIELDS)
+POINT_FIELDS <- c(time = "time", n.risk = "atRisk", n.event = "events", n.censor = "censored", ESTIMATE_FIELDS)
+
+# field: `points`, or `atTimes`, which have no counts.
+curve_rows <- function(curves, field) {
+  fields <- if (field == "points") POINT_FIELDS else c(time = "time", ESTIMATE_FIELDS)
+  stacked(lapply(curves, function(curve) {
+    cbind(frame_of(curve[[field]], numbers = fields), strata = rep(curve$group, length(curve[[field]])))
+  }))
+}
+
+incidence_of <- function(answer) {
+  rows <- function(field) {
+    stacked(lapply(answer$causes, function(one) {
+      points <- curve_rows(one$curves, field)
+      cbind(points, cause = rep(one$cause, nrow(points)))
+    }))
+  }
+  list(rows = rows("points"), at_times = rows("atTimes"))
+}
 
 kaplan_meier_of <- function(answer) {
-  points <- lapply(answer$curves, function(curve) {
-    fields <- c(time = "time", n.risk = "atRisk", n.event = "events", n.censor = "censored", estimate = "estimate")
-    cbind(frame_of(curve$points, numbers = c(fields, INTERVAL_FIELDS)), strata = rep(curve$group, length(curve$points)))
-  })
   groups <- cbind(
     frame_of(answer$curves, c(strata = "group"), c(records = "records", events = "events")),
     frame_of(lapply(answer$curves, `[[`, "median"), numbers = c(median = "estimate", INTERVAL_FIELDS))
   )
   list(
     formula = paste0("Surv(", answer[["time"]], ", ", answer[["event"]], ") ~ ", answer[["by"]] %||% 1),
-    step = answer$step, points = stacked(points), groups = groups, test = answer[["logRank"]]
+    step = answer$step, points = curve_rows(answer$curves, "points"), at_times = curve_rows(answer$curves, "atTimes"),
+    groups = groups, test = answer[["logRank"]]
   )
 }
 
@@ -59,7 +84,7 @@ glance.althing_kaplan_meier <- function(x, ...) {
 #' @rdname study_tables
 #' @export
 summary.althing_kaplan_meier <- function(object, ...) {
-  if (...length() > 0) stop("summary() of these curves takes no options. Select rows of as.data.frame().", call. = FALSE)
+  if (...length() > 0) stop("summary() of these curves takes no options. Give the analysis `times`, or select rows of as.data.frame().", call. = FALSE)
   structure(object, class = unique(c("summary.althing_kaplan_meier", class(object))))
 }
 
@@ -71,9 +96,32 @@ print.althing_kaplan_meier <- function(x, digits = max(3L, getOption("digits") -
     cat("\n")
   }
   print(x$groups, digits = digits, row.names = FALSE)
+  if (nrow(x$at_times) > 0) {
+    cat("\n")
+    print(x$at_times, digits = digits, row.names = FALSE)
+  }
   grid <- if (is.null(x$promise)) "Times are rounded up to multiples of " else "The counts are for intervals of "
   print_footer(x, c(paste0(grid, x$step, "."), if (!is.null(x$test)) test_text(x$test, digits)))
   invisible(x)
+}
+
+pooled_rows <- function(term) {
+  parts <- c(unclass(term$sites), list(term$fixed, c(term$random, term$heterogeneity[c("tauSquared", "iSquared")])))
+  numbers <- c(
+    estimate = "estimate", std.error = "standardError", p.value = "pValue", INTERVAL_FIELDS, fixed.weight = "fixedWeight",
+    random.weight = "randomWeight", tau.squared = "tauSquared", i.squared = "iSquared"
+  )
+  cbind(term = term$term, model = c(rep("site", length(term$sites)), "fixed", "random"), frame_of(parts, c(site = "site"), numbers))
+}
+
+performance_rows <- function(answer) {
+  samples <- c(list(answer$apparent, answer[["crossValidated"]]), lapply(answer$sites, `[[`, "performance"))
+  rows_of <- function(performance, sample, site) {
+    measures <- Filter(function(one) "estimate" %in% names(one), performance)
+    if (length(measures) > 0) cbind(sample, site, measure = names(measures), frame_of(unname(measures), numbers = ESTIMATE_FIELDS))
+  }
+  sites <- vapply(answer$sites, `[[`, "", "site")
+  stacked(Map(rows_of, samples, c("apparent", "crossValidated", rep("site", length(sites))), c(NA, NA, sites)))
 }
 
 table_one_of <- function(answer) {

@@ -17,7 +17,10 @@ althing_study(
   name = "r-study",
   check = FALSE,
   force = FALSE,
-  wait = TRUE
+  wait = TRUE,
+  labels = NULL,
+  levels = NULL,
+  smallest_cell = NULL
 )
 
 study_result(node, job)
@@ -50,6 +53,12 @@ disclosure statement.}
 any other raises an error of class \code{job.not_submitted}.}
 
 \item{wait}{Whether to wait for the results. Otherwise the result is the job's id.}
+
+\item{labels}{How tables and figures name columns, such as \code{list(age = "Age", sex = list(levels = list(f = "Female")))}.}
+
+\item{levels}{The levels of numeric columns, such as \code{list(dose = c(0.5, 1, 2))}.}
+
+\item{smallest_cell}{The fewest records or persons in a cell of an exact study. The default is the charter's.}
 
 \item{job}{A study's id. It may have been submitted from anywhere.}
 }

@@ -5,8 +5,11 @@
 \alias{glm_analysis}
 \alias{cox_analysis}
 \alias{kaplan_meier_analysis}
+\alias{cumulative_incidence_analysis}
 \alias{table_one_analysis}
 \alias{propensity_analysis}
+\alias{meta_analysis}
+\alias{validation_analysis}
 \title{The analyses of a study}
 \usage{
 glm_analysis(
@@ -16,7 +19,8 @@ glm_analysis(
   offset = NULL,
   errors = NULL,
   ridge = NULL,
-  reference = NULL
+  reference = NULL,
+  ...
 )
 
 cox_analysis(
@@ -27,26 +31,42 @@ cox_analysis(
   reference = NULL,
   baseline = NULL,
   step = NULL,
-  horizon = NULL
+  horizon = NULL,
+  ...
 )
 
-kaplan_meier_analysis(formula, step = NULL, horizon = NULL)
+kaplan_meier_analysis(
+  formula,
+  step = NULL,
+  horizon = NULL,
+  weights = NULL,
+  ...
+)
 
-table_one_analysis(formula)
+cumulative_incidence_analysis(formula, ...)
+
+table_one_analysis(formula, ...)
 
 propensity_analysis(
   formula,
   estimand = NULL,
   stabilized = NULL,
-  reference = NULL
+  reference = NULL,
+  ...
 )
+
+meta_analysis(formula, family = NULL, ...)
+
+validation_analysis(formula, family = NULL, ...)
 }
 \arguments{
 \item{formula}{A formula, or its text.
 \itemize{
 \item \code{glm_analysis}: as for \code{\link[stats:glm]{stats::glm()}}, such as \code{died ~ age + sex * stage + site()}.
-\item \code{cox_analysis}: \code{Surv(months, died) ~ arm + age + strata(stage)}.
+\item \code{cox_analysis}: \code{Surv(months, died) ~ arm + ns(age, 3) + strata(stage)}, or with \code{Surv(start, stop, died)}.
 \item \code{kaplan_meier_analysis}: \code{Surv(months, died) ~ arm}, or \code{~ 1} on the right for one curve.
+\item \code{cumulative_incidence_analysis}: the same, with an event whose levels are censoring and the causes.
+\item \code{meta_analysis} and \code{validation_analysis}: as for a GLM or, with \code{Surv()}, a Cox model.
 \item \code{table_one_analysis}: \code{~ age + sex}, or by group \code{~ age + sex | arm} or \code{arm ~ age + sex}.
 \item \code{propensity_analysis}: the treatment and its confounders, such as \code{treated ~ age + stage}.
 }}
@@ -65,7 +85,10 @@ They are the default with persons or propensity weights.}
 
 \item{reference}{Reference levels by column, such as \code{c(stage = "II")}.}
 
-\item{baseline}{\code{"per_site"}, the default, gives each organization its own baseline hazard. \code{"common"} needs \code{step}.}
+\item{...}{Further keys of the analysis in a job file, in snake case, such as \code{where = "age >= 65"},
+\code{one_per_person = list(first = "admitted")}, \code{impute = TRUE}, \code{proportional_hazards_test = TRUE} or \code{times = c(365, 1825)}.}
+
+\item{baseline}{\code{"per_site"}, the default, gives each organization its own baseline hazard. \code{"common"} fits one.}
 
 \item{step}{Times are rounded up to multiples of this. A larger step reveals less.}
 

@@ -53,12 +53,13 @@ the log scale.}
 \code{NA} for what the node does not report. \code{logLik} and \code{AIC} are errors of class \code{study.no_likelihood} for a fit that
 has none, such as a private fit. As in the package survival, \code{nobs} of a Cox model is the number of events.
 
-A propensity model also has the data frames \code{balance} and \code{groups}.
+A propensity model also has the data frames \code{balance} and \code{groups}. A Cox model with \code{proportional_hazards_test} has
+\code{proportional_hazards}, the table of \code{cox.zph}.
 }
 \description{
 A GLM, a Cox model and a propensity model answer \code{\link[=print]{print()}}, \code{\link[=summary]{summary()}}, \code{\link[=coef]{coef()}}, \code{\link[=vcov]{vcov()}}, \code{\link[=confint]{confint()}}, \code{\link[=nobs]{nobs()}},
-\code{\link[=logLik]{logLik()}}, \code{\link[=AIC]{AIC()}} and \code{\link[=as.data.frame]{as.data.frame()}}, and \code{tidy()} and \code{glance()} of the packages broom and generics. For curves
-and Table 1, see \link{study_tables}.
+\code{\link[=logLik]{logLik()}}, \code{\link[=AIC]{AIC()}} and \code{\link[=as.data.frame]{as.data.frame()}}, and \code{tidy()} and \code{glance()} of the packages broom and generics. They also
+answer \link[=study_predict]{predict() and anova()}, and \link[=study_plots]{plot()}. For other results, see \link{study_tables}.
 }
 \details{
 Intervals are Wald intervals, unlike the profile intervals of \code{confint()} on a \code{glm}. They use Student's t where the

@@ -34,7 +34,15 @@ study_coxph(
   ...
 )
 
-study_kaplan_meier(node, formula, data, step = NULL, horizon = NULL, ...)
+study_kaplan_meier(
+  node,
+  formula,
+  data,
+  step = NULL,
+  horizon = NULL,
+  ...,
+  weights = NULL
+)
 
 study_table_one(node, formula, data, ...)
 }
@@ -44,8 +52,10 @@ study_table_one(node, formula, data, ...)
 \item{formula}{A formula, or its text.
 \itemize{
 \item \code{glm_analysis}: as for \code{\link[stats:glm]{stats::glm()}}, such as \code{died ~ age + sex * stage + site()}.
-\item \code{cox_analysis}: \code{Surv(months, died) ~ arm + age + strata(stage)}.
+\item \code{cox_analysis}: \code{Surv(months, died) ~ arm + ns(age, 3) + strata(stage)}, or with \code{Surv(start, stop, died)}.
 \item \code{kaplan_meier_analysis}: \code{Surv(months, died) ~ arm}, or \code{~ 1} on the right for one curve.
+\item \code{cumulative_incidence_analysis}: the same, with an event whose levels are censoring and the causes.
+\item \code{meta_analysis} and \code{validation_analysis}: as for a GLM or, with \code{Surv()}, a Cox model.
 \item \code{table_one_analysis}: \code{~ age + sex}, or by group \code{~ age + sex | arm} or \code{arm ~ age + sex}.
 \item \code{propensity_analysis}: the treatment and its confounders, such as \code{treated ~ age + stage}.
 }}
@@ -66,9 +76,10 @@ They are the default with persons or propensity weights.}
 
 \item{reference}{Reference levels by column, such as \code{c(stage = "II")}.}
 
-\item{...}{\code{where}, \code{epsilon} and the other arguments of \code{\link[=althing_study]{althing_study()}}.}
+\item{...}{\code{where}, \code{epsilon} and the other arguments of \code{\link[=althing_study]{althing_study()}}, or further keys of the
+\link[=study_analyses]{analysis}, such as \code{impute = TRUE}.}
 
-\item{baseline}{\code{"per_site"}, the default, gives each organization its own baseline hazard. \code{"common"} needs \code{step}.}
+\item{baseline}{\code{"per_site"}, the default, gives each organization its own baseline hazard. \code{"common"} fits one.}
 
 \item{step}{Times are rounded up to multiples of this. A larger step reveals less.}
 

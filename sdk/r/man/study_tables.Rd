@@ -10,7 +10,7 @@
 \alias{tidy.althing_table_one}
 \alias{glance.althing_table_one}
 \alias{summary.althing_table_one}
-\title{Survival curves and Table 1 of a study}
+\title{Curves, Table 1, meta-analyses and validations of a study}
 \usage{
 \method{as.data.frame}{althing_kaplan_meier}(x, ...)
 
@@ -37,12 +37,20 @@ glance.althing_table_one(x, ...)
 }
 \value{
 For curves, \code{as.data.frame} and \code{tidy} have a row for each group and time, with broom's columns for \code{survfit}.
-\code{groups} has each group's median, and \code{glance} the log-rank test.
+\code{groups} has each group's median, and \code{glance} the log-rank test. \code{at_times} has the estimates at the analysis's
+\code{times}. Under competing risks, the rows also have a \code{cause}.
 
 For Table 1, they have a row for each column, group and level. The group is \code{NA} in the rows for all records. In a
 private study, \code{conf.low} and \code{conf.high} are the interval of the mean or proportion.
+
+A meta-analysis has rows for each term, on the coefficients' scale: by \code{model}, each \code{site}, \code{fixed} and \code{random}. A
+validation has a row for each \code{measure} and \code{sample}: \code{apparent}, \code{crossValidated} or a \code{site}.
+
+Every result, also a fit, has \code{answer}, the node's whole answer to it, and \code{tables}, the report's tables as text, such as
+the cohort flow.
 }
 \description{
-Both answer \code{\link[=print]{print()}}, \code{\link[=summary]{summary()}}, \code{\link[=nobs]{nobs()}} and \code{\link[=as.data.frame]{as.data.frame()}}, and \code{tidy()} and \code{glance()} of the packages broom
-and generics. A value that the node withholds, or that the data cannot support, is \code{NA}.
+All answer \code{\link[=print]{print()}}, \code{\link[=summary]{summary()}}, \code{\link[=nobs]{nobs()}} and \code{\link[=as.data.frame]{as.data.frame()}}, and \code{tidy()} of the packages broom and generics.
+Kaplan-Meier curves and Table 1 answer \code{glance()} too, and all but Table 1 have a \link[=study_plots]{plot}. A value that the
+node withholds, or that the data cannot support, is \code{NA}.
 }

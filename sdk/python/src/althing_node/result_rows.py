@@ -6,7 +6,7 @@ import itertools
 import math
 from typing import Any, Mapping
 
-from .study.rows import Row, study_rows
+from .study.rows import Row, study_rows, with_site_names
 
 Result = Mapping[str, Any]
 
@@ -34,7 +34,7 @@ def result_rows(result: Result, organizations: Mapping[str, str]) -> tuple[list[
 
 def _table(result: Result, organizations: Mapping[str, str]) -> tuple[list[Row], tuple[str, ...]]:
     if "analyses" in result:
-        return study_rows(result["analyses"]), ("analyses",)
+        return study_rows(with_site_names(result["analyses"], organizations)), ("analyses",)
     if "measures" in result:
         return _metrics(result, organizations), ("measures", "distance", "groups", "sites")
     if "counts" in result:

@@ -31,6 +31,9 @@ class StudyOptions(TypedDict, total=False):
     Attributes:
         where: an SQL condition that selects the rows.
         derive: derived columns, as under `data.derive` in a job file.
+        labels: how tables and figures name columns, as in a job file.
+        levels: the levels of numeric columns, such as `{"dose": [0.5, 1, 2]}`.
+        smallest_cell: the fewest records or persons in a cell of an exact study. The default is the charter's.
         epsilon: makes the study differentially private. Without it, the results are exact.
         rows_per_person: the largest total weight of one person's rows. The default is 1.
         sites_per_person: the most organizations that hold rows of one person. The default is 1.
@@ -41,6 +44,9 @@ class StudyOptions(TypedDict, total=False):
 
     where: str | None
     derive: Sequence[Mapping[str, Any]] | None
+    labels: Mapping[str, Any] | None
+    levels: Mapping[str, Sequence[float]] | None
+    smallest_cell: int | None
     epsilon: float | None
     delta: float | None
     rows_per_person: int | None
@@ -66,6 +72,9 @@ class StudyCalls(ABC):
         errors: Literal["model", "robust"] | None = None,
         reference: Mapping[str, str | float] | None = None,
         ridge: float | None = None,
+        reml: bool | None = None,
+        impute: bool | Mapping[str, Any] | None = None,
+        one_per_person: Mapping[str, str] | None = None,
         **options: Unpack[StudyOptions],
     ) -> GlmFit:
         """Fits a generalized linear model across the federation. It waits, warns and raises as `study` does.
@@ -74,8 +83,12 @@ class StudyCalls(ABC):
             formula: in R's notation, such as `died ~ age + sex`.
             family: by default, the node chooses `binomial` or `gaussian` from the outcome's schema.
             reference: the reference level of a factor, by column.
+            reml: False fits a linear model with random intercepts by maximum likelihood.
+            impute: imputes missing values. True, or the options that a job file has.
+            one_per_person: keeps one row of each person, such as `{"first": "admitted"}`.
         """
         keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
+        keys |= _given(reml=reml, impute=impute, onePerPerson=one_per_person)
         return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
 
     def coxph(
@@ -90,16 +103,22 @@ class StudyCalls(ABC):
         baseline: Literal["per_site", "common"] | None = None,
         step: float | None = None,
         horizon: float | None = None,
+        proportional_hazards_test: bool | Literal["identity", "log"] | None = None,
+        impute: bool | Mapping[str, Any] | None = None,
+        one_per_person: Mapping[str, str] | None = None,
         **options: Unpack[StudyOptions],
     ) -> CoxFit:
         """Fits Cox's model across the federation. It waits, warns and raises as `study` does.
 
         Args:
-            formula: such as `Surv(months, died) ~ arm + age`.
-            baseline: each organization has its own baseline hazard, unless this is `common`, which needs `step`.
+            formula: such as `Surv(months, died) ~ arm + age`, or with `Surv(start, stop, died)`.
+            baseline: each organization has its own baseline hazard, unless this is `common`.
             horizon: the end of follow-up, in the unit of the time.
+            proportional_hazards_test: tests whether hazard ratios change with time (True), or with its logarithm.
+            impute, one_per_person: as for `glm`.
         """
         keys = _given(weights=weights, errors=errors, reference=reference, ridge=ridge, baseline=baseline, step=step, horizon=horizon)
+        keys |= _given(proportionalHazardsTest=proportional_hazards_test, impute=impute, onePerPerson=one_per_person)
         return self._fit({"kind": "cox", "formula": formula, **keys}, data, options)
 
     def study(self, analyses: Sequence[Mapping[str, Any]], data: str, **options: Unpack[StudyOptions]) -> Study:
@@ -147,6 +166,7 @@ class StudyCalls(ABC):
             "data": _given(set=data, where=options.get("where"), derive=options.get("derive")),
             "privacy": self._privacy(data, options),
             "analyses": analyses,
+            **_given(labels=options.get("labels"), levels=options.get("levels"), smallestCell=options.get("smallest_cell")),
         }
         check = self._request("job.check", file=json.dumps(spec, allow_nan=False, ensure_ascii=False))
         if check["problems"]:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from statistics import NormalDist
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence
 
+from ..errors import AlthingError
 from ..extras import require
+from . import plots
 from .results import Analysis, data_frame
-from .rows import number
+from .rows import Answer, number, numbers
 
 if TYPE_CHECKING:
     import pandas
@@ -55,20 +57,91 @@ class Fit(Analysis):
             return bounds
         # Rescaling the node's intervals keeps those that it withheld at NaN.
         scale = self._quantile(alpha / 2) / self._quantile(0.025)
-        return (bounds.sub(self.params, axis="index") * scale).add(self.params, axis="index")
+        return bounds.sub(self.params, axis="index").mul(scale, axis="index").add(self.params, axis="index")
 
     def cov_params(self) -> pandas.DataFrame:
         """Returns the covariance matrix of the coefficients."""
         terms = [one["term"] for one in self.answer["coefficients"]]
         return data_frame(self.answer["covariance"], index=terms, columns=terms, dtype=float)
 
-    def _quantile(self, probability: float) -> float:
-        if "degreesOfFreedom" not in self.answer:
+    def predict(
+        self,
+        newdata: Any,
+        type: Literal["response", "link"] = "response",
+        *,
+        se_fit: bool = False,
+        reference: Mapping[str, Any] | None = None,
+    ) -> Any:
+        """Predicts in this process, so nothing is sent or spent. Random intercepts count as 0.
+
+        Args:
+            newdata: a data frame, or a dict of columns. For `site()`, its column `site` names the organization.
+            type: `response` is the mean, or a hazard ratio. `link` is the linear predictor.
+            se_fit: returns a frame with the columns `fit` and `se_fit`, instead of a series.
+            reference: one row, by column. Predictions are then differences from it, or ratios to it. Without it, a Cox
+                model compares with a row whose terms are all 0.
+
+        Raises:
+            ValueError: a column is missing, or has a level that the fit lacks.
+            AlthingError: `study.unsupported` for a GLM with `strata(site())`, or a study with a node of release 0.3.
+        """
+        if type not in ("response", "link"):
+            raise ValueError(f"type must be 'response' or 'link', not {type!r}.")
+        self._field("predictor", "predictions, because it has strata(site()) or")
+        require("notebook", "pandas")
+        from .predictions import predictions
+
+        predicted = predictions(self.answer, newdata, reference, type == "link")
+        return predicted if se_fit else predicted["fit"]
+
+    def anova(self) -> pandas.DataFrame:
+        """Returns a Wald test of each term, given all others: chi-squared, or F for least squares.
+
+        Raises:
+            AlthingError: `study.unsupported` for a study with a node of release 0.3.
+        """
+        return _test_frame(self._field("terms", "tests of terms, because it"))
+
+    def plot(self, term: str | None = None, ax: Any = None) -> Any:
+        """Draws a forest plot, or a spline's curve, with 95% intervals, and returns matplotlib's axes.
+
+        Args:
+            term: the variable of a spline, such as `age`. A forest plot leaves splines out, so a fit with no other terms
+                shows its first spline.
+
+        Raises:
+            ValueError: the fit has no such spline.
+        """
+        splines, ratio = self.answer.get("splines", ()), self.answer.get("ratio")
+        hidden = ["(Intercept)", *(one["term"] for one in splines)]
+        rows = [(one["term"], one) for one in self.answer["coefficients"] if not any(part in one["term"] for part in hidden)]
+        if term is None and rows:
+            return plots.forest(rows, ratio, ax)
+        for spline in splines:
+            if "curve" in spline and term in (None, spline["variable"], spline["term"]):
+                return plots.spline_curve(spline, ratio, ax)
+        raise ValueError("The fit has no such term to plot. `term` names the variable of a spline.")
+
+    def _field(self, key: str, lack: str) -> Any:
+        if key in self.answer:
+            return self.answer[key]
+        raise AlthingError(f"This fit has no {lack} ran with a node of release 0.3.", code="study.unsupported")
+
+    def _quantile(self, probability: float) -> Any:
+        # After imputation, each coefficient has its own degrees of freedom.
+        degrees = [one.get("degreesOfFreedom", self.answer.get("degreesOfFreedom")) for one in self.answer["coefficients"]]
+        if None in degrees:
             return NormalDist().inv_cdf(probability)
         require("sklearn", "scipy")
         from scipy.special import stdtrit
 
-        return float(stdtrit(self.answer["degreesOfFreedom"], probability))
+        return stdtrit(degrees, probability)
+
+
+def _test_frame(terms: Sequence[Answer]) -> pandas.DataFrame:
+    tests = {one["term"]: one.get("test") or {"degreesOfFreedom": [None]} for one in terms}
+    rows = [{"degreesOfFreedom": number(test["degreesOfFreedom"][0]), **numbers(test, ("statistic", "pValue"))} for test in tests.values()]
+    return data_frame(rows, index=list(tests))
 
 
 class GlmFit(Fit):
@@ -91,6 +164,11 @@ class GlmFit(Fit):
         """Akaike's criterion as R defines it: in the gaussian family, the variance counts as a parameter."""
         return number(self.answer.get("aic"))
 
+    @property
+    def random_intercepts(self) -> Answer | None:
+        """Their `standardDeviation`, `intraclassCorrelation` and number of `clusters`, if the model has them."""
+        return self.answer.get("randomIntercepts")
+
 
 class CoxFit(Fit):
     """A proportional hazards regression. With differential privacy, it is a piecewise exponential model."""
@@ -107,6 +185,12 @@ class CoxFit(Fit):
     def concordance(self) -> float:
         """Harrell's C over pairs within a stratum, or NaN."""
         return number(self.answer.get("concordance"))
+
+    @property
+    def proportional_hazards(self) -> pandas.DataFrame | None:
+        """The table of R's `cox.zph`, if the analysis has `proportional_hazards_test`."""
+        tests = self.answer.get("proportionalHazards")
+        return None if tests is None else _test_frame([*tests["terms"], {"term": "GLOBAL", "test": tests.get("global")}])
 
 
 class Propensity(Fit):

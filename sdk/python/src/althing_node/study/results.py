@@ -1,4 +1,4 @@
-"""The result of one analysis, and the descriptive kinds: Table 1 and Kaplan-Meier curves."""
+"""The result of one analysis, and the kinds that are not a single fit."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Sequence
 
 from ..extras import require
-from .rows import ESTIMATE, Answer, analysis_rows, numbers
+from . import plots
+from .rows import ESTIMATE, Answer, analysis_rows, curve_rows, labeled_curves, number, numbers
 from .summary import Summary
 
 if TYPE_CHECKING:
@@ -29,15 +30,15 @@ class Analysis:
 
     Attributes:
         job: the study that it belongs to.
-        answer: its entry in the `answer.analyses` of `job.show`.
+        answer: its entry in the `answer.analyses` of `job.show`, with organizations' names for their peer IDs.
         nobs: the number of rows used. Like every count, it is noisy in a differentially private study.
         dropped: the number of rows dropped for missing values.
     """
 
     def __init__(self, job: Study, answer: Answer, summary: Summary):
         self.job, self.answer, self._summary = job, answer, summary
-        self.nobs: float = answer["records"]
-        self.dropped: float = answer["dropped"]
+        self.nobs: float = number(answer.get("records"))
+        self.dropped: float = number(answer.get("dropped"))
 
     def __repr__(self) -> str:
         return self._summary.as_text()
@@ -53,6 +54,11 @@ class Analysis:
         """Returns the unrounded numbers. Intervals are at 95%."""
         return data_frame(analysis_rows(self.answer))
 
+    @property
+    def tables(self) -> dict[str, pandas.DataFrame]:
+        """The tables of `summary()` by their titles, such as the cohort flow. Their cells are rounded text."""
+        return {one["title"]: data_frame(one["rows"], columns=one["columns"]) for one in self._summary.tables}
+
     def report(self, path: str | os.PathLike[str]) -> Path:
         """Writes the report of the whole study, as `Study.report` does."""
         return self.job.report(path)
@@ -62,7 +68,25 @@ class TableOne(Analysis):
     """Table 1. `frame()` has a row for each column, group and level. Rows without a `group` describe all records."""
 
 
-class KaplanMeier(Analysis):
+class Curves(Analysis):
+    """Estimates over time."""
+
+    _start, _title = 1, "Survival"
+
+    @property
+    def at_times(self) -> pandas.DataFrame:
+        """Each curve's estimate and 95% interval at the analysis's `times`."""
+        return data_frame(curve_rows(self.answer, "atTimes", ("time", *ESTIMATE)))
+
+    def plot(self, ax: Any = None) -> Any:
+        """Draws the curves with their 95% bands, and returns matplotlib's axes."""
+        curves = {", ".join(labels.values()): curve["points"] for labels, curve in labeled_curves(self.answer)}
+        ax = plots.time_curves(curves, self._start, not self.job.is_private, ax)
+        ax.set(xlabel=self.answer["time"], ylabel=self._title)
+        return ax
+
+
+class KaplanMeier(Curves):
     """Survival curves. `frame()` has a row for each group and time, with the number at risk and the 95% band."""
 
     @property
@@ -78,3 +102,28 @@ class KaplanMeier(Analysis):
     def log_rank(self) -> Answer | None:
         """The test's `statistic`, `degreesOfFreedom` and `pValue`, if the groups were compared."""
         return self.answer.get("logRank")
+
+
+class CumulativeIncidence(Curves):
+    """Each cause's probability under competing risks. `frame()` has a row for each cause, group and time."""
+
+    _start, _title = 0, "Cumulative incidence"
+
+
+class MetaAnalysis(Analysis):
+    """Fits at each site, pooled. `frame()` has rows for each term: by `model`, each `site`, `fixed` and `random`."""
+
+    def plot(self, term: str | None = None, ax: Any = None) -> Any:
+        """Draws the forest plot of a coefficient, by default the first after the intercept, and returns matplotlib's axes."""
+        terms = {one["term"]: one for one in self.answer["pooled"]}
+        pooled = terms[term or min(terms, key=lambda name: name == "(Intercept)")]
+        rows = [*((one["site"], one) for one in pooled["sites"]), *((f"{model} effects", pooled[model]) for model in ("fixed", "random"))]
+        return plots.forest(rows, self.answer.get("ratio"), ax)
+
+
+class Validation(Analysis):
+    """A model's performance. `frame()` has a row for each `measure` and `sample`: `apparent`, `crossValidated` or a `site`."""
+
+    def plot(self, ax: Any = None) -> Any:
+        """Draws the calibration, cross-validated if possible, and returns matplotlib's axes."""
+        return plots.calibration(self.answer.get("crossValidated", self.answer["apparent"])["calibration"], ax)

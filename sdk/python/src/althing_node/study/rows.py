@@ -22,6 +22,19 @@ def numbers(answer: Answer, keys: Sequence[str]) -> Row:
     return {key: number(answer.get(key)) for key in keys}
 
 
+def with_site_names(value: Any, names: Mapping[str, str]) -> Any:
+    """Returns a copy in which organizations' names replace their peer IDs. A shared name gets the end of the ID."""
+    if isinstance(value, Mapping):
+        return {key: with_site_names(one, names) for key, one in value.items()}
+    if isinstance(value, list):
+        return [with_site_names(one, names) for one in value]
+    if isinstance(value, str):
+        for peer, name in names.items():
+            if peer in value:
+                value = value.replace(peer, name if [*names.values()].count(name) == 1 else f"{name} ({peer[-6:]})")
+    return value
+
+
 def study_rows(analyses: Sequence[Answer]) -> list[Row]:
     """Returns the rows of all analyses. `analysis` is an analysis's name, or else its index."""
     return [
@@ -32,23 +45,51 @@ def study_rows(analyses: Sequence[Answer]) -> list[Row]:
 
 
 def analysis_rows(analysis: Answer) -> list[Row]:
+    """Returns no rows for a kind that is newer than this package."""
     if "refused" in analysis:
         return [{"refused": analysis["refused"]["reason"]}]
     if analysis["kind"] == "table_one":
         return [row for column in analysis["rows"] for row in _column_rows(column, analysis["groups"])]
-    if analysis["kind"] == "kaplan_meier":
-        keys = ("time", "atRisk", "events", "censored", *ESTIMATE)
-        return [{"group": curve["group"], **numbers(point, keys)} for curve in analysis["curves"] for point in curve["points"]]
-    return [_coefficient_row(one, "ratio" in analysis) for one in analysis["coefficients"]]
+    if analysis["kind"] == "meta_analysis":
+        return [row for term in analysis["pooled"] for row in _pooled_rows(term, "ratio" in analysis)]
+    if analysis["kind"] == "validation":
+        return list(_performance_rows(analysis))
+    if analysis["kind"] in ("kaplan_meier", "cumulative_incidence"):
+        return curve_rows(analysis, "points", ("time", "atRisk", "events", "censored", *ESTIMATE))
+    return [_coefficient_row(one, "ratio" in analysis) for one in analysis.get("coefficients", ())]
+
+
+def labeled_curves(analysis: Answer) -> Iterator[tuple[Row, Answer]]:
+    """Yields each curve with its `group`, and under competing risks its `cause`."""
+    for part in analysis.get("causes", [analysis]):
+        cause = {"cause": part["cause"]} if "cause" in part else {}
+        yield from (({**cause, "group": curve["group"]}, curve) for curve in part["curves"])
+
+
+def curve_rows(analysis: Answer, field: str, keys: Sequence[str]) -> list[Row]:
+    return [{**labels, **numbers(point, keys)} for labels, curve in labeled_curves(analysis) for point in curve.get(field, ())]
+
+
+def _pooled_rows(term: Answer, has_ratio: bool) -> Iterator[Row]:
+    for one in term["sites"]:
+        yield {"model": "site", "site": one["site"], **_coefficient_row(one, has_ratio), **numbers(one, ("fixedWeight", "randomWeight"))}
+    yield {"model": "fixed", **_coefficient_row(term["fixed"], has_ratio)}
+    yield {"model": "random", **_coefficient_row(term["random"], has_ratio), **numbers(term.get("heterogeneity", {}), ("tauSquared", "iSquared"))}
+
+
+def _performance_rows(validation: Answer) -> Iterator[Row]:
+    samples = [(name, None, validation.get(name, {})) for name in ("apparent", "crossValidated")]
+    for sample, site, performance in [*samples, *(("site", one["site"], one.get("performance", {})) for one in validation["sites"])]:
+        for measure, value in performance.items():
+            if isinstance(value, Mapping):
+                yield {"sample": sample, "site": site, "measure": measure, **numbers(value, ESTIMATE)}
 
 
 def _coefficient_row(coefficient: Answer, has_ratio: bool) -> Row:
     row = {"term": coefficient["term"], **numbers(coefficient, COEFFICIENT)}
     if has_ratio:
         row.update(zip(("ratio", "ratioLower", "ratioUpper"), numbers(coefficient.get("ratio", {}), ESTIMATE).values()))
-    if "withheld" in coefficient:
-        row["withheld"] = coefficient["withheld"]
-    return row
+    return row | {key: coefficient[key] for key in ("missingInformation", "caution", "withheld") if key in coefficient}
 
 
 def _column_rows(column: Answer, groups: Sequence[Answer]) -> Iterator[Row]:

@@ -9,15 +9,24 @@ from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping
 
 from ..errors import RefusedError, printable
 from .fits import CoxFit, GlmFit, Propensity
-from .results import Analysis, KaplanMeier, TableOne, data_frame
-from .rows import Answer, study_rows
+from .results import Analysis, CumulativeIncidence, KaplanMeier, MetaAnalysis, TableOne, Validation, data_frame
+from .rows import Answer, study_rows, with_site_names
 from .summary import Summary
 
 if TYPE_CHECKING:
     import pandas
 
 REPORT_SUFFIXES = (".html", ".pdf", ".csv")
-KINDS = {"table_one": TableOne, "glm": GlmFit, "kaplan_meier": KaplanMeier, "cox": CoxFit, "propensity": Propensity}
+KINDS = {
+    "table_one": TableOne,
+    "glm": GlmFit,
+    "kaplan_meier": KaplanMeier,
+    "cumulative_incidence": CumulativeIncidence,
+    "cox": CoxFit,
+    "propensity": Propensity,
+    "meta_analysis": MetaAnalysis,
+    "validation": Validation,
+}
 
 
 class Study:
@@ -26,12 +35,16 @@ class Study:
     Attributes:
         id: the job's ID, for `node.results`.
         answer: the `answer` of `job.show`.
+        is_private: whether its values have the noise of differential privacy.
     """
 
     def __init__(self, request: Callable[..., Any], job: Mapping[str, Any]):
         self._request, self._promise, self._view = request, job.get("promise"), job["presentation"]["result"]
         self.id: str = job["id"]
         self.answer: Answer = job["answer"]
+        self.is_private = self._promise is not None
+        names = {one["peer"]: one["organization"] for one in job.get("participants", ())}
+        self._analyses = with_site_names(self.answer["analyses"], names)
 
     def __len__(self) -> int:
         return len(self.answer["analyses"])
@@ -40,15 +53,14 @@ class Study:
         return (self[index] for index in range(len(self)))
 
     def __getitem__(self, key: int | str) -> Any:
-        """Returns a `TableOne`, `GlmFit`, `KaplanMeier`, `CoxFit` or `Propensity`.
+        """Returns the subclass of `Analysis` for its kind, or a plain one for a kind that is newer than this package.
 
         Raises:
             RefusedError: a disclosure guard stopped the analysis, or it has no estimate.
             KeyError, IndexError: there is no such analysis.
         """
-        analyses = self.answer["analyses"]
-        index = {one.get("name"): at for at, one in enumerate(analyses)}[key] if isinstance(key, str) else key
-        answer = analyses[index]
+        index = {one.get("name"): at for at, one in enumerate(self._analyses)}[key] if isinstance(key, str) else key
+        answer = self._analyses[index]
         if "refused" in answer:
             refused = answer["refused"]
             raise RefusedError(printable(refused["reason"]), code=refused["code"], facts={"job": self.id, "analysis": key})
@@ -67,7 +79,7 @@ class Study:
 
     def frame(self) -> pandas.DataFrame:
         """Returns the rows of all analyses, with the columns `analysis` and `kind`."""
-        return data_frame(study_rows(self.answer["analyses"]))
+        return data_frame(study_rows(self._analyses))
 
     def report(self, path: str | os.PathLike[str]) -> Path:
         """Writes the report that `althing job report` writes, and returns its path. It replaces an existing file.

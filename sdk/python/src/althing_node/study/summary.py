@@ -25,6 +25,11 @@ class Summary:
         # The classes keep a notebook from running the text between dollar signs as TeX.
         return "\n".join(['<div class="tex2jax_ignore mathjax_ignore">', *blocks, "</div>"])
 
+    @property
+    def tables(self) -> list[Table]:
+        """Each has a `title`, `columns` and `rows` of text."""
+        return [table for section in self._sections for table in section["tables"]]
+
     __repr__ = as_text
     _repr_html_ = as_html
 

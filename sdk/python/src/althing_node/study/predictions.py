@@ -1,0 +1,99 @@
+"""Predicts from a fit's coefficients, in this process. The answer describes each of the model's columns."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import numpy
+import pandas
+
+from ..errors import printable
+
+# The names that numpy has for the functions of formulas. No other function is looked up.
+FUNCTIONS = {
+    **{"+": "add", "-": "subtract", "*": "multiply", "/": "divide", "^": "power"},
+    **{"==": "equal", "!=": "not_equal", "<": "less", "<=": "less_equal", ">": "greater", ">=": "greater_equal"},
+    **{"&": "logical_and", "|": "logical_or"},
+    **{name: name for name in ("log", "log2", "log10", "log1p", "sqrt", "exp", "abs")},
+}
+# As in R, one operand with this truth value decides, even if the other is missing.
+DECIDING = {"&": False, "|": True}
+
+
+def predictions(answer: Mapping[str, Any], newdata: Any, reference: Any, is_link: bool) -> pandas.DataFrame:
+    """Returns the columns `fit` and `se_fit`, as `Fit.predict` describes them."""
+    data = pandas.DataFrame(newdata)
+    rows = _model_rows(answer["predictor"], data)
+    if reference is not None:
+        rows = rows - _model_rows(answer["predictor"], pandas.DataFrame([reference]))
+
+    estimates = numpy.array([one["estimate"] for one in answer["coefficients"]], dtype=float)
+    x = rows[:, 1:]
+    fit = rows[:, 0] + x @ estimates
+    errors = numpy.sqrt(((x @ numpy.array(answer["covariance"], dtype=float)) * x).sum(axis=1))
+
+    if not is_link and answer.get("ratio") == "odds" and reference is None:
+        fit = numpy.exp(numpy.minimum(fit, 0)) / (1 + numpy.exp(-abs(fit)))
+        errors = errors * fit * (1 - fit)
+    elif not is_link and "ratio" in answer:
+        fit = numpy.exp(fit)
+        errors = errors * fit
+    return pandas.DataFrame({"fit": fit, "se_fit": errors}, index=data.index)
+
+
+def _model_rows(predictor: Mapping[str, Any], data: pandas.DataFrame) -> Any:
+    """Returns the offset, and then a column for each coefficient."""
+    return numpy.column_stack([_values(one, data) for one in [predictor.get("offset", 0), *predictor["columns"]]])
+
+
+def _values(expression: Any, data: pandas.DataFrame) -> Any:
+    """Computes an `Expression` of src/techniques/study/contract/modelTerms.ts for each row."""
+    if not isinstance(expression, Mapping):
+        return numpy.full(len(data), float(expression))
+    if "column" in expression:
+        return _column(data, expression["column"], expression.get("levels"))
+    if "spline" in expression:
+        return _natural_spline(expression["knots"], expression["values"], _values(expression["spline"], data))
+
+    call, operands = expression["call"], numpy.array([_values(one, data) for one in expression["of"]])
+    if call == "%in%":
+        return (operands[1:] == operands[0]).any(axis=0).astype(float)
+    is_missing = numpy.isnan(operands)
+    is_decided = (~is_missing & ((operands != 0) == DECIDING[call])).any(axis=0) if call in DECIDING else False
+    return numpy.where(is_missing.any(axis=0) > is_decided, numpy.nan, getattr(numpy, FUNCTIONS[call])(*operands))
+
+
+def _column(data: pandas.DataFrame, name: str, levels: Sequence[str] | None) -> Any:
+    """Returns numbers, days since 1970, or positions among the levels."""
+    name = "site" if name == "site()" and name not in data else name
+    if name not in data:
+        raise ValueError(f"The data have no column {name!r}.")
+    values = data[name]
+    if levels is None:
+        if pandas.api.types.is_datetime64_any_dtype(values):
+            values = (values - pandas.Timestamp(0)).dt.days
+        return values.astype(float).to_numpy()
+
+    positions: dict[Any, int] = {level: at for at, level in enumerate(levels)}
+    if list(levels) == ["no", "yes"]:
+        positions.update({0: 0, 1: 1})
+    numbers = pandas.to_numeric(pandas.Series(levels), errors="coerce").dropna()
+    positions.update({number: at for at, number in numbers.items()})
+    found = values.astype(object).map(positions).astype(float)
+    if (found.isna() & values.notna()).any():
+        raise ValueError(printable(f"{name!r} has a level that the fit lacks. It has {', '.join(levels)}."))
+    return found.to_numpy()
+
+
+def _natural_spline(knots: Sequence[float], values: Sequence[float], x: Any) -> Any:
+    """Interpolates in the basis of equations 5.4 and 5.5 of The Elements of Statistical Learning."""
+    first, width = knots[0], knots[-1] - knots[0]
+    scaled = (numpy.array(knots) - first) / width
+
+    def basis(at: Any) -> Any:
+        cubes = numpy.maximum(at[:, None] - scaled, 0) ** 3
+        bends = (cubes[:, :-1] - cubes[:, -1:]) / (1 - scaled[:-1])
+        return numpy.column_stack([numpy.ones_like(at), at, bends[:, :-1] - bends[:, -1:]])
+
+    return basis((x - first) / width) @ numpy.linalg.solve(basis(scaled), values)

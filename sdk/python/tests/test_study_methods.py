@@ -1,0 +1,83 @@
+"""Predictions, tests and plots of a study, against R's. scripts/sdkStudyAnswers.ts writes methods.json.gz."""
+
+import copy
+import gzip
+import json
+import unittest
+from importlib.util import find_spec
+from pathlib import Path
+
+import althing_node as althing
+from numpy.testing import assert_allclose
+from test_studies import STUDIES, StoredNode, needs_pandas, quietly
+
+JOB = json.loads(gzip.decompress(Path(__file__).with_name("methods.json.gz").read_bytes()))
+IN_R = JOB["inR"]
+NEW = IN_R["newdata"]
+STUDY = quietly(JOB)
+
+
+@needs_pandas
+class TestFits(unittest.TestCase):
+    def test_predicts_as_r_does(self) -> None:
+        for name, scale in [("odds", "response"), ("size", "response"), ("hazards", "link")]:
+            found = STUDY[name].predict(NEW, scale, se_fit=True)
+            for column, key in [("fit", "fit"), ("se_fit", "se.fit")]:
+                known = [float("nan") if value is None else value for value in IN_R[name][key]]
+                assert_allclose(found[column][: len(known)], known, rtol=1e-5)
+
+    def test_predicts_a_splines_curve_against_a_reference(self) -> None:
+        fit = STUDY["hazards"]
+        found = fit.predict({"age": [48, 68], "tgrade": "I"}, "link", reference={"age": 48, "tgrade": "I"})
+        assert_allclose(found, [0, fit.answer["splines"][0]["curve"]["points"][-1]["estimate"]], atol=1e-12)
+
+    def test_refuses_what_it_cannot_predict(self) -> None:
+        predict = STUDY["size"].predict
+        self.assertRaisesRegex(ValueError, "no column 'tgrade'", predict, {"age": [50]})
+        self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, {"age": [50], "tgrade": ["IV"]})
+        self.assertRaisesRegex(ValueError, "type must be", predict, NEW, "terms")
+        self.assertRaisesRegex(althing.AlthingError, "release 0.3", quietly(STUDIES["exact"])[1].predict, NEW)
+
+    def test_tests_terms_as_r_does(self) -> None:
+        assert_allclose(STUDY["size"].anova().loc[["tgrade", "age"], "statistic"], IN_R["f"], rtol=1e-5)
+        assert_allclose(STUDY["hazards"].proportional_hazards["statistic"], IN_R["zph"], rtol=1e-4)
+        self.assertIsNone(STUDY["smaller"].proportional_hazards)
+
+
+@needs_pandas
+class TestKinds(unittest.TestCase):
+    def test_names_sites(self) -> None:
+        self.assertIn("site()Bergen", STUDY["odds"].params)
+        self.assertEqual(STUDY["pooled"].frame()["site"][:3].tolist(), ["Aarhus", "Bergen", "Cork"])
+        self.assertEqual(STUDY["validated"].frame().query("measure == 'auc'")["site"].tolist()[-1], "Cork")
+        self.assertTrue(althing.frame(JOB).equals(STUDY.frame()))
+
+    def test_gives_curves_at_chosen_times(self) -> None:
+        assert_allclose(STUDY["incidence"].at_times["estimate"], 1 - STUDY["survival"].at_times["estimate"])
+
+    def test_shows_the_tables_of_an_unknown_kind(self) -> None:
+        job = copy.deepcopy(JOB)
+        job["answer"]["analyses"][3] = {"kind": "future"}
+        study = quietly(job)
+        self.assertIn("tgradeIII", study[3].tables["Coefficients"]["Term"].tolist())
+        self.assertNotIn("future", study.frame()["kind"].tolist())
+
+    @unittest.skipIf(find_spec("matplotlib") is None, "matplotlib is not installed")
+    def test_plots_every_kind(self) -> None:
+        from matplotlib.figure import Figure
+
+        for result in STUDY:
+            self.assertTrue(result.plot(ax=Figure().subplots()).has_data())
+        labels = STUDY["hazards"].plot(ax=Figure().subplots()).get_yticklabels()
+        self.assertEqual([label.get_text() for label in labels], ["tgradeII", "tgradeIII"])
+        self.assertEqual(STUDY["hazards"].plot("age", Figure().subplots()).get_ylabel(), "Hazard ratio, against 48")
+        self.assertRaises(ValueError, STUDY["hazards"].plot, "tsize")
+
+
+class TestKeys(unittest.TestCase):
+    def test_reach_the_job(self) -> None:
+        node = StoredNode({**JOB, "answer": {"analyses": JOB["answer"]["analyses"][1:2]}})
+        node.coxph("Surv(a, b) ~ age", "gbsg2", proportional_hazards_test="log", impute=True, labels={"age": "Age"})
+        spec = node.calls["submit"]["spec"]
+        keys = {"kind": "cox", "formula": "Surv(a, b) ~ age", "proportionalHazardsTest": "log", "impute": True}
+        self.assertEqual((spec["analyses"], spec["labels"]), ([keys], {"age": "Age"}))

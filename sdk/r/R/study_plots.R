@@ -1,0 +1,121 @@
+#' Plot a study's result
+#'
+#' A fit gives a forest plot, or a spline's curve. Survival and incidence give their curves, a meta-analysis the forest
+#' plot of one term, and a validation its calibration. Intervals and bands are at 0.95. For a paper's figures, see
+#' [study_report()].
+#'
+#' @param x One result of a [study][althing_study].
+#' @param term For a fit, the variable of a spline, such as `"age"`. A forest plot leaves splines out, so a fit with no other
+#'   terms shows its first spline. For a meta-analysis, a coefficient's name; the default is the first after the intercept.
+#' @param ... Graphical parameters, such as `main` or `xlab`.
+#' @return The plotted values as a data frame, invisibly.
+#' @name study_plots
+NULL
+
+#' @rdname study_plots
+#' @export
+plot.althing_fit <- function(x, term = NULL, ...) {
+  splines <- Filter(function(one) !is.null(one$curve), unclass(x$answer[["splines"]]))
+  rows <- tidy.althing_fit(x, conf.int = TRUE)
+  for (one in x$answer[["splines"]]) rows <- rows[!grepl(one$term, rows$term, fixed = TRUE), ]
+  rows <- rows[rows$term != "(Intercept)", ]
+  if (is.null(term) && nrow(rows) > 0) return(plot_forest(rows, rows$term, x[["ratio"]], ...))
+
+  spline <- Find(function(one) is.null(term) || term %in% c(one$variable, one$term), splines)
+  if (is.null(spline)) stop("The fit has no such term to plot. `term` names the variable of a spline.", call. = FALSE)
+  rows <- on_ratio_scale(frame_of(spline$curve$points, numbers = c(value = "value", ESTIMATE_FIELDS)), x[["ratio"]])
+  open_plot(
+    rows$value, unlist(rows[-1]), list(...), log = if (is.null(x[["ratio"]])) "" else "y", xlab = spline$variable,
+    ylab = paste0(effect_name(x[["ratio"]], "Difference"), ", against ", spline$curve$reference)
+  )
+  draw_band(rows$value, rows, 1)
+  graphics::abline(h = as.numeric(!is.null(x[["ratio"]])), lty = 2)
+  invisible(rows)
+}
+
+#' @rdname study_plots
+#' @export
+plot.althing_kaplan_meier <- function(x, ...) plot_times(x, x$points$strata, 1, "Survival", ...)
+
+#' @rdname study_plots
+#' @export
+plot.althing_cumulative_incidence <- function(x, ...) {
+  plot_times(x, paste(x$rows$cause, x$rows$strata, sep = ", "), 0, "Cumulative incidence", ...)
+}
+
+#' @rdname study_plots
+#' @export
+plot.althing_meta_analysis <- function(x, term = NULL, ...) {
+  rows <- x$rows[x$rows$term == (term %||% c(setdiff(x$rows$term, "(Intercept)"), "(Intercept)")[1]), ]
+  if (nrow(rows) == 0) stop("`term` must be one of ", printable(toString(unique(x$rows$term))), ".", call. = FALSE)
+  plot_forest(rows, ifelse(is.na(rows$site), paste(rows$model, "effects"), rows$site), x$answer[["ratio"]], ...)
+}
+
+#' @rdname study_plots
+#' @export
+plot.althing_validation <- function(x, ...) {
+  groups <- (x$answer[["crossValidated"]] %||% x$answer$apparent)$calibration
+  if (length(groups) == 0) stop("The records are too few for a calibration plot.", call. = FALSE)
+  observed <- frame_of(lapply(groups, `[[`, "observed"), numbers = ESTIMATE_FIELDS)
+  rows <- cbind(frame_of(groups, numbers = c(predicted = "predicted")), observed)
+  open_plot(unlist(rows), unlist(rows), list(...), xlab = "Predicted", ylab = "Observed")
+  graphics::abline(0, 1, lty = 2)
+  graphics::segments(rows$predicted, rows$conf.low, y1 = rows$conf.high)
+  graphics::points(rows$predicted, rows$estimate, pch = 16)
+  invisible(rows)
+}
+
+# chosen: the caller's graphical parameters, which replace those in `...`.
+open_plot <- function(x, y, chosen, ...) {
+  corners <- list(x = range(x, finite = TRUE), y = range(y, finite = TRUE), type = "n")
+  do.call(graphics::plot, utils::modifyList(c(corners, list(...)), chosen))
+}
+
+effect_name <- function(ratio, otherwise) if (is.null(ratio)) otherwise else paste0(sub("(.)", "\\U\\1", ratio, perl = TRUE), " ratio")
+
+on_ratio_scale <- function(rows, ratio) {
+  if (!is.null(ratio)) rows[names(ESTIMATE_FIELDS)] <- exp(rows[names(ESTIMATE_FIELDS)])
+  rows
+}
+
+plot_forest <- function(rows, labels, ratio, ...) {
+  rows <- on_ratio_scale(rows, ratio)
+  at <- rev(seq_len(nrow(rows)))
+  none <- as.numeric(!is.null(ratio))
+  left <- min(max(graphics::strwidth(labels, "inches")) + 0.4, graphics::par("fin")[1] / 2)
+  before <- graphics::par(mai = replace(graphics::par("mai"), 2, left))
+  on.exit(graphics::par(before))
+
+  open_plot(
+    c(none, unlist(rows[names(ESTIMATE_FIELDS)])), c(0.5, nrow(rows) + 0.5), list(...), log = if (none) "x" else "", yaxt = "n",
+    xlab = effect_name(ratio, "Coefficient"), ylab = ""
+  )
+  graphics::axis(2, at, labels, las = 1, tick = FALSE)
+  graphics::abline(v = none, lty = 2)
+  graphics::segments(rows$conf.low, at, rows$conf.high)
+  graphics::points(rows$estimate, at, pch = 15)
+  invisible(rows)
+}
+
+# groups: the curve of each row. start: every curve's value at time 0.
+plot_times <- function(result, groups, start, title, ...) {
+  rows <- as.data.frame(result)
+  open_plot(c(0, rows$time), 0:1, list(...), xlab = result$answer[["time"]], ylab = title)
+  for (index in seq_along(unique(groups))) {
+    curve <- rows[groups == unique(groups)[index], ]
+    levels <- rbind(start, curve[names(ESTIMATE_FIELDS)])
+    # A private curve is known only at its points, which straight lines join.
+    steps <- rep(seq_len(nrow(levels)), each = 2)
+    ends <- if (is.null(result$promise)) c(steps[-1], nrow(levels)) else steps
+    draw_band(c(0, curve$time)[ends], levels[steps, ], index)
+  }
+  graphics::legend(if (start == 1) "bottomleft" else "topleft", unique(groups), col = seq_along(unique(groups)), lwd = 2, bty = "n")
+  invisible(rows)
+}
+
+draw_band <- function(x, rows, color) {
+  known <- which(!is.na(rows$conf.low + rows$conf.high))
+  band <- c(rows$conf.low[known], rev(rows$conf.high[known]))
+  graphics::polygon(x[c(known, rev(known))], band, col = grDevices::adjustcolor(color, 0.15), border = NA)
+  graphics::lines(x, rows$estimate, col = color, lwd = 2)
+}

@@ -1,0 +1,92 @@
+# From scripts/sdkStudyAnswers.ts.
+job <- answer_of(readLines(test_path("methods.json.gz"), warn = FALSE))
+study <- suppressWarnings(study_of(job))
+known <- jsonlite::fromJSON(readLines(test_path("methods.json.gz"), warn = FALSE))$inR
+new <- as.data.frame(known$newdata)
+
+test_that("predict() agrees with glm(), lm() and coxph()", {
+  expect_as_known <- function(found, name) expect_equal(lapply(found, unname), known[[name]], tolerance = 1e-5)
+  expect_as_known(predict(study$odds, new, "response", se.fit = TRUE), "odds")
+  expect_as_known(predict(study$size, new, "response", se.fit = TRUE), "size")
+  expect_as_known(predict(study$hazards, new[1:5, ], "lp", se.fit = TRUE), "hazards")
+  expect_equal(plogis(predict(study$odds, new[2, ])), c(`2` = known$odds$fit[2]), tolerance = 1e-5)
+  expect_equal(unname(predict(study$mixed, new[1:2, ])), cumsum(unname(coef(study$mixed)[1:2])))
+})
+
+test_that("a prediction against a reference is the spline's curve", {
+  ratios <- predict(study$hazards, list(age = c(48, 68), tgrade = "I"), "risk", reference = list(age = 48, tgrade = "I"))
+  expect_equal(unname(ratios), c(1, exp(utils::tail(study$hazards$answer$splines[[1]]$curve$points, 1)[[1]]$estimate)))
+})
+
+test_that("predict() refuses what it cannot compute", {
+  expect_error(predict(study$size), "`newdata` is required")
+  expect_error(predict(study$size, new["age"]), "no column \"tgrade\"")
+  expect_error(predict(study$size, transform(new, tgrade = "IV")), "level that the fit lacks")
+  expect_error(predict(study$size, transform(new, age = "old")), "must hold numbers")
+  expect_error(predict(stored_study("exact")$odds, new), class = "study.unsupported")
+  expect_error(value_of(list(call = "system", of = list(1)), new), "should be one of")
+  yes_no <- function(values) column_values(data.frame(ill = values), "ill", c("no", "yes"))
+  expect_equal(c(yes_no(c(TRUE, NA)), yes_no(0:1), yes_no("yes")), c(1, NA, 0, 1, 1))
+})
+
+test_that("anova() and the test of proportional hazards agree with R's", {
+  expect_equal(anova(study$size)$F, known$f, tolerance = 1e-5)
+  expect_equal(anova(study$sizeByAge, study$size)$F[2], known$f[1], tolerance = 1e-5)
+  expect_equal(anova(study$smaller, study$hazards)$Chisq[2], known$ratio, tolerance = 1e-5)
+  expect_equal(AIC(study$mixed), study$mixed$answer$aic)
+  expect_error(anova(study$hazards, study$smaller), "smallest first")
+  expect_error(anova(study$size, study$odds), "same outcome")
+  expect_equal(study$hazards$proportional_hazards$Chisq, known$zph, tolerance = 1e-4)
+  expect_identical(rownames(study$hazards$proportional_hazards), c("tgrade", "ns(age, 3)", "GLOBAL"))
+})
+
+test_that("each coefficient of an imputed fit has its own degrees of freedom", {
+  job$answer$analyses[[5]]$coefficients <- Map(c, job$answer$analyses[[5]]$coefficients, degreesOfFreedom = c(3, 30))
+  fit <- suppressWarnings(study_of(job))$sizeByAge
+  expect_equal(confint(fit)[, 2], coef(fit) + qt(0.975, c(3, 30)) * sqrt(diag(vcov(fit))))
+  expect_equal(coef(summary(fit))[, 4], 2 * pt(-abs(coef(summary(fit))[, 3]), c(3, 30)))
+})
+
+test_that("sites have names, and every kind has rows", {
+  expect_true("site()Bergen" %in% names(coef(study$odds)))
+  expect_identical(as.data.frame(study$pooled)$site[1:5], c("Aarhus", "Bergen", "Cork", NA, NA))
+  expect_identical(subset(as.data.frame(study$validated), measure == "auc")$site, c(NA, NA, "Aarhus", "Bergen", "Cork"))
+  expect_equal(study$incidence$at_times$estimate, 1 - study$survival$at_times$estimate)
+  expect_output(print(summary(study)), "Joint Wald tests.*proportional hazards.*36, 48, 59, 68.*Random intercepts by site.*Cork")
+  twins <- list(list(peer = "peer-000001", organization = "Cork"), list(peer = "peer-000002", organization = "Cork"))
+  expect_identical(with_site_names(list("peer-000002"), twins), list("Cork (000002)"))
+})
+
+test_that("an unknown kind shows the node's tables", {
+  job$answer$analyses[[4]] <- list(kind = "future", name = "size", warnings = list())
+  unknown <- suppressWarnings(study_of(job))
+  expect_output(print(unknown), "Analysis 4.*tgradeIII")
+  expect_identical(as.data.frame(unknown$size), study$size$tables[[1]])
+})
+
+test_that("every result plots", {
+  grDevices::pdf(NULL)
+  on.exit(grDevices::dev.off())
+  for (result in study) expect_gt(nrow(plot(result, main = "A title")), 0)
+  expect_identical(plot(study$hazards)$term, c("tgradeII", "tgradeIII"))
+  expect_equal(range(plot(study$hazards, "age")$value), c(36, 68))
+  expect_error(plot(study$hazards, "tsize"), "no such term")
+})
+
+test_that("further keys and kinds reach the job", {
+  node <- study_node()
+  suppressMessages(study_coxph(
+    node, Surv(a, b, died) ~ splines::ns(age, 3), "d", proportional_hazards_test = TRUE, impute = list(auxiliary = "bmi"),
+    labels = c(age = "Age"), levels = list(dose = c(0.5, 1)), wait = FALSE
+  ))
+  expect_identical(node$sent$spec$analyses[[1]], list(
+    kind = "cox", formula = "Surv(a, b, died) ~ ns(age, 3)", proportionalHazardsTest = TRUE, impute = list(auxiliary = list("bmi"))
+  ))
+  expect_equal(node$sent$spec[c("labels", "levels")], list(labels = list(age = "Age"), levels = list(dose = list(0.5, 1))))
+  expect_identical(
+    cumulative_incidence_analysis(Surv(days, cause) ~ site(), times = 365),
+    list(kind = "cumulative_incidence", time = "days", event = "cause", by = "site()", times = list(365))
+  )
+  expect_identical(meta_analysis(y ~ x, knapp_hartung = TRUE), list(kind = "meta_analysis", formula = "y ~ x", knappHartung = TRUE))
+  expect_error(table_one_analysis(~age, "age > 1"), class = "job.invalid")
+})
