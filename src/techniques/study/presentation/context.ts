@@ -63,6 +63,12 @@ export function groupText(by: string, group: string, context: Context): string {
 	return by === SITE ? level : `${labelOf(by, context)}: ${level}`;
 }
 
+/** Names a group beside the others of its column. A level that has a label needs no more. */
+export function groupTitle(by: string, group: string, context: Context): string {
+	const level = levelLabel(by, group, context);
+	return level === group ? groupText(by, group, context) : level;
+}
+
 /** Returns a column's label with its unit, unless the label has it. */
 export function withUnit(name: string, context: Context): string {
 	const label = labelOf(name, context);

@@ -7,11 +7,19 @@ import type { Answered } from "../../../jobs/results/reporting.ts";
 import type { AnalysisAnswer, Propensity, StudyAnswer } from "../contract/answer.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf } from "./context.ts";
-import { effectName, effectText, INTERCEPT, noInterceptNote, referenceText } from "./fitSection.ts";
+import {
+	cautionNotes,
+	effectName,
+	effectText,
+	INTERCEPT,
+	noInterceptNote,
+	referenceText,
+} from "./fitSection.ts";
 import { flowFigures } from "./flowSection.ts";
 import { incidenceFigures } from "./incidenceSection.ts";
 import { metaAnalysisFigures } from "./metaAnalysisSection.ts";
 import { pText } from "./numbers.ts";
+import { inOrderOfNames } from "./siteOrder.ts";
 import { isOfSpline, splineFigures } from "./splineFigures.ts";
 import { survivalFigures } from "./survivalSection.ts";
 import { type AnyFit, type TermRow, termLabeler, termRows } from "./termRows.ts";
@@ -20,13 +28,11 @@ import { validationFigures } from "./validationSection.ts";
 export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered): Figure[] {
 	const contexts = contextsOf(job, nameOf);
 	const noisy = job.privacy.mechanism === "none" ? "" : ", with noise";
-	return (answer as StudyAnswer).analyses.flatMap((one, section) =>
-		[...figuresOf(one, contexts[section]!), ...flowFigures(one, contexts[section]!)].map((figure) => ({
-			...figure,
-			title: figure.title + noisy,
-			section,
-		})),
-	);
+	return (answer as StudyAnswer).analyses.flatMap((one, section) => {
+		const context = contexts[section]!;
+		const figures = [...figuresOf(inOrderOfNames(one, context), context), ...flowFigures(one, context)];
+		return figures.map((figure) => ({ ...figure, title: figure.title + noisy, section }));
+	});
 }
 
 function figuresOf(answer: AnalysisAnswer, context: Context): Figure[] {
@@ -47,7 +53,10 @@ function forestFigures(fit: AnyFit, context: Context): Figure[] {
 	const hasHollow = rows.some(({ estimate, interval }) => estimate !== undefined && interval === undefined);
 	const caption = `Squares are estimates and lines are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect. The effect of a number is per unit.${noInterceptNote(fit)}${hasHollow ? " A hollow square has no interval, and may be far off." : ""}`;
 	const pages = forestPlots({ effect, isRatio: fit.ratio !== undefined, rows });
-	return [...pagedFigures(`${effect}s`, caption, pages), ...splineFigures(fit, context)];
+	return [
+		...pagedFigures(`${effect}s`, [caption, ...cautionNotes(fit)].join(" "), pages),
+		...splineFigures(fit, context),
+	];
 }
 
 function forestRow(row: TermRow, fit: AnyFit): ForestRow {

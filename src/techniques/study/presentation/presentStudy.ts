@@ -17,6 +17,7 @@ import { flowTables, selectionSentences } from "./flowSection.ts";
 import { incidenceSection } from "./incidenceSection.ts";
 import { metaAnalysisSection } from "./metaAnalysisSection.ts";
 import { studyMethods } from "./methods.ts";
+import { inOrderOfNames } from "./siteOrder.ts";
 import { survivalSection } from "./survivalSection.ts";
 import { tableOneSection } from "./tableOneSection.ts";
 import { namedTerm } from "./termRows.ts";
@@ -72,7 +73,9 @@ function resultOf(
 		caption: `Computed from the sums of ${answer.organizations} organizations.`,
 		// The warnings of an analysis are in its section.
 		warnings: answer.warnings?.filter(({ message }) => !message.startsWith("analyses[")),
-		sections: answer.analyses.map((one, at) => sectionOf(one, at, contexts[at]!)),
+		sections: answer.analyses.map((one, at) =>
+			sectionOf(inOrderOfNames(one, contexts[at]!), at, contexts[at]!),
+		),
 		methods: studyMethods(job, answer, contexts, disclosure ?? studyDisclosure(job)),
 	};
 }

@@ -5,7 +5,7 @@ import { survivalPlots } from "../../../charts/survivalPlot.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
-import { type Context, groupText, labelOf, type SectionBody, withUnit } from "./context.ts";
+import { type Context, groupTitle, labelOf, type SectionBody, withUnit } from "./context.ts";
 import {
 	countText,
 	decimalsOf,
@@ -61,7 +61,7 @@ function atRiskTexts({ points }: Curve, times: readonly number[], { isPrivate }:
 }
 
 export function groupLabel({ by }: Curves, { group }: Curve, context: Context): string {
-	return by === undefined ? "All records" : groupText(by, group, context);
+	return by === undefined ? "All records" : groupTitle(by, group, context);
 }
 
 /** Returns tables with a row for each chosen time, or else for round times. */

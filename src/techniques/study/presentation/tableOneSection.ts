@@ -2,7 +2,7 @@
 import { dateText } from "../../../charts/scales.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { LevelSummary, NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
-import { type Context, groupText, labelOf, levelLabel, type SectionBody, withUnit } from "./context.ts";
+import { type Context, groupTitle, labelOf, levelLabel, type SectionBody, withUnit } from "./context.ts";
 import { countText, decimalsOf, fixed, NO_VALUE, percentText, pText } from "./numbers.ts";
 
 type Shown = Exclude<TableOneRow, { kind: "withheld" }>;
@@ -17,7 +17,7 @@ export function tableOneSection(table: TableOne, context: Context): SectionBody 
 	const columns = [
 		"Characteristic",
 		`Overall ${size(table.records)}`,
-		...table.groups.map(({ group, records }) => `${groupText(table.by!, group, context)} ${size(records)}`),
+		...table.groups.map(({ group, records }) => `${groupTitle(table.by!, group, context)} ${size(records)}`),
 		...(hasComparison ? ["SMD", "p"] : []),
 	];
 	const padded = (line: Line) => columns.map((_, at) => line[at] ?? "");

@@ -54,7 +54,9 @@ export function termLabeler(
 		while (pieces.length > 0) {
 			const last = pieces.findLastIndex((_, at) => parts.has(pieces.slice(0, at + 1).join(":")));
 			const part = pieces.splice(0, Math.max(last + 1, 1)).join(":");
-			labeled.push(parts.get(part) ?? part);
+			labeled.push(
+				parts.get(part) ?? part.replace(/(?<=^\w+\()[^()]+(?=\)$)/, (inner) => parts.get(inner) ?? inner),
+			);
 			hasLabel ||= last >= 0;
 		}
 		return namedTerm(labeled.join(hasLabel ? " × " : ":"), context);

@@ -104,15 +104,16 @@ function testRows(test: HypothesisTest | undefined, term?: string): Row[] {
 function fitRows(fit: AnyFit): Row[] {
 	const { coefficients, degreesOfFreedom } = fit;
 	return [
-		...coefficients.map(({ ratio: _, withheld, ...values }) => ({
+		...coefficients.map(({ ratio: _, withheld, caution, missingInformation: __, ...values }) => ({
 			quantity: "coefficient",
-			...values,
 			degreesOfFreedom,
-			note: withheld,
+			...values,
+			note: withheld ?? caution,
 		})),
-		...coefficients.flatMap(({ term, ratio, pValue, withheld }) =>
-			ratio ? [{ quantity: `${fit.ratio}Ratio`, term, ...ratio, pValue, note: withheld }] : [],
+		...coefficients.flatMap(({ term, ratio, pValue, withheld, caution }) =>
+			ratio ? [{ quantity: `${fit.ratio}Ratio`, term, ...ratio, pValue, note: withheld ?? caution }] : [],
 		),
+		...coefficients.flatMap((one) => fieldRows(one, ["missingInformation"], { term: one.term })),
 		...fit.references.map(({ column, level }) => ({ quantity: "reference", term: column, level })),
 		...fieldRows(fit, MEASURES),
 		...(fit.kind === "glm" ? clusterRows(fit) : []),

@@ -53,7 +53,7 @@ it("labels columns and levels", () => {
 		"(Intercept),Edema,None,Treated,1,Age,Sex,m,Female,Cholesterol,Organization,North,South,West,Age × Sex: Female",
 	);
 	expect(studyFigures(job, outcome).find(({ title }) => title.endsWith("by Sex"))!.svg).toMatch(
-		/Days.*Sex: Female|Sex: Female.*Days/s,
+		/>Days<.*>Sex: m<.*>Female</s,
 	);
 });
 
