@@ -143,7 +143,7 @@ function measuresOf(fit: AnyFit): string[] {
 	const tests = fit.kind === "cox" ? (fit.tests ?? []) : [];
 	return [
 		...(known.length === 0 ? [] : [`${capitalized(known.join("; "))}.`]),
-		...(fit.kind === "cox" && fit.method === "stratified" && fit.concordance === undefined
+		...(fit.kind === "cox" && fit.method === "stratified" && fit.concordance === undefined && !fit.imputation
 			? ["There is no concordance: it needs comparable pairs, and every organization's records in memory."]
 			: []),
 		...tests.map((test) => `${capitalized(test.name)} test: ${testText(test)}.`),
