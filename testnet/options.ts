@@ -27,6 +27,8 @@ export interface OwnDataOptions extends FormatFlags {
 	readonly runsJob: boolean;
 	/** The file of a public schema. */
 	readonly schema?: string | undefined;
+	/** A JSON file with the categories of some columns, in order. */
+	readonly categoriesFile?: string | undefined;
 	readonly sheet?: string | undefined;
 	readonly siteColumn?: string | undefined;
 	readonly label?: string | undefined;
@@ -121,6 +123,8 @@ unless you pass both --keep and --directory:
   --ignore A,B       columns to leave out
   --person COLUMN    the column that identifies persons with several rows
   --key COLUMN       the column by which sites match records; each file then has its own columns
+  --categories-file FILE
+                     columns to infer as categories, the reference first: { "stage": ["2", "1"] }
   --schema FILE      a public schema (default: the job's, or one inferred for rehearsal only)
   --sheet, --decimal, --date-format, --missing-values, --encoding   as for althing data add
 
@@ -183,6 +187,7 @@ const OWN_DATA_FLAGS = {
 	person: { type: "string" },
 	key: { type: "string" },
 	schema: { type: "string" },
+	"categories-file": { type: "string" },
 	sheet: { type: "string" },
 	decimal: { type: "string", multiple: true },
 	"date-format": { type: "string", multiple: true },
@@ -230,6 +235,7 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	return {
 		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, person, key, ignore },
 		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
+		categoriesFile: flags["categories-file"],
 	};
 }
 

@@ -135,10 +135,11 @@ describe.skipIf(!HAS_R)("from R", () => {
 		const code = `library(althing)
 			command <- paste(shQuote(c("${process.execPath}", "${builtProgram("althing.mjs")}")), collapse = " ")
 			refused <- tryCatch(althing_testnet(quakes, label = "size", command = command), usage.invalid = conditionMessage)
+			quakes$zone <- factor(findInterval(quakes$lat, c(-25, -20)), c(2, 0, 1))
 			node <- althing_testnet(quakes, nodes = 3, command = command)
-			fit <- study_glm(node, mag ~ depth, "records", gaussian)
+			fit <- study_glm(node, mag ~ depth + zone, "records", gaussian)
 			close(node)
-			cat(grepl("no column", refused), isTRUE(all.equal(unname(coef(fit)), unname(coef(lm(mag ~ depth, quakes))), 1e-5)), any(dir.exists(attr(node, "directories"))))`;
+			cat(grepl("no column", refused), isTRUE(all.equal(unname(coef(fit)), unname(coef(lm(mag ~ depth + zone, quakes))), 1e-5)), any(dir.exists(attr(node, "directories"))))`;
 		expect(await rscript(fleet.node(0), code)).toMatch(/TRUE TRUE FALSE$/);
 	});
 

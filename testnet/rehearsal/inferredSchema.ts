@@ -3,7 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { type ColumnLook, lookOf } from "../../node/data/describing/fileLook.ts";
 import { isNone } from "../../node/data/measuring/columnTally.ts";
 import { cellOf } from "../../node/models/cells.ts";
-import { categoryKey } from "../../src/data/features/categories.ts";
+import { categoryIndex, categoryKey } from "../../src/data/features/categories.ts";
 import { ANY_DATE, ANY_NUMBER, codeOf, isMissingWord } from "../../src/data/features/cellCodes.ts";
 import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { REHEARSAL_SCHEMA } from "../../src/data/rehearsalSchema.ts";
@@ -20,6 +20,27 @@ export interface Roles {
 	readonly label?: string | undefined;
 	readonly person?: string | undefined;
 	readonly key?: string | undefined;
+}
+
+interface Look extends ColumnLook {
+	/** The column's categories in the user's order, if the user declared them. */
+	readonly declared?: readonly string[];
+}
+
+/**
+ * Takes a column for the categories that the user declared, unless they are as many and as rare as ids.
+ * @throws AlthingError `usage.invalid` if a cell has another value
+ */
+export function declaredLook(name: string, cells: readonly string[], declared: readonly string[]): Look {
+	const counts = countsOf(cells);
+	const indexOf = categoryIndex(declared);
+	if ([...counts.keys()].some((text) => indexOf(text) < 0 && !isMissingWord(text)))
+		throw unusable(`Column "${name}" has a value that --categories-file does not list. Add it.`);
+
+	const { hasGaps, isRepeatedId } = lookOf(name, counts);
+	const isIds = counts.size > MAX_CATEGORIES && (isRepeatedId || isMostlyRare(cells.filter(Boolean)));
+	const kind = isIds ? "names" : "category";
+	return { name, kind, hasGaps, isMeasured: false, declared, ...(isRepeatedId && { isRepeatedId }) };
 }
 
 /**
@@ -77,7 +98,7 @@ export function isBlank(cell: string): boolean {
  */
 export function inferredSchema(
 	table: Table,
-	looks: readonly ColumnLook[],
+	looks: readonly Look[],
 	{ label, person, key }: Roles,
 	notify: Notify,
 ): DatasetSchema {
@@ -106,8 +127,8 @@ export function inferredSchema(
 	});
 }
 
-function featureOf(look: ColumnLook, cells: readonly string[], notify: Notify): FeatureColumn | undefined {
-	const { name, kind, words } = look;
+function featureOf(look: Look, cells: readonly string[], notify: Notify): FeatureColumn | undefined {
+	const { name, kind, words, declared } = look;
 	const hasGaps = cells.some(isMissingWord);
 	if (kind === "number" || kind === "date") {
 		const column = kind === "date" ? ANY_DATE : ANY_NUMBER;
@@ -121,7 +142,7 @@ function featureOf(look: ColumnLook, cells: readonly string[], notify: Notify): 
 		} as FeatureColumn;
 	}
 
-	const values = categoriesOf(cells);
+	const values = categoriesOf(cells, declared);
 	if (kind === "names" || values.length + Number(cells.some(isBlank)) < 2) return undefined;
 	if (kind === "yes-no")
 		return {
@@ -136,16 +157,16 @@ function featureOf(look: ColumnLook, cells: readonly string[], notify: Notify): 
 		notify(
 			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} commonest count as one.`,
 		);
-	return { name, kind: "category", values: inOrder(listed) };
+	return { name, kind: "category", values: ordered(listed, declared) };
 }
 
-function labelOf({ name: column, kind, isMeasured }: ColumnLook, cells: readonly string[]) {
-	const classes = categoriesOf(cells);
+function labelOf({ name: column, kind, isMeasured, declared }: Look, cells: readonly string[]) {
+	const classes = categoriesOf(cells, declared);
 	if (classes.length < 2) throw unusable(`The label "${column}" needs at least two different values.`);
 	if (isMeasured) return { kind: "number", column, bounds: roundBounds(valuesOf(ANY_NUMBER, cells)) };
 	if (kind === "names" || kind === "date" || classes.length > MAX_CATEGORIES)
 		throw unusable(`The label "${column}" must hold numbers or at most ${MAX_CATEGORIES} classes.`);
-	return { kind: "class", column, classes: inOrder(classes) };
+	return { kind: "class", column, classes: ordered(classes, declared) };
 }
 
 /** Returns the codes of the cells that have a value, in ascending order. */
@@ -164,8 +185,14 @@ function roundBounds(values: Float64Array): [number, number] {
 	];
 }
 
-/** Returns one spelling of each category, the commonest category first. */
-function categoriesOf(cells: readonly string[]): string[] {
+/** Returns one spelling of each category that occurs, the commonest category first. */
+function categoriesOf(cells: readonly string[], declared?: readonly string[]): string[] {
+	if (declared !== undefined) {
+		const indexOf = categoryIndex(declared);
+		const counts = countsOf(cells.flatMap((cell) => declared[indexOf(cell)] ?? []));
+		return [...counts].sort(([, a], [, b]) => b - a).map(([text]) => text);
+	}
+
 	const found = new Map<string, { readonly text: string; count: number }>();
 	for (const [text, count] of [...countsOf(cells)].sort(([, a], [, b]) => b - a)) {
 		if (isBlank(text)) continue;
@@ -174,6 +201,10 @@ function categoriesOf(cells: readonly string[]): string[] {
 		found.set(categoryKey(text), same);
 	}
 	return [...found.values()].sort((a, b) => b.count - a.count).map(({ text }) => text);
+}
+
+function ordered(categories: readonly string[], declared: readonly string[] | undefined): string[] {
+	return declared?.filter((one) => categories.includes(one)) ?? inOrder(categories);
 }
 
 export function inOrder(texts: readonly string[]): string[] {

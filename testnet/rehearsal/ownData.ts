@@ -39,9 +39,9 @@ export async function ownDataRehearsal(
 		label,
 	} = (job?.data ?? {}) as Partial<Specification["data"]> & { label?: string };
 	const given = own.schema === undefined ? description : (await readSchemaFile(own.schema)).description;
-	if (given !== undefined && (own.label ?? own.person ?? own.key ?? own.ignore[0]) !== undefined)
+	if (given !== undefined && (own.label ?? own.person ?? own.key ?? own.categoriesFile ?? own.ignore[0]) !== undefined)
 		throw unusable(
-			"--label, --person, --key and --ignore shape an inferred schema. Omit them, because a schema is given.",
+			"--label, --person, --key, --categories-file and --ignore shape an inferred schema. Omit them, because a schema is given.",
 		);
 
 	const all = await readSites(own, given && registeredSchemaOf(given), notify);

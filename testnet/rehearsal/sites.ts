@@ -12,7 +12,8 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { organizationName } from "../names.ts";
 import { DEFAULT_NODES, MAX_NODES, MIN_NODES, type OwnDataOptions } from "../options.ts";
-import { anyValueOf, inferredSchema, inOrder, isBlank, lookAt, unusable } from "./inferredSchema.ts";
+import { readCategories } from "./declaredCategories.ts";
+import { anyValueOf, declaredLook, inferredSchema, inOrder, isBlank, lookAt, unusable } from "./inferredSchema.ts";
 import {
 	inOneFormat,
 	MAX_CELLS,
@@ -111,6 +112,7 @@ async function readFiles(
 	const { files, sheet, siteColumn, person, key, ignore } = options;
 	if (given !== undefined) requireNamedColumns(given);
 	const stated = overriding(given ? formatsIn(given) : {}, await statedByFlags(options));
+	const categories = await readCategories(options.categoriesFile);
 	const read: Table[] = [];
 	let cellsLeft = MAX_CELLS;
 	for (const path of files) {
@@ -124,20 +126,18 @@ async function readFiles(
 	for (const [at, table] of read.entries())
 		requireColumns(files[at]!, table, [...roles, ...(given ? usedColumns(given) : [])]);
 	const all = new Set(read.flatMap((table) => [...table.keys()]));
-	const unknown = [...ignore, ...Object.keys(stated.formats ?? {})].find((name) => !all.has(name));
+	const unknown = [...ignore, ...categories.keys(), ...Object.keys(stated.formats ?? {})].find((name) => !all.has(name));
 	if (unknown !== undefined && !mayLackLabel) requireColumns(files[0]!, read[0]!, [unknown]);
 	const common = [...all].filter((name) => read.every((table) => table.has(name)));
 	if (given === undefined && common.length < all.size)
 		notify(`Left out, because some files lack them: ${[...all.difference(new Set(common))].join(", ")}.`);
 
 	const candidates = common.filter((name) => name === label || ![...roles, ...ignore].includes(name));
-	const looks = (given ? [] : candidates).map((name) =>
-		lookAt(
-			name,
-			read.map((table) => table.get(name)!),
-			notify,
-		),
-	);
+	const looks = (given ? [] : candidates).map((name) => {
+		const cells = read.map((table) => table.get(name)!);
+		const declared = categories.get(name);
+		return declared ? declaredLook(name, cells.flat(), declared) : lookAt(name, cells, notify);
+	});
 	for (const { name, isRepeatedId } of looks)
 		if (isRepeatedId && person === undefined)
 			notify(`Column "${name}" seems to identify persons with several rows. If so, pass --person ${name}.`);

@@ -5,7 +5,7 @@ TESTNET_POLL_SECONDS <- 0.1
 #' Starts one node for each site, with its share of the records, by running `althing testnet --keep`. Every node approves
 #' every job. `close()` or the end of R stops the nodes and removes the copies of the records.
 #'
-#' @param data A data frame, or a named list with one for each site.
+#' @param data A data frame, or a named list with one for each site. Factors keep the order of their levels.
 #' @param site_column The column that names each record's site. Without it, one data frame is split at random.
 #' @param label The column that models predict. Studies and queries need none.
 #' @param nodes The number of sites, 5 by default. With `site_column`, the smallest sites are merged.
@@ -27,9 +27,11 @@ althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL
   folder <- tempfile("althing-frames-")
   dir.create(folder, mode = "0700")
   on.exit(unlink(folder, recursive = TRUE))
+  frames <- frames_of(data)
   given <- list(
     `site-column` = site_column, label = label, nodes = nodes, name = name, person = person, ignore = ignore,
-    schema = if (!is.null(schema)) path.expand(schema), data = write_frames(data, folder)
+    schema = if (!is.null(schema)) path.expand(schema), data = write_frames(frames, folder),
+    `categories-file` = if (is.null(schema)) write_categories(frames, folder)
   )
   flags <- unlist(Map(function(flag, values) sprintf("--%s=%s", flag, as.character(values)), names(given), given))
 
@@ -60,15 +62,37 @@ stop_testnet <- function(process) {
   invisible(NULL)
 }
 
-# Writes one file for each data frame. The testnet names a site after its file.
-write_frames <- function(data, folder) {
+frames_of <- function(data) {
   frames <- if (is.data.frame(data)) list(frame = data) else data
   if (!is.list(frames) || is.null(names(frames)) || !all(vapply(frames, is.data.frame, TRUE))) {
     stop(refusal("Pass a data frame, or a named list with one for each site.", "usage.invalid"))
   }
+  frames
+}
+
+# Writes one file for each data frame. The testnet names a site after its file.
+write_frames <- function(frames, folder) {
   paths <- file.path(folder, paste0(gsub("/", "-", names(frames), fixed = TRUE), ".csv"))
   Map(function(frame, path) utils::write.csv(frame, path, row.names = FALSE, na = "", fileEncoding = "UTF-8"), frames, paths)
   paths
+}
+
+# Writes the levels of factors, and of texts that a CSV file would turn into numbers. They are merged as by rbind().
+write_categories <- function(frames, folder) {
+  levels_of <- function(name) {
+    columns <- lapply(frames, `[[`, name)
+    is_factor <- any(vapply(columns, is.factor, TRUE))
+    if (!is_factor && !all(vapply(columns, is.character, TRUE))) return(NULL)
+    texts <- sort(setdiff(unlist(lapply(columns, as.character)), c(NA, "")))
+    if (!is_factor && anyNA(suppressWarnings(as.numeric(texts)))) return(NULL)
+    setdiff(c(unlist(lapply(columns, levels)), texts), NA)
+  }
+  categories <- Filter(length, sapply(unique(unlist(lapply(frames, names))), levels_of, simplify = FALSE))
+  if (length(categories) == 0) return(NULL)
+
+  path <- file.path(folder, "categories.json")
+  jsonlite::write_json(categories, path)
+  path
 }
 
 # Shows the testnet's notices, and returns each site's data directory.

@@ -17,7 +17,7 @@ althing_testnet(
 )
 }
 \arguments{
-\item{data}{A data frame, or a named list with one for each site.}
+\item{data}{A data frame, or a named list with one for each site. Factors keep the order of their levels.}
 
 \item{site_column}{The column that names each record's site. Without it, one data frame is split at random.}
 

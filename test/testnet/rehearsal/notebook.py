@@ -7,6 +7,8 @@ import pandas
 random = numpy.random.default_rng(1)
 frame = pandas.DataFrame({"site": ["a", "b", "c"] * 100, "age": random.uniform(20, 90, 300)})
 frame["weight"] = 60 + 0.2 * frame.age + random.normal(size=300)
+frame["stage"] = pandas.Categorical(random.integers(1, 4, 300), categories=[3, 9, 1, 2])
+frame["band"] = pandas.cut(frame.age.where(frame.age > 25), [25, 50, 100])
 
 try:
     althing.start_testnet(frame, site_column="hospital")
@@ -18,3 +20,7 @@ federation = althing.start_testnet(frame, site_column="site")
 assert list(federation.sites) == ["a", "b", "c"]
 fit = federation.glm("weight ~ age", data="records", family="gaussian")
 numpy.testing.assert_allclose(fit.params["age"], numpy.polyfit(frame.age, frame.weight, 1)[0], rtol=1e-5)
+
+means = frame.groupby("stage", observed=True).weight.mean()
+fit = federation.glm("weight ~ stage", data="records", family="gaussian")
+numpy.testing.assert_allclose(list(fit.params), [means[3], means[1] - means[3], means[2] - means[3]], rtol=1e-5)

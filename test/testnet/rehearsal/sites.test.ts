@@ -80,6 +80,27 @@ describe("the user's records", () => {
 			expect(notices.join("\n")).toContain(part);
 	});
 
+	it("keep the categories that a data frame declares, in their order", async () => {
+		const rows = Array.from({ length: 120 }, (_, row) => `${row % 3},${row % 2 ? "yes" : "no"},${row},${row % 2}`);
+		const data = await file("factors.csv", ["stage,treated,serial,y", ...rows]);
+		const schemaWith = async (categories: unknown) => {
+			const declared = await file("categories.json", [JSON.stringify(categories)]);
+			return (await read("--data", data, "--label", "y", "--categories-file", declared)).sites[0]!.schema;
+		};
+
+		const serial = rows.map((_, row) => String(row));
+		const schema = await schemaWith({ stage: ["2", "9", "0", "1"], treated: ["yes", "no"], serial, y: ["1", "0"] });
+		expect(schema.label).toMatchObject({ classes: ["1", "0"] });
+		expect(columnsOf(schema.features)).toEqual([
+			{ name: "stage", kind: "category", values: ["2", "0", "1"] },
+			{ name: "treated", kind: "category", values: ["yes", "no"] },
+		]);
+
+		await expect(schemaWith({ stage: ["0", "1"] })).rejects.toThrow("does not list");
+		await expect(schemaWith({ grade: ["0"] })).rejects.toThrow('no column "grade"');
+		await expect(schemaWith({ stage: "0" })).rejects.toThrow("must be a readable JSON file");
+	});
+
 	it("merge their smallest sites to fit --nodes", async () => {
 		const { sizes } = await read("--data", messy, "--site-column", "city", "--nodes", "2");
 		expect(sizes).toEqual([

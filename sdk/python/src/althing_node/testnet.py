@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -15,6 +16,8 @@ from typing import IO, Any
 
 from .connection import Node, connect
 from .errors import AlthingError, printable
+
+_NUMBER = re.compile(r"[-+]?\d*\.?\d+")
 
 
 class LocalFederation(Node):
@@ -66,6 +69,7 @@ def start_testnet(
 
     Args:
         data: a pandas data frame, or a dictionary with one for each site. Indexes are left out.
+            Categorical columns keep the order of their categories.
         site_column: the column that names each record's site. Without it, one frame is split at random.
         label: the column that models predict. Studies and queries need none.
         nodes: the number of sites, 5 by default. With `site_column`, the smallest sites are merged.
@@ -93,7 +97,12 @@ def start_testnet(
 
     # Only this user can open the folder. The nodes have their own copies by the time it is removed.
     with tempfile.TemporaryDirectory(prefix="althing-frames-") as folder, tempfile.TemporaryFile("w+") as errors:
-        flags += [f"--data={path}" for path in _write_frames(data, Path(folder))]
+        frames = _frames_of(data)
+        flags += [f"--data={path}" for path in _write_frames(frames, Path(folder))]
+        if schema is None:
+            categories = Path(folder, "categories.json")
+            categories.write_text(json.dumps(_categories_of(list(frames.values()))))
+            flags.append(f"--categories-file={categories}")
         process = _Process([*words, "testnet", "--keep", "--no-job", "--json", "--stop-with-input", *flags], errors)
         try:
             return LocalFederation(process, process.wait_for_nodes(errors))
@@ -102,15 +111,35 @@ def start_testnet(
             raise
 
 
-def _write_frames(data: Any, folder: Path) -> list[Path]:
-    """Writes one file for each frame. The testnet names a site after its file."""
+def _frames_of(data: Any) -> dict[Any, Any]:
     frames = dict(data) if isinstance(data, Mapping) else {"frame": data}
     if not frames or not all(hasattr(frame, "to_csv") for frame in frames.values()):
         raise AlthingError("Pass a pandas data frame, or a dictionary with one for each site.", code="usage.invalid")
+    return frames
+
+
+def _write_frames(frames: Mapping[Any, Any], folder: Path) -> list[Path]:
+    """Writes one file for each frame. The testnet names a site after its file."""
     paths = [folder / f"{str(site).replace('/', '-')}.csv" for site in frames]
     for path, frame in zip(paths, frames.values(), strict=True):
-        frame.to_csv(path, index=False)
+        # pandas would spell some categories, such as intervals and dates, in another way than `str`.
+        spelled = frame.copy(deep=False)
+        for name in frame.select_dtypes("category"):
+            spelled[name] = frame[name].cat.rename_categories(str)
+        spelled.to_csv(path, index=False)
     return paths
+
+
+def _categories_of(frames: Sequence[Any]) -> dict[str, list[str]]:
+    """Returns the categories of categorical columns, and of texts that a CSV file would turn into numbers."""
+    categories = {}
+    for name in dict.fromkeys(name for frame in frames for name in frame):
+        columns = [frame[name] for frame in frames if name in frame]
+        declared = [str(one) for column in columns if column.dtype == "category" for one in column.cat.categories]
+        values = {value for column in columns for value in column.dropna().unique()} - {""}
+        if declared or (values and all(isinstance(value, str) and _NUMBER.fullmatch(value) for value in values)):
+            categories[str(name)] = list(dict.fromkeys([*declared, *sorted(map(str, values))]))
+    return categories
 
 
 class _Process:
