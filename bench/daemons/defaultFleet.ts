@@ -10,7 +10,7 @@ import { recordFiles, sliceDataset } from "../../testnet/dataSlices.ts";
 import { until, within } from "../../testnet/deadline.ts";
 import { EventFeed, endOf, roundReport } from "../../testnet/eventFeed.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../testnet/freePort.ts";
+import { freePort } from "../../node/network/freePort.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 
 const PROMISE = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 } as const;

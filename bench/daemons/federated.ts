@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../testnet/freePort.ts";
+import { freePort } from "../../node/network/freePort.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 import { withDaemonsOf } from "./builtDaemons.ts";
 

@@ -5,7 +5,7 @@ import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../testnet/freePort.ts";
+import { freePort } from "../../node/network/freePort.ts";
 import type { Organization } from "../../testnet/organizations.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 

@@ -9,7 +9,7 @@ import {
 	parseTicket,
 	type Ticket,
 } from "../../protocols/federation/charter/ticket.ts";
-import { freePort } from "../../testnet/freePort.ts";
+import { freePort } from "../../node/network/freePort.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 

@@ -34,7 +34,7 @@ import { createKeystore } from "../../node/keystore/keystore.ts";
 import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../node/rpc/methods/index.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
-import { freePort } from "../../testnet/freePort.ts";
+import { freePort } from "../../node/network/freePort.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /** What a module is preloaded into: it changes sources. */

@@ -9,7 +9,7 @@ import { builtProgram } from "../../../scripts/builtPackage.ts";
 import type { Daemon } from "../../../testnet/daemon.ts";
 import type { RecordFile } from "../../../testnet/dataSlices.ts";
 import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
-import { freePort } from "../../../testnet/freePort.ts";
+import { freePort } from "../../../node/network/freePort.ts";
 import { createReporter } from "../../../testnet/reporter.ts";
 
 /** The hospital of each of ten consecutive rows. pooled.R has the same split. */

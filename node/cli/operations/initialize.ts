@@ -10,9 +10,8 @@ import { createKeystore, KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { hasRunBefore, prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
+import { freePort } from "../../network/freePort.ts";
 import { CONFIG_FILE } from "../common/session.ts";
-
-const FREE_LOOPBACK_PORT = "/ip4/127.0.0.1/tcp/0";
 
 export interface Initialized {
 	readonly dataDirectory: string;
@@ -43,8 +42,9 @@ export async function initialize(options: {
 }): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
 	const network = await networkSection(options);
+	// The port is fixed, because members that all restart know only one another's last addresses.
 	const sections = options.loopback
-		? { network: { ...network, listen: [FREE_LOOPBACK_PORT] }, health: { port: 0 } }
+		? { network: { ...network, listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] }, health: { port: 0 } }
 		: { network };
 	const organization = checkedName(options.organization ?? (await askOrganization()));
 	const passphrase =

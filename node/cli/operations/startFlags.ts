@@ -4,7 +4,7 @@ import { type Command, Option } from "commander";
 export function loopbackOption(): Option {
 	return new Option(
 		"--loopback",
-		"for a trial with several nodes on this machine: a new node listens on 127.0.0.1, on ports that change at each start",
+		"for a trial with several nodes on this machine: a new node listens on 127.0.0.1, on a free port that it keeps",
 	);
 }
 

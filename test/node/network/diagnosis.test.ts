@@ -9,7 +9,7 @@ import type { NetworkOptions } from "../../../node/network/libp2p/index.ts";
 import { VersionMismatch } from "../../../node/network/libp2p/links/hello.ts";
 import type { LinkFailure } from "../../../node/network/port.ts";
 import { OutboundError } from "../../../node/outbound/failure.ts";
-import { freePort } from "../../../testnet/freePort.ts";
+import { freePort } from "../../../node/network/freePort.ts";
 import { listen } from "../integrations/alerts/receivers.ts";
 import { identity, PASSWORD, startProxy, walledConnector } from "../outbound/fixtures.ts";
 import { connected, peerOf, startNode, TestMembership, until } from "./fixtures.ts";

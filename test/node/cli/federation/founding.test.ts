@@ -193,6 +193,8 @@ describe("a member's own policy", () => {
 		const althing = (line: string, other = {}) => runCli(line.split(" "), { env: { ...env, ...other } });
 		const file = join(folder, "own/node.yaml");
 		await althing("init --organization A --loopback");
+		// With port 0, members that all restart would never find one another.
+		expect(readFileSync(file, "utf8")).toMatch(/\/ip4\/127\.0\.0\.1\/tcp\/2\d{4}\n/);
 		const strict = readFileSync(file, "utf8").replace(", study]", "]");
 		writeFileSync(file, strict);
 

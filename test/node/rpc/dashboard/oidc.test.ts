@@ -7,7 +7,7 @@ import { CallEntries } from "../../../../node/rpc/auditEntries.ts";
 import { personOf, roleOf } from "../../../../node/rpc/dashboard/oidc/claims.ts";
 import { parseActor } from "../../../../src/audit/actor.ts";
 import type { NewEntry } from "../../../../src/audit/entry.ts";
-import { freePort } from "../../../../testnet/freePort.ts";
+import { freePort } from "../../../../node/network/freePort.ts";
 import { runCli } from "../../cli/cli.ts";
 import { type Harness, post, send, startHarness } from "../harness.ts";
 import { CLIENT_SECRET, newKey, type OpenIdProvider, resigned, startProvider } from "./openIdProvider.ts";
