@@ -454,6 +454,6 @@ export class AttachedJobs {
 }
 
 function keepsFailing(name: string): AlthingError {
-	const message = `trainer ${name} has failed ${MAX_FAILURES} times in a row; check its output and the node's log, then run \`althing job resume\``;
+	const message = `trainer ${name} has failed ${MAX_FAILURES} times in a row; see why with \`althing trainer log ${name}\` or in its own output, then run \`althing job resume\``;
 	return new AlthingError("trainer.keeps_failing", message, { trainer: name });
 }

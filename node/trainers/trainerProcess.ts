@@ -1,6 +1,6 @@
 /** A trainer process that the node starts automatically when a job needs it. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { open } from "node:fs/promises";
+import { open, rename } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
 
 export interface TrainerCommand {
@@ -44,6 +44,8 @@ export class TrainerProcess {
 		const { command, directory } = this.#command;
 		const [program = "", ...given] = command;
 		const { PATH = "", HOME = "" } = process.env;
+		// The previous output says why that process failed. A first start has none.
+		await rename(this.#logPath, `${this.#logPath}.1`).catch(() => {});
 		const log = await open(this.#logPath, "w", 0o600);
 		try {
 			const child = spawn(program, given, {

@@ -32,6 +32,8 @@ export class Contribution {
 	#absent = false;
 	/** The iteration whose session has requested the vector. */
 	#wantedBy: number | undefined;
+	/** The members of that session, if it is a fast one. */
+	#fastSet: FastSet | undefined;
 	/** Iterations that were charged for, or are about to be. */
 	readonly #charges = new Map<number, "asked" | "made">();
 
@@ -81,6 +83,7 @@ export class Contribution {
 	/** Handles a request for the vector from an iteration's session. */
 	want(out: Collector, iteration: number, fastSet?: FastSet): void {
 		this.#wantedBy = iteration;
+		this.#fastSet = fastSet;
 		this.compute(out, fastSet);
 	}
 
@@ -130,6 +133,12 @@ export class Contribution {
 		this.#withdrawn = false;
 		this.#absent = false;
 		this.#computing = this.#isComputed;
+	}
+
+	/** Repeats the task that failed, for the session that is still waiting. */
+	repeat(out: Collector): void {
+		this.rejoin();
+		this.compute(out, this.#fastSet);
 	}
 
 	/**

@@ -271,6 +271,7 @@ export class RoundLifecycle {
 
 	/** Handles a current round that has stalled, after its decision or before it. */
 	checkDeadlines(out: Collector, nowMs: number): void {
+		this.input.retryIfAwaited(out, nowMs);
 		this.#voidIfLost(out, nowMs);
 		this.#askConsentIfStalled(out, nowMs);
 	}

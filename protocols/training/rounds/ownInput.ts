@@ -9,8 +9,13 @@ import { Preparation } from "./preparation.ts";
 /** Processes the effects of one step of a round's sum. */
 type Relay = (out: Collector, round: number, effects: RoundEffects, nowMs: number) => void;
 
+type Options = Pick<
+	TrainingJobOptions,
+	"self" | "fixedSet" | "buffer" | "isTransient" | "phaseTimeoutMs" | "contributionTimeoutMs"
+>;
+
 export class OwnInput {
-	readonly #options: Pick<TrainingJobOptions, "self" | "fixedSet" | "isTransient">;
+	readonly #options: Options;
 	readonly #chain: Pick<CheckpointChain, "head" | "hasInputs">;
 	readonly #rounds: Pick<OpenRounds, "get">;
 	readonly #relay: Relay;
@@ -19,9 +24,11 @@ export class OwnInput {
 	readonly #preparation: Preparation | undefined;
 	/** Whether training has failed in this round for a reason that may have passed. */
 	#mayRetry = false;
+	/** How often training has failed in this round, and when it last did. */
+	#failures = { count: 0, atMs: 0 };
 
 	constructor(
-		options: Pick<TrainingJobOptions, "self" | "fixedSet" | "buffer" | "isTransient">,
+		options: Options,
 		chain: Pick<CheckpointChain, "head" | "hasInputs">,
 		rounds: Pick<OpenRounds, "get">,
 		relay: Relay,
@@ -41,6 +48,7 @@ export class OwnInput {
 		const { head } = this.#chain;
 		const { peer } = this.#options.self;
 		this.#mayRetry = false;
+		this.#failures = { count: 0, atMs: 0 };
 		if (this.#preparation !== undefined) {
 			this.#contribution.begin(head, undefined);
 			this.#preparation.begin(out, head, rules.buffer?.oldestVersion(peer) ?? 0);
@@ -85,9 +93,27 @@ export class OwnInput {
 		else this.#preparation.ensure(out);
 	}
 
+	/**
+	 * Trains again if a session still waits for the input a while after training failed. With a long contribution
+	 * timeout, the iteration might not be skipped for an hour. The pause doubles with each failure.
+	 */
+	retryIfAwaited(out: Collector, nowMs: number): void {
+		const { phaseTimeoutMs, contributionTimeoutMs = phaseTimeoutMs } = this.#options;
+		if (!this.#mayRetry || !this.#chain.hasInputs || contributionTimeoutMs <= phaseTimeoutMs) return;
+		const { count, atMs } = this.#failures;
+		if (nowMs - atMs < phaseTimeoutMs * 2 ** (count - 1)) return;
+		const iteration = this.#contribution.missedBy;
+		const sum = this.#rounds.get(this.#chain.head.round)?.sum;
+		if (iteration === undefined || !sum?.isOpen(iteration) || sum.certificate !== undefined) return;
+
+		this.#mayRetry = false;
+		this.#contribution.repeat(out);
+	}
+
 	/** A training or charge task of the current round has finished. @param iteration the one that a charge was for */
 	completed(out: Collector, result: TrainingTaskResult | Error, iteration: number, nowMs: number): void {
 		if (result instanceof Error) {
+			this.#failures = { count: this.#failures.count + 1, atMs: nowMs };
 			this.#preparation?.spend();
 			this.#withdraw(out, result);
 			this.#reportAbsence(out, nowMs);

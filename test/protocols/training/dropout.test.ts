@@ -133,3 +133,32 @@ describe.each([
 		expect(tries).toBe(1);
 	});
 });
+
+describe("a participant whose training fails twice in a round that may take an hour", () => {
+	function run(code: string, minimumSurvivors: number) {
+		let tries = 0;
+		const job = new JobSimulation({
+			members: 4,
+			rounds: 1,
+			minimumSurvivors,
+			configure: (options) => ({ ...options, isTransient, contributionTimeoutMs: 3_600_000 }),
+			execute: (index, { kind }) => {
+				if (index === 1 && kind === "contribute" && ++tries <= 2) throw new AlthingError(code, "failed");
+				return undefined;
+			},
+		});
+		job.run(60_000);
+		return { job, tries };
+	}
+
+	test("trains again within a minute if it is needed", () => {
+		const { job, tries } = run("trainer.no_answer", 4);
+		expect(job.check()[0]?.survivors).toHaveLength(4);
+		expect(tries).toBe(3);
+	});
+
+	test("does not if the others finish, or if its clipping test failed", () => {
+		expect(run("trainer.no_answer", 3).tries).toBe(1);
+		expect(run("trainer.not_clipped", 4).tries).toBe(1);
+	});
+});

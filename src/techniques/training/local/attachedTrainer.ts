@@ -76,6 +76,7 @@ const AUTOMATIC_FROM = 0.01;
 export class AttachedTrainer implements Trainer, OwnLoop {
 	readonly parameterCount: number;
 	readonly backend = "own trainer";
+	readonly #name: string;
 	readonly #model: Model;
 	readonly #protectsRecords: boolean;
 	readonly #hidesFailures: boolean;
@@ -98,10 +99,11 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	#latest: Float32Array | undefined;
 
 	constructor(
-		{ training, privacy, personalization, aggregation }: ResolvedJobSpec,
+		{ training, privacy, personalization, aggregation, model: choice }: ResolvedJobSpec,
 		{ model }: Pick<TrainingPlan, "model">,
 		trainingRecords: Batch,
 	) {
+		this.#name = choice.kind === "trainer" ? choice.name : "NAME";
 		this.#model = model;
 		this.#named = namedMetricsOf(training);
 		this.parameterCount = parameterCount(model);
@@ -316,7 +318,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 				throw error;
 			if (error.code === "trainer.away" && !this.#hasAsked) throw error;
 			this.#questioning?.onFailure(error);
-			if (!this.#hidesFailures) throw noAnswer();
+			if (!this.#hidesFailures) throw noAnswer(this.#name);
 			return zeros();
 		}
 	}
@@ -349,10 +351,10 @@ export function hidesFailures(privacy: ResolvedJobSpec["privacy"]): boolean {
 }
 
 /** Returns an error with the same text for every cause, because it appears in the job's state. */
-function noAnswer(): AlthingError {
+function noAnswer(name: string): AlthingError {
 	return new AlthingError(
 		NO_ANSWER,
-		"the trainer gave no usable answer, so this organization sits the round out. See the node's log and the trainer's output for the cause",
+		`the trainer gave no usable answer, and is asked again if the round needs this organization. The operator sees why with \`althing trainer log ${name}\`, or in the output of a process that was started by hand`,
 	);
 }
 
