@@ -20,6 +20,7 @@ import type { Attached } from "./attachment.ts";
 import type { Attachments, RoundOfJob } from "./attachments.ts";
 import type { Bundles } from "./bundles.ts";
 import { withStrategy } from "./flowerApp.ts";
+import { FlowerRecords } from "./flowerRecords.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
@@ -102,6 +103,8 @@ export class AttachedJobs {
 	readonly #failures = new Map<string, number>();
 	/** Jobs whose failing records have already been logged. */
 	readonly #withFailedRecords = new Set<string>();
+	/** By job, for Flower apps. */
+	readonly #flowerRecords = new Map<string, FlowerRecords>();
 
 	/** By trainer: the model of the bundle that was last submitted here, whose process has ended since. */
 	readonly #submitted = new Map<string, Submitted>();
@@ -308,12 +311,12 @@ export class AttachedJobs {
 	 * @param transfer the task's buffers, which are moved
 	 * @throws AlthingError `trainer.away`, `trainer.changed`, `trainer.other_layout`, `trainer.other_base`,
 	 *   `trainer.other_unit`, `trainer.no_layers` or `data.changed` before the process is given records; `trainer.late`,
-	 *   `trainer.not_clipped`, `trainer.no_answer`
+	 *   `trainer.not_clipped`, `trainer.no_answer`, `policy.few_records`
 	 */
 	async perform(
 		name: string,
 		dataset: HeldDataset,
-		siteJob: LocalJob,
+		siteJob: LocalJob & { readonly minimumRecords?: number | undefined },
 		task: { readonly name: string; readonly task: { readonly round: number } | { readonly rounds: number } },
 		transfer: readonly ArrayBuffer[] = [],
 	): Promise<unknown> {
@@ -341,6 +344,7 @@ export class AttachedJobs {
 		const slots = correlation && (await records.slots(split, correlation.minimumSeparation));
 		const checked = this.#checked.get(attached) ?? new Set();
 		this.#checked.set(attached, checked);
+		const counted = attached.flower && this.#flowerRecordsOf(name, jobId, siteJob.minimumRecords);
 		let hasFailed = false;
 		const patient = attachments.patient(name, { jobId, round, participants }, attached, ask);
 		const questioning: Answering = {
@@ -348,7 +352,7 @@ export class AttachedJobs {
 				const requested = message.arrays.records?.length ?? 0;
 				const answer = await patient(message);
 				this.#logFailedRecords(name, jobId, requested, answer);
-				return answer;
+				return counted?.admit(message.facts.kind, answer) ?? answer;
 			},
 			isChecked: checked.has(jobId),
 			onChecked: () => void checked.add(jobId),
@@ -404,6 +408,7 @@ export class AttachedJobs {
 		const thread = this.#threads.get(jobId);
 		this.#threads.delete(jobId);
 		this.#failures.delete(jobId);
+		this.#flowerRecords.delete(jobId);
 		this.#withFailedRecords.delete(jobId);
 		await Promise.all([thread?.stop(), this.bundles.forget(jobId)]);
 	}
@@ -420,6 +425,17 @@ export class AttachedJobs {
 		this.#spare = undefined;
 		this.#threads.set(jobId, thread);
 		return thread;
+	}
+
+	#flowerRecordsOf(name: string, jobId: string, minimumRecords = 0): FlowerRecords {
+		const warn = () =>
+			this.#options.log.warn(
+				{ trainer: name, jobId },
+				"an evaluation is left out, because the app has not yet reported the charter's minimum number of records",
+			);
+		const records = this.#flowerRecords.get(jobId) ?? new FlowerRecords(minimumRecords, warn);
+		this.#flowerRecords.set(jobId, records);
+		return records;
 	}
 
 	/**

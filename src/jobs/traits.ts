@@ -67,6 +67,8 @@ export interface JobTraits {
 	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
 	/** Whether the organization with this peer id contributes records. If absent, all of them do. */
 	bringsRecords?(peer: string): boolean;
+	/** Whether the node learns the number of records only in training, and applies the charter's minimum then. */
+	readonly countsRecordsLate?: boolean;
 	/** Whether the job cannot run without its submitter, which holds the labels. */
 	readonly needsSubmitter?: boolean;
 	/** Returns the columns that the job reads at any organization, apart from keys, or undefined if it reads all. */

@@ -101,6 +101,7 @@ function refusalByData({
 	const unfit = unfitFor(spec, { ...dataset, submitted: submitter === self, peer: self });
 	if (unfit !== undefined) return refuse(unfit.code, unfit.reason);
 	const rows = dataset.trainingRows;
+	if (rows === 0 && traitsOf(spec).countsRecordsLate) return undefined;
 	const minimumRecords = Math.max(
 		...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords),
 	);

@@ -29,6 +29,8 @@ export function jobErrorOf(error: unknown): AlthingError {
 export function endsJobHere(code: string, isNeeded: boolean): boolean {
 	if ([INTERNAL_ERROR, "workers.memory", "training.diverged", "trainer.keeps_failing"].includes(code))
 		return true;
+	// The charter admits no participant with so few records.
+	if (code === "policy.few_records") return true;
 	// The next attempt may succeed.
 	if (code === "workers.crashed" || code === "workers.queue_full") return false;
 	return isNeeded && !awaitsRemedy(code);

@@ -141,7 +141,7 @@ export class LocalWork {
 			if (held !== undefined) {
 				const { attachedJobs } = this.#options.datasets;
 				const asked = { name, task: task as { readonly round: number } };
-				const site = this.#siteJob(job);
+				const site = { ...this.#siteJob(job), minimumRecords: job.minimumRecords };
 				return (await attachedJobs.perform(held.trainer, held.dataset, site, asked, transfer)) as never;
 			}
 			const records = WITH_RECORDS.has(name)

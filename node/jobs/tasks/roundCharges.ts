@@ -52,6 +52,8 @@ export interface ChargedJob {
 	readonly submitter: PeerId;
 	readonly participation: Participation;
 	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
+	/** The charter's minimum, for records that are counted only in training. */
+	readonly minimumRecords?: number;
 }
 
 interface RoundChargesOptions {

@@ -168,6 +168,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		cohortSize: spec.aggregation.cohortSize,
 		model: networkModel(spec, () => parameterCount(modelOf(spec))),
 		start: startingModelOf(spec),
+		countsRecordsLate: flowerOf(spec) !== undefined,
 		...(spec.model.kind === "trainer" &&
 			spec.model.bundle && { code: { name: spec.model.name, code: spec.model.code } }),
 		requireSafe: () => {

@@ -14,6 +14,7 @@ import { AttachedJobs, refusalOfTrainer } from "../../../node/trainers/attachedJ
 import { Attachments } from "../../../node/trainers/attachments.ts";
 import { Bundles } from "../../../node/trainers/bundles.ts";
 import { hashCode, removeCompiled } from "../../../node/trainers/codeFolder.ts";
+import { FlowerRecords } from "../../../node/trainers/flowerRecords.ts";
 import { HeldRecords } from "../../../node/trainers/heldRecords.ts";
 import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
 import { TrainerProcess } from "../../../node/trainers/trainerProcess.ts";
@@ -30,7 +31,7 @@ import { vectorOf } from "../../src/privacy/kernel/unpaid.ts";
 const HASH = "ab".repeat(32);
 const PROMISE = { epsilon: 8, delta: 1e-6, samplingRate: 0.5, clippingNorm: 2 };
 
-function jobOf(changes: { privacy?: object; training?: object; robustness?: object; schema?: object } = {}) {
+function jobOf(changes: Partial<Record<"privacy" | "training" | "robustness" | "schema" | "model", object>> = {}) {
 	const spec = resolveJobSpec(
 		checkJobSpec({
 			name: "held",
@@ -44,7 +45,7 @@ function jobOf(changes: { privacy?: object; training?: object; robustness?: obje
 					...changes.schema,
 				},
 			},
-			model: { kind: "trainer", name: "ward", code: HASH, base: HASH, start: HASH, layout: [["w", [3]]] },
+			model: { kind: "trainer", name: "ward", code: HASH, base: HASH, start: HASH, layout: [["w", [3]]], ...changes.model },
 			training: { rounds: 4, expectedBatch: 40, ...changes.training },
 			privacy: changes.privacy ?? { mechanism: "distributed_gaussian", ...PROMISE },
 			robustness: changes.robustness,
@@ -323,6 +324,40 @@ describe("an organization's trainers", () => {
 		const flower = { configs: { runConfig: {}, trainConfig: {} }, job: { training: {}, aggregation: {} } };
 		await attachments.attach("ward", { facts: { ...facts, flower }, arrays: arrays() });
 		await expect(contribute(jobOf())).rejects.toThrow("no record-level privacy");
+	});
+
+	it("hold a Flower app to the charter's minimum by the examples that it reports", async () => {
+		const flower = { configs: { runConfig: {}, trainConfig: {} }, job: { training: {}, aggregation: {} } };
+		const session = await attachments.attach("ward", { facts: { ...facts, flower }, arrays: arrays() });
+		const job = jobOf({
+			model: { flower: flower.configs },
+			privacy: { mechanism: "none" },
+			training: { algorithm: "fedavg", expectedBatch: undefined },
+			robustness: { mode: "none" },
+		});
+		const outcomeOf = async (reply: object) => {
+			const held = { ...dataset(), content: HeldRecords.unknown("ward").content };
+			const task = { name: "contribute", task: { round: 0, state: job.state } };
+			const outcome = jobs.perform("ward", held, { ...siteJobOf(job), minimumRecords: 10 }, task).then(
+				() => "sent",
+				({ code }: AlthingError) => code,
+			);
+			await answerUntil(outcome, session, async () => [reply, [0, 0, 0]]);
+			return outcome;
+		};
+
+		expect(await outcomeOf({ weight: 10 })).toBe("sent");
+		expect(await outcomeOf({ weight: 9 })).toBe("policy.few_records");
+		expect(await outcomeOf({ weight: 1, examples: 10 })).toBe("sent");
+		expect(await outcomeOf({ weight: 50, examples: 9 })).toBe("policy.few_records");
+	});
+
+	it("leave out a Flower app's small evaluation until it has trained on enough examples", () => {
+		const records = new FlowerRecords(10, () => {});
+		const small = { facts: { weight: 3, "metric:loss": 1 }, arrays: {} };
+		expect(records.admit("evaluate", small).facts).toEqual({ weight: 0 });
+		records.admit("train", { facts: { weight: 10 }, arrays: {} });
+		expect(records.admit("evaluate", small)).toBe(small);
 	});
 
 	it("are given no records of a job that is for another model, or for other records", async () => {

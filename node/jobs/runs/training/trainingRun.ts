@@ -365,7 +365,8 @@ class TrainingRun implements Run {
 	#jobOf(generation: number): ChargedJob & Pick<StartedJob, "participation" | "isOfOldRelease"> {
 		const { jobId, spec, submitter, isOfOldRelease } = this.#started;
 		const { plan, participation } = this.#plannedFor(generation);
-		return { jobId, spec, submitter, plan, participation, isOfOldRelease };
+		const { minimumRecords } = this.#node.charter.rules.dataRequirements;
+		return { jobId, spec, submitter, plan, participation, isOfOldRelease, minimumRecords };
 	}
 
 	async #onOutput(output: TrainingOutput): Promise<void> {

@@ -92,6 +92,9 @@ class FlowerClient(Answers):
                 f"A reply without a non-negative {self._weight_key}", "The weighted mean needs it in the MetricRecord."
             )
         said = {"weight": weight, **self._reported(metrics, facts["metrics"])}
+        # The node applies the charter's minimum to the examples, whatever the strategy weights by.
+        if isinstance(examples := metrics.get("num-examples"), (int, float)) and math.isfinite(examples):
+            said["examples"] = examples
         if kind == "evaluate":
             return said, {}
         return said, {"values": self._arrays.flatten(_only(reply.content.array_records, "ArrayRecord")) - parameters}
