@@ -30,6 +30,8 @@ import { otherKindError, otherUnitError, requireSame } from "./requirements.ts";
 const MAX_FAILURES = 3;
 /** How long a failed process gets to print its error. */
 const LAST_WORDS_MS = 10_000;
+/** How long a dataset's registration waits for a process that was just started by hand. */
+const ARRIVAL_MS = 30_000;
 
 /** The counts and fingerprints of a trainer's records. */
 export interface HeldSurvey {
@@ -138,7 +140,7 @@ export class AttachedJobs {
 	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
 		// A bundle's model may depend on its records.
 		this.#submitted.delete(name);
-		const { records } = await this.withProcess(name, (attached) => attached);
+		const { records } = await this.withProcess(name, (attached) => attached, ARRIVAL_MS);
 		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
 		const { train, heldOut } = await records.dealt(split);
@@ -174,15 +176,17 @@ export class AttachedJobs {
 	/**
 	 * Calls `read` with a trainer's process outside any job. For code that came with jobs, that is a process of the last
 	 * approved version, which ends afterward.
+	 * @param waitMs see {@link Attachments.require}
 	 * @throws AlthingError `trainer.not_found`, `trainer.away`, `trainer.cannot_start`
 	 */
 	async withProcess<T>(
 		name: string,
 		read: (attached: Attached, attachments: Attachments) => T | Promise<T>,
+		waitMs?: number,
 	): Promise<T> {
 		const version = this.bundles.latest(name);
 		if (version !== undefined) return this.bundles.inspect(version, read);
-		return read(await this.#attachments.require(name), this.#attachments);
+		return read(await this.#attachments.require(name, waitMs), this.#attachments);
 	}
 
 	/**

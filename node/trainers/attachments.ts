@@ -97,9 +97,10 @@ export class Attachments implements TrainerRequests {
 
 	/**
 	 * Returns the attached process, starting it first if the node manages it.
+	 * @param waitMs how long a process that the node does not manage may take to attach
 	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`
 	 */
-	async require(name: string): Promise<Attached> {
+	async require(name: string, waitMs = 0): Promise<Attached> {
 		const { start } = this.#approvals.require(name);
 		const attachment = this.of(name);
 		if (start !== undefined && attachment.attached === undefined) {
@@ -108,13 +109,14 @@ export class Attachments implements TrainerRequests {
 			this.#processes.set(name, process);
 			await process.start();
 		}
-		const attached = start === undefined ? attachment.attached : await attachment.within(START_MS);
+		const limitMs = start === undefined ? waitMs : START_MS;
+		const attached = limitMs === 0 ? attachment.attached : await attachment.within(limitMs);
 		if (attached !== undefined) return attached;
 		throw new AlthingError(
 			"trainer.away",
 			start === undefined
 				? `no process is attached for trainer ${name}: start it first`
-				: `the process of trainer ${name} did not attach within ${START_MS / 1000} s; see trainers/${name}.log in the data directory`,
+				: `the process of trainer ${name} did not attach within ${START_MS / 1000} s; see why with \`althing trainer log ${name}\``,
 			{ name },
 		);
 	}

@@ -391,6 +391,13 @@ describe("an organization's trainers", () => {
 			return readHeld(unread, "ward", { jobs, registered: () => [], sketchKey: new Uint8Array(32) });
 		};
 
+		it("are awaited when their records are registered before they attach", async () => {
+			const registered = register(personJob());
+			await attachments.attach("ward", { facts: ofPersons, arrays: arrays() });
+			const { trainingRows, heldOutRows } = (await registered).dataset;
+			expect(trainingRows + heldOutRows).toBe(100);
+		});
+
 		it("are registered only under a schema of their own unit", async () => {
 			await attachments.attach("ward", { facts, arrays: arrays() });
 			await expect(register(personJob())).rejects.toThrow(/does not group its rows by person/);
