@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
+import { freePort } from "../../node/network/freePort.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { recordFiles, sliceDataset } from "../../testnet/dataSlices.ts";
 import { until, within } from "../../testnet/deadline.ts";
 import { EventFeed, endOf, roundReport } from "../../testnet/eventFeed.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../node/network/freePort.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 
 const PROMISE = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 } as const;

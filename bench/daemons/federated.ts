@@ -1,9 +1,9 @@
 /** Daemons without datasets, as an operator would first start them. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
+import { freePort } from "../../node/network/freePort.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../node/network/freePort.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 import { withDaemonsOf } from "./builtDaemons.ts";
 

@@ -1,11 +1,11 @@
 /** Sets up local daemons that train small models on the digits dataset, for benchmarks with many jobs. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
+import { freePort } from "../../node/network/freePort.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { foundFederation, linkedUp } from "../../testnet/founding.ts";
-import { freePort } from "../../node/network/freePort.ts";
 import type { Organization } from "../../testnet/organizations.ts";
 import { createReporter } from "../../testnet/reporter.ts";
 

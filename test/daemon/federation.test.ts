@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
+import { freePort } from "../../node/network/freePort.ts";
 import {
 	formatTicket,
 	issueTicket,
 	parseTicket,
 	type Ticket,
 } from "../../protocols/federation/charter/ticket.ts";
-import { freePort } from "../../node/network/freePort.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 

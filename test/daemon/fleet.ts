@@ -31,10 +31,10 @@ import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { INITIAL_TECHNIQUES } from "../../node/config/techniques.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { createKeystore } from "../../node/keystore/keystore.ts";
+import { freePort } from "../../node/network/freePort.ts";
 import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../node/rpc/methods/index.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
-import { freePort } from "../../node/network/freePort.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /** What a module is preloaded into: it changes sources. */

@@ -11,8 +11,8 @@ import { parseDocument } from "yaml";
 import { createOutput } from "../../node/cli/common/output.ts";
 import { createSession, type GlobalOptions } from "../../node/cli/common/session.ts";
 import { buildProgram } from "../../node/cli/main.ts";
-import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
 import { freePort } from "../../node/network/freePort.ts";
+import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
 
 const DAEMONS = fileURLToPath(new URL("./daemons.ts", import.meta.url));
 const FENCE = new URL("./onlyPorts.mjs", import.meta.url);

@@ -16,7 +16,9 @@ export async function readCategories(path: string | undefined): Promise<Map<stri
 	if (path === undefined) return new Map();
 	try {
 		const declared = Object.entries(fileSchema.parse(JSON.parse(await readFile(path, "utf8"))));
-		return new Map(declared.map(([name, values]) => [normalText(name), [...new Set(values)].filter(Boolean)]));
+		return new Map(
+			declared.map(([name, values]) => [normalText(name), [...new Set(values)].filter(Boolean)]),
+		);
 	} catch {
 		throw unusable(`--categories-file ${path} must be a readable JSON file such as { "stage": ["2", "1"] }.`);
 	}

@@ -39,7 +39,10 @@ export async function ownDataRehearsal(
 		label,
 	} = (job?.data ?? {}) as Partial<Specification["data"]> & { label?: string };
 	const given = own.schema === undefined ? description : (await readSchemaFile(own.schema)).description;
-	if (given !== undefined && (own.label ?? own.person ?? own.key ?? own.categoriesFile ?? own.ignore[0]) !== undefined)
+	if (
+		given !== undefined &&
+		(own.label ?? own.person ?? own.key ?? own.categoriesFile ?? own.ignore[0]) !== undefined
+	)
 		throw unusable(
 			"--label, --person, --key, --categories-file and --ignore shape an inferred schema. Omit them, because a schema is given.",
 		);

@@ -13,7 +13,15 @@ import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { organizationName } from "../names.ts";
 import { DEFAULT_NODES, MAX_NODES, MIN_NODES, type OwnDataOptions } from "../options.ts";
 import { readCategories } from "./declaredCategories.ts";
-import { anyValueOf, declaredLook, inferredSchema, inOrder, isBlank, lookAt, unusable } from "./inferredSchema.ts";
+import {
+	anyValueOf,
+	declaredLook,
+	inferredSchema,
+	inOrder,
+	isBlank,
+	lookAt,
+	unusable,
+} from "./inferredSchema.ts";
 import {
 	inOneFormat,
 	MAX_CELLS,
@@ -126,7 +134,9 @@ async function readFiles(
 	for (const [at, table] of read.entries())
 		requireColumns(files[at]!, table, [...roles, ...(given ? usedColumns(given) : [])]);
 	const all = new Set(read.flatMap((table) => [...table.keys()]));
-	const unknown = [...ignore, ...categories.keys(), ...Object.keys(stated.formats ?? {})].find((name) => !all.has(name));
+	const unknown = [...ignore, ...categories.keys(), ...Object.keys(stated.formats ?? {})].find(
+		(name) => !all.has(name),
+	);
 	if (unknown !== undefined && !mayLackLabel) requireColumns(files[0]!, read[0]!, [unknown]);
 	const common = [...all].filter((name) => read.every((table) => table.has(name)));
 	if (given === undefined && common.length < all.size)

@@ -3,8 +3,8 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Candidacy } from "../../../node/federation/candidacy.ts";
 import type { Federation } from "../../../node/federation/federation.ts";
 import { candidacyChecks } from "../../../node/monitoring/linkChecks.ts";
-import type { LinkFailure, PeerState } from "../../../node/network/port.ts";
 import { freePort } from "../../../node/network/freePort.ts";
+import type { LinkFailure, PeerState } from "../../../node/network/port.ts";
 import { peerOf, until } from "../network/fixtures.ts";
 import { openFederation } from "./fixtures.ts";
 

@@ -31,7 +31,9 @@ import { vectorOf } from "../../src/privacy/kernel/unpaid.ts";
 const HASH = "ab".repeat(32);
 const PROMISE = { epsilon: 8, delta: 1e-6, samplingRate: 0.5, clippingNorm: 2 };
 
-function jobOf(changes: Partial<Record<"privacy" | "training" | "robustness" | "schema" | "model", object>> = {}) {
+function jobOf(
+	changes: Partial<Record<"privacy" | "training" | "robustness" | "schema" | "model", object>> = {},
+) {
 	const spec = resolveJobSpec(
 		checkJobSpec({
 			name: "held",
@@ -45,7 +47,15 @@ function jobOf(changes: Partial<Record<"privacy" | "training" | "robustness" | "
 					...changes.schema,
 				},
 			},
-			model: { kind: "trainer", name: "ward", code: HASH, base: HASH, start: HASH, layout: [["w", [3]]], ...changes.model },
+			model: {
+				kind: "trainer",
+				name: "ward",
+				code: HASH,
+				base: HASH,
+				start: HASH,
+				layout: [["w", [3]]],
+				...changes.model,
+			},
 			training: { rounds: 4, expectedBatch: 40, ...changes.training },
 			privacy: changes.privacy ?? { mechanism: "distributed_gaussian", ...PROMISE },
 			robustness: changes.robustness,

@@ -81,7 +81,10 @@ describe("the user's records", () => {
 	});
 
 	it("keep the categories that a data frame declares, in their order", async () => {
-		const rows = Array.from({ length: 120 }, (_, row) => `${row % 3},${row % 2 ? "yes" : "no"},${row},${row % 2}`);
+		const rows = Array.from(
+			{ length: 120 },
+			(_, row) => `${row % 3},${row % 2 ? "yes" : "no"},${row},${row % 2}`,
+		);
 		const data = await file("factors.csv", ["stage,treated,serial,y", ...rows]);
 		const schemaWith = async (categories: unknown) => {
 			const declared = await file("categories.json", [JSON.stringify(categories)]);
@@ -89,7 +92,12 @@ describe("the user's records", () => {
 		};
 
 		const serial = rows.map((_, row) => String(row));
-		const schema = await schemaWith({ stage: ["2", "9", "0", "1"], treated: ["yes", "no"], serial, y: ["1", "0"] });
+		const schema = await schemaWith({
+			stage: ["2", "9", "0", "1"],
+			treated: ["yes", "no"],
+			serial,
+			y: ["1", "0"],
+		});
 		expect(schema.label).toMatchObject({ classes: ["1", "0"] });
 		expect(columnsOf(schema.features)).toEqual([
 			{ name: "stage", kind: "category", values: ["2", "0", "1"] },
