@@ -203,9 +203,7 @@ describe("an answer", () => {
 		const { trainer, failures } = asking(answer);
 		await expect(trainer.clippedGradientSum(START, SIX, FLAT)).rejects.toMatchObject({
 			code: "trainer.no_answer",
-			message: expect.stringMatching(
-				/^the trainer gave no usable answer, so this organization sits the round out/,
-			),
+			message: expect.stringMatching(/^the trainer gave no usable answer, .* `althing trainer log \S+`/),
 		});
 		expect(failures).toHaveLength(1);
 	});
