@@ -25,7 +25,7 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 	const { description } = spec.data;
 	const shown = informative(shownMetrics(facts));
 	const isSingleOrganization = facts.participants === 1;
-	return {
+	const card: ModelCardFacts = {
 		job: { name: job.name, id: job.jobId },
 		federation: { name: job.federation, members: facts.participants },
 		...(!isTreeJob(spec) && { modelKind: spec.model.kind }),
@@ -50,6 +50,22 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 		limits: [...mechanismLimits(spec, isSingleOrganization), ...startLimits(spec), ...trainerLimits(spec)],
 		files: {},
 	};
+	return spec.model.kind === "trainer" ? ofTrainer(card, description) : card;
+}
+
+/** Of a trainer's model, the node knows only the tensors and the label that the schema states. */
+function ofTrainer(card: ModelCardFacts, { label }: DatasetSchema): ModelCardFacts {
+	const features = ["read and preprocessed by the trainers' code, so the node does not know them"];
+	const stated = (task: NonNullable<ModelCardFacts["task"]>, text: string) => ({
+		...card,
+		task,
+		backend: "the trainers' code",
+		data: { ...card.data, features, label: text },
+	});
+	if (label.kind === "none") return stated("unknown", "none in the schema");
+	if (label.kind === "number") return stated("regression", `${label.column}, a number`);
+	const task = label.classes.length === 2 ? "binary" : "multiclass";
+	return stated(task, `${label.column}, one of ${listed(label.classes)}`);
 }
 
 const NEIGHBORS = {
@@ -120,6 +136,10 @@ function unitLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
 
 function startLimits({ model }: ModelSpec): string[] {
 	if (!("start" in model) || model.start === undefined) return [];
+	if (model.kind === "trainer")
+		return [
+			`The node cannot tell whether the first parameters (${model.start}) were trained before. If they were, the privacy loss of that training is not counted here.`,
+		];
 	return [
 		`Training continued from another model (parameters ${model.start}). The privacy loss of that model's training data is not counted here.`,
 	];

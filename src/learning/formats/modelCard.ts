@@ -39,6 +39,8 @@ export interface ModelCardFacts {
 	readonly federation: { readonly name: string; readonly members: number };
 	/** The `model.kind` of the job that trained a network. A tree model's description has its own. */
 	readonly modelKind?: string;
+	/** Present for a trainer's model, whose description states only tensors. It follows from the schema's label. */
+	readonly task?: Task | "unknown";
 	readonly rounds: { readonly completed: number; readonly planned: number };
 	readonly data: {
 		readonly description: string;
@@ -117,7 +119,8 @@ export function modelCardJson({ explanation: _, ...card }: ModelCard<object>): s
 	return `${JSON.stringify({ ...card, quality }, null, "\t")}\n`;
 }
 
-const TASKS: Readonly<Record<Task, string>> = {
+const TASKS: Readonly<Record<Task | "unknown", string>> = {
+	unknown: "not known to the node",
 	regression: "regression",
 	binary: "binary classification",
 	multiclass: "multiclass classification",
@@ -132,6 +135,10 @@ const KINDS: Readonly<Record<string, string>> = {
 
 /** A network's card, as {@link cardMarkdown} writes it. */
 export function modelCardMarkdown(card: ModelCard): string {
+	const { tensors } = card.model;
+	if (tensors !== undefined)
+		return cardMarkdown(card, ["Tensors", `${tensors.length}`], card.explanation ?? []);
+
 	const layers = card.model.layers.map((layer) =>
 		layer.kind === "dense"
 			? `dense ${layer.units}${layer.useBias ? "" : " (no bias)"}`
@@ -140,7 +147,7 @@ export function modelCardMarkdown(card: ModelCard): string {
 				: layer.kind,
 	);
 	// Two classes may be stored as a softmax of two outputs.
-	const isBinary = card.model.tensors === undefined && outputUnits(card.model) === 2;
+	const isBinary = outputUnits(card.model) === 2;
 	return cardMarkdown(
 		isBinary ? { ...card, model: { task: "binary" } } : card,
 		[
@@ -178,7 +185,7 @@ export function cardMarkdown(
 						: `${card.federation.name} (${card.federation.members} members)`,
 				],
 				["Rounds", `${card.rounds.completed} of ${card.rounds.planned}`],
-				["Task", TASKS[card.model.task]],
+				["Task", TASKS[card.task ?? card.model.task]],
 				...(card.modelKind === undefined
 					? []
 					: [["Model", KINDS[card.modelKind] ?? card.modelKind.replaceAll("_", " ")]]),

@@ -675,3 +675,24 @@ describe("predictions", () => {
 		expect((await refusal(models.predict({ job: jobId, rows: [[1, 1]] }))).message).toBe("worker gone");
 	});
 });
+
+describe("a trainer's model", () => {
+	const hash = "ab".repeat(32);
+	const specWith = (label: object) =>
+		specOf({
+			model: { kind: "trainer", name: "ward", code: hash, base: hash, start: hash, layout: [["w", [3]]] },
+			description: { name: "held", label, features: { heldBy: "trainer" } },
+		});
+
+	test.each([
+		["binary classification", { kind: "class", column: "use", classes: ["N", "Y"] }],
+		["multiclass classification", { kind: "class", column: "use", classes: ["N", "Y", "Z"] }],
+		["regression", { kind: "number", column: "dose", bounds: [0, 9] }],
+	])("has a card that states only what the node knows: %s", async (task, label) => {
+		await finish(0, { spec: specWith(label) });
+		const { card } = await models.show({ job: jobId });
+		for (const part of [`| Task | ${task} |`, "| Tensors | 1 |", "does not know them", "cannot tell whether"])
+			expect(card).toContain(part);
+		expect(card).not.toMatch(/continued from|0 inputs|onnx|probability of|clamped/);
+	});
+});
