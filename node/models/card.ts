@@ -5,6 +5,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
 import { embeddingText, isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
+import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../src/data/rehearsalSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
@@ -47,7 +48,12 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 		backend: job.backend,
 		...cardMetrics(spec, shown),
 		metricNotes: metricNotes(spec, shown, record.round),
-		limits: [...mechanismLimits(spec, isSingleOrganization), ...startLimits(spec), ...trainerLimits(spec)],
+		limits: [
+			...(isRehearsalSchema(description) ? [REHEARSAL_MODEL_WARNING] : []),
+			...mechanismLimits(spec, isSingleOrganization),
+			...startLimits(spec),
+			...trainerLimits(spec),
+		],
 		files: {},
 	};
 	return spec.model.kind === "trainer" ? ofTrainer(card, description) : card;

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { DerivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { jobKeysIn } from "../../src/learning/formats/derivationJson.ts";
+import { hasRehearsalMark } from "../../src/learning/formats/describedRecords.ts";
 import { importLayersModel, weightFilesOf } from "../../src/learning/formats/layersModelImport.ts";
 import { derivationInOnnx, importOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
@@ -15,6 +16,8 @@ const BESIDE_WEIGHTS_BYTES = 4 * 2 ** 20;
 export interface ModelInFile extends TrainedModel {
 	/** The cohort and columns of the job that trained it, if the file states them. */
 	readonly data?: DerivationKeys | undefined;
+	/** Whether the file is marked as trained with a schema that the testnet inferred. */
+	readonly isRehearsed?: boolean;
 }
 
 /**
@@ -44,7 +47,8 @@ export async function readModelFile(path: string, largestBytes: number): Promise
 			left -= part.length;
 		}
 		const trained = importLayersModel({ modelJson, weights: Buffer.concat(parts) });
-		return { ...trained, data: jobKeysIn(JSON.parse(modelJson).userDefinedMetadata?.derivation) };
+		const metadata = JSON.parse(modelJson).userDefinedMetadata;
+		return { ...trained, data: jobKeysIn(metadata?.derivation), isRehearsed: hasRehearsalMark(metadata) };
 	}
 	throw unreadable(path, "it must be an .onnx file, a .safetensors file, or the model.json of a LayersModel");
 }

@@ -5,6 +5,7 @@
  */
 import { z } from "zod";
 import { hasSameExpressions } from "../../src/data/derivation/narrowing.ts";
+import { REHEARSAL_MODEL_WARNING } from "../../src/data/rehearsalSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/keys/describedRecords.ts";
 import type { StartingModel } from "../../src/jobs/traits.ts";
@@ -42,7 +43,7 @@ export class StartingModels {
 	/** @throws AlthingError as `readModelFile` */
 	async import({ path }: { path: string }): Promise<ImportedModel> {
 		const { readModelFile } = await import("./modelFile.ts");
-		const { data, ...trained } = await readModelFile(path, this.#options.largestBytes);
+		const { data, isRehearsed, ...trained } = await readModelFile(path, this.#options.largestBytes);
 		const { model, parameters, choice } = trainableModel(trained);
 		await this.#keep(choice.start, parameters);
 		return {
@@ -52,6 +53,7 @@ export class StartingModels {
 			task: model.task,
 			model: JSON.parse(JSON.stringify(choice)) as JsonObject,
 			...(data && { data: data as JsonObject }),
+			...(isRehearsed && { warning: REHEARSAL_MODEL_WARNING }),
 		};
 	}
 

@@ -7,6 +7,9 @@ import type { DatasetSchema } from "./schema.ts";
 
 export const REHEARSAL_SCHEMA = "rehearsal-only";
 export const REHEARSAL_FEDERATION = "testnet-rehearsal";
+/** For the card of a model that was trained with such a schema, and for whoever imports it. */
+export const REHEARSAL_MODEL_WARNING =
+	"This model was trained in a rehearsal, with bounds and categories that were taken from the records without noise. It can reveal those records, whatever its epsilon, and so can a job that starts from it.";
 
 export function isRehearsalSchema(schema: string | { readonly name?: unknown } | undefined): boolean {
 	return typeof schema === "object" && schema.name === REHEARSAL_SCHEMA;

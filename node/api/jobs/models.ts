@@ -75,6 +75,8 @@ export const importedModel = z.object({
 	model: jsonObject,
 	/** The keys under `data` that select the model's cohort and compute its features, if the file states them. */
 	data: jsonObject.optional(),
+	/** Present if the model was trained in a rehearsal. */
+	warning: z.string().optional(),
 });
 
 export const modelFile = z.object({

@@ -61,6 +61,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			),
 		async ({ client, out }, [file = ""]) => {
 			const answer = await (await client()).call("model.import", { path: resolve(file) });
+			if (answer.warning !== undefined) out.note(`warning: ${answer.warning}`);
 			const { stringify } = await import("yaml");
 			out.result(answer, ({ parameterCount, features, task, model: choice, data }) =>
 				[

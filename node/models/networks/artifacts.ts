@@ -78,7 +78,7 @@ function modelFiles(
 			return [{ name: "model.onnx", mediaType: BINARY, bytes: exportOnnx(trained, records) }];
 		case "safetensors":
 			return [
-				{ name: "model.safetensors", mediaType: BINARY, bytes: exportSafetensors(trained) },
+				{ name: "model.safetensors", mediaType: BINARY, bytes: exportSafetensors(trained, records) },
 				textFile(
 					"records.json",
 					"application/json",

@@ -4,12 +4,15 @@
  */
 import { z } from "zod";
 import { columnsOf, type Features, featuresSchema } from "../../data/features/featureColumns.ts";
+import { isRehearsalSchema } from "../../data/rehearsalSchema.ts";
 import { type DatasetSchema, labelSchema } from "../../data/schema.ts";
 import type { Model } from "../model.ts";
 import { DERIVATION_KEY, derivationJson } from "./derivationJson.ts";
 
 /** The part of a dataset schema that a model depends on. */
-export type DescribedRecords = Pick<DatasetSchema, "features" | "label" | "derivation">;
+export type DescribedRecords = Pick<DatasetSchema, "features" | "label" | "derivation"> & {
+	readonly name?: string;
+};
 
 /** The form in which exported files store it. */
 export const describedRecordsSchema = z.strictObject({ features: featuresSchema, label: labelSchema });
@@ -27,6 +30,18 @@ export function outputNames(
 /** The metadata key under which a model file describes its records. */
 export const RECORDS_KEY = "althing.records";
 
+/** The metadata key that marks a model from a rehearsal, in every format. */
+const REHEARSAL_KEY = "althing.rehearsal";
+
+export function rehearsalMark(records: DescribedRecords | undefined): Record<string, string> {
+	return isRehearsalSchema(records) ? { [REHEARSAL_KEY]: "true" } : {};
+}
+
+/** @param metadata of a model file, unchecked */
+export function hasRehearsalMark(metadata: unknown): boolean {
+	return typeof metadata === "object" && metadata !== null && REHEARSAL_KEY in metadata;
+}
+
 /**
  * Returns a file's metadata on its records and outputs, as JSON strings by key.
  * @param taken the columns that the file takes from a record, or undefined if it takes derived ones
@@ -42,6 +57,7 @@ export function recordMetadata(
 		...(taken && { [RECORDS_KEY]: JSON.stringify({ features: taken, label }) }),
 		"althing.outputs": JSON.stringify(outputNames(model, { label })),
 		...(derivation && { [DERIVATION_KEY]: JSON.stringify(derivation) }),
+		...rehearsalMark(records),
 	};
 }
 

@@ -10,7 +10,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder, rangeOf } from "../../data/features/featureEncoder.ts";
 import { derivationJson, needsDerivation } from "./derivationJson.ts";
-import { type DescribedRecords, unitOf } from "./describedRecords.ts";
+import { type DescribedRecords, rehearsalMark, unitOf } from "./describedRecords.ts";
 import type { KerasLayer } from "./kerasLayers.ts";
 
 /** The placeholder for a missing value. NaN would propagate through the whole record. */
@@ -42,7 +42,13 @@ interface Ramp {
 /** Returns the record metadata that `model.getUserDefinedMetadata()` exposes. */
 export function recordCodes(records: DescribedRecords, outputs: readonly string[]): object {
 	const columns = needsDerivation(records) ? undefined : columnsOf(records.features);
-	return { columns, missing: MISSING, outputs, derivation: derivationJson(records) };
+	return {
+		columns,
+		missing: MISSING,
+		outputs,
+		derivation: derivationJson(records),
+		...rehearsalMark(records),
+	};
 }
 
 /** Layers from [batch, columns] to [batch, ...inputShape]. */

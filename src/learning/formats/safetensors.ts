@@ -7,11 +7,12 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { float32AsBytes, float32FromBytes } from "../littleEndian.ts";
 import { parameterCount, parameterLayout, parseModel } from "../model.ts";
+import { type DescribedRecords, hasRehearsalMark, rehearsalMark } from "./describedRecords.ts";
 import { requireTrainedModel, type TrainedModel } from "./trainedModel.ts";
 
 const MAX_HEADER_BYTES = 1 << 20;
 
-const headerSchema = z.object({ __metadata__: z.object({ model: z.string() }) }).catchall(
+const headerSchema = z.object({ __metadata__: z.looseObject({ model: z.string() }) }).catchall(
 	z.strictObject({
 		dtype: z.literal("F32"),
 		shape: z.array(z.int().min(0)),
@@ -20,13 +21,15 @@ const headerSchema = z.object({ __metadata__: z.object({ model: z.string() }) })
 );
 
 /** The bytes of a `.safetensors` file. @throws AlthingError as {@link requireTrainedModel}. */
-export function exportSafetensors(trained: TrainedModel): Uint8Array {
+export function exportSafetensors(trained: TrainedModel, records?: DescribedRecords): Uint8Array {
 	const { model, parameters } = requireTrainedModel(trained);
 	const tensors = parameterLayout(model).map(({ name, shape, offset, length }) => [
 		name,
 		{ dtype: "F32", shape, data_offsets: [4 * offset, 4 * (offset + length)] },
 	]);
-	const metadata = { __metadata__: { format: "althing", model: JSON.stringify(model) } };
+	const metadata = {
+		__metadata__: { format: "althing", model: JSON.stringify(model), ...rehearsalMark(records) },
+	};
 	const json = JSON.stringify({ ...metadata, ...Object.fromEntries(tensors) });
 	const header = new TextEncoder().encode(json);
 	// Padded with spaces so that the data starts at a multiple of 8, as the format recommends.
@@ -43,7 +46,7 @@ export function exportSafetensors(trained: TrainedModel): Uint8Array {
  * Reads a file written by {@link exportSafetensors}, even if another program has saved it again.
  * @throws AlthingError `learning.invalid_safetensors`, `learning.invalid_model`, `learning.not_finite`.
  */
-export function importSafetensors(file: Uint8Array): TrainedModel {
+export function importSafetensors(file: Uint8Array): TrainedModel & { readonly isRehearsed?: true } {
 	if (file.length < 8) throw invalid("it is shorter than its header");
 	const headerBytes = Number(new DataView(file.buffer, file.byteOffset, 8).getBigUint64(0, true));
 	if (headerBytes > MAX_HEADER_BYTES || 8 + headerBytes > file.length) {
@@ -70,7 +73,10 @@ export function importSafetensors(file: Uint8Array): TrainedModel {
 			throw invalid(`tensor ${name} is missing or has the wrong shape`);
 		parameters.set(float32FromBytes(data.subarray(start, end)), offset);
 	}
-	return requireTrainedModel({ model, parameters });
+	return {
+		...requireTrainedModel({ model, parameters }),
+		...(hasRehearsalMark(metadata) && { isRehearsed: true }),
+	};
 }
 
 function parseJson(text: string): unknown {

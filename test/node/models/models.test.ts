@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -8,6 +8,7 @@ import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { Role } from "../../../node/api/common.ts";
 import { Models } from "../../../node/models/models.ts";
 import type { FinishedRound } from "../../../node/models/recordedModels.ts";
+import { StartingModels } from "../../../node/models/startingModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { prepare } from "../../../src/data/schema.ts";
 import { importLayersModel } from "../../../src/learning/formats/layersModelImport.ts";
@@ -694,5 +695,23 @@ describe("a trainer's model", () => {
 		for (const part of [`| Task | ${task} |`, "| Tensors | 1 |", "does not know them", "cannot tell whether"])
 			expect(card).toContain(part);
 		expect(card).not.toMatch(/continued from|0 inputs|onnx|probability of|clamped/);
+	});
+});
+
+describe.each(["onnx", "safetensors", "tfjs"] as const)("a model that is exported as %s", (format) => {
+	test.each([
+		["rehearsal-only", true],
+		["public", false],
+	])("with the schema %s has a warning on its card and at import: %s", async (name, warns) => {
+		const starting = new StartingModels({ store, trained: async () => undefined, largestBytes: 2 ** 20 });
+		await finish(0, {
+			spec: specOf({ model: binary.model, description: { ...binary.data.description, name } }),
+		});
+		const files = await models.artifacts({ model: jobId, format });
+		for (const file of files) await writeFile(join(directory, file.name), file.bytes);
+
+		const { warning = "" } = await starting.import({ path: join(directory, files[0]!.name) });
+		const { card } = await models.show({ job: jobId });
+		expect([warning, card].map((text) => text.includes("in a rehearsal"))).toEqual([warns, warns]);
 	});
 });

@@ -21,6 +21,7 @@ import { DERIVATION_KEY } from "../derivationJson.ts";
 import {
 	type DescribedRecords,
 	describedRecordsSchema,
+	hasRehearsalMark,
 	offsetsOf,
 	RECORDS_KEY,
 	recordMetadata,
@@ -99,12 +100,12 @@ function writeNetwork(writer: ModelWriter, input: string, model: Model, records:
  * Reads a model from the bytes of an `.onnx` file, ours or a chain of common layers.
  * @throws AlthingError `learning.invalid_onnx`, `learning.invalid_model`, `learning.not_finite`.
  */
-export function importOnnx(bytes: Uint8Array): TrainedModel {
+export function importOnnx(bytes: Uint8Array): TrainedModel & { readonly isRehearsed?: true } {
 	const graph = decodeOnnxModel(bytes);
 	if (graph.nodes.some(({ opType }) => opType.startsWith("TreeEnsemble")))
 		throw invalidOnnx("it holds trees, and a job can only start from a neural network");
 	const { [MODEL]: model, [RECORDS_KEY]: records } = graph.metadata ?? {};
-	return requireTrainedModel(
+	const trained = requireTrainedModel(
 		model === undefined
 			? importOnnxChain(graph)
 			: importDescribed(
@@ -113,6 +114,7 @@ export function importOnnx(bytes: Uint8Array): TrainedModel {
 					records === undefined ? undefined : recordsOf(records),
 				),
 	);
+	return { ...trained, ...(hasRehearsalMark(graph.metadata) && { isRehearsed: true }) };
 }
 
 /**
