@@ -73,18 +73,19 @@ export function registerModel(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ format: ModelFormat; output: string; force?: boolean; personal?: boolean }>(
+	bind<{ format?: ModelFormat; output: string; force?: boolean; personal?: boolean }>(
 		model
 			.command("export <job>")
 			.description("export a job's latest model")
-			.addOption(new Option("--format <format>", "file format").choices(modelFormats).default("onnx"))
+			.addOption(formatOption("file format"))
 			.option("--output <directory>", "output directory", ".")
 			.option("--personal", "use this organization's personalized model instead of the global model")
 			.option("--force", "overwrite existing files"),
-		async ({ client, out }, [job = ""], { format, output, force, personal }) => {
-			const { exportModel } = await import("../models/modelExport.ts");
+		async ({ client, out }, [job = ""], { format: given, output, force, personal }) => {
+			const { defaultFormatOf, exportModel } = await import("../models/modelExport.ts");
 			const { exportWarnings } = await import("../models/exportWarnings.ts");
 			const node = await client();
+			const format = given ?? (await defaultFormatOf(node, job));
 			const written = await exportModel(node, {
 				job,
 				format,
@@ -98,16 +99,14 @@ export function registerModel(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ format: ModelFormat; output?: string; note?: string; force?: boolean }>(
+	bind<{ format?: ModelFormat; output?: string; note?: string; force?: boolean }>(
 		model
 			.command("encrypt <file-or-job>")
 			.alias("seal")
 			.description(
 				"encrypt a file or a job's latest model so that only a threshold of members can decrypt it",
 			)
-			.addOption(
-				new Option("--format <format>", "file format of a job's model").choices(modelFormats).default("onnx"),
-			)
+			.addOption(formatOption("file format of a job's model"))
 			.option("--output <file>", "output file (default: NAME.sealed)")
 			.option("--note <text>", "note for the members who approve decryption; it is not encrypted")
 			.option("--force", "overwrite an existing file"),
@@ -173,4 +172,11 @@ function personalText({ id, records, personal, common }: NonNullable<ModelDetail
 		error === undefined ? `accuracy ${figure(accuracy)}, loss ${figure(loss)}` : `error ${figure(error)}`;
 	const beside = common === undefined ? "" : `; global model: ${figures(common)}`;
 	return `Personalized model: ${id}. On ${records} local test records: ${figures(personal)}${beside}.`;
+}
+
+function formatOption(about: string): Option {
+	return new Option(
+		"--format <format>",
+		`${about} (default: onnx, or safetensors for a trainer's model)`,
+	).choices(modelFormats);
 }

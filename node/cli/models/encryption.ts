@@ -20,6 +20,7 @@ import {
 	sealFiles,
 } from "../../threshold/encryptedFile.ts";
 import type { WrittenFile } from "./modelExport.ts";
+import { defaultFormatOf } from "./modelExport.ts";
 
 /** One of the files to encrypt. */
 interface Content {
@@ -39,7 +40,7 @@ export async function sealToFederation(
 	client: RpcClient,
 	request: {
 		what: string;
-		format: ModelFormat;
+		format: ModelFormat | undefined;
 		output: string | undefined;
 		note: string | undefined;
 		replace: boolean;
@@ -163,7 +164,12 @@ async function fileContent(path: string): Promise<Content> {
 	return { name, sizeBytes: found.size, read: () => createReadStream(path) };
 }
 
-async function modelContent(client: RpcClient, job: string, format: ModelFormat): Promise<Content[]> {
+async function modelContent(
+	client: RpcClient,
+	job: string,
+	given: ModelFormat | undefined,
+): Promise<Content[]> {
+	const format = given ?? (await defaultFormatOf(client, job));
 	const { files } = await client.call("model.export", { job, format });
 	return files.map(({ name, sizeBytes, path }) => ({
 		name,

@@ -12,6 +12,12 @@ export interface WrittenFile {
 	readonly sha256: string;
 }
 
+/** @throws AlthingError `model.not_found` */
+export async function defaultFormatOf(client: RpcClient, job: string): Promise<ModelFormat> {
+	const { formats } = await client.call("model.show", { job });
+	return formats.includes("onnx") ? "onnx" : formats[0]!;
+}
+
 /**
  * @throws AlthingError `model.file_exists` unless `replace` is set, `model.wrong_hash`, and the node's errors
  */

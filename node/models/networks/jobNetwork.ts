@@ -50,7 +50,7 @@ export interface NetworkOptions extends HeaderOptions {
 }
 
 export class JobNetwork implements JobModel {
-	readonly formats = networkFormats;
+	readonly formats: readonly ModelFormat[];
 	readonly isCommon: boolean;
 	readonly #source: ModelSource<ResolvedJobSpec>;
 	readonly #options: NetworkOptions;
@@ -58,6 +58,8 @@ export class JobNetwork implements JobModel {
 	constructor(source: ModelSource<ResolvedJobSpec>, options: NetworkOptions) {
 		this.#source = source;
 		this.#options = options;
+		// Of a trainer's model, the node has only the weights.
+		this.formats = source.spec.model.kind === "trainer" ? ["safetensors"] : networkFormats;
 		// With gossip, every participant has its own model.
 		this.isCommon = source.spec.training.schedule !== "gossip";
 	}
@@ -91,7 +93,7 @@ export class JobNetwork implements JobModel {
 		personal: boolean,
 		showsOwnFigures: boolean,
 	): Promise<ModelArtifact[]> {
-		const fitting = fittingFormat(format, this.formats);
+		const fitting = fittingFormat(format, networkFormats);
 		const own = personal ? await this.#requirePersonal() : undefined;
 		const trained = own?.trained ?? trainedPart(this.#source.spec, await this.#requireOnlyCommon());
 		const { description } = this.#source.spec.data;

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { Role } from "../../../node/api/common.ts";
+import { defaultFormatOf } from "../../../node/cli/models/modelExport.ts";
 import { Models } from "../../../node/models/models.ts";
 import type { FinishedRound } from "../../../node/models/recordedModels.ts";
 import { StartingModels } from "../../../node/models/startingModels.ts";
@@ -695,6 +696,14 @@ describe("a trainer's model", () => {
 		for (const part of [`| Task | ${task} |`, "| Tensors | 1 |", "does not know them", "cannot tell whether"])
 			expect(card).toContain(part);
 		expect(card).not.toMatch(/continued from|0 inputs|onnx|probability of|clamped/);
+	});
+
+	test("is exported as safetensors by default, and a built-in one as ONNX", async () => {
+		const client = { call: (_: string, params: { job: string }) => models.show(params) } as never;
+		await finish(0, { spec: specWith({ kind: "number", column: "dose", bounds: [0, 9] }) });
+		await finish(0, { jobId: otherJobId });
+		expect(await defaultFormatOf(client, jobId)).toBe("safetensors");
+		expect(await defaultFormatOf(client, otherJobId)).toBe("onnx");
 	});
 });
 
