@@ -46,7 +46,7 @@ export function described<Spec extends { readonly data: Specification["data"] & 
 	if (stated === undefined) {
 		throw new AlthingError(
 			"job.unknown_data",
-			`Dataset "${set}" is not built in. Add its public schema under data.description.`,
+			`Dataset "${set}" is not built in or registered here. Run \`althing data add ${set} FILE --schema SCHEMA\`, with trainer://NAME as FILE if a trainer holds the records. Or add its public schema under data.description.`,
 			{ set },
 		);
 	}

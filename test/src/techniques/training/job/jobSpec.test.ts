@@ -82,7 +82,7 @@ describe("job files", () => {
 		expect(() => checkJobSpec({ name: "x" })).toThrowError(/model: is missing/);
 		expect(() =>
 			resolveJobSpec(checkJobSpec({ ...parseJobSpec(GOOD, "f"), data: { set: "unknown-set" } })),
-		).toThrowError(/is not built in/);
+		).toThrowError(/is not built in .*`althing data add .*trainer:\/\/NAME/);
 	});
 
 	const privacyOf = (lines: string) =>
