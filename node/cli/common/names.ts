@@ -1,7 +1,9 @@
 /** Resolves the names that people give in place of the ids of jobs and requests. */
 import type { Command } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import type { Output } from "./output.ts";
 import type { Bind } from "./session.ts";
 import { shortId, timeText } from "./text.ts";
 import { Awaited, waitFor, waitOption } from "./waiting.ts";
@@ -11,7 +13,20 @@ export interface Named {
 	readonly name: string;
 	/** What distinguishes it from a namesake. */
 	readonly about: string;
+	/** Of a job or a model. */
+	readonly createdAt?: string;
+	readonly job?: Pick<JobSummary, "state" | "decision">;
 }
+
+/** What a command does with a job, which decides which one it means if several have the name. */
+type Use = "decide" | "steer" | "read";
+
+/** By the last word of a command. Any other command refuses a name that several jobs have. */
+const USES: Readonly<Record<string, Use>> = {
+	...{ approve: "decide", reject: "decide", abort: "steer", continue: "steer", resume: "steer" },
+	...{ show: "read", status: "read", watch: "read", report: "read", keys: "read" },
+	...{ export: "read", predict: "read", inputs: "read" },
+};
 
 const MAX_LISTED = 10;
 /** The node refuses a shorter prefix of a job's id. */
@@ -38,6 +53,51 @@ export function idNamed(candidates: readonly Named[], text: string): string | un
 	);
 	if (found.length > 1) throw ambiguous(`"${text}" is ambiguous.`, found, shortId);
 	return found[0]?.id;
+}
+
+/**
+ * As {@link idNamed}, but chooses among jobs of one name, and says which. To read, it takes the newest. Otherwise it
+ * takes the only one that the command can apply to.
+ * @param mayWait whether to return undefined while all jobs of that name have ended, since a new one may arrive
+ */
+export function idChosen(
+	candidates: readonly Named[],
+	text: string,
+	{ use, out, mayWait }: { readonly use: Use | undefined; readonly out: Output; readonly mayWait: boolean },
+): string | undefined {
+	const named = candidates.filter(({ name }) => name === text);
+	if (use === undefined || looksLikeId(text)) return idNamed(candidates, text);
+	if (use === "decide" && mayWait && named.every(hasEnded)) return undefined;
+	if (named.length < 2) return named[0]?.id;
+
+	const [chosen, another] = use === "read" ? [newestOf(named)] : named.filter(APPLIES[use]);
+	if (chosen === undefined || another !== undefined) return idNamed(candidates, text);
+	const which = use === "read" ? "newest" : "only open one";
+	out.alwaysNote(
+		`${named.length} jobs are named ${text}. Using the ${which}: ${shortId(chosen.id)}  ${chosen.about}`,
+	);
+	// A submitter could swap a job for a namesake after its review.
+	if (use === "decide" && named.some((one) => hasEnded(one) && one.job?.decision === "pending"))
+		out.alwaysNote(
+			"warning: Another of them ended before this organization decided. A review of that one does not hold for this one.",
+		);
+	return chosen.id;
+}
+
+const APPLIES: Readonly<Record<Exclude<Use, "read">, (named: Named) => boolean>> = {
+	decide: (named) => !hasEnded(named) && (named.job?.decision ?? "pending") === "pending",
+	// A failed job can be resumed.
+	steer: (named) => !hasEnded(named) || named.job?.state === "failed",
+};
+
+function hasEnded({ job }: Named): boolean {
+	return job !== undefined && ["completed", "failed", "aborted", "rejected"].includes(job.state);
+}
+
+function newestOf(named: readonly Named[]): Named {
+	return named.reduce((newest, one) =>
+		Date.parse(one.createdAt!) > Date.parse(newest.createdAt!) ? one : newest,
+	);
 }
 
 /**
@@ -70,12 +130,14 @@ function ambiguous(problem: string, found: readonly Named[], idText: (id: string
 	);
 }
 
-/** Includes jobs that have ended, so that a submitter cannot swap a job for a namesake after its review. */
+/** Includes jobs that have ended, so that a job that replaces a namesake does not pass unnoticed. */
 export async function namedJobs(node: RpcClient): Promise<Named[]> {
 	const { jobs } = await node.call("job.list", {}).catch(orNothing({ jobs: [] }));
-	return jobs.map(({ id, name, technique, state, createdAt }) => ({
+	return jobs.map(({ id, name, technique, state, decision, createdAt }) => ({
 		id,
 		name,
+		createdAt,
+		job: { state, decision },
 		about: `${technique}, ${state}, proposed ${timeText(createdAt)}`,
 	}));
 }
@@ -85,6 +147,7 @@ export async function namedModels(node: RpcClient): Promise<Named[]> {
 	return models.map(({ job, name, createdAt }) => ({
 		id: job,
 		name,
+		createdAt,
 		about: `model of ${timeText(createdAt)}`,
 	}));
 }
@@ -118,7 +181,8 @@ export function takingJobNames(bind: Bind, { list = namedJobs, canWait = false }
 
 			const node = await session.client();
 			const job = await waitFor(session.out, timeoutSeconds, async () => {
-				const id = idNamed(await list(node), text);
+				const how = { use: USES[command.name()], out: session.out, mayWait: timeoutSeconds !== undefined };
+				const id = idChosen(await list(node), text, how);
 				// The node knows more ids than it lists, and explains the absence of others.
 				if (id !== undefined || (timeoutSeconds === undefined && text.length >= SHORTEST_ID))
 					return id ?? text;

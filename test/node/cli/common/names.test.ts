@@ -16,25 +16,72 @@ const job = (id: string, name: string, state = "proposed") => ({
 	state,
 	technique: "study",
 	createdAt: AT,
+	decision: "pending",
 });
 
-/** Returns the job that a command's handler gets. Each look at the node finds the next list of jobs. */
-async function jobFor(words: readonly string[], ...lists: object[][]): Promise<string | undefined> {
-	const { session } = stubSession({
+/** Returns the job that a command's handler gets, and the output. Each look at the node finds the next list of jobs. */
+async function run(verb: string, words: readonly string[], lists: object[][]) {
+	const { session, printed } = stubSession({
 		"job.list": () => ({ jobs: lists.length > 1 ? lists.shift() : lists[0] }),
 	});
-	const command = new Command().argument("<job>");
-	let given: string | undefined;
+	const command = new Command(verb).argument("<job>");
+	let id: string | undefined;
 	const bind = takingJobNames(
 		(bound, handler) => bound.action(async () => void (await handler(session, bound.args, bound.opts()))),
 		{ canWait: true },
 	);
-	bind(command, async (_, [id]) => {
-		given = id;
+	bind(command, async (_, [given]) => {
+		id = given;
 	});
 	await command.parseAsync(words, { from: "user" });
-	return given;
+	return { id, printed: printed.join("") };
 }
+
+describe("a name that a job is run again under", () => {
+	const chosenBy = (line: string, ...lists: object[][]) => {
+		const [verb, ...flags] = line.split(" ");
+		return run(verb!, ["fit", ...flags], lists);
+	};
+	const done = { ...job(FIRST, "fit", "completed"), decision: "accepted" };
+	const again = { ...job(SECOND, "fit"), createdAt: "2026-01-03T00:00:00.000Z" };
+
+	it.each(["approve", "reject", "abort"])("means the only open job to %s, which is shown", async (verb) => {
+		const { id, printed } = await chosenBy(verb, [done, again]);
+		expect(id).toBe(SECOND);
+		expect(printed).toMatch(/^2 jobs are named fit. Using the only open one: b{12} +study, proposed.*\n$/);
+	});
+
+	it("is not approved while two are open, or none", async () => {
+		for (const jobs of [
+			[job(FIRST, "fit"), again],
+			[done, { ...again, decision: "accepted" }],
+		])
+			await expect(chosenBy("approve", jobs)).rejects.toMatchObject({ code: "usage.ambiguous_name" });
+	});
+
+	it("is approved with a warning if the job replaces one that was undecided", async () => {
+		const { printed } = await chosenBy("approve", [job(FIRST, "fit", "aborted"), again]);
+		expect(printed).toContain("A review of that one does not hold");
+	});
+
+	it("is awaited although an earlier job has it", async () => {
+		expect((await chosenBy("approve --wait 60", [done], [done, again])).id).toBe(SECOND);
+	});
+
+	it.each(["show", "watch"])("means the newest job to %s", async (verb) => {
+		for (const jobs of [
+			[done, again],
+			[again, done],
+		])
+			expect(await chosenBy(verb, jobs)).toEqual({
+				id: SECOND,
+				printed: expect.stringContaining("Using the newest"),
+			});
+	});
+});
+
+const jobFor = async (words: readonly string[], ...lists: object[][]) =>
+	(await run("other", words, lists)).id;
 
 describe("a job's name", () => {
 	it("stands for its id", async () => {
@@ -42,7 +89,7 @@ describe("a job's name", () => {
 		await expect(jobFor(["fit"], [])).rejects.toMatchObject({ code: "job.not_found" });
 	});
 
-	it("is refused if an earlier job had it too", async () => {
+	it("is refused by other commands if an earlier job had it too", async () => {
 		await expect(jobFor(["fit"], [job(FIRST, "fit", "aborted"), job(SECOND, "fit")])).rejects.toMatchObject({
 			code: "usage.ambiguous_name",
 			message: expect.stringMatching(/aaaaaaaaaaaa +study, aborted.*\n +bbbbbbbbbbbb +study, proposed/),
