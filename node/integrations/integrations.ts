@@ -6,6 +6,7 @@ import type { Role } from "../api/common.ts";
 import type { LocalRpc } from "../api/localRpc.ts";
 import type { AlertService } from "../api/operations/alerts.ts";
 import type { MlflowService } from "../api/operations/mlflow.ts";
+import { RESTART_THE_NODE } from "../api/restartText.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { startAlerts } from "./alerts/start.ts";
 import type { IntegrationParts } from "./integration.ts";
@@ -61,7 +62,7 @@ export function startIntegrations(
 			if (tracking !== undefined) return tracking;
 			throw new AlthingError(
 				"mlflow.not_configured",
-				"MLflow is not configured. Set mlflow.url in node.yaml and restart the node.",
+				`MLflow is not configured. Set mlflow.url in node.yaml and ${RESTART_THE_NODE}.`,
 			);
 		},
 		async stop() {

@@ -1,5 +1,7 @@
 /** The checks of `althing doctor` for the proxy and the node's own certificate. */
+
 import type { DoctorReport } from "../api/operations/node.ts";
+import { RESTART_THE_NODE } from "../api/restartText.ts";
 import type { Connector } from "./connector.ts";
 import type { ServerCertificate } from "./serverCertificate.ts";
 
@@ -17,8 +19,8 @@ export function proxyChecks({ proxy, ignoredVariable }: Connector): Check[] {
 	if (ignoredVariable === undefined) return proxy === undefined ? [] : [{ name, state: "ok", detail: route }];
 	const remedy =
 		proxy === undefined
-			? "to use the proxy, set HTTPS_PROXY and restart the node"
-			: "https_proxy takes precedence, so unset one of the two and restart the node";
+			? `to use the proxy, set HTTPS_PROXY and ${RESTART_THE_NODE}`
+			: `https_proxy takes precedence, so unset one of the two and ${RESTART_THE_NODE}`;
 	return [{ name, state: "warning", detail: `${ignoredVariable} is ignored: ${route}`, remedy }];
 }
 

@@ -1,4 +1,5 @@
 /** Code that travels with jobs: which of it this node takes, its review, and the sandboxes that run it. */
+
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,6 +8,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
 import type { Caller } from "../api/call.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
+import { RESTART_THE_NODE } from "../api/restartText.ts";
 import type { BundlesConfig } from "../config/bundles.ts";
 import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
@@ -74,7 +76,7 @@ export class Bundles {
 		const refuse = (why: string) => new AlthingError("policy.bundles", `our policy ${why}`);
 		if (config === undefined || !Object.hasOwn(config.records, name))
 			return refuse(
-				`takes no code with a job for trainer ${name}. To allow it, add the trainer to bundles.records in node.yaml and restart the node`,
+				`takes no code with a job for trainer ${name}. To allow it, add the trainer to bundles.records in node.yaml and ${RESTART_THE_NODE}`,
 			);
 		if (added.get(name) === undefined) return undefined;
 		return refuse(

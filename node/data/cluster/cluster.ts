@@ -2,9 +2,11 @@
  * Runs the tasks of passes on the organization's Ray cluster. Ray schedules and retries them. A pass that the cluster
  * cannot serve fails, and is never read on this machine instead.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { passEnded } from "../../../src/data/cancellation.ts";
+import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { buildId } from "../../build.ts";
 import type { RayConfig } from "../../config/ray.ts";
 import { restoreError } from "../../workers/messages.ts";
@@ -142,7 +144,7 @@ async function ask(
 	if (opened.build !== sealer.build)
 		throw new AlthingError(
 			"cluster.other_build",
-			`Ray worker ${host} has build ${opened.build} of Althing, and this node has ${sealer.build}. Install the same package on both, and restart the node if you upgraded it.`,
+			`Ray worker ${host} has build ${opened.build} of Althing, and this node has ${sealer.build}. Install the same package on both, and ${RESTART_THE_NODE} if you upgraded it.`,
 		);
 	const answer = opened.payload as Answer;
 	if ("result" in answer) return answer.result;

@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { AlertService, alertList, RouteView, testResult } from "../../api/operations/alerts.ts";
+import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import type { Route } from "../../config/alerts.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { type Alert, byUrgency, viewOf } from "./alert.ts";
@@ -140,7 +141,7 @@ export class Alerts implements AlertService {
 		throw new AlthingError(
 			"alert.route_not_found",
 			names === ""
-				? "No alert route is configured. Add one under alerts.routes in node.yaml (docs/how-to/integrations.md), and restart the node."
+				? `No alert route is configured. Add one under alerts.routes in node.yaml (docs/how-to/integrations.md), and ${RESTART_THE_NODE}.`
 				: `There is no such alert route. Configured routes: ${names}.`,
 		);
 	}

@@ -4,6 +4,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { queryEpsilonOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { unitRefusalByPolicy } from "../../../src/jobs/keys/unitRules.ts";
+import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { exactDisclosureOf } from "./charterFloor.ts";
 import { type JobPolicy, type Judgement, type Refusal, refuse } from "./judgement.ts";
 
@@ -21,7 +22,7 @@ export function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy):
 	if (!policy.techniques.includes(spec.technique)) {
 		return refuse(
 			"policy.technique",
-			`our policy does not allow ${spec.technique}. To allow it, add it to policy.techniques in node.yaml and restart the node`,
+			`our policy does not allow ${spec.technique}. To allow it, add it to policy.techniques in node.yaml and ${RESTART_THE_NODE}`,
 		);
 	}
 	const { maximumQueryEpsilon = Number.POSITIVE_INFINITY } = policy;

@@ -1,4 +1,5 @@
 /** Words what to change, or to ask the network team for, when an outbound connection fails. */
+import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { authorityOf, type OutboundError } from "../../outbound/failure.ts";
 import type { LinkFailure } from "../port.ts";
 
@@ -7,7 +8,7 @@ export type Finding = Omit<LinkFailure, "address">;
 
 const LOOPBACK = /^(?:127\.|::1$|localhost$)/;
 const UNTRUSTED = /SELF_SIGNED|^UNABLE_TO_(?:GET_ISSUER|VERIFY_LEAF)/;
-const ADD_AUTHORITY = "Add the file to outbound.certificateAuthorities, and restart the node.";
+const ADD_AUTHORITY = `Add the file to outbound.certificateAuthorities, and ${RESTART_THE_NODE}.`;
 
 /** Returns the step, the reason and the advice for a connection that never opened. */
 export function outboundFinding(error: OutboundError): Finding {
@@ -53,7 +54,7 @@ function proxyAdvice(error: OutboundError, target: string): string {
 	if (status === undefined) return proxyAccessAdvice(error, target);
 	// The URL is shown without a scheme, because http:// would expose the login of an https:// proxy.
 	if (status === 407 || status === 401)
-		return `Ask your network team for a Basic login at the proxy ${proxy}, or for an exemption from its login (NTLM and Kerberos are not supported). Add it to the proxy's URL, percent-encoded, as in USER:PASSWORD@${proxy}, and restart the node.`;
+		return `Ask your network team for a Basic login at the proxy ${proxy}, or for an exemption from its login (NTLM and Kerberos are not supported). Add it to the proxy's URL, percent-encoded, as in USER:PASSWORD@${proxy}, and ${RESTART_THE_NODE}.`;
 	if (status >= 500)
 		return `Ask the other operator whether ${target} is up, and your network team whether the proxy ${proxy} can resolve and reach it.`;
 	return `Ask your network team to allow CONNECT to ${target} at the proxy ${proxy}.`;

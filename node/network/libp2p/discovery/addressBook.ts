@@ -1,9 +1,11 @@
 /** Persists peer addresses across restarts in `peerstore/`. */
+
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { LevelDatastore } from "datastore-level";
 import { Level } from "level";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { RESTART_THE_NODE } from "../../../api/restartText.ts";
 import { levelFailure } from "../../../store/levelFailure.ts";
 import type { NetworkLog } from "../options.ts";
 
@@ -28,7 +30,7 @@ export async function openAddressBook(dataDirectory: string, log: NetworkLog): P
 		if (kind === "disk") {
 			throw new AlthingError(
 				"network.store_unreadable",
-				`Cannot use the address book in ${path}: ${reason}. Check the disk, its free space and its permissions, then restart the node.`,
+				`Cannot use the address book in ${path}: ${reason}. Check the disk, its free space and its permissions, then ${RESTART_THE_NODE}.`,
 				{ path },
 				{ cause },
 			);
