@@ -7,6 +7,9 @@ import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 
 const WARNING =
 	"Isolation does not make hostile code private: it can still encode records in its model or its updates.";
+/** Code cannot run before it is approved, so the node cannot know this yet. */
+const UNTRIED =
+	"If this version changes the records or features, approving the job stops with data.changed. The operator then runs `althing data rm` and `althing data add` for the dataset, which keeps its budget, and you approve again.";
 
 export function codeItem(
 	{ id, name, code, submitter, askedAt }: CodeRequest,
@@ -44,7 +47,8 @@ export async function withCode(
 	if (code === undefined) return request;
 
 	const shown = { ...request, code, warnings: [WARNING, ...request.warnings] };
-	if (unregistered === undefined) return shown;
+	if (unregistered === undefined)
+		return code.request === undefined ? shown : { ...shown, warnings: [...shown.warnings, UNTRIED] };
 	const approve =
 		code.request && `approve the code with \`althing trainer approve ${code.request.slice(0, 12)}\`, and `;
 	const register = `have the operator run \`althing data add ${unregistered} trainer://${code.trainer} --schema FILE\``;

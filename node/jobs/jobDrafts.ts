@@ -44,6 +44,9 @@ export class JobDrafts {
 		requirePublicSchema(spec.data.description, own?.description);
 		const proposed = await evaluatedModels.withDerivation(spec);
 		const asked = withSumProtection(resolveSpecification(proposed, own?.description), charter);
+		const { code } = traitsOf(asked);
+		const changed = code && own && datasets.attachedJobs.otherRecords(code, asked.data.set, own.content);
+		if (changed !== undefined) throw changed;
 		const who = this.#parts.decisions.expected(asked, charter);
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
 		const first = await this.#parts.work.plan(asked, who, self.peer);

@@ -110,6 +110,8 @@ export class AttachedJobs {
 
 	/** By trainer: the model of the bundle that was last submitted here, whose process has ended since. */
 	readonly #submitted = new Map<string, Submitted>();
+	/** By trainer, and then by version: the hash of the records that it last read. */
+	readonly #contents = new Map<string, Map<string, string>>();
 
 	constructor(
 		approvals: Approvals,
@@ -140,6 +142,7 @@ export class AttachedJobs {
 	async survey(name: string, split: HeldSplit, unit: HeldUnit): Promise<HeldSurvey> {
 		// A bundle's model may depend on its records.
 		this.#submitted.delete(name);
+		this.#contents.delete(name);
 		const { records } = await this.withProcess(name, (attached) => attached, ARRIVAL_MS);
 		const mismatch = otherUnitError(unit, records);
 		if (mismatch !== undefined) throw mismatch;
@@ -202,6 +205,7 @@ export class AttachedJobs {
 			const model = { ...this.modelOf(name, code, sandbox)!, bundle: true as const };
 			const submitted = { attached, model, parameters: sandbox.parametersOf(name, attached) };
 			this.#submitted.set(name, submitted);
+			this.#noteRecords(version, attached);
 			return submitted;
 		});
 	}
@@ -210,6 +214,7 @@ export class AttachedJobs {
 	async eraseOutput(): Promise<void> {
 		await this.bundles.eraseLogs();
 		this.#submitted.clear();
+		this.#contents.clear();
 	}
 
 	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */
@@ -232,12 +237,26 @@ export class AttachedJobs {
 			requireSame(spec as ResolvedJobSpec, found, sandbox);
 			return found;
 		});
-		if (attached.records.content === content) return;
-		const { set } = spec.data;
-		throw new AlthingError(
+		this.#noteRecords(version, attached);
+		const error = this.otherRecords(version, spec.data.set, content);
+		if (error !== undefined) throw error;
+	}
+
+	/**
+	 * Returns `data.changed` if a version has run here, and has read other records than a dataset has. Runs nothing.
+	 * @param content the hash of the dataset's records at registration
+	 */
+	otherRecords({ name, code }: JobCode, set: string, content: string | undefined): AlthingError | undefined {
+		const read = this.#contents.get(name)?.get(code);
+		if (read === undefined || read === content) return undefined;
+		return new AlthingError(
 			"data.changed",
-			`this version of trainer ${version.name} reads other records than dataset ${set} has, or preprocesses them differently. The operator runs \`althing data rm ${set}\` and adds it again, which keeps its budget. Then approve the job`,
+			`version ${code.slice(0, 12)} of trainer ${name} reads other records or features than dataset ${set} has. The operator runs \`althing data rm ${set}\` and \`althing data add ${set} trainer://${name} --schema FILE\`, which keeps the budget. Then try again`,
 		);
+	}
+
+	#noteRecords({ name, code }: JobCode, { records }: Attached): void {
+		this.#contents.set(name, (this.#contents.get(name) ?? new Map()).set(code, records.content));
 	}
 
 	/**

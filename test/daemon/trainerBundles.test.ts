@@ -170,6 +170,29 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 		await expect.poll(() => readdir(join(node.directory, "sandboxes")), { timeout: 60_000 }).toEqual([]);
 	});
 
+	it("says at submission and in the inbox what to do after an edit that changes the records", async () => {
+		const changed = { code: "data.changed", message: expect.stringContaining("`althing data rm digits`") };
+		const registerAgain = async (node: FleetNode) => {
+			await node.call("data.remove", { name: "digits" });
+			await register(node);
+		};
+		await edit("row.tobytes()", "row[1:].tobytes()");
+		await approveOwn();
+		await expect(submit()).rejects.toMatchObject(changed);
+		await registerAgain(fleet.node(0));
+		const job = await submit();
+
+		const node = fleet.node(1);
+		const { code, warnings } = await requestAt(node, job);
+		expect(warnings.at(-1)).toContain("data.changed");
+		await node.call("trainer.approve", { request: code!.request! });
+		await expect(node.call("job.approve", { job })).rejects.toMatchObject(changed);
+		expect((await node.call("inbox.show", { request: job })).refusal).toEqual(changed.message);
+		await registerAgain(node);
+		expect(await node.call("job.approve", { job })).toMatchObject({ decision: "accepted" });
+		await fleet.node(0).call("job.abort", { job });
+	});
+
 	it("starts a Flower app, which reads the records by its node configuration", async () => {
 		const own = fleet.node(0);
 		const model = { kind: "trainer", name: "flower" };

@@ -113,6 +113,14 @@ export class TravelingCode {
 		await datasets.attachedJobs.requireFit(code, spec, datasets.get(spec.data.set)?.content);
 	}
 
+	/** Returns why a job cannot be approved, if its code is already known to read other records than its dataset has. */
+	misfit({ spec }: Pick<Proposed, "spec">): string | undefined {
+		const { code } = traitsOf(spec);
+		const { datasets } = this.#options;
+		const own = datasets.get(spec.data.set);
+		return code && own && datasets.attachedJobs.otherRecords(code, spec.data.set, own.content)?.message;
+	}
+
 	/**
 	 * Returns a job's code for its approver, or undefined if it brings none.
 	 * @throws AlthingError `job.no_code`, or as `Bundles.receive`

@@ -49,6 +49,7 @@ export const jobMethods = [
 		errors: [
 			"job.invalid",
 			"job.no_starting_model",
+			"data.changed",
 			"trainer.away",
 			"trainer.not_found",
 			"trainer.bad_bundle",
