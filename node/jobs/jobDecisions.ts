@@ -165,7 +165,8 @@ export class JobDecisions {
 		const { jobId, spec, charter, proposal, agreement } = job;
 		if (agreement.ownResponse !== undefined || !agreement.isOpen) return undefined;
 		const verdict: Verdict = await this.judge(job).catch((error: unknown) => this.#refusalFor(job, error));
-		const refusal = verdict.decision === "refuse" ? { refusal: verdict.reason } : {};
+		const reason = verdict.decision === "refuse" ? verdict.reason : this.#parts.code.misfit(job);
+		const refusal = reason === undefined ? {} : { refusal: reason };
 		try {
 			const who = this.expected(spec, charter, verdict.dataset);
 			const plan = await this.#parts.work.plan(spec, who, proposal.submitter);

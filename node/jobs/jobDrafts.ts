@@ -44,15 +44,15 @@ export class JobDrafts {
 		requirePublicSchema(spec.data.description, own?.description);
 		const proposed = await evaluatedModels.withDerivation(spec);
 		const asked = withSumProtection(resolveSpecification(proposed, own?.description), charter);
-		const { code } = traitsOf(asked);
-		const changed = code && own && datasets.attachedJobs.otherRecords(code, asked.data.set, own.content);
-		if (changed !== undefined) throw changed;
 		const who = this.#parts.decisions.expected(asked, charter);
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
 		const first = await this.#parts.work.plan(asked, who, self.peer);
 		const resolved = widened(asked, first, sizes.own) ?? asked;
 		notices.push(...requireEnoughUpgraded(resolved, charter, network));
 		const plan = resolved === asked ? first : await this.#parts.work.plan(resolved, who, self.peer);
+		const { code } = traitsOf(asked);
+		const changed = code && own && datasets.attachedJobs.otherRecords(code, asked.data.set, own.content);
+		if (changed !== undefined) throw changed;
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
 		notices.push(...coarseSumNotices(plan));
 		notices.push(...(await this.#checkStart(resolved)), ...foreseen(resolved, plan, sizes));
