@@ -1,3 +1,4 @@
-/** For messages that ask the operator to apply a change. */
-export const RESTART_THE_NODE =
-	"restart the node (`althing stop`, then `althing start --detach`, unless a service manager runs it)";
+/** For messages that ask the operator for a restart. */
+export const RESTART_COMMANDS =
+	"`althing stop`, then `althing start --detach`, unless a service manager runs it";
+export const RESTART_THE_NODE = `restart the node (${RESTART_COMMANDS})`;

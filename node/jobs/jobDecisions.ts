@@ -11,6 +11,7 @@ import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
+import { RESTART_COMMANDS } from "../api/restartText.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import { rangeField } from "../data/delivery.ts";
@@ -431,7 +432,7 @@ function requireUndecided({ jobId, agreement, needsRestart }: JobRuntime): void 
 	if (needsRestart)
 		throw new AlthingError(
 			"job.ended",
-			`job ${jobId} must be restored from the journal. Restart the node, then decide on it`,
+			`job ${jobId} must be restored from the journal. Restart the node (${RESTART_COMMANDS}), then decide on it`,
 			{ job: jobId },
 		);
 }

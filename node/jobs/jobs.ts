@@ -23,6 +23,7 @@ import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
+import { RESTART_COMMANDS } from "../api/restartText.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { isExcused } from "../network/excuses.ts";
 import { messageIn } from "../network/longMessages.ts";
@@ -681,7 +682,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (needsRestart)
 			throw new AlthingError(
 				"job.ended",
-				`job ${jobId} must be restored from the journal. Restart the node, then resume it`,
+				`job ${jobId} must be restored from the journal. Restart the node (${RESTART_COMMANDS}), then resume it`,
 				facts,
 			);
 	}
