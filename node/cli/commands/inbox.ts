@@ -56,10 +56,12 @@ export function registerInbox(program: Command, bind: Bind): void {
 				out.result(listed, ({ requests }) => listText(requests, out));
 				return;
 			}
-			const detail = await waitFor(out, options.wait, () => requestNamed(rpc, text));
+			const detail = await waitFor(out, options.wait, () => requestNamed(rpc, text, out));
 			const expected = options.forecast ? await rpc.call("inbox.forecast", { request: detail.id }) : {};
 			const keys = detail.kind === "job" ? await fetchKeyReport(session, { job: detail.id }) : undefined;
-			out.result({ ...detail, ...expected, keys }, (shown) => requestText(shown, out, options.files));
+			out.result({ ...detail, ...expected, keys }, (shown) =>
+				requestText(shown, out, { showsFiles: options.files }),
+			);
 		},
 	);
 }
@@ -81,7 +83,10 @@ export async function reviewRequests(
 	for (const id of ids) {
 		const detail = await waitingRequest(rpc, id);
 		const isListed = !(detail instanceof Awaited);
-		out.alwaysNote(`${isListed ? requestText({ ...detail, keys: undefined }, out) : await otherwise(id)}\n`);
+		const text = isListed
+			? requestText({ ...detail, keys: undefined }, out, { isBeingApproved: true })
+			: await otherwise(id);
+		out.alwaysNote(`${text}\n`);
 	}
 	if (!yes) await confirmOnTerminal(out, "Approve?");
 }
@@ -131,15 +136,23 @@ function trialText({ state, summary, findings }: LocalTrial, { colors }: Output)
 	return [state === "clear" ? printable(summary) : colors.bold(printable(summary)), ...lines].join("\n");
 }
 
-async function requestNamed(rpc: RpcClient, text: string): Promise<InboxDetail | Awaited> {
+async function requestNamed(rpc: RpcClient, text: string, out: Output): Promise<InboxDetail | Awaited> {
 	if (isWholeId(text)) return waitingRequest(rpc, text);
 	const { requests } = await rpc.call("inbox.list", {});
 	const hasCharter = requests.some(({ kind }) => kind === "charter");
 	const ofCharter = hasCharter ? namedRequests(await rpc.call("federation.show", {})) : [];
 	const candidates = [...(await namedJobs(rpc)), ...ofCharter];
-	if (!looksLikeId(text)) return waitingRequest(rpc, idNamed(candidates, text) ?? text, text);
 	requireNameOrId(candidates, text);
-	return waitingRequest(rpc, text);
+	if (looksLikeId(text)) return waitingRequest(rpc, text);
+
+	const named = candidates.filter(({ name }) => name === text);
+	const open = idNamed(
+		named.filter(({ id }) => requests.some((request) => request.id === id)),
+		text,
+	);
+	if (open !== undefined && named.length > 1)
+		out.alwaysNote(`${named.length} requests were named ${text}. Using the only open one: ${shortId(open)}`);
+	return waitingRequest(rpc, open ?? named[0]?.id ?? text, text);
 }
 
 async function waitingRequest(
@@ -174,17 +187,30 @@ function listText(requests: readonly InboxItem[], out: Output): string {
 function requestText(
 	request: InboxDetail & InboxForecast & { readonly keys: KeyReport | undefined },
 	out: Output,
-	showsFiles = false,
+	{
+		showsFiles = false,
+		isBeingApproved = false,
+	}: { showsFiles?: boolean | undefined; isBeingApproved?: boolean },
 ): string {
 	const { id, kind, askedBy, askedAt, budget, stated, refusal, forecast, noForecast } = request;
 	const [approve, refuse] = COMMANDS[kind];
 	const newCode = kind === "job" && request.code?.request ? ` --code ${shortId(request.code.request)}` : "";
 	const lines = (facts: InboxDetail["facts"]) => facts.map(({ name, text }) => [name, text] as const);
-	const decisions = request.decisions.map(({ organization, self, decision, reason }) => [
-		self ? `${organization} (you)` : organization,
-		decision,
-		reason,
-	]);
+	const decisions = request.decisions
+		.filter(({ self }) => !(self && isBeingApproved))
+		.map(({ organization, self, decision, reason }) => [
+			self ? `${organization} (you)` : organization,
+			decision,
+			reason,
+		]);
+	const approval: [string, string] =
+		refusal === undefined
+			? ["Approve", `althing ${approve} ${shortId(id)}${newCode}`]
+			: ["Cannot be approved", refusal];
+	const rejection: [string, string] = [
+		"Refuse",
+		`althing ${refuse} ${shortId(id)}${kind === "code" ? "" : " --reason TEXT"}`,
+	];
 	return [
 		out.colors.bold(printable(request.title)),
 		request.trial && trialText(request.trial, out),
@@ -202,12 +228,7 @@ function requestText(
 		forecast && forecastText(forecast),
 		noForecast && `No forecast: ${printable(noForecast)}`,
 		table(["ORGANIZATION", "DECISION", "REASON"], decisions, "", out.colors.bold),
-		fields([
-			refusal === undefined
-				? ["Approve", `althing ${approve} ${shortId(id)}${newCode}`]
-				: ["Cannot be approved", refusal],
-			["Refuse", `althing ${refuse} ${shortId(id)}${kind === "code" ? "" : " --reason TEXT"}`],
-		]),
+		(!isBeingApproved || refusal !== undefined) && fields([approval, rejection]),
 	]
 		.filter(Boolean)
 		.join("\n\n");

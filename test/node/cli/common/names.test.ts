@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { describe, expect, it, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { reviewJob } from "../../../../node/cli/commands/inbox.ts";
+import { registerInbox, reviewJob } from "../../../../node/cli/commands/inbox.ts";
 import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
 import { takingJobNames } from "../../../../node/cli/common/names.ts";
 import { createOutput } from "../../../../node/cli/common/output.ts";
@@ -66,6 +66,34 @@ describe("a name that a job is run again under", () => {
 
 	it("is awaited although an earlier job has it", async () => {
 		expect((await chosenBy("approve --wait 60", [done], [done, again])).id).toBe(SECOND);
+	});
+
+	it("means the only open request in the inbox", async () => {
+		const inboxWith = async (...open: string[]) => {
+			const { session, printed } = stubSession({
+				"job.list": () => ({ jobs: [done, again] }),
+				"job.keys": () => ({}),
+				"inbox.list": () => ({ requests: open.map((id) => ({ id, kind: "job" })) }),
+				"inbox.show": ({ request: id }) => ({
+					id,
+					kind: "job",
+					title: "fit",
+					facts: [],
+					stated: [],
+					warnings: [],
+					decisions: [],
+				}),
+			});
+			const program = new Command();
+			registerInbox(program, (bound, handler) =>
+				bound.action(async () => void (await handler(session, bound.args, bound.opts()))),
+			);
+			await program.parseAsync(["inbox", "fit"], { from: "user" });
+			return printed.join("");
+		};
+
+		expect(await inboxWith(SECOND)).toMatch(/only open one: b{12}.*althing job approve b{12}/s);
+		await expect(inboxWith(FIRST, SECOND)).rejects.toMatchObject({ code: "usage.ambiguous_name" });
 	});
 
 	it.each(["show", "watch"])("means the newest job to %s", async (verb) => {
@@ -136,7 +164,7 @@ describe("a job's name", () => {
 			facts: [],
 			stated: [],
 			warnings: ["Exact."],
-			decisions: [],
+			decisions: [{ organization: "B", self: true, decision: "pending" }],
 		};
 		let looks = 0;
 		const { session, printed } = stubSession({
@@ -148,6 +176,7 @@ describe("a job's name", () => {
 		await reviewJob(session, FIRST, true);
 
 		expect(printed.join("")).toMatch(/Warning: +Exact\./);
+		expect(printed.join("")).not.toMatch(/pending|Approve:|Refuse:/);
 	});
 
 	it("shows the request with --json too, on standard error", async () => {
