@@ -184,7 +184,7 @@ error of the class that is named here.
     \code{spec}: named list.
     \code{code}: several: named list.
     Roles: admin, data_scientist.
-    Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{trainer.away}, \code{trainer.not_found}, \code{trainer.bad_bundle}, \code{trainer.needs_approval}, \code{trainer.no_isolation}, \code{trainer.unmet_requirements}, \code{policy.bundles}, \code{federation.none}, \code{federation.ambiguous_member}.}
+    Errors: \code{job.invalid}, \code{job.no_starting_model}, \code{data.changed}, \code{trainer.away}, \code{trainer.not_found}, \code{trainer.bad_bundle}, \code{trainer.needs_approval}, \code{trainer.no_isolation}, \code{trainer.unmet_requirements}, \code{policy.bundles}, \code{federation.none}, \code{federation.ambiguous_member}.}
   \item{\code{node$job$check(file)}}{Check a job file against the charter, policy and budget, and report its cost; nothing is proposed or spent.
     \code{file}: text.
     Roles: admin, data_scientist.}

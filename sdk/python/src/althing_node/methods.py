@@ -995,6 +995,7 @@ class JobReportResult(TypedDict):
     name: str
     mediaType: str
     base64: str
+    warning: NotRequired[str]
 
 
 class JobStatusResultNowMembers(TypedDict):
@@ -1213,6 +1214,7 @@ class ImportedModel(TypedDict):
     task: Literal["regression", "binary", "multiclass"]
     model: dict[str, Any]
     data: NotRequired[dict[str, Any]]
+    warning: NotRequired[str]
 
 
 class ModelFile(TypedDict):
@@ -1441,6 +1443,12 @@ class InboxShowResultFacts(TypedDict):
     text: str
 
 
+class InboxShowResultTrial(TypedDict):
+    state: Literal["clear", "flagged", "running"]
+    summary: str
+    findings: List[str]
+
+
 class InboxShowResultDecisions(TypedDict):
     peer: str
     organization: str
@@ -1475,6 +1483,7 @@ class InboxShowResult(TypedDict):
     facts: List[InboxShowResultFacts]
     stated: List[InboxShowResultFacts]
     warnings: List[str]
+    trial: NotRequired[InboxShowResultTrial]
     differences: NotRequired[List[RuleChange]]
     disclosure: NotRequired[SubmittedJobDisclosure]
     refusal: NotRequired[str]
@@ -2566,7 +2575,7 @@ class JobMethods(Group):
         """Sign a job spec and propose it to the federation.
 
         Roles: admin, data_scientist.
-        Errors: job.invalid, job.no_starting_model, trainer.away, trainer.not_found, trainer.bad_bundle, trainer.needs_approval, trainer.no_isolation, trainer.unmet_requirements, policy.bundles, federation.none, federation.ambiguous_member.
+        Errors: job.invalid, job.no_starting_model, data.changed, trainer.away, trainer.not_found, trainer.bad_bundle, trainer.needs_approval, trainer.no_isolation, trainer.unmet_requirements, policy.bundles, federation.none, federation.ambiguous_member.
         """
         return self._call("job.submit", {"spec": spec, "code": code})
 
