@@ -71,7 +71,8 @@ export function idChosen(
 	if (named.length < 2) return named[0]?.id;
 
 	const [chosen, another] = use === "read" ? [newestOf(named)] : named.filter(APPLIES[use]);
-	if (chosen === undefined || another !== undefined) return idNamed(candidates, text);
+	if (chosen === undefined) throw ambiguous(`No job named "${text}" is open here.`, named, shortId);
+	if (another !== undefined) return idNamed(candidates, text);
 	const which = use === "read" ? "newest" : "only open one";
 	out.alwaysNote(
 		`${named.length} jobs are named ${text}. Using the ${which}: ${shortId(chosen.id)}  ${chosen.about}`,

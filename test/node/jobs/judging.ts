@@ -74,6 +74,8 @@ export async function judge(
 		limit?: number;
 		messageBytes?: number;
 		classes?: string[];
+		/** The registered schema, in place of that of the digits. */
+		description?: ReturnType<typeof spec>["data"]["description"];
 		submitter?: string;
 		exactResults?: number;
 	} = {},
@@ -104,7 +106,10 @@ export async function judge(
 			const rows = "rows" in overrides ? overrides.rows : 300;
 			const known = spec().data.description;
 			const classes = overrides.classes ?? (known.label.kind === "class" ? known.label.classes : []);
-			const description = { ...known, label: { kind: "class" as const, column: "digit", classes } };
+			const description = overrides.description ?? {
+				...known,
+				label: { kind: "class" as const, column: "digit", classes },
+			};
 			return rows === undefined ? undefined : { trainingRows: rows, heldOutRows: rows / 4, description };
 		},
 		jobId: "job-1",

@@ -157,6 +157,29 @@ describe("a participant whose training fails twice in a round that may take an h
 		expect(tries).toBe(3);
 	});
 
+	test("does so in a fast round too", () => {
+		let tries = 0;
+		const job = new JobSimulation({
+			members: 4,
+			rounds: 3,
+			minimumSurvivors: 4,
+			configure: (options) => ({
+				...options,
+				isTransient,
+				contributionTimeoutMs: 3_600_000,
+				fast: { isSpokenBy: () => true },
+			}),
+			execute: (index, task) => {
+				if (index === 1 && task.kind === "contribute" && task.round === 2 && ++tries <= 2)
+					throw new AlthingError("trainer.no_answer", "failed");
+				return undefined;
+			},
+		});
+		job.run(60_000);
+		expect(job.check().map(({ survivors }) => survivors.length)).toEqual([4, 4, 4]);
+		expect(tries).toBe(3);
+	});
+
 	test("does not if the others finish, or if its clipping test failed", () => {
 		expect(run("trainer.no_answer", 3).tries).toBe(1);
 		expect(run("trainer.not_clipped", 4).tries).toBe(1);

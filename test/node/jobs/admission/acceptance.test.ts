@@ -10,6 +10,7 @@ import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
 import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { flowerJob } from "../../../src/techniques/training/flower/flowerSites.ts";
 import { charter, judge, keys, organizations, spec } from "../judging.ts";
 
 describe("an organization's answer to a proposed job", () => {
@@ -20,6 +21,19 @@ describe("an organization's answer to a proposed job", () => {
 			code: "job.message_too_large",
 			reason: expect.stringMatching(/messages of \S+ MiB, but this organization accepts at most 0.1 MiB/),
 		});
+	});
+
+	it("does not take a Flower app's uncounted records for too few", async () => {
+		const { description } = flowerJob().data;
+		const flower = flowerJob({ data: { set: "digits-8x8", description } });
+		const rules = {
+			privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
+			dataRequirements: { minimumRecords: 10 },
+		};
+		expect(await judge({ spec: flower, description, rules, rows: 0 })).not.toMatchObject({
+			decision: "refuse",
+		});
+		expect(await judge({ rules, rows: 0 })).toMatchObject({ code: "policy.few_records" });
 	});
 
 	it("is yes within charter, policy, data and budget; a person's where the policy asks for one", async () => {
