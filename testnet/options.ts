@@ -25,6 +25,8 @@ export interface OwnDataOptions extends FormatFlags {
 	readonly nodes?: number | undefined;
 	readonly job?: string | undefined;
 	readonly runsJob: boolean;
+	/** The file for the job's report. */
+	readonly out?: string | undefined;
 	/** The file of a public schema. */
 	readonly schema?: string | undefined;
 	/** A JSON file with the categories of some columns, in order. */
@@ -118,6 +120,7 @@ unless you pass both --keep and --directory:
                      with --nodes, the smallest sites are merged
   --label COLUMN     the column to predict, with the default model at epsilon ${DEFAULT_EPSILON}
   --job FILE         any job to run instead, such as a study or a query
+  --out FILE         write the job's report, as .html, .pdf or .csv
   --no-job           with --keep: run no job, and give the nodes all records
   --name NAME        the dataset's name (default: the job's, or ${DEFAULT_NAME})
   --ignore A,B       columns to leave out
@@ -182,6 +185,7 @@ type Flags = ReturnType<typeof readArguments>["values"];
 const OWN_DATA_FLAGS = {
 	"site-column": { type: "string" },
 	"no-job": { type: "boolean" },
+	out: { type: "string" },
 	name: { type: "string" },
 	ignore: { type: "string", multiple: true },
 	person: { type: "string" },
@@ -205,7 +209,7 @@ function requireShipped({ job, data, label }: Flags, [command]: readonly string[
 
 /** @param more the files that follow `--data`, as a shell's wildcard lists them */
 function ownData(flags: Flags, more: readonly string[], nodes: number | undefined): OwnDataOptions {
-	const { job, name = DEFAULT_NAME, schema, sheet, decimal, encoding } = flags;
+	const { job, out, name = DEFAULT_NAME, schema, sheet, decimal, encoding } = flags;
 	const files = [...flags.data!, ...more];
 	const absent = files.find((file) => !existsSync(file));
 	if (absent !== undefined)
@@ -215,8 +219,9 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	if (files.length > 1 && (flags["site-column"] !== undefined || (nodes ?? files.length) !== files.length))
 		throw invalid("With several files, each is one site. Omit --site-column and --nodes");
 	if ((flags.drop ?? flags.attack) !== undefined) throw invalid("--drop and --attack need a bundled dataset");
-	if (flags["no-job"] && (!flags.keep || (job ?? flags.rounds ?? flags.epsilon) !== undefined))
-		throw invalid("--no-job needs --keep, and cannot be combined with --job, --rounds or --epsilon");
+	if (flags["no-job"] && (!flags.keep || (job ?? out ?? flags.rounds ?? flags.epsilon) !== undefined))
+		throw invalid("--no-job needs --keep, and cannot be combined with --job, --out, --rounds or --epsilon");
+	if (out !== undefined && existsSync(out)) throw invalid(`--out ${out} exists. Choose another name`);
 	if (flags.name !== undefined && job !== undefined)
 		throw invalid("--name cannot be combined with --job, because the job file names its dataset");
 	const [badName] = shortName.safeParse(name).error?.issues ?? [];
@@ -235,6 +240,7 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	return {
 		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, person, key, ignore },
 		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
+		out,
 		categoriesFile: flags["categories-file"],
 	};
 }

@@ -1,8 +1,11 @@
 /** `testnet --data FILE`: runs a job on the user's own records. */
+
 import { AlthingError } from "../../crypto/error.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
+import { writeOutput } from "../../node/cli/common/outputFile.ts";
 import { printable } from "../../node/cli/common/text.ts";
 import { readSchemaFile } from "../../node/cli/data/schemaFile.ts";
+import { formatOf } from "../../node/cli/jobs/reportFile.ts";
 import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
@@ -32,6 +35,7 @@ export async function ownDataRehearsal(
 		if (!told.has(notice)) reporter.say("notice", printable(notice), { notice }, "notable");
 		told.add(notice);
 	};
+	const format = formatOf(own.out);
 	const job = own.job === undefined ? undefined : await readOwnJob(own.job, options);
 	const {
 		set = own.name,
@@ -68,12 +72,16 @@ export async function ownDataRehearsal(
 			const spec = job ?? (await defaultJob(daemons[0]!.client, set, schema, options));
 			const ends = await runJob(daemons, spec, reporter, signal);
 			const problems = problemsOf(daemons, ends);
-			if (test === undefined || problems.length > 0) {
-				sayAnswers(daemons, ends, reporter);
-				return sayEnd(problems, reporter);
+			if (test === undefined || problems.length > 0) sayAnswers(daemons, ends, reporter);
+			else await sayComparison(daemons[0]!, ends[0]!, sites, test, reporter, signal);
+
+			if (own.out !== undefined && problems.length === 0) {
+				const { base64, warning } = await daemons[0]!.client.call("job.report", { job: ends[0]!.id, format });
+				await writeOutput(own.out, base64);
+				if (warning !== undefined) notify(warning);
+				reporter.say("report", printable(`Wrote ${own.out}.`), { file: own.out });
 			}
-			await sayComparison(daemons[0]!, ends[0]!, sites, test, reporter, signal);
-			return sayEnd([], reporter);
+			return sayEnd(problems, reporter);
 		},
 	};
 }

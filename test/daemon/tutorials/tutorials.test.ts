@@ -39,13 +39,23 @@ describe("the tutorial", { timeout: TEST_MS }, () => {
 		expect(await follow(steps)).toMatch(/ 0\.0143 .* 0\.476 .* 0\.872 .* 0\.0760 /s);
 	});
 
-	it.each(["first-study", "three-organizations", "audit-a-job", "private-model", "pytorch-model", "testnet"])(
-		"%s neither parses output nor polls",
-		(name) => {
-			for (const { commands } of stepsOf(name))
-				expect(commands).not.toMatch(/\b(awk|grep|sleep|until)\b(?<!-until)/);
-		},
-	);
+	it("makes a paper's tables and figures", async () => {
+		// R's coxph on the pooled table, with the hospitals as strata.
+		expect(await follow(stepsOf("paper"))).toMatch(/ -0\.233 +0\.092\n.* 0\.496 +0\.038\n/);
+	});
+
+	it.each([
+		"first-study",
+		"paper",
+		"three-organizations",
+		"audit-a-job",
+		"private-model",
+		"pytorch-model",
+		"testnet",
+	])("%s neither parses output nor polls", (name) => {
+		for (const { commands } of stepsOf(name))
+			expect(commands).not.toMatch(/\b(awk|grep|sleep|until)\b(?<!-until)/);
+	});
 
 	it.runIf(hasPyTorch())("federates a PyTorch model", async () => {
 		// The first step downloads PyTorch, which the test environment already has.
