@@ -73,15 +73,18 @@ export function idChosen(
 	const [chosen, another] = use === "read" ? [newestOf(named)] : named.filter(APPLIES[use]);
 	if (chosen === undefined) throw ambiguous(`No job named "${text}" is open here.`, named, shortId);
 	if (another !== undefined) return idNamed(candidates, text);
+	// A submitter could swap a job for a namesake after its review.
+	if (use === "decide" && named.some((one) => hasEnded(one) && one.job?.decision === "pending"))
+		throw ambiguous(
+			`Another job named "${text}" ended before this organization decided on it.`,
+			named,
+			shortId,
+		);
+
 	const which = use === "read" ? "newest" : "only open one";
 	out.alwaysNote(
 		`${named.length} jobs are named ${text}. Using the ${which}: ${shortId(chosen.id)}  ${chosen.about}`,
 	);
-	// A submitter could swap a job for a namesake after its review.
-	if (use === "decide" && named.some((one) => hasEnded(one) && one.job?.decision === "pending"))
-		out.alwaysNote(
-			"warning: Another of them ended before this organization decided. A review of that one does not hold for this one.",
-		);
 	return chosen.id;
 }
 

@@ -59,9 +59,10 @@ describe("a name that a job is run again under", () => {
 			await expect(chosenBy("approve", jobs)).rejects.toMatchObject({ code: "usage.ambiguous_name" });
 	});
 
-	it("is approved with a warning if the job replaces one that was undecided", async () => {
-		const { printed } = await chosenBy("approve", [job(FIRST, "fit", "aborted"), again]);
-		expect(printed).toContain("A review of that one does not hold");
+	it("is not approved if the job replaces one that was undecided", async () => {
+		await expect(chosenBy("approve", [job(FIRST, "fit", "aborted"), again])).rejects.toThrow(
+			"ended before this organization decided",
+		);
 	});
 
 	it("is awaited although an earlier job has it", async () => {
