@@ -169,6 +169,8 @@ describe.skipIf(!HAS_PYTHON)("a Python trainer on neighbouring datasets", { time
 		"buffer set by an outlier",
 		"30 answers a record",
 		"answers by the batch median",
+		"own metrics",
+		"own metrics with persons",
 		"Hugging Face",
 		"generic",
 		"dense with persons",

@@ -39,6 +39,11 @@ const COHORT = {
 		derive: [{ name: "huge", expression: "age * age", bounds: [0, 10_000] }],
 	},
 };
+/** The conditions and the order read values that the neighbors make extreme or missing. */
+const SUBGROUPS = [
+	{ ...SMALL_TABLE, where: "abs(age) > 50" },
+	{ ...FIXED_CURVES, where: ["age / months > 1", "not smoker"] },
+];
 const HUGE = { kind: "table_one", columns: ["huge", "smoker"] };
 
 const recordCase = (name: string, file: JobFile, options?: CaseOptions, tables = classes) =>
@@ -52,6 +57,7 @@ export const studyCases: readonly Case[] = [
 		EXTREME,
 		clinic("class", { stream: true }),
 	),
+	recordCase("subgroups", study(...SUBGROUPS)),
 	recordCase("table and curves", study(TABLE, CURVES)),
 	recordCase("regressions", study(...REGRESSIONS), SLOW),
 	recordCase("numeric label", study(glm("poisson", "outcome ~ age")), SLOW, numbers),
@@ -64,6 +70,10 @@ export const studyCases: readonly Case[] = [
 		job("study", { privacy: { mechanism: "none" }, analyses: [SMALL_TABLE, FIXED_CURVES] }),
 	),
 	personCase("study, counts", perPerson(SMALL_TABLE, FIXED_CURVES)),
+	personCase(
+		"study, one row each",
+		perPerson(...SUBGROUPS.map((one) => ({ ...one, onePerPerson: { last: "months" } }))),
+	),
 	personCase("study, table and curves", perPerson({ ...TABLE, columns: ["age", "insurer"] }, CURVES)),
 	personCase("study, regressions", perPerson(...REGRESSIONS), SLOW),
 	personCase("two sites, study", merged(perPerson(SMALL_TABLE, FIXED_CURVES), { privacy: twice }), TWO_SITES),

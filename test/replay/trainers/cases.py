@@ -229,6 +229,7 @@ CASES = {
     "buffer set by an outlier": pytorch(remembering),
     "30 answers a record": pytorch(dense, correct=daily),
     "answers by the batch median": pytorch(dense, correct=above_median),
+    "own metrics": pytorch(dense, metrics={"unbounded": lambda _, batch: 1e3 * batch[0][:, 0], "median": above_median}),
     "Hugging Face": hugging_face,
     "scikit-learn": scikit_learn(False),
     "scikit-learn with groups": scikit_learn(True),

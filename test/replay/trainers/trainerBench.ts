@@ -153,9 +153,15 @@ async function round(
 		const clipping = { mode: "flat", norm: CLIPPING_NORM } as const;
 		const { sum, withinNorm } = await trainer.clippedGradientSum(parameters, batch, clipping);
 		const gradient = Array.from(sum, (value) => value / CLIPPING_NORM);
-		const { lossSum, correct } = await trainer.evaluate(parameters, batch, plan.lossBound);
+		const named = (attached.metrics ?? []).map((name) => ({ name, low: -1, high: 2 }));
+		const {
+			lossSum,
+			correct,
+			namedSums = [],
+		} = await trainer.evaluate(parameters, batch, plan.lossBound, named);
+		const own = Object.fromEntries(named.map(({ name }, at) => [`metric ${name}`, [namedSums[at]!]]));
 		const loss = [lossSum / plan.lossBound];
-		return { sums: { gradient, withinNorm: [withinNorm], loss, correct: [correct] }, course };
+		return { sums: { gradient, withinNorm: [withinNorm], loss, correct: [correct], ...own }, course };
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 		return { sums: {}, course: [...course, error.code, error.message] };
