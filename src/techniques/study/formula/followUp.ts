@@ -45,22 +45,21 @@ export const NO_FAULTS: TimeFaults = {
 
 /**
  * Each row's values depend on that row alone, so a private analysis keeps its sensitivity. A study without a revision
- * keeps negative times, because its sums have no room to report them.
+ * clamps its times, as its participants that run release 0.3 do.
  */
 export function followUpOf(time: Time, event: Values, { isRevised }: StudySetting): FollowUp {
-	const [lower, upper] = time.bounds;
+	if (!isRevised) return { time: time.values, event, faults: NO_FAULTS };
+
+	const [, upper] = time.bounds;
 	const recorded: Values = (table) => time.values({ ...table, values: table.codes });
-	const bounded = isRevised
-		? (value: number) => (value < 0 ? Number.NaN : Math.min(value, upper))
-		: (value: number) => Math.max(lower, Math.min(value, upper));
 	return {
-		time: (table) => recorded(table).map(bounded),
+		time: (table) => recorded(table).map((value) => (value < 0 ? Number.NaN : Math.min(value, upper))),
 		event(table) {
 			const times = recorded(table);
 			// A missing status stays missing.
 			return event(table).map((value, row) => value * Number(!isLate(times[row]!, upper)));
 		},
-		faults: isRevised ? faultsOf(time, recorded) : NO_FAULTS,
+		faults: faultsOf(time, recorded),
 	};
 }
 

@@ -70,7 +70,8 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 		shown.flatMap((row) => shown.map((column) => widening * solution.covariance[row * size + column]!)),
 		{ hasRatio: isRatio, withheld },
 	);
-	const skewed = skewedTerms(findings);
+	// The answer is part of the state, on which a participant that runs release 0.3 must agree.
+	const skewed = problem.sample.isRevised ? skewedTerms(findings) : [];
 	return {
 		formula: design.formula,
 		records: Math.round(problem.counts.records),

@@ -14,6 +14,7 @@ export type UnitWriter = (from: number, to: number, vector: Float64Array) => voi
 export interface Sample {
 	readonly design: Design;
 	readonly hasPersons: boolean;
+	readonly isRevised: boolean;
 	/** 1 if the unit is the record. */
 	readonly rowsPerUnit: number;
 }

@@ -177,7 +177,7 @@ function* steps(layout: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 		if (isSparse) warnings.push(smallExpected(column.name));
 		return row;
 	});
-	if (counts.units < records) warnings.push(REPEATED_PERSONS);
+	if (counts.units < records) warnings.push(repeatedPersons(setting));
 	return {
 		kind: "table_one",
 		...(layout.by !== undefined && { by: layout.by }),
@@ -197,11 +197,12 @@ function smallExpected(column: string): AnswerWarning {
 	};
 }
 
-const REPEATED_PERSONS: AnswerWarning = {
-	code: "study.repeated_persons",
-	message:
-		"Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with `onePerPerson`.",
-};
+function repeatedPersons({ isRevised }: StudySetting): AnswerWarning {
+	return {
+		code: "study.repeated_persons",
+		message: `Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with ${isRevised ? "`onePerPerson`" : "data.where"}.`,
+	};
+}
 
 export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis<TableOne> {
 	const { groups, columns, numbers, categories } = layout;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
 import { coxKind } from "../../../../../src/techniques/study/kinds/coxKind.ts";
 import { kaplanMeierKind } from "../../../../../src/techniques/study/kinds/kaplanMeierKind.ts";
-import { runExact, runPrivate, type Split, splitStudy } from "../harness.ts";
+import { runExact, runPrivate, splitStudy } from "../harness.ts";
 import { numeric, rotterdamValues } from "./tables.ts";
 import type { Study } from "./timeToEvent.ts";
 
@@ -13,11 +13,8 @@ const BOUND = 3000;
 const CURVES = { kind: "kaplan_meier", time: "t", event: "e" } as const;
 const COX = { kind: "cox", formula: "Surv(t, e) ~ age" } as const;
 
-function studyOf(times: number[], events: number[], lower = 0, split: Split = {}) {
-	return splitStudy(
-		[numeric("t", BOUND, times, lower), numeric("e", 1, events), numeric("age", 100, age)],
-		split,
-	);
+function studyOf(times: number[], events: number[], lower = 0) {
+	return splitStudy([numeric("t", BOUND, times, lower), numeric("e", 1, events), numeric("age", 100, age)]);
 }
 
 function exactly({ setting, tables }: Study, time = "t", blockUnits?: number) {
@@ -38,17 +35,13 @@ const cut = dtime.map((time) => Math.min(time, BOUND));
 const early = death.map((event, row) => (dtime[row]! > BOUND ? 0 : event));
 
 test.each([
-	["t", undefined, true],
-	["t / 365.25", undefined, true],
-	["t", 100, true],
-	["t", undefined, false],
-])("censors a late time at its bound: %s, in blocks of %s, revised %s", (time, blockUnits, isRevised) => {
-	const results = exactly(studyOf(dtime, death, 0, { isRevised }), time, blockUnits);
-	expect(withoutWarnings(results)).toEqual(exactly(studyOf(cut, early, 0, { isRevised }), time, blockUnits));
-	for (const { warnings } of results)
-		expect(warnings.map(({ code }) => code)).toEqual([
-			isRevised ? "study.late_times" : "study.outside_bounds",
-		]);
+	["t", undefined],
+	["t / 365.25", undefined],
+	["t", 100],
+])("censors a late time at its bound: %s, in blocks of %s", (time, blockUnits) => {
+	const results = exactly(studyOf(dtime, death), time, blockUnits);
+	expect(withoutWarnings(results)).toEqual(exactly(studyOf(cut, early), time, blockUnits));
+	for (const { warnings } of results) expect(warnings.map(({ code }) => code)).toEqual(["study.late_times"]);
 });
 
 test("censors a late time in a private study", () => {
