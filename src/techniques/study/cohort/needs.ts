@@ -3,6 +3,7 @@ import type { Need } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import type { Grouping } from "../formula/columns.ts";
 import { modelOf } from "../formula/model.ts";
+import { startsTooLate } from "../formula/response.ts";
 import type { Design } from "../formula/types.ts";
 
 export function valueIn(column: string): Need {
@@ -18,6 +19,15 @@ export function weightIn(subject: string, weightsOf: Need["values"]): Need {
 	return { subject, columns: [subject], cause: "no_weight", values };
 }
 
+function startBefore(horizon: number, { name, values }: Pick<Grouping, "name" | "values">): Need {
+	return {
+		subject: name,
+		columns: [],
+		cause: "after_horizon",
+		values: (table) => values(table).map((start) => (startsTooLate(start, horizon) ? Number.NaN : 0)),
+	};
+}
+
 /** Follows the rules of formula/frame.ts. */
 export function needsOf(design: Design, setting: StudySetting, statedOffset?: string): Need[] {
 	const { response, time, start, variables, strata, offset, weights, removed } = modelOf(
@@ -30,6 +40,7 @@ export function needsOf(design: Design, setting: StudySetting, statedOffset?: st
 			offset: statedOffset,
 		},
 	);
+	const horizon = design.start?.horizon;
 	const finite = ({ name, columns, values }: Pick<Need, "columns" | "values"> & { name: string }): Need => ({
 		subject: name,
 		...(columns && { columns }),
@@ -39,6 +50,7 @@ export function needsOf(design: Design, setting: StudySetting, statedOffset?: st
 	return [
 		...(time ? [...time.faults.needs, finite(time)] : []),
 		...(start ? [{ ...finite(start), cause: "bad_start" } as const] : []),
+		...(start && horizon !== undefined ? [startBefore(horizon, start)] : []),
 		{ ...finite(response), ...(response.levels && { cause: "not_a_level" }) },
 		...[...variables, ...strata].map((one) =>
 			"column" in one && one.column ? levelIn({ ...one, name: one.column.name }) : finite(one),

@@ -68,6 +68,7 @@ export interface DropReason {
 		| "not_finite"
 		| "negative"
 		| "bad_start"
+		| "after_horizon"
 		| "no_weight"
 		| "other";
 	/** A column, or a term as R prints it. The cause `other` has none. */
@@ -95,6 +96,8 @@ export interface Coefficient extends Estimate {
 export interface Imputation {
 	readonly copies: number;
 	readonly sweeps: number;
+	/** Whether each organization has its own intercept in the imputation models, as it has in the analysis. */
+	readonly adjustsForSites?: boolean;
 	/** The imputed columns, each with its number of missing values. */
 	readonly columns: readonly { readonly column: string; readonly missing: number }[];
 }

@@ -38,6 +38,7 @@ function designFrom(model: Model): Design {
 			.filter((factor) => hasReference(model.variables.indexOf(factor), products))
 			.map(({ name, column, levels }) => ({ column: column?.name ?? name, level: levels[0]! })),
 		strata: strata.length === 0 ? [] : combinations(strata).map((names) => names.join(", ")),
+		strataColumns: model.strataColumns,
 		usesSite: [...factors, ...model.strata].some(({ isSite }) => isSite),
 		columns,
 		frame: cached((table, rowWeights) => frameOf(model, products, table, rowWeights)),

@@ -25,6 +25,7 @@ export interface Model extends Outcome {
 	readonly offset?: Computed<NonNullable<Design["offset"]>>;
 	readonly weights?: Computed<Quantity>;
 	readonly strata: readonly Factor[];
+	readonly strataColumns: readonly string[];
 	/** Variables that `-` removed. As in R, their missing values still drop rows. */
 	readonly removed: readonly Pick<Numeric, "values">[];
 	readonly columns: readonly string[];
@@ -61,6 +62,7 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 		...(offset && { offset }),
 		...(weights && { weights }),
 		strata,
+		strataColumns: [...present].flatMap((node) => (isCall(node, "strata") ? columnsIn(node, setting) : [])),
 		removed,
 		columns: [...new Set(weights ? [...columns, weights.name] : columns)],
 	};

@@ -15,13 +15,14 @@ type Stop = Computed<NonNullable<Design["time"]>>;
 export interface Outcome {
 	readonly response: Computed<Response>;
 	readonly time?: Stop;
-	readonly start?: Computed<Response>;
+	readonly start?: Computed<NonNullable<Design["start"]>>;
 }
 
 const SURV_USAGE = "Write Surv(time, event) or Surv(start, stop, event). Only right censoring is supported.";
 
 /** @throws AlthingError `job.invalid` */
-export function outcomeOf(node: Syntax, setting: StudySetting, { survival, binary }: DesignOptions): Outcome {
+export function outcomeOf(node: Syntax, setting: StudySetting, options: DesignOptions): Outcome {
+	const { survival, binary, horizon } = options;
 	if (!survival) return { response: binary ? eventOf(node, setting) : responseOf(node, setting) };
 	if (!isCall(node, "Surv")) throw invalid(node, `A survival model needs a time and an event. ${SURV_USAGE}`);
 
@@ -33,7 +34,7 @@ export function outcomeOf(node: Syntax, setting: StudySetting, { survival, binar
 	return {
 		response: { ...response, values: followUp.event },
 		time,
-		...(start && withStart(start, time, setting)),
+		...(start && withStart(start, time, setting, horizon)),
 	};
 }
 
@@ -50,9 +51,15 @@ function timeOf(node: Syntax, setting: StudySetting): Computed<Response> {
 
 /**
  * As in R, a start that is not before the stop is missing. So is a negative one, and one above its bound: clamping it
- * would put the row at risk before it was. The stop's `faults` count these rows too.
+ * would put the row at risk before it was. The stop's `faults` count these rows too. A start from the horizon on is
+ * missing as well, but is no fault.
  */
-function withStart(node: Syntax, stop: Stop, setting: StudySetting): Pick<Outcome, "time" | "start"> {
+function withStart(
+	node: Syntax,
+	stop: Stop,
+	setting: StudySetting,
+	horizon: number | undefined,
+): Pick<Outcome, "time" | "start"> {
 	const start = timeOf(node, setting);
 	const recorded: Numeric["values"] = (table) => start.values({ ...table, values: table.codes });
 	const faulty: Numeric["values"] = (table) => {
@@ -63,7 +70,9 @@ function withStart(node: Syntax, stop: Stop, setting: StudySetting): Pick<Outcom
 	};
 	const values: Numeric["values"] = (table) => {
 		const isFaulty = faulty(table);
-		return recorded(table).map((time, row) => (isFaulty[row] ? Number.NaN : time));
+		return recorded(table).map((time, row) =>
+			isFaulty[row] || startsTooLate(time, horizon) ? Number.NaN : time,
+		);
 	};
 
 	const { columns, length, local, warnings } = stop.faults;
@@ -78,7 +87,11 @@ function withStart(node: Syntax, stop: Stop, setting: StudySetting): Pick<Outcom
 		local: (table) => [...local(table), faulty(table).reduce((sum, one) => sum + one, 0)],
 		warnings: (totals) => [...warnings(totals), ...(totals[length] ? [warning(totals[length])] : [])],
 	};
-	return { time: { ...stop, faults }, start: { ...start, values } };
+	return { time: { ...stop, faults }, start: { ...start, horizon, values } };
+}
+
+export function startsTooLate(start: number, horizon: number | undefined): boolean {
+	return horizon !== undefined && start >= horizon;
 }
 
 function responseOf(node: Syntax, setting: StudySetting): Computed<Response> {

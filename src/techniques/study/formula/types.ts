@@ -18,6 +18,8 @@ export interface DesignOptions {
 	readonly survival?: boolean | undefined;
 	/** Requires a response with two values. A row with another value is dropped. */
 	readonly binary?: boolean | undefined;
+	/** The end of follow-up. A row that starts there or later is dropped. */
+	readonly horizon?: number | undefined;
 }
 
 export interface Quantity {
@@ -61,7 +63,7 @@ export interface Design {
 	/** Present in a survival design. */
 	readonly time?: Quantity & { readonly faults: TimeFaults };
 	/** Present with `Surv(start, stop, event)`, whose `stop` is `time`. */
-	readonly start?: Quantity;
+	readonly start?: Quantity & Pick<DesignOptions, "horizon">;
 	readonly offset?: Quantity & { readonly expression: Expression };
 	readonly weights?: Quantity;
 	/** The factors among the terms, without those of `strata()`. */
@@ -69,6 +71,8 @@ export interface Design {
 	readonly references: readonly { readonly column: string; readonly level: string }[];
 	/** The name of each combination of the levels in `strata()`. Empty without `strata()`. */
 	readonly strata: readonly string[];
+	/** The columns of the schema that `strata()` reads. */
+	readonly strataColumns: readonly string[];
 	/** Whether the formula has `site()`, as a term or a stratum. */
 	readonly usesSite: boolean;
 	/** Every column of the schema that {@link frame} reads. */

@@ -16,9 +16,10 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { View } from "../contract/composition.ts";
 import type { StudyColumn, StudyTable } from "../contract/table.ts";
 import { flooredCholesky } from "../regression/newton.ts";
-import { Copies, expit, type Link, predictorCount, type Regression, widthOf } from "./copies.ts";
+import { Copies, type Link, predictorCount, type Regression, widthOf } from "./copies.ts";
 import { Draws } from "./draws.ts";
-import type { Survey, Variable } from "./survey.ts";
+import { expit, profileOut } from "./ownIntercept.ts";
+import { levelCodes, type Survey, type Variable } from "./survey.ts";
 
 export const SWEEPS = 5;
 /** Newton's method on a category goes on from the last sweep, so it needs more steps only in the first. */
@@ -30,11 +31,11 @@ const NUMBER_PRECISION = 1e-5;
 
 export function maxChainSums(columns: readonly StudyColumn[]): number {
 	const ofCategory = FIRST_STEPS + (SWEEPS - 1) * LATER_STEPS;
-	return columns.reduce((sum, column) => sum + ("bounds" in column ? SWEEPS : ofCategory), 0);
+	return columns.reduce((sum, column) => sum + (levelCodes(column) ? ofCategory : SWEEPS), 0);
 }
 
 export function chainLength(columns: readonly StudyColumn[], copies: number): number {
-	const widths = columns.map((column) => (column.kind === "category" ? column.levels.length - 1 : 1));
+	const widths = columns.map((column) => (levelCodes(column)?.length ?? 2) - 1);
 	return copies * Math.max(...widths) * modelLength(predictorCount(widths));
 }
 
@@ -87,18 +88,21 @@ export function* completedCopies(survey: Survey, count: number): Steps<ExactSum,
 function derivatives(copies: Copies, at: number, { levels }: Variable, betas: readonly Float64Array[][]) {
 	const size = betas[0]![0]!.length;
 	const sums = new Float64Array(betas.flat().length * modelLength(size));
-	for (const [copy, models] of betas.entries())
-		copies.visitObserved(copy, at, (others, own) => {
-			for (let model = 0; model < models.length && (!levels || model <= own); model++) {
-				const start = (copy * models.length + model) * modelLength(size);
-				const linear = dot(others, models[model]!);
-				const mean = levels ? expit(linear) : linear;
-				const residual = (levels ? Number(own === model) : own) - mean;
-				sums[start]! += residual * residual;
-				for (let j = 0; j < size; j++) sums[start + 1 + j]! += residual * others[j]!;
-				addOuterProduct(sums, others, levels ? mean * (1 - mean) : 1, start + 1 + size);
-			}
+	for (const [copy, models] of betas.entries()) {
+		const intercepts = copies.interceptsOf(copy, at, models);
+		const startOf = (model: number) => (copy * models.length + model) * modelLength(size);
+		copies.visitObserved(copy, at, (model, others, y) => {
+			const start = startOf(model);
+			const linear = dot(others, models[model]!) + (intercepts[model]?.value ?? 0);
+			const mean = levels ? expit(linear) : linear;
+			const residual = y - mean;
+			sums[start]! += residual * residual;
+			for (let j = 0; j < size; j++) sums[start + 1 + j]! += residual * others[j]!;
+			addOuterProduct(sums, others, levels ? mean * (1 - mean) : 1, start + 1 + size);
 		});
+		for (const [model, intercept] of intercepts.entries())
+			profileOut(intercept, sums.subarray(startOf(model)), size);
+	}
 	return sums;
 }
 

@@ -1,10 +1,10 @@
 /** One participant's completed copies of its records. The imputed values never leave it. */
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { exp } from "../../../statistics/elementary.ts";
 import { dot } from "../../../statistics/matrices.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { Draws } from "./draws.ts";
+import { expit, type Intercept, ownIntercept } from "./ownIntercept.ts";
 import { type Survey, type Variable, withColumns } from "./survey.ts";
 
 /** An imputed number is that of one of this many records with the closest predictions, as in mice. */
@@ -36,10 +36,6 @@ export function predictorCount(widths: readonly number[]): number {
 
 export function widthOf({ levels }: Variable): number {
 	return levels === undefined ? 1 : levels.length - 1;
-}
-
-export function expit(logOdds: number): number {
-	return 1 / (1 + exp(-logOdds));
 }
 
 export class Copies {
@@ -97,18 +93,40 @@ export class Copies {
 	}
 
 	/**
-	 * Visits each row that has a value of the variable.
-	 * @param visit gets the other predictors, which the next call overwrites, and the variable's own
+	 * Visits each row that has a value of the variable, once for each of the variable's models that the row is in.
+	 * @param visit gets the other predictors, which the next row overwrites, and the row's outcome in that model
 	 */
-	visitObserved(copy: number, at: number, visit: (others: Float64Array, own: number) => void): void {
+	visitObserved(
+		copy: number,
+		at: number,
+		visit: (model: number, others: Float64Array, y: number) => void,
+	): void {
 		const { values } = this.#columns[at]!;
 		const { levels, mean, spread } = this.#survey.variables[at]!;
 		const othersOf = this.#reader(copy, at);
 		for (let row = 0; row < values.length; row++) {
 			const value = values[row]!;
 			if (Number.isNaN(value)) continue;
-			visit(othersOf(row), levels?.findIndex(({ code }) => code === value) ?? (value - mean) / (spread || 1));
+			const others = othersOf(row);
+			if (levels === undefined) visit(0, others, (value - mean) / (spread || 1));
+			else {
+				const own = levels.findIndex(({ code }) => code === value);
+				for (let model = 0; model <= own && model < levels.length - 1; model++)
+					visit(model, others, Number(model === own));
+			}
 		}
+	}
+
+	/** Returns this participant's intercept in each of a variable's models, or none if the analysis has no such effect. */
+	interceptsOf(copy: number, at: number, models: readonly Float64Array[]): Intercept[] {
+		if (!this.#survey.adjustsForSites) return [];
+		const isLogistic = this.#survey.variables[at]!.levels !== undefined;
+		const rows = models.map(() => ({ linear: [] as number[], y: [] as number[] }));
+		this.visitObserved(copy, at, (model, others, y) => {
+			rows[model]!.linear.push(dot(others, models[model]!));
+			rows[model]!.y.push(y);
+		});
+		return rows.map(({ linear, y }) => ownIntercept(linear, y, isLogistic));
 	}
 
 	completed(copy: number): StudyTable {
@@ -157,11 +175,14 @@ export class Copies {
 		return variable.levels[0]!.code;
 	}
 
-	#impute(copy: number, at: number, { drawn, fitted, deviation }: Regression): void {
+	#impute(copy: number, at: number, regression: Regression): void {
 		const { values, gaps } = this.#columns[at]!;
 		if (gaps.length === 0) return;
 		const variable = this.#survey.variables[at]!;
 		const { levels } = variable;
+		const { deviation } = regression;
+		const fitted = levels ? [] : this.#withIntercepts(copy, at, regression.fitted, 0);
+		const drawn = this.#withIntercepts(copy, at, regression.drawn, deviation);
 		const othersOf = this.#reader(copy, at);
 		const hasDonors = values.length - gaps.length >= Math.max(MIN_DONORS, MIN_DONORS_PER_GAP * gaps.length);
 		const donors =
@@ -178,6 +199,14 @@ export class Copies {
 				? matched(donors, prediction, this.#draws)
 				: this.#normalValue(variable, prediction, deviation);
 		});
+	}
+
+	/** @param deviation scales the intercepts' posterior, so 0 gives its mode */
+	#withIntercepts(copy: number, at: number, models: readonly Float64Array[], deviation: number) {
+		const own = this.interceptsOf(copy, at, models).map(
+			({ value, precision }) => value + (deviation * this.#draws.normal()) / Math.sqrt(precision),
+		);
+		return models.map((beta, model) => beta.with(0, beta[0]! + (own[model] ?? 0)));
 	}
 
 	/** Draws from a normal distribution on the scale of the predictors, truncated to the values that the column can have. */

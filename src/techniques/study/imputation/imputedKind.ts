@@ -3,15 +3,16 @@
 import type { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { needsOf } from "../cohort/needs.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit } from "../contract/answer.ts";
 import { cachedView, overView, together } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { columnOf, findColumn } from "../formula/columns.ts";
+import { columnOf, findColumn, groupingOf } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
-import type { Design } from "../formula/types.ts";
+import type { Design, DesignOptions } from "../formula/types.ts";
 import { chainLength, completedCopies, maxChainSums, SWEEPS } from "./chain.ts";
 import { type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
 import { pooledTable } from "./rubin.ts";
@@ -29,12 +30,12 @@ type AnyFit = GlmFit | CoxFit;
 /** What all copies' fits share. A likelihood, and whatever follows from it, has no pooled value. */
 const SHARED_FIELDS = [
 	...["kind", "formula", "family", "method", "errors", "ratio", "references", "eventLevel"],
-	...["records", "dropped", "persons", "events"],
+	...["records", "dropped", "persons", "events", "intervals"],
 ];
 
 const REVEALED = [
 	"for the imputation, the number of records or persons that lack each column, and each column's own counts, mean and variance",
-	"at every step of the imputation, sums of the products of any two columns, the outcome included, over the records that have one of them",
+	"at every step of the imputation, sums of the products of any two columns, the outcome included, over the records that have one of them (if the model adjusts for organizations, around each one's own means, so that with few organizations those means can follow)",
 	"all sums of the fit once for each imputed copy; the copies differ only in the incomplete records, so comparing them can reveal those records' other values, more easily if they are few",
 	"whether an organization streams records that name persons",
 ];
@@ -76,7 +77,11 @@ function invalid(message: string): AlthingError {
 	return new AlthingError("job.invalid", message);
 }
 
-function subjectOf(spec: AnalysisSpec & Imputing, design: Design, setting: StudySetting): Subject {
+function subjectOf(
+	spec: AnalysisSpec & Imputing & Pick<DesignOptions, "horizon">,
+	design: Design,
+	setting: StudySetting,
+): Subject {
 	if (spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
 		throw invalid(
 			"Propensity weights come from complete records, so they cannot be used with `impute`. Remove one of the two.",
@@ -90,18 +95,38 @@ function subjectOf(spec: AnalysisSpec & Imputing, design: Design, setting: Study
 			"The proportional-hazards test has no pooled form. Run it in an analysis without `impute`.",
 		);
 
-	const own = new Set(design.terms.flatMap(({ columns }) => columns));
+	const own = new Set([...design.terms.flatMap(({ columns }) => columns), ...design.strataColumns]);
 	const auxiliary = imputingOf(spec)!.auxiliary.map((name) => columnOf(setting, name).name);
 	const repeated = auxiliary.find((name) => design.columns.includes(name));
 	if (repeated !== undefined)
 		throw invalid(`The model already has "${repeated}". Remove it from \`impute.auxiliary\`.`);
 	if (own.size === 0) throw invalid("The model has no column to impute. Remove `impute`.");
 
-	const columns = [...new Set([...own, ...auxiliary])].map((name) => columnOf(setting, name));
-	const inOutcome = namesIn(parseFormula(design.formula).response).map(({ name }) =>
-		findColumn(setting, name),
+	const factors = needsOf(design, setting).flatMap(({ subject, isGrouping }) =>
+		isGrouping ? [subject] : [],
 	);
-	return { design, setting, columns, required: columns.filter((column) => inOutcome.includes(column)) };
+	const columns = [...new Set([...own, ...auxiliary])].map((name) => {
+		const column = columnOf(setting, name);
+		if (column.kind !== "number") return column;
+		const { listed: _, ...number } = column;
+		return factors.includes(name) ? { ...number, listed: groupingOf(column).levels.map(Number) } : number;
+	});
+	const inOutcome = namesIn(parseFormula(design.formula).response).map(
+		({ name }) => findColumn(setting, name)?.name,
+	);
+	const required = columns.filter(({ name }) => inOutcome.includes(name));
+	return {
+		design,
+		setting,
+		horizon: spec.horizon,
+		adjustsForSites: adjustsForSites(spec, design),
+		columns,
+		required,
+	};
+}
+
+function adjustsForSites(spec: AnalysisSpec & { readonly baseline?: string }, design: Design): boolean {
+	return design.usesSite || (design.time !== undefined && spec.baseline !== "common");
 }
 
 function imputedFit<Result extends AnyFit>(
@@ -130,14 +155,15 @@ const NOTHING_IMPUTED: AnswerWarning = {
 	message: "No value was imputed, so this is the fit of the complete records.",
 };
 
-function pooledFit<Result extends AnyFit>(fits: readonly Result[], { variables, warnings }: Survey): Result {
+function pooledFit<Result extends AnyFit>(fits: readonly Result[], surveyed: Survey): Result {
+	const { variables, adjustsForSites, warnings } = surveyed;
 	const first = fits[0]!;
 	const shapeOf = ({ records, coefficients }: Result) =>
 		JSON.stringify([records, coefficients.map(({ term }) => term)]);
 	if (fits.some((fit) => shapeOf(fit) !== shapeOf(first)))
 		throw new AlthingError(
 			"study.imputed_outside",
-			"A term cannot be computed from some imputed values, as when they are no level of a factor or have no logarithm. Compute the term in a derived column, which is then imputed itself.",
+			"A term cannot be computed from some imputed values, as when they have no logarithm. Compute the term in a derived column, which is then imputed itself.",
 		);
 
 	const size = first.kind === "cox" ? first.events : (first.persons ?? first.records);
@@ -149,7 +175,7 @@ function pooledFit<Result extends AnyFit>(fits: readonly Result[], { variables, 
 	return {
 		...Object.fromEntries(Object.entries(first).filter(([field]) => SHARED_FIELDS.includes(field))),
 		...pooledTable(fits, completeDegrees),
-		imputation: { copies: fits.length, sweeps: SWEEPS, columns },
+		imputation: { copies: fits.length, sweeps: SWEEPS, adjustsForSites, columns },
 		warnings: [...distinct.values(), ...warnings],
 	} as unknown as Result;
 }

@@ -11,6 +11,7 @@ import type { Design, Frame } from "../formula/types.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import type { Moments } from "../regression/moments.ts";
 import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { censored } from "../survival/timeGrid.ts";
 
 /** The guards of different columns count at different times. */
 export const MAX_SURVEY_SUMS = 1 + 2 * MAX_GUARD_SUMS;
@@ -19,7 +20,10 @@ export interface Subject {
 	/** The model of the analysis. */
 	readonly design: Design;
 	readonly setting: StudySetting;
-	/** The columns of the model's terms, and the auxiliary ones. */
+	readonly horizon: number | undefined;
+	/** Whether the analysis gives each organization its own intercept or baseline hazard. */
+	readonly adjustsForSites: boolean;
+	/** The columns of the model's terms and strata, and the auxiliary ones. A number has `listed` levels if it is a factor. */
 	readonly columns: readonly StudyColumn[];
 	/** Those of them that the outcome is computed from, as in a change from baseline. They are never imputed. */
 	readonly required: readonly StudyColumn[];
@@ -31,14 +35,14 @@ export interface Variable extends Moments {
 	/** The numbers of rows with a value, and without. */
 	readonly observed: number;
 	readonly missing: number;
-	/** For a category or a yes-no column, the levels that occur, with their shares. */
+	/** For a category, a yes-no column or a factor, the levels that occur, with their shares. */
 	readonly levels?: readonly { readonly code: number; readonly share: number }[];
 	/** Whether all values are integers, and whether all are above 0. Imputed ones then are too. */
 	readonly isWhole: boolean;
 	readonly isPositive: boolean;
 }
 
-export interface Survey {
+export interface Survey extends Pick<Subject, "adjustsForSites"> {
 	readonly variables: readonly Variable[];
 	/** The model's guards, on the rows that enter the fits. Its frames hold placeholders in the gaps. */
 	readonly pool: Guarded;
@@ -47,6 +51,12 @@ export interface Survey {
 	/** Returns the table without the values of rows that enter no fit. */
 	readonly eligible: View;
 	readonly warnings: readonly AnswerWarning[];
+}
+
+/** Returns the values that a column's levels have, or undefined for a number or date that is no factor. */
+export function levelCodes(column: StudyColumn): readonly number[] | undefined {
+	if ("bounds" in column) return column.listed;
+	return column.kind === "category" ? [...column.levels.keys()] : [0, 1];
 }
 
 export function surveyLength({ design, setting, columns }: Subject): number {
@@ -58,14 +68,14 @@ export function surveyLength({ design, setting, columns }: Subject): number {
 
 /** @throws AlthingError `study.unsupported`, and as {@link guard} */
 export function* survey(subject: Subject): Steps<ExactSum, Survey> {
-	const { design, setting, columns } = subject;
+	const { design, setting, horizon, columns } = subject;
 	const gaps = yield* countGaps(subject);
 	// The copies differ in the imputed rows alone, so a few of them would stand out.
 	const few = columns.filter((_, at) => isSmall(gaps[at]!, setting.smallestCell));
 	const filled = cachedView((table) => withPlaceholders(table, columns, [...subject.required, ...few]));
 	const eligible = cachedView((table) => withRowsOf(table, design.frame(filled(table))));
 
-	const statuses = { length: 2, local: unitsByStatus };
+	const statuses = { length: 2, local: (frame: Frame) => unitsByStatus(censored(frame, horizon)) };
 	const [pool, ...guarded] = (yield* together([
 		overView(guard({ design, setting, extra: statuses }), (table) => filled(eligible(table))),
 		...columns.map((column) => overView(guardOne(column, setting), eligible)),
@@ -73,8 +83,9 @@ export function* survey(subject: Subject): Steps<ExactSum, Survey> {
 
 	return {
 		variables: columns.map((column, at) => variableOf(column, guarded[at]!, pool.records)),
-		pool: { ...pool, frameOf: (table) => pool.frameOf(filled(eligible(table))) },
+		pool: { ...pool, frameOf: (table) => censored(pool.frameOf(filled(eligible(table))), horizon) },
 		hasBothStatuses: pool.extra.every((units) => units >= setting.smallestCell),
+		adjustsForSites: subject.adjustsForSites,
 		eligible,
 		warnings: few.map(({ name }) => ({
 			code: "study.not_imputed",
@@ -125,9 +136,10 @@ export function withPlaceholders(
 	const dropped = except.map(({ name }) => table.values(name));
 	const filled = columns.map((column) => {
 		const values = table.values(column.name);
-		const known = values.filter((value) => !Number.isNaN(value)).sort();
+		const codes = levelCodes(column);
+		const known = values.filter((value) => codes?.includes(value) ?? !Number.isNaN(value)).sort();
 		const middle = "bounds" in column ? Math.round((column.bounds[0] + column.bounds[1]) / 2) : 0;
-		const typical = known[known.length >> 1] ?? middle;
+		const typical = known[known.length >> 1] ?? codes?.[0] ?? middle;
 		const fill = (value: number, row: number) =>
 			dropped.some((other) => Number.isNaN(other[row])) ? Number.NaN : Number.isNaN(value) ? typical : value;
 		return [column.name, values.map(fill)] as const;
@@ -157,7 +169,7 @@ function designOfOne(column: StudyColumn, setting: StudySetting): Design {
 	const [outcome, term] = [zero, column].map(({ name }) =>
 		textOf({ kind: "name", name, key: "formula", position: 1 }),
 	);
-	const levels = column.kind === "yes-no" ? `factor(${term})` : term;
+	const levels = levelCodes(column) && column.kind !== "category" ? `factor(${term})` : term;
 	return designOf(`${outcome} ~ 0 + ${levels}`, { ...setting, columns: [zero, column] });
 }
 
@@ -185,9 +197,9 @@ function variableOf(column: StudyColumn, { design, terms, records, extra }: Guar
 		isWhole: extra[0] === 0,
 		isPositive: extra[1] === 0,
 	};
-	if ("bounds" in column) return { ...counted, mean: terms[0]!.mean, spread: terms[0]!.spread };
+	if (!levelCodes(column)) return { ...counted, mean: terms[0]!.mean, spread: terms[0]!.spread };
 	const levels = design.factors[0]!.levels.map((level, at) => ({
-		code: column.kind === "category" ? column.levels.indexOf(level) : at,
+		code: column.kind === "category" ? column.levels.indexOf(level) : Number(level),
 		share: terms[at]!.mean,
 	}));
 	return { ...counted, mean: 0, spread: 1, levels };

@@ -88,7 +88,8 @@ function clusterOf(node: Syntax, setting: StudySetting): Cluster {
 	const isKeyword = name !== undefined && findColumn(setting, name) === undefined;
 	if (isKeyword && name === "site") return "site";
 	if (isKeyword && name === "person") {
-		if (setting.hasPersons) return "person";
+		// With `onePerPerson`, the schema names a person although the rows are independent.
+		if (setting.hasPersons || setting.personColumn !== undefined) return "person";
 		throw invalid(
 			node,
 			"The schema names no person. Set its key `person` to the column that identifies one.",

@@ -15,6 +15,7 @@ const CAUSES: Record<DropReason["cause"], (subject: string) => string> = {
 	not_finite: (subject) => `${subject} is not finite`,
 	negative: (subject) => `${subject} is negative`,
 	bad_start: (subject) => `${subject} is out of range or not before the stop`,
+	after_horizon: (subject) => `${subject} is not before the horizon`,
 	no_weight: (subject) => `${subject} gives no weight`,
 	other: () => "the method cannot use the record",
 };

@@ -21,5 +21,5 @@ export function imputationMethod(
 ): string {
 	if (imputation === undefined) return "";
 	const predictors = ["the model's columns", "its outcome", ...(imputingOf(spec)?.auxiliary ?? [])];
-	return `, after imputing ${listText(imputation.columns.map(({ column }) => column))} ${imputation.copies} times by chained equations (${imputation.sweeps} iterations on ${listText(predictors)}, without a term for the organization; logistic regressions for categories; for numbers, predictive mean matching within each organization, or normal draws where it had few donors), and pooled the fits by Rubin's rules; the result has Monte Carlo error`;
+	return `, after imputing ${listText(imputation.columns.map(({ column }) => column))} ${imputation.copies} times by chained equations (${imputation.sweeps} iterations on ${listText(predictors)}, ${imputation.adjustsForSites ? "with an intercept for each" : "without a term for the"} organization; logistic regressions for categories and factors; for numbers, predictive mean matching within each organization, or normal draws where it had few donors), and pooled the fits by Rubin's rules; the result has Monte Carlo error`;
 }

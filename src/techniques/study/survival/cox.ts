@@ -25,7 +25,7 @@ import { type CoxSummary, coxResult } from "./coxResult.ts";
 import { localDerivatives, localSummary } from "./coxSums.ts";
 import { hazardsTestLength, MAX_HAZARDS_TEST_SUMS, testHazards } from "./proportionalHazards.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
-import { isBeyond } from "./timeGrid.ts";
+import { censored } from "./timeGrid.ts";
 
 /** The events, the units that have one, and the weights that are not integers. */
 const EXTRA_COUNTS = 3;
@@ -85,12 +85,6 @@ function* stepsOf(model: CoxModel, weights: RowWeights | undefined): Steps<Exact
 	const transform = spec.proportionalHazardsTest === "log" ? "log" : "identity";
 	const test = yield* testHazards({ ...fit, solution, risks: yield* risksAt(fit, solution) }, transform);
 	return { ...result, ...test, warnings: [...result.warnings, ...test.warnings] };
-}
-
-function censored(frame: Frame, horizon: number | undefined): Frame {
-	if (horizon === undefined) return frame;
-	const y = frame.y.map((event, row) => (isBeyond(frame.time[row]!, horizon) ? 0 : event));
-	return { ...frame, y, time: frame.time.map((time) => Math.min(time, horizon)) };
 }
 
 function eventCounts(frame: Frame): number[] {

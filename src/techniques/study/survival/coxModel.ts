@@ -35,9 +35,12 @@ export interface CoxModel {
 }
 
 /** @throws AlthingError `job.invalid` for a bad formula */
-export function coxDesignOf({ formula, reference, weights }: CoxSpec, setting: StudySetting): Design {
+export function coxDesignOf(
+	{ formula, reference, weights, horizon }: CoxSpec,
+	setting: StudySetting,
+): Design {
 	const column = weights !== undefined && findColumn(setting, weights) !== undefined ? weights : undefined;
-	return designOf(formula, setting, { survival: true, reference, weights: column });
+	return designOf(formula, setting, { survival: true, reference, weights: column, horizon });
 }
 
 function invalid(message: string): AlthingError {

@@ -6,6 +6,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { log10 } from "../../../statistics/elementary.ts";
+import type { Frame } from "../formula/types.ts";
 
 /** A multiple of the step may miss it by this share after a division, or after storage as float32. */
 const TOLERANCE = 1.2e-7;
@@ -34,6 +35,12 @@ export function isMultiple(time: number, step: number): boolean {
 /** Whether a record is censored at the horizon. An event at the horizon itself counts. */
 export function isBeyond(time: number, horizon: number | undefined): boolean {
 	return horizon !== undefined && time > horizon && !isNear(time, horizon);
+}
+
+export function censored(frame: Frame, horizon: number | undefined): Frame {
+	if (horizon === undefined) return frame;
+	const y = frame.y.map((event, row) => (isBeyond(frame.time[row]!, horizon) ? 0 : event));
+	return { ...frame, y, time: frame.time.map((time) => Math.min(time, horizon)) };
 }
 
 /** @throws AlthingError `job.invalid` if the horizon would censor every record */

@@ -42,7 +42,7 @@ function expectNear({ coefficients }: Fit, { estimates, errors }: Reference) {
 describe("an imputed fit of pbc", () => {
 	it("agrees with mice in a Cox model", () => {
 		const formula = "Surv(time, died) ~ age + log(bili) + log(copper) + chol + hepato";
-		const fit = fitted({ kind: "cox", formula });
+		const fit = fitted({ kind: "cox", formula, impute: { copies: 40 } });
 		expectNear(fit, MICE.cox);
 		expect(fit).toMatchObject({ records: 418, dropped: 0, events: 161 });
 		expect(fit.imputation!.columns).toEqual([
@@ -133,6 +133,91 @@ it("removes the bias of gaps that depend on the outcome, also where a site lacks
 	};
 	expect(errorOf(false)).toBeGreaterThan(8);
 	expect(errorOf(true)).toBeLessThan(2.5);
+});
+
+describe("a confounder is in the imputation model", () => {
+	const ROWS = 1800;
+	const draws = new Draws(new Uint8Array(32));
+	// The organization is the row's remainder. The middle level or organization differs, so a linear term would not do.
+	const bySite = sequence(ROWS, (row) => row % 3);
+	const byLevel = sequence(ROWS, (row) => Math.floor(row / 3) % 3);
+
+	it.each([
+		["glm", "y ~ x + factor(z)", byLevel, "number"],
+		["glm", "y ~ x + site()", bySite, "yes-no"],
+		["cox", "Surv(t, e) ~ x + strata(z)", byLevel, "number"],
+		["cox", "Surv(t, e) ~ x", bySite, "number"],
+	] as const)("%s %s", (kind, formula, z, type) => {
+		const latent = z.map((level) => draws.normal() - 1.5 * Number(level === 1) + 0.5);
+		const x = type === "number" ? latent : latent.map((value) => Number(value > 0));
+		const linear = x.map((value, row) => 0.3 * value + 2 * Number(z[row] === 1) - 1);
+		const times = linear.map((value) => -Math.log(draws.uniform()) / Math.exp(value));
+		const others = [
+			numeric(
+				"y",
+				20,
+				linear.map((value) => value + draws.normal()),
+				-20,
+			),
+			numeric(
+				"t",
+				2,
+				times.map((time) => Math.min(time, 2)),
+			),
+			numeric(
+				"e",
+				1,
+				times.map((time) => Number(time < 2)),
+			),
+			numeric("z", 2, z),
+		];
+		const effectOf = (values: number[]) => {
+			const column: FilledColumn =
+				type === "number" ? numeric("x", 9, values, -9) : { name: "x", kind: type, values };
+			const { coefficients } = fitted({ kind, formula, impute: { copies: 5 } }, [...others, column]);
+			return coefficients.find(({ term }) => term === "x")!;
+		};
+		const { estimate, standardError } = effectOf(x.map((value, row) => (row % 5 < 2 ? Number.NaN : value)));
+		expect(Math.abs(estimate! - effectOf(x).estimate!) / standardError!).toBeLessThan(1.5);
+	});
+});
+
+it("imputes only a factor's levels, also at an organization with few values", () => {
+	const dose = sequence(300, (row) => (row % 4 === 0 ? Number.NaN : [0, 0.1, 0.5][row % 3]!));
+	const columns = [
+		{ ...numeric("dose", 1, dose), listed: [0, 0.1, 0.5] },
+		numeric(
+			"y",
+			10,
+			sequence(300, (row) => row % 11),
+		),
+	];
+	const spec = { ...LINEAR, formula: "y ~ factor(dose)", impute: { copies: 2 } };
+	expect(fitted(spec, columns, { siteOf: (row) => (row < 20 ? 2 : row % 2) }).records).toBe(300);
+});
+
+it("imputes from the follow-up before the horizon", () => {
+	const [time, died] = [numbers("time"), numbers("died")];
+	const cut = [
+		numeric(
+			"time",
+			5000,
+			time.map((days) => Math.min(days, 1000)),
+		),
+		numeric(
+			"died",
+			1,
+			died.map((event, row) => (time[row]! > 1000 ? 0 : event)),
+		),
+		...PBC.slice(2),
+	];
+	const spec = { kind: "cox", formula: "Surv(time, died) ~ chol", impute: { copies: 2 } };
+	expect(fitted({ ...spec, horizon: 1000 }).coefficients).toEqual(fitted(spec, cut).coefficients);
+});
+
+it("says that a common baseline's intervals were chosen", () => {
+	const spec = { kind: "cox", formula: "Surv(time, died) ~ chol", baseline: "common", impute: { copies: 2 } };
+	expect((fitted(spec) as CoxFit).intervals).toBeGreaterThan(5);
 });
 
 it("pools as mice does", () => {

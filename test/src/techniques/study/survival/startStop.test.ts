@@ -37,6 +37,19 @@ describe("Surv(start, stop, event)", () => {
 		expect(fit.warnings.map(({ code }) => code)).toEqual(["study.late_times", "study.bad_starts"]);
 	});
 
+	test.each(["per_site", "common"])(
+		"drops the rows that start after the horizon, with baseline %s",
+		(baseline) => {
+			const keys = { horizon: 30, baseline };
+			const change = ({ start }: Columns) => ({ start: start!.map((own) => (own < 30 ? own : Number.NaN)) });
+			const { coefficients, records, dropped } = fitOf(tableOf("heart", { change }), FORMULA, keys);
+			const flow = {
+				dropped: [{ reasons: [{ cause: "after_horizon", subject: "start" }], records: dropped }],
+			};
+			expect(fitOf(tableOf("heart"), FORMULA, keys)).toMatchObject({ coefficients, records, flow });
+		},
+	);
+
 	test("refuses a term that depends on the time alone", () => {
 		const change = ({ id }: Columns) => ({
 			late: id!.map((_, row) => row % 2),
