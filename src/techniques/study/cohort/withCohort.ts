@@ -41,19 +41,24 @@ export function withCohort(kind: AnalysisKind): KindWithCohort {
 			// With one row each, persons are independent records, and a model needs no clustered errors.
 			const hasPersons = setting.hasPersons && spec.onePerPerson === undefined;
 			const analysis = kind.exact(spec, { ...setting, hasPersons });
-			return setting.isRevised ? exactOver(analysis, spec, cohortOf(spec, setting)) : analysis;
+			return hasCohort(spec, setting) ? exactOver(analysis, spec, cohortOf(spec, setting)) : analysis;
 		},
 		...(kind.private && {
 			private(spec, setting, bounds) {
 				const analysis = kind.private!(spec, setting, bounds);
-				return setting.isRevised ? privateOver(analysis, cohortOf(spec, setting)) : analysis;
+				return hasCohort(spec, setting) ? privateOver(analysis, cohortOf(spec, setting)) : analysis;
 			},
 		}),
 		reveals: (spec, setting) => [
 			...kind.reveals(spec, setting),
-			...(setting.isRevised ? flowReveals(spec) : []),
+			...(hasCohort(spec, setting) ? flowReveals(spec) : []),
 		],
 	};
+}
+
+/** A modified submitter can leave out `revision`. The rows must still be those that approvers and the local trial saw. */
+function hasCohort({ where, onePerPerson }: AnalysisSpec, { isRevised }: StudySetting): boolean {
+	return isRevised || where !== undefined || onePerPerson !== undefined;
 }
 
 /** Approvers read the canonical text, in which layout cannot hide anything. */
