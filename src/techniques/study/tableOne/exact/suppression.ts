@@ -1,6 +1,7 @@
 /**
- * Cell suppression for one category of a Table 1. A hidden cell is a corner of a rectangle of hidden cells that are not
- * empty, so records can move around it without changing any number that is shown (the hypercube method).
+ * Cell suppression for one category of a Table 1. A hidden cell is a corner of a rectangle of hidden cells, around which
+ * records can move without changing any number that is shown (the hypercube method). Zeros are shown, so no corner may be
+ * or become empty.
  */
 import type { StudySetting } from "../../contract/table.ts";
 import { isSmall, unitsTogether } from "../../regression/smallCounts.ts";
@@ -13,7 +14,8 @@ interface Cell {
 }
 
 /**
- * Hides the small cells, and others until no subtraction gives a hidden cell or a small total of hidden cells.
+ * Hides the small cells, and others until no subtraction gives a hidden cell or a small total of hidden cells. It hides
+ * all if a small cell has no rectangle.
  * @param units by group and level. A group has no units, or at least the smallest cell.
  * @param hidesOverall whether all groups together are hidden anyway
  * @returns whether each cell is hidden, by group and level. The last group is all groups together.
@@ -32,7 +34,9 @@ export function hiddenCells(
 	);
 	const levels = overall.map((_, level) => groups.map((cells) => cells[level]!));
 
-	for (const cell of groups.flat()) if (isSmall(cell.units, smallestCell)) hideWithRectangle(cell, groups);
+	const small = groups.flat().filter((cell) => isSmall(cell.units, smallestCell));
+	if (!small.every((cell) => hideWithRectangle(cell, groups)))
+		return groups.map((cells) => cells.map(() => true));
 
 	// The rest of a line is its total less the cells that are shown. A level has no total once its last cell is hidden.
 	const hasSmallRest = (line: readonly Cell[]) =>
@@ -54,8 +58,13 @@ function hideWithRectangle(cell: Cell, groups: readonly (readonly Cell[])[]): bo
 	let best: { readonly shown: Cell[]; readonly units: number } | undefined;
 	for (const other of groups.flat()) {
 		if (other.group === cell.group || other.level === cell.level) continue;
-		const corners = [cell, other, groups[cell.group]![other.level]!, groups[other.group]![cell.level]!];
-		if (corners.some(({ units }) => units === 0)) continue;
+		const [beside, across] = [groups[cell.group]![other.level]!, groups[other.group]![cell.level]!];
+		// A level's total moves with its cell, and another group's cell against it.
+		const hasTotals = Math.max(cell.group, other.group) === groups.length - 1;
+		const corners = hasTotals ? [cell, across, beside, other] : [cell, other, beside, across];
+		const leastOf = (two: readonly Cell[]) => Math.min(...two.map(({ units }) => units));
+		const [gaining, losing] = [leastOf(corners.slice(0, 2)), leastOf(corners.slice(2))];
+		if (gaining === 0 || losing === 0 || (gaining === 1 && losing === 1)) continue;
 		const shown = corners.filter(({ isHidden }) => !isHidden);
 		const units = shown.reduce((sum, corner) => sum + corner.units, 0);
 		if (best === undefined || (shown.length - best.shown.length || units - best.units) < 0)

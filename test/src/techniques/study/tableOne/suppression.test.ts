@@ -93,6 +93,50 @@ it("hides a group in which few have the other of two numbers", () => {
 	).toMatchObject({ overall: hidden, groups: [{ mean: expect.closeTo(0.25) }, hidden] });
 });
 
+it("hides a level's total if it shows that each hidden cell is 1", () => {
+	const hidden = hiddenCells(Array(10).fill([1, 30]), false, { smallestCell: 10, hasPersons: false });
+	expect(hidden.at(-1)).toEqual([true, true]);
+});
+
+it("withholds a column in which each of a group's records has another level", () => {
+	const others = Array(11).fill(20);
+	expect(rowOf([[...Array(10).fill(1), 0], others], "category").kind).toBe("withheld");
+});
+
+it("leaves each small cell another value, although hidden cells are known not to be empty", () => {
+	const line = fc.array(fc.constantFrom(0, 1, 1, 1, 2, 5), { minLength: 3, maxLength: 3 });
+	const tables = fc.array(
+		line.filter((counts) => sum(counts) >= 3),
+		{ minLength: 1, maxLength: 3 },
+	);
+	const moves = [-1, 0, 1].flatMap((one) => [-1, 0, 1].map((other) => [one, other, -one - other]));
+	fc.assert(
+		fc.property(tables, (cells) => {
+			const hidden = hiddenCells(cells, false, { smallestCell: 3, hasPersons: false });
+			if (hidden.flat().every(Boolean)) return;
+			const withTotals = (table: number[][]) => [
+				...table,
+				[0, 1, 2].map((l) => sum(table.map((own) => own[l]!))),
+			];
+			const truth = withTotals(cells).flat();
+			const alike = cells
+				.reduce<number[][][]>(
+					(heads, own) =>
+						heads.flatMap((head) => moves.map((move) => [...head, own.map((count, l) => count + move[l]!)])),
+					[[]],
+				)
+				.map((table) => withTotals(table).flat())
+				.filter((all) =>
+					hidden.flat().every((isHidden, at) => (isHidden ? all[at]! > 0 : all[at] === truth[at])),
+				);
+
+			for (const [at, count] of truth.entries())
+				if (count === 1 || count === 2) expect(alike.some((all) => all[at] !== count)).toBe(true);
+		}),
+		{ seed: 1, numRuns: sampleSize(200) },
+	);
+});
+
 function rankOf(rows: number[][]): number {
 	const [first, ...rest] = rows.filter((row) => row.some((value) => Math.abs(value) > 1e-9));
 	if (first === undefined) return 0;
