@@ -9,8 +9,14 @@ import { PARTITIONS } from "../../../privacy/budget/records.ts";
 import { slackDelta } from "../../../privacy/noiseShares.ts";
 import { releaseEvent } from "../../../privacy/planning/severalSites.ts";
 import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
+import type { AnalysisSpec } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { designOf } from "../formula/design.ts";
+import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
 import { type BuiltAnalysis, kindOf, type Study, studyOf } from "../job/analyses.ts";
 import type { ResolvedStudyJob, StudyPrivacy } from "../job/studyJob.ts";
+import { formulaOfTerms } from "../mixed/clusterTerm.ts";
+import { isSurvival } from "../siteFits/siteModel.ts";
 import { FLAG_ELEMENTS, MAX_REPETITIONS } from "./exactSums.ts";
 import { calibrateStudy, planNoise } from "./noisePlan.ts";
 import { type Encoding, StudyRun } from "./studyRun.ts";
@@ -37,6 +43,8 @@ const TEXT_BYTES_PER_ANALYSIS = 2 ** 15;
 const ANSWER_BYTES_PER_WORD = 128;
 /** The outcome, weights, offsets, indices and other vectors that an analysis keeps besides its columns. */
 const VECTORS_PER_ANALYSIS = 8;
+/** The tables that an imputation's survey and chain, or a validation's whole fit and scores, amount to. */
+const SUPPORTING_TABLES = 3;
 
 /** @throws AlthingError `job.invalid`, `privacy.no_headroom`, `privacy.no_honest_noise` */
 export function planStudy(job: ResolvedStudyJob, who: Participation): StudyPlan {
@@ -57,7 +65,7 @@ export function planStudy(job: ResolvedStudyJob, who: Participation): StudyPlan 
 				TEXT_BYTES_PER_ANALYSIS +
 				elementsOf(built) * Math.max(elementBytes * roundsOf(built), ANSWER_BYTES_PER_WORD),
 		),
-		valuesPerRow: study.columns.length + sumOver((built) => VECTORS_PER_ANALYSIS + 2 * indicatorsOf(built)),
+		valuesPerRow: study.columns.length + sumOver((built) => valuesPerRowOf(built, study.setting)),
 		pending: new StudyRun(study, encoding).pending,
 		...encoding,
 	};
@@ -80,6 +88,27 @@ function roundsOf({ mode, analysis }: BuiltAnalysis): number {
 
 function elementsOf({ mode, analysis }: BuiltAnalysis): number {
 	return analysis.maxLength + (mode === "exact" ? FLAG_ELEMENTS : 0);
+}
+
+/** Every imputed copy and every fit of a validation keeps its own matrices until the analysis ends. */
+function valuesPerRowOf(built: BuiltAnalysis, setting: StudySetting): number {
+	const spec: AnalysisSpec & Imputing & { readonly crossValidation?: boolean } = built.spec;
+	const width = Math.max(indicatorsOf(built), termCountOf(spec, setting));
+	const ofFit = VECTORS_PER_ANALYSIS + 2 * width;
+
+	const copies = imputingOf(spec)?.copies;
+	if (copies !== undefined) return (SUPPORTING_TABLES + copies) * (VECTORS_PER_ANALYSIS + ofFit);
+	if (spec.kind !== "validation") return ofFit;
+	const folds = spec.crossValidation === false ? 0 : setting.organizations.length;
+	return SUPPORTING_TABLES * ofFit + folds * (VECTORS_PER_ANALYSIS + width);
+}
+
+function termCountOf(
+	{ kind, formula }: AnalysisSpec & { readonly formula?: string },
+	setting: StudySetting,
+): number {
+	if (formula === undefined) return 0;
+	return designOf(formulaOfTerms({ kind, formula }), setting, { survival: isSurvival(formula) }).terms.length;
 }
 
 function indicatorsOf({ columns }: BuiltAnalysis): number {
