@@ -6,7 +6,7 @@ import { invalid, isCall, type Place, type Syntax, type SyntaxOf, textOf } from 
 
 /** The most coefficients of a design, and the most terms at any step of an expansion. */
 export const MAX_PARAMETERS = 200;
-/** Products of two terms in one formula. Repeated powers could otherwise be slow without adding terms. */
+/** Pairs of terms that one formula multiplies or compares. Repeated powers and sums could otherwise be slow without adding terms. */
 const MAX_PRODUCTS = 200_000;
 
 /** Bit i is set if the term has variable i. */
@@ -34,8 +34,11 @@ export function expand(predictors: Syntax, others: readonly string[]): Expansion
 }
 
 function unique(terms: readonly Term[], place: Place): Term[] {
-	const distinct = [...new Set(terms)];
-	if (distinct.length <= MAX_PARAMETERS) return distinct;
+	return limited([...new Set(terms)], place);
+}
+
+function limited(terms: Term[], place: Place): Term[] {
+	if (terms.length <= MAX_PARAMETERS) return terms;
 	throw invalid(place, `This expands to more than ${MAX_PARAMETERS} terms. Remove terms or interactions.`);
 }
 
@@ -56,7 +59,7 @@ class Expander {
 	/** @param isAdded false to the right of a minus sign */
 	termsOf(node: Syntax, isAdded: boolean): Term[] {
 		if (node.kind === "group") return this.termsOf(node.operand, isAdded);
-		if (node.kind === "binary") return unique(this.#combined(node, isAdded), node);
+		if (node.kind === "binary") return this.#combined(node, isAdded);
 		if (node.kind === "dot") return this.#everyOther(node);
 		if (node.kind === "unary" && node.operator !== "!") {
 			const terms = this.termsOf(node.operand, isAdded === (node.operator === "+"));
@@ -105,13 +108,13 @@ class Expander {
 		const left = this.termsOf(node.left, isAdded);
 		if (operator === "^") return this.#power(left, node);
 		const right = this.termsOf(node.right, operator === "-" ? !isAdded : isAdded);
-		if (operator === "+") return [...left, ...right];
-		if (operator === "-") return left.filter((term) => !right.includes(term));
+		if (operator === "+") return limited([...left, ...this.#without(right, left, node)], node);
+		if (operator === "-") return this.#without(left, right, node);
 		if (left.length === 0 || right.length === 0)
 			throw invalid(node, `${operator} needs a column on each side. Put arithmetic inside I().`);
 		if (operator === ":") return this.#crossed(left, right, node);
-		if (operator === "*") return [...left, ...right, ...this.#crossed(left, right, node)];
-		if (operator === "/") return [...left, ...this.#crossed([union(left)], right, node)];
+		if (operator === "*") return unique([...left, ...right, ...this.#crossed(left, right, node)], node);
+		if (operator === "/") return unique([...left, ...this.#crossed([union(left)], right, node)], node);
 		return this.#crossed(left, [union(right)], node);
 	}
 
@@ -131,13 +134,22 @@ class Expander {
 		return terms;
 	}
 
+	#without(terms: readonly Term[], others: readonly Term[], place: Place): Term[] {
+		this.#count(terms, others, place);
+		return terms.filter((term) => !others.includes(term));
+	}
+
 	#crossed(left: readonly Term[], right: readonly Term[], place: Place): Term[] {
-		this.#products += left.length * right.length;
-		if (this.#products > MAX_PRODUCTS)
-			throw invalid(place, `This takes more than ${MAX_PRODUCTS} products to expand. Remove repeated terms.`);
+		this.#count(left, right, place);
 		return unique(
 			left.flatMap((one) => right.map((other) => one | other)),
 			place,
 		);
+	}
+
+	#count(left: readonly Term[], right: readonly Term[], place: Place): void {
+		this.#products += left.length * right.length;
+		if (this.#products > MAX_PRODUCTS)
+			throw invalid(place, `This takes more than ${MAX_PRODUCTS} products to expand. Remove repeated terms.`);
 	}
 }

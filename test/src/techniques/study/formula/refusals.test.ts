@@ -141,6 +141,7 @@ describe("the limits of a formula", () => {
 		expect(() => designOf("y ~ .^20", numbers(100))).toThrow("200 terms");
 		expect(designOf("y ~ .^1e15", numbers(7)).terms).toHaveLength(128);
 		expect(() => designOf(`y ~ ${Array(99).fill("(.^7)").join(":")}`, numbers(7))).toThrow("200000 products");
+		expect(() => designOf(`y ~ ${Array(1900).fill(".").join("+")}`, numbers(190))).toThrow("200000 products");
 	});
 });
 
