@@ -2,7 +2,7 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { StudySetting } from "../contract/table.ts";
+import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import type { Part, Readings, Slice, Value } from "./parts.ts";
 
 /** Values count as equal within this share of their size, which covers the rounding of a few operations. */
@@ -32,6 +32,8 @@ export class Census {
 	readonly #sizes: ReadonlyMap<Part, Size>;
 	/** Boyer and Moore's vote, which finds a majority if there is one. */
 	readonly #votes = new Map<Value, { value: number; lead: number }>();
+	/** For each column whose levels the study lists, the units with another value. */
+	readonly #unlisted = new Map<StudyColumn, number>();
 	#units = 0;
 
 	/** @param parts those of the study on trial first */
@@ -42,6 +44,8 @@ export class Census {
 		this.#sizes = new Map(parts.map((part) => [part, sizeOf()]));
 		for (const value of parts.flatMap(({ isNew, values }) => (isNew ? values : [])))
 			this.#votes.set(value, { value: Number.NaN, lead: 0 });
+		for (const { registered } of this.#votes.keys())
+			if (registered && "listed" in registered) this.#unlisted.set(registered, 0);
 	}
 
 	add(slice: Slice, readings: Readings): void {
@@ -60,6 +64,15 @@ export class Census {
 				size.selectionPrint += isSelected[row]! * random[row]!;
 			}
 			for (const { name, rows } of gaps) if (rows.some((row) => isIn[row] === 1)) size.complete.delete(name);
+		}
+
+		for (const [column, units] of this.#unlisted) {
+			const [codes, listed] = [
+				slice.codes.get(column.name)!,
+				new Set("listed" in column ? column.listed : []),
+			];
+			const isOther = (row: number) => !Number.isNaN(codes[row]) && !listed.has(codes[row]!);
+			this.#unlisted.set(column, units + countUnits(slice, isOther));
 		}
 
 		for (const [value, vote] of this.#votes)
@@ -82,6 +95,13 @@ export class Census {
 
 	sizeOf(part: Part): Readonly<Size> {
 		return this.#sizes.get(part)!;
+	}
+
+	/** Whether it is the submitter's expression, or a level that the submitter picked from more values than it lists. */
+	isChosen({ registered, groups }: Value): boolean {
+		return (
+			registered === undefined || (groups.length > 0 && (this.#unlisted.get(registered) ?? 0) > this.few)
+		);
 	}
 
 	/** Returns the value that most rows of a new part have, if most have the same. */

@@ -3,7 +3,7 @@ import { dayOf } from "../../../data/features/featureColumns.ts";
 import type { Bins } from "../../../data/features/identifyingColumns.ts";
 import { listText } from "../../../jobs/results/methods.ts";
 import type { StudyColumn } from "../contract/table.ts";
-import { type Census, type Check, countUnits, isDifferent, valuesOf, valueText } from "./census.ts";
+import { type Census, type Check, countUnits, isDifferent, isSame, valuesOf, valueText } from "./census.ts";
 import type { Readings, Slice, TriedJob, Value } from "./parts.ts";
 
 const DAY_MS = 86_400_000;
@@ -13,6 +13,8 @@ const SHIFT_DAYS = 32;
 const MAX_FIXED_DATES = 3;
 /** Follow-up that ends on a fixed day gives the entry dates of the censored. That is usual unless it covers nearly all. */
 const MOST_UNITS = 0.9;
+/** A curve whose other times have no more values than this holds no durations, as when its bounds cut off most dates. */
+const MAX_CONSTANTS = 3;
 
 /** A use is fine if moving every value to the start of its bin changes nothing. */
 export class MarkedColumns implements Check {
@@ -66,12 +68,24 @@ function binStart(code: number, bins: Exclude<Bins, "never">): number {
 	return dayOf(bins === "year" ? `${date.slice(0, 4)}-01-01` : `${date.slice(0, 7)}-01`);
 }
 
+interface Curve {
+	readonly value: Value;
+	/** The units whose listed time changes if their dates are later, those with an event, and those with both. */
+	moved: number;
+	events: number;
+	movedEvents: number;
+	/** Whether some listed time changes in both directions, and so tells a date to within a few weeks. */
+	hasDate: boolean;
+	/** Some of the times that change in neither direction. */
+	readonly steady: Set<number>;
+}
+
 /** A duration stays the same if all of a record's dates move together. A listed time that changes tells a date. */
 export class ListedDates implements Check {
 	readonly #study: TriedJob;
 	readonly #census: Census;
 	readonly #dates: ReadonlySet<string>;
-	readonly #curves: readonly { value: Value; moved: number; events: number; movedEvents: number }[];
+	readonly #curves: readonly Curve[];
 
 	/** @param columns the registered ones */
 	constructor(study: TriedJob, columns: readonly StudyColumn[], census: Census) {
@@ -81,33 +95,50 @@ export class ListedDates implements Check {
 		this.#curves = study.parts
 			.filter(({ sources }) => !sources.isDisjointFrom(this.#dates))
 			.flatMap(({ values }) => values.filter(({ listed }) => listed))
-			.map((value) => ({ value, moved: 0, events: 0, movedEvents: 0 }));
+			.map((value) => ({ value, moved: 0, events: 0, movedEvents: 0, hasDate: false, steady: new Set() }));
 	}
 
 	add(slice: Slice, readings: Readings): void {
 		if (this.#curves.length === 0) return;
-		const isVaried = (codes: Float64Array) => new Set(codes).size > Math.min(MAX_FIXED_DATES, slice.rows / 4);
-		const later = [...slice.codes]
-			.filter(([name, codes]) => this.#dates.has(name) && isVaried(codes))
-			.map(([name, codes]) => [name, codes.map((day) => day + SHIFT_DAYS)] as const);
-		const shifted = this.#study.read(withCodes(slice, later));
+		const [later, earlier] = [this.#shifted(slice, SHIFT_DAYS), this.#shifted(slice, -SHIFT_DAYS)];
 
 		for (const curve of this.#curves) {
-			const [times, others] = [valuesOf(curve.value, readings), valuesOf(curve.value, shifted)];
-			const events = readings.get(curve.value.part)!.values[1]!;
-			const { step } = curve.value.listed!;
+			const { value, steady } = curve;
+			const [times, after, before] = [
+				valuesOf(value, readings),
+				valuesOf(value, later),
+				valuesOf(value, earlier),
+			];
+			const events = readings.get(value.part)!.values[1]!;
+			const { step } = value.listed!;
 			const cellOf = (time: number) => (step === undefined ? time : Math.ceil(time / step));
-			const hasMoved = (row: number) => isDifferent(cellOf(times[row]!), cellOf(others[row]!));
+			const hasMoved = (row: number) => isDifferent(cellOf(times[row]!), cellOf(after[row]!));
 			curve.moved += countUnits(slice, hasMoved);
 			curve.events += countUnits(slice, (row) => events[row]! > 0);
 			curve.movedEvents += countUnits(slice, (row) => events[row]! > 0 && hasMoved(row));
+
+			for (const [row, time] of times.entries()) {
+				if (Number.isNaN(time)) continue;
+				const others = [after[row]!, before[row]!];
+				curve.hasDate ||= !others.some((other) => isSame(cellOf(time), cellOf(other)));
+				if (steady.size <= MAX_CONSTANTS && others.every((other) => isSame(time, other))) steady.add(time);
+			}
 		}
 	}
 
+	#shifted(slice: Slice, days: number): Readings {
+		const isVaried = (codes: Float64Array) => new Set(codes).size > Math.min(MAX_FIXED_DATES, slice.rows / 4);
+		const changed = [...slice.codes]
+			.filter(([name, codes]) => this.#dates.has(name) && isVaried(codes))
+			.map(([name, codes]) => [name, codes.map((day) => day + days)] as const);
+		return this.#study.read(withCodes(slice, changed));
+	}
+
 	findings(): string[] {
-		return this.#curves.flatMap(({ value, moved, events, movedEvents }) => {
+		return this.#curves.flatMap(({ value, moved, events, movedEvents, hasDate, steady }) => {
 			const { part } = value;
-			if (movedEvents <= events / 2 && moved <= MOST_UNITS * this.#census.sizeOf(part).units) return [];
+			const isMostly = movedEvents > events / 2 || moved > MOST_UNITS * this.#census.sizeOf(part).units;
+			if (!isMostly && !(hasDate && steady.size <= MAX_CONSTANTS)) return [];
 			const dates = listText([...part.sources.intersection(this.#dates)].map((name) => `\`${name}\``));
 			return `The sums list ${valueText(value)} and the event for ${this.#census.unitsText(moved)}. It is a calendar date, computed from ${dates}, and not a duration.`;
 		});

@@ -2,7 +2,7 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import { type Census, distinctBy, unfinished, valuesOf, valueText } from "./census.ts";
 import type { Part, Readings, Slice, Value } from "./parts.ts";
-import { Span } from "./span.ts";
+import { requireRoom, Span } from "./span.ts";
 
 const HIGH_LEVERAGE = 0.98;
 /** A unit does not count if the leading values alone give it this leverage. */
@@ -26,24 +26,31 @@ export class Leverages {
 	readonly #leverages = new Map<Matrix, ReturnType<Span["leverages"]>>();
 	readonly #found: Value[][] = [];
 
-	constructor(census: Census) {
+	/** @throws AlthingError `study.trial_unfinished` */
+	constructor(census: Census, requireTime: () => void) {
 		this.#census = census;
 		const own = census.parts.filter((part) => part.isNew && census.sizeOf(part).units > census.few);
 		// With the study alone too, or else another job that singles out a unit would hide that this one does.
-		const matrices = own.flatMap((part) => [own, census.parts].map((parts) => this.#matrixOf(part, parts)));
-		this.#matrices = distinctBy(
-			matrices.filter(({ values, leading }) => values.length > leading),
-			({ part, values }) =>
-				census.sizeOf(part).rowsPrint +
-				values
-					.map(({ key }) => key)
-					.sort()
-					.join(),
-		).map((matrix) => ({ ...matrix, span: new Span(1 + matrix.values.length) }));
+		const scopes = own.flatMap((part) => [own, census.parts].map((parts) => ({ part, parts })));
+
+		const matrices = new Map<string, Matrix>();
+		let cells = 0;
+		for (const { part, parts } of scopes) {
+			requireTime();
+			const { values, leading } = this.#matrixOf(part, parts);
+			const key = census.sizeOf(part).rowsPrint + keyOf(values);
+			if (values.length === leading || matrices.has(key)) continue;
+
+			const width = 1 + values.length;
+			cells += width * width;
+			requireRoom(cells);
+			matrices.set(key, { part, values, leading, span: new Span(width, requireTime) });
+		}
+		this.#matrices = [...matrices.values()];
 	}
 
 	/** Joins a part's values with the expressions of the parts that cover its rows, and with the columns that those read. */
-	#matrixOf(part: Part, parts: readonly Part[]): Omit<Matrix, "span"> {
+	#matrixOf(part: Part, parts: readonly Part[]): Pick<Matrix, "values" | "leading"> {
 		const size = this.#census.sizeOf(part);
 		const covering = parts.filter((other) => {
 			const { selectionPrint, complete } = this.#census.sizeOf(other);
@@ -55,7 +62,7 @@ export class Leverages {
 
 		const values = distinctBy([...part.values, ...related], ({ key }) => key);
 		const leading = values.filter((value) => !value.part.isNew || isRegisteredLevel(value));
-		return { part, values: [...new Set([...leading, ...values])], leading: leading.length };
+		return { values: [...new Set([...leading, ...values])], leading: leading.length };
 	}
 
 	get isNeeded(): boolean {
@@ -63,17 +70,14 @@ export class Leverages {
 	}
 
 	/** The first of two passes. */
-	add(slice: Slice, readings: Readings, requireTime: () => void): void {
-		for (const matrix of this.#matrices) {
-			requireTime();
+	add(slice: Slice, readings: Readings): void {
+		for (const matrix of this.#matrices)
 			for (const vector of unitVectors(matrix, slice, readings)) matrix.span.add(vector);
-		}
 	}
 
 	/** The second pass. @throws AlthingError `study.trial_unfinished` if values overflow */
-	measure(slice: Slice, readings: Readings, requireTime: () => void): void {
+	measure(slice: Slice, readings: Readings): void {
 		for (const matrix of this.#matrices) {
-			requireTime();
 			const leverageOf = this.#leverages.get(matrix) ?? matrix.span.leverages(1 + matrix.leading, true);
 			this.#leverages.set(matrix, leverageOf);
 			for (const vector of unitVectors(matrix, slice, readings)) {
@@ -88,17 +92,19 @@ export class Leverages {
 	/** @param named the keys of values that another finding already names */
 	findings(named: ReadonlySet<string>): string[] {
 		const found = this.#found.filter((values) => !values.some(({ key }) => named.has(key)));
-		return distinctBy(found, (values) =>
-			values
-				.map(({ key }) => key)
-				.sort()
-				.join(),
-		).map((values) => {
+		return distinctBy(found, keyOf).map((values) => {
 			const more = values.length > MAX_NAMED ? [`${values.length - MAX_NAMED} more`] : [];
 			const names = listText([...values.slice(-MAX_NAMED).map(valueText), ...more]);
 			return `The values of ${names} single out ${this.#census.unitsText(1)}, whose leverage is above ${HIGH_LEVERAGE}.`;
 		});
 	}
+}
+
+function keyOf(values: readonly Value[]): string {
+	return values
+		.map(({ key }) => key)
+		.sort()
+		.join();
 }
 
 function isRegisteredLevel({ registered, groups }: Value): boolean {

@@ -33,7 +33,7 @@ export class NearCopies implements Check {
 		const all = census.parts.flatMap((part) => (census.sizeOf(part).units > census.few ? part.values : []));
 		const values = distinctBy(all, ({ key, part }) => key + census.sizeOf(part).rowsPrint);
 		const othersOf = (one: Value, index: number) => [
-			...(one.registered ? [] : [undefined]),
+			...(census.isChosen(one) ? [undefined] : []),
 			...values
 				.slice(index + 1)
 				.filter(({ key, registered }) => key !== one.key && !(registered && one.registered)),

@@ -1,4 +1,5 @@
 /** Evaluates a study and other jobs side by side, on the rows of the registered dataset. */
+import { hash } from "node:crypto";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { compileDerivation, readableColumns, withSources } from "../../../data/derivation/compile.ts";
 import { ChunkDeriver } from "../../../data/derivation/deriveChunk.ts";
@@ -168,6 +169,8 @@ function originsIn(schema: DatasetSchema) {
 	const { derivation } = schema;
 	const compiled = derivation ? compileDerivation(derivation) : { derived: new Map(), where: undefined };
 	const label = labelName(schema);
+	const digests =
+		derivation?.columns.map((column) => ({ name: column.name, digest: digestOf(column) })) ?? [];
 	return {
 		isDerived: (name: string) => compiled.derived.has(name),
 		/** A cohort leaves out the rows without a label. */
@@ -176,11 +179,16 @@ function originsIn(schema: DatasetSchema) {
 			...(derivation && label !== undefined ? [label] : []),
 		],
 		sourcesOf: (names: readonly string[]) => withSources(compiled, names).difference(compiled.derived),
+		/** A digest, because the definitions can be far longer than the values that they are kept for. */
 		definitionsOf(names: readonly string[]) {
 			const all = withSources(compiled, names);
-			return derivation?.columns.filter(({ name }) => all.has(name)) ?? [];
+			return digestOf(digests.filter(({ name }) => all.has(name)));
 		},
 	};
+}
+
+function digestOf(value: unknown): string {
+	return hash("sha256", JSON.stringify(value), "base64");
 }
 
 function partOf(
@@ -194,12 +202,7 @@ function partOf(
 	const part = { ...shared, label, values, sources: sourcesOf(columns) };
 	for (const [index, { name, column, groups, listed }] of quantities.entries()) {
 		const registered = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
-		const key = JSON.stringify([
-			name,
-			column,
-			groups,
-			definitionsOf(column === undefined ? columns : [column]),
-		]);
+		const key = digestOf([name, column, groups, definitionsOf(column === undefined ? columns : [column])]);
 		values.push({ name, groups, listed, part, index, key, registered });
 	}
 	return part;

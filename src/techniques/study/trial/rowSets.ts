@@ -11,7 +11,7 @@ import {
 	valueText,
 } from "./census.ts";
 import type { Part, Readings, Slice, Value } from "./parts.ts";
-import { Span } from "./span.ts";
+import { requireRoom, Span } from "./span.ts";
 
 /** The most combinations of sets that rows may have. */
 const MAX_PATTERNS = 100_000;
@@ -34,12 +34,15 @@ interface Pair {
 
 export class RowSets implements Check {
 	readonly #census: Census;
+	readonly #requireTime: () => void;
 	readonly #parts: readonly Part[];
 	readonly #pairs: readonly Pair[];
 	/** By the sets that a row is in: its units, and whether one has all values by which analyses select. */
 	readonly #patterns = new Map<string, { units: number; isChosen: boolean }>();
+	/** By part, the columns whose missing values it reads, and then keeps some of their rows but not others. */
+	readonly #picked: ReadonlyMap<Part, Set<string>>;
 
-	constructor(census: Census) {
+	constructor(census: Census, requireTime: () => void) {
 		const printOf = (part: Part) => census.sizeOf(part).rowsPrint;
 		const unitsOf = (part: Part) => census.sizeOf(part).units;
 		const occupied = census.parts.filter((part) => unitsOf(part) > 0);
@@ -54,7 +57,9 @@ export class RowSets implements Check {
 		];
 
 		this.#census = census;
+		this.#requireTime = requireTime;
 		this.#parts = parts;
+		this.#picked = new Map(parts.map((part) => [part, new Set()]));
 		this.#pairs = pairsOf(parts, othersOf).map(([one, other]) => ({
 			one,
 			other,
@@ -75,6 +80,7 @@ export class RowSets implements Check {
 		for (const pair of this.#pairs) {
 			const { one, other } = pair;
 			if ((other.group ? pair.units : pair.chosen) > few) continue;
+			this.#requireTime();
 
 			const { isIn } = readings.get(one)!;
 			const inOther = other.group ? valuesOf(other.group.value, readings) : readings.get(other.part)!.isIn;
@@ -90,7 +96,28 @@ export class RowSets implements Check {
 			pair.excluded += countUnits(slice, isExcluded, few - pair.excluded);
 		}
 
+		for (const part of this.#parts) this.#addPicks(part, slice, readings, lacking(part));
 		if (this.#parts.length > 2) this.#addPatterns(slice, readings);
+	}
+
+	/** @param isExcused 1 for each row that the part may have dropped for a missing value */
+	#addPicks(part: Part, slice: Slice, readings: Readings, isExcused: Uint8Array): void {
+		const { isIn, isSelected } = readings.get(part)!;
+		for (const name of part.conditions.union(part.sources).difference(this.#census.sizeOf(part).complete)) {
+			const isLeftOut = (row: number) =>
+				isIn[row] === 0 && isExcused[row] === 0 && (isSelected[row] === 1 || part.conditions.has(name));
+			if (this.#census.lacking(slice, [name]).some((lacks, row) => lacks === 1 && isLeftOut(row)))
+				this.#picked.get(part)!.add(name);
+		}
+	}
+
+	/** Missing values do not account for a difference if one set has picked some of the rows that lack them. */
+	#chosenIn({ one, other, units, chosen }: Pair): number {
+		const adds = (part: Part, to: Part) =>
+			!this.#picked.get(part)!.isDisjointFrom(this.#census.sizeOf(to).complete);
+		const isPicked =
+			!other.group && this.#census.isFew(units) && (adds(one, other.part) || adds(other.part, one));
+		return isPicked ? units : chosen;
 	}
 
 	/** A selected row that a part drops for a missing value counts as in the part. */
@@ -119,11 +146,12 @@ export class RowSets implements Check {
 			}
 		}
 		if (this.#patterns.size > MAX_PATTERNS) throw unfinished("the analyses' rows overlap in too many ways");
+		requireRoom(this.#parts.length * Math.max(this.#parts.length, this.#patterns.size));
 	}
 
 	get hasOrdinaryDifferences(): boolean {
 		return this.#pairs.some(
-			({ other, units, chosen }) => !other.group && chosen === 0 && this.#census.isFew(units),
+			(pair) => !pair.other.group && this.#chosenIn(pair) === 0 && this.#census.isFew(pair.units),
 		);
 	}
 
@@ -134,7 +162,7 @@ export class RowSets implements Check {
 		const isMatch = ({ one, units, excluded }: Pair) =>
 			census.isFew(units) && excluded > census.few && census.sizeOf(one).units > 4 * census.few;
 		const near = this.#pairs.filter(
-			(pair) => census.isFew(pair.chosen) && (!pair.other.group || isMatch(pair)),
+			(pair) => census.isFew(this.#chosenIn(pair)) && (!pair.other.group || isMatch(pair)),
 		);
 		// Each column of a Table 1 would repeat the finding.
 		const found = [
@@ -142,8 +170,8 @@ export class RowSets implements Check {
 				(part) => `The sums of ${part.label} cover only ${census.unitsText(census.sizeOf(part).units)}.`,
 			),
 			...distinctBy(near, ({ one, other }) => one.analysis + other.part.analysis).map(
-				({ one, other, chosen }) =>
-					`The rows of ${one.label} and of ${setText(other)} differ by ${census.unitsText(chosen)}, and not because of missing values.`,
+				(pair) =>
+					`The rows of ${pair.one.label} and of ${setText(pair.other)} differ by ${census.unitsText(this.#chosenIn(pair))}, and not because of missing values.`,
 			),
 		];
 		return found.length > 0 ? found : this.#leftOver();
@@ -156,7 +184,7 @@ export class RowSets implements Check {
 			vector: Float64Array.from(key, Number),
 			...rest,
 		}));
-		const span = new Span(parts.length);
+		const span = new Span(parts.length, this.#requireTime);
 		for (const { vector } of patterns) span.add(vector);
 		const leverageOf = span.leverages(0);
 

@@ -3,6 +3,10 @@
  * products would lose a difference of less than 1e-8 between two columns.
  */
 
+import { unfinished } from "./census.ts";
+
+/** The most cells of the spans that one check keeps. They take 64 MiB, and their bases twice as much. */
+const MAX_CELLS = 2 ** 23;
 /** A column adds nothing if this share of its length lies outside the earlier columns' span. */
 const RANK_TOLERANCE = 1e-12;
 /** A column is involved in a leverage if it has this share of the largest part in it. */
@@ -17,16 +21,25 @@ export interface Leverage {
 	involved(): number[];
 }
 
+/** @throws AlthingError `study.trial_unfinished` if spans with so many cells do not fit */
+export function requireRoom(cells: number): void {
+	if (cells > MAX_CELLS) throw unfinished("it would combine too many sums");
+}
+
 export class Span {
 	/** The rows of an upper triangular matrix. */
 	readonly #upper: Float64Array[];
+	readonly #requireTime: () => void;
 
-	constructor(width: number) {
+	/** @param requireTime is called often, and may throw */
+	constructor(width: number, requireTime: () => void) {
+		this.#requireTime = requireTime;
 		this.#upper = Array.from({ length: width }, () => new Float64Array(width));
 	}
 
 	/** Rotates a row into R (Givens). */
 	add(vector: Float64Array): void {
+		this.#requireTime();
 		const rest = vector.slice();
 		for (let i = 0; i < rest.length; i++) {
 			if (rest[i] === 0) continue;
@@ -51,10 +64,11 @@ export class Span {
 	 */
 	leverages(leadingColumns: number, isCentered = false): (vector: Float64Array) => Leverage {
 		const columns = this.#upper.map((_, j) => Float64Array.from(this.#upper, (row) => row[j]!));
-		const basis = orthonormalBasis(columns);
+		const basis = orthonormalBasis(columns, this.#requireTime);
 		const lengths = columns.map((column) => lengthOf(column.subarray(Number(isCentered))));
 
 		return (vector) => {
+			this.#requireTime();
 			const coordinates = basis.map(({ weights }) => dot(weights, vector));
 			const sumUpTo = (end: number) =>
 				coordinates.reduce((sum, one, k) => (basis[k]!.column < end ? sum + one * one : sum), 0);
@@ -72,9 +86,10 @@ export class Span {
 }
 
 /** Gram and Schmidt's method, twice for accuracy. Each vector comes with the weights of the columns that add up to it. */
-function orthonormalBasis(columns: readonly Float64Array[]) {
+function orthonormalBasis(columns: readonly Float64Array[], requireTime: () => void) {
 	const basis: { column: number; vector: Float64Array; weights: Float64Array }[] = [];
 	for (const [column, own] of columns.entries()) {
+		requireTime();
 		let vector = own;
 		let weights: Float64Array = own.map((_, j) => Number(j === column));
 		for (const earlier of [...basis, ...basis]) {

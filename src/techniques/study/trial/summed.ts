@@ -131,7 +131,8 @@ function curves(recordsOf: (spec: never, setting: StudySetting) => SurvivalRecor
 
 interface ModelKeys extends Imputing {
 	readonly horizon?: number;
-	/** Of a common baseline, which then counts the events in each interval. */
+	/** A common baseline counts the events in each interval of `step`, or in bins that it narrows down. */
+	readonly baseline?: string;
 	readonly step?: number;
 }
 
@@ -172,7 +173,7 @@ function withGapsFilled(table: StudyTable, columns: readonly string[]): StudyTab
 	return { ...table, values: (name) => filled.get(name) ?? table.values(name) };
 }
 
-function summedModel(design: Design, { horizon, step }: ModelKeys): Summed {
+function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Summed {
 	const { terms, response, time, start, offset, weights, strata, columns } = design;
 	const quantity = (name: string, valueAt: (frame: Frame, row: number) => number, groups: number[] = []) => ({
 		name,
@@ -186,7 +187,7 @@ function summedModel(design: Design, { horizon, step }: ModelKeys): Summed {
 		},
 	});
 
-	const listed = step === undefined ? undefined : { step };
+	const listed = baseline === "common" ? { step } : undefined;
 	const outcome = horizon === undefined ? response.name : `${response.name} up to ${horizon}`;
 	const outcomeAt = ({ y, time }: Frame, row: number) => (isBeyond(time[row]!, horizon) ? 0 : y[row]!);
 	const quantities: Quantity[] = [

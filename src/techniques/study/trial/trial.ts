@@ -69,7 +69,9 @@ export async function tryStudy(
 	const census = new Census(parts, names, setting);
 	await pass((slice, readings) => census.add(slice, readings));
 
-	const [rowSets, copies, leverages] = [new RowSets(census), new NearCopies(census), new Leverages(census)];
+	const rowSets = new RowSets(census, requireTime);
+	const copies = new NearCopies(census);
+	const leverages = new Leverages(census, requireTime);
 	const study = jobs[0]!;
 	const checks = [
 		new MarkedColumns(study, schema.identifying),
@@ -78,10 +80,9 @@ export async function tryStudy(
 		copies,
 	];
 	await pass((slice, readings) => {
-		for (const check of checks) check.add(slice, readings);
-		leverages.add(slice, readings, requireTime);
+		for (const check of [...checks, leverages]) check.add(slice, readings);
 	});
-	if (leverages.isNeeded) await pass((slice, readings) => leverages.measure(slice, readings, requireTime));
+	if (leverages.isNeeded) await pass((slice, readings) => leverages.measure(slice, readings));
 
 	const findings = [...checks.flatMap((check) => check.findings()), ...leverages.findings(copies.named)];
 	return {

@@ -78,6 +78,20 @@ describe("an ordinary study", () => {
 		async (expression) => expect(await findingsOf(curveOf(expression))).toBe(""),
 	);
 
+	it("may keep, fill or impute all of a few gaps", async () => {
+		const records = { ...PATIENTS, protime: pbc.protime!.with(7, null as never) };
+		const derive = { filled: number("coalesce(protime, 10)") };
+		const kept = cox("age", { where: "protime is null or protime > 0" });
+		for (const other of [kept, cox("filled"), cox("protime", { impute: true })])
+			expect(await findingsOf({ derive, analyses: [cox("protime"), other] }, { records })).toBe("");
+	});
+
+	it("may list all levels of a column, even a rare one", async () => {
+		const records = { ...PATIENTS, dose: age!.map((_, row) => (row === 7 ? 20 : 0.5 + (row % 2))) };
+		const study = { levels: { dose: [0.5, 1.5, 20] }, analyses: [table(["dose"], { by: "hepato" })] };
+		expect(await findingsOf(study, { records })).toBe("");
+	});
+
 	it("may end follow-up on a fixed day", async () => {
 		const study = curveOf("case when hepato then left else date '1995-01-01' end - entered");
 		expect(await findingsOf(study)).toBe("");
@@ -91,12 +105,17 @@ describe("a curve of birth dates", () => {
 		"born - date '1900-01-01' + 0 * (left - entered)",
 		"(year(born) - 1900) * 400 + month(born) * 32 + day(born)",
 		"case when hepato then born - date '1900-01-01' else 0 end",
+		"case when hepato then 0 else born - date '1900-01-01' end",
+		"case when year(born) < 1920 then born - date '1900-01-01' else 0 end",
+		`least(greatest(born - date '${PATIENTS.born![5]}' + 1, 0), 2)`,
 	])("is flagged without a mark: %s", async (expression) => {
 		expect(await findingsOf(curveOf(expression))).toMatch(/list `day` in .* is a calendar date.*`born`/);
 	});
 
 	it.each([
 		{ kind: "cox", formula: "Surv(day, hepato) ~ bili", baseline: "common", step: 30 },
+		{ kind: "cox", formula: "Surv(day, hepato) ~ bili", baseline: "common" },
+		{ kind: "cox", formula: "Surv(day, day + time, hepato) ~ bili", baseline: "common" },
 		{ kind: "cumulative_incidence", time: "day", event: "status", censored: 0 },
 		{ kind: "kaplan_meier", time: "time", event: "hepato", weights: "day" },
 	])("is flagged in another form: $kind", async (analysis) => {
@@ -151,6 +170,26 @@ describe("sums that differ by one patient", () => {
 		"three wheres": [
 			{ analyses: [PLAIN, { ...PLAIN, where: `age < ${AGE}` }, { ...PLAIN, where: `age > ${AGE}` }] },
 			/Adding and subtracting .* leaves 1 of your records/,
+		],
+		"an added incomplete patient": [
+			{
+				analyses: ["", ` or age = ${INCOMPLETE_AGE}`].map((more) => ({
+					...PLAIN,
+					where: `chol is not null${more}`,
+				})),
+			},
+			ROWS,
+		],
+		"a filled gap": [
+			{
+				derive: { copy: number(`case when age = ${INCOMPLETE_AGE} then 300 else chol end`, [0, 2000]) },
+				analyses: [glm("bili ~ chol"), glm("bili ~ copy")],
+			},
+			ROWS,
+		],
+		"levels of single patients": [
+			{ levels: { time: time!.slice(0, 30) }, analyses: [table(["time"], { by: "hepato" })] },
+			CONSTANT,
 		],
 		"a where of one": [{ analyses: [{ ...PLAIN, where: IS_TARGET }] }, /cover only 1 of your records/],
 		"two groupings": [
@@ -314,6 +353,14 @@ it("names a job that no longer fits the schema", async () => {
 it("gives up on values that overflow", async () => {
 	const study = { analyses: [glm("bili ~ I(1e200 * albumin)")] };
 	await expect(tried(study)).rejects.toThrow("the values of analyses[0] (glm) are too large");
+});
+
+it("gives up before its matrices fill the memory", async () => {
+	const names = Array.from({ length: 100 }, (_, at) => `x${at}`);
+	const records = Object.fromEntries(names.map((name, at) => [name, age!.map((years) => years + at)]));
+	const terms = (power: number) => names.map((_, at) => `I(x0^${power} + ${at})`).join(" + ");
+	const analyses = [table(names), ...[2, 3, 4].map((power) => glm(`x0 ~ ${terms(power)}`))];
+	await expect(tried({ analyses }, { records })).rejects.toThrow("it would combine too many sums");
 });
 
 it("gives up at its time limit", async () => {
