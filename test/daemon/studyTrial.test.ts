@@ -102,6 +102,8 @@ it("the same study without one patient waits at her hospital, whose approvers al
 	await expect(scientist.call("inbox.show", { request: job })).rejects.toMatchObject({
 		code: "rpc.forbidden",
 	});
+	await scientist.call("job.resume", { job });
+	expect(await scientist.call("job.status", { job })).toMatchObject({ decision: "pending" });
 	const seen: unknown[] = [
 		await auditor.call("inbox.show", { request: job }),
 		await auditor.call("inbox.list", {}),
