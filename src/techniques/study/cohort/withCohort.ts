@@ -1,9 +1,9 @@
 /** Gives any kind of analysis the keys `where` and `onePerPerson`, and a cohort flow. */
 import type { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { isSameValue } from "../../../data/schemaDifferences.ts";
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import type { ExactAnalysis, NoisedSum, PrivateAnalysis } from "../contract/analysis.ts";
+import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import { overView } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
@@ -96,7 +96,7 @@ function exactOver<Result extends AnalysisResult>(
 		maxSums: analysis.maxSums + 1,
 		maxLength: Math.max(analysis.maxLength, flowLength(weightedBy(() => new Float64Array()))),
 		*steps(weights) {
-			const result = yield* overView(analysis.steps(weights), cohort.selection.view);
+			const result = yield* advisingLevels(overView(analysis.steps(weights), cohort.selection.view), cohort);
 			const { warnings, ...counted } = yield* countFlow(
 				weights ? weightedBy(weights) : cohort,
 				result.records,
@@ -106,6 +106,17 @@ function exactOver<Result extends AnalysisResult>(
 			return { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };
 		},
 	};
+}
+
+/** A factor whose values are not integers looks empty, and a refused analysis has no flow that would say why. */
+function* advisingLevels<Result>(steps: Steps<ExactSum, Result>, cohort: Cohort): Steps<ExactSum, Result> {
+	try {
+		return yield* steps;
+	} catch (error) {
+		if (!hasCode(error, "study.empty_level")) throw error;
+		const advice = levelWarnings(cohort).map(({ message }) => message);
+		throw new AlthingError(error.code, [error.message, ...advice].join(" "), error.facts);
+	}
 }
 
 /** A private analysis has no flow, which would cost budget. */
