@@ -115,9 +115,15 @@ function drawFormula(place: Place): string {
 	const { dice, parent } = place;
 	const isBinary = parent.kind === "propensity" || parent.family === "binomial";
 	const outcome = column(isBinary ? "yes-no" : "number")(place);
-	const response = parent.kind === "cox" ? `Surv(${outcome}, ${column("yes-no")(place)})` : outcome;
+	const takesEither = parent.kind === "meta_analysis" || parent.kind === "validation";
+	const isSurvival = parent.kind === "cox" || (takesEither && dice.chance(0.4));
+	const start = dice.chance(0.15) ? "age, " : "";
+	const response = isSurvival ? `Surv(${start}${outcome}, ${column("yes-no")(place)})` : outcome;
 
-	const special = ["age:arm", "arm * smoker", "log(cost)", "I(age^2)", "site", "0", "1", "strata(ward)"];
+	const special = [
+		...["age:arm", "arm * smoker", "log(cost)", "I(age^2)", "site", "0", "1", "strata(ward)"],
+		...["ns(age, 3)", "site()", "strata(site())", "(1 | site)", "(1 | person)"],
+	];
 	const names = columnNames(place).filter((name) => !response.includes(name));
 	const terms = [...dice.some(names, 0.2), ...special.filter(() => dice.chance(0.06))];
 	return `${response} ~ ${terms.join(" + ")}`;
@@ -133,7 +139,7 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^name$/, oneOf("generated", "trial-2.b")],
 	[/^description$/, oneOf("A generated job.", 'Größe <b> & "試験"')],
 	[/^data\.set$/, oneOf("table")],
-	[/^data\.(at\.\*\.)?where$/, oneOf(...COHORTS)],
+	[/^(analyses\.|data\.(at\.\*\.)?)where$/, oneOf(...COHORTS)],
 	[/derive\.(\*|name)$/, ({ dice }) => `derived${dice.integer(1, 9999)}`],
 	[/\.expression$/, oneOf(...Object.keys(DERIVED))],
 	[/derive\.(\*\.)?bounds$/, ({ parent }) => boundsOf(DERIVED[String(parent.expression)])],
@@ -177,7 +183,15 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^analyses\.offset$/, oneOf("log(days)", "change", "cost")],
 	[/^analyses\.reference$/, oneOf({ arm: "low" }, { smoker: true }, { ward: "<5" })],
 	[/^analyses\.event$/, column("yes-no")],
-	[/^analyses\.by$/, column("category", "yes-no")],
+	[/^analyses\.censored$/, oneOf("no", "yes")],
+	[/^analyses\.by$/, (place) => (place.dice.chance(0.2) ? "site()" : column("category", "yes-no")(place))],
+	[/^analyses\.impute\.auxiliary$/, (place) => [column()(place)]],
+	[/^analyses\.onePerPerson\.(first|last)$/, column("number")],
+	[
+		/^labels$/,
+		oneOf({ age: 'Größe <b> & "試験"' }, { arm: { label: "=1+1", levels: { low: "\u202eLow" } } }),
+	],
+	[/^levels$/, oneOf({ age: [18, 40.5, 65] })],
 
 	[/^model\.pairs$/, oneOf(0, 2, 64, [["age", "arm"]])],
 	// The columns are encoded as 20 inputs.
