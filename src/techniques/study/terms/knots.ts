@@ -1,6 +1,6 @@
 /**
  * Places a spline's knots near pooled quantiles, from counts between round numbers. Only a bin that holds a knot and many
- * records is split further, and a knot is the lower edge of its bin.
+ * records is split further, and a knot is the lower edge of its bin. A boundary knot in a wide bin is estimated.
  */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { log10 } from "../../../statistics/elementary.ts";
@@ -59,7 +59,8 @@ export function* placeKnots(spline: Spline, { smallestCell }: StudySetting): Ste
 	}
 
 	const chosen = knotBins(bins, spline, isFull).map((bin) => bin.low);
-	if (chosen.length === binsNeeded(spline)) return spline.states.boundary ? [low, ...chosen, high] : chosen;
+	if (chosen.length === binsNeeded(spline))
+		return spline.states.boundary ? [low, ...chosen, high] : withTails(chosen, bins, isFull);
 	throw new AlthingError(
 		"study.collinear",
 		`Too few values differ to place the knots of ${spline.name}. Use fewer degrees of freedom, write the knots, or use factor().`,
@@ -88,11 +89,43 @@ function knotBins(bins: readonly Bin[], spline: Spline, isFull: (bin: Bin) => bo
 
 	// The lower edge of a wide, sparse bin may be far below its values.
 	const [lowest, last] = [binAt(bins, TAIL), binAt(bins, 1 - TAIL)];
-	const { low, high } = bins[lowest]!;
-	const isLoose = !isFull(bins[lowest]!) && high - low > 0.1 * (bins[last]!.low - low);
+	const isLoose = !isFull(bins[lowest]!) && isWide(bins[lowest]!, bins[last]!.low - bins[lowest]!.low);
 	const first = isLoose ? lowest + 1 : lowest;
 	if (first >= last) return [bins[last]!];
 	return [bins[first]!, ...interiorBins(bins, bins.slice(first + 1, last), df), bins[last]!];
+}
+
+function isWide({ low, high }: Bin, range: number): boolean {
+	return high - low > 0.1 * range;
+}
+
+/**
+ * Moves each boundary knot into its quantile's bin, if that is wide and too sparse to split. It takes the density to fall
+ * linearly from the bin's inner edge to 0, within the bin and within the distance between the knots.
+ */
+function withTails(knots: readonly number[], bins: readonly Bin[], isFull: (bin: Bin) => boolean): number[] {
+	const [first, last] = [knots[0]!, knots.at(-1)!];
+	const rowsIn = (some: readonly Bin[]) => some.reduce((sum, { rows }) => sum + rows, 0);
+	const depthIn = ({ low, high, rows }: Bin, beyond: readonly Bin[]) => {
+		const reach = Math.min(high - low, last - first);
+		const depth = reach * (1 - Math.sqrt(Math.max(0, TAIL * rowsIn(bins) - rowsIn(beyond)) / rows));
+		const power = Math.round(log10(reach)) - 1;
+		return { depth, rounded: (x: number) => Number(`${Math.round(x / Number(`1e${power}`))}e${power}`) };
+	};
+
+	const moved = [...knots];
+	const [lowest, highest] = [binAt(bins, TAIL), binAt(bins, 1 - TAIL)];
+	const [below, above] = [bins[lowest]!, bins[highest]!];
+	if (below.low < first) {
+		const { depth, rounded } = depthIn(below, bins.slice(0, lowest));
+		moved[0] = Math.min(first, Math.max(below.low, rounded(below.high - depth)));
+	}
+	if (!isFull(above) && isWide(above, last - first)) {
+		const { depth, rounded } = depthIn(above, bins.slice(highest + 1));
+		const knot = rounded(above.low + depth);
+		if (knot > last && knot < above.high) moved[moved.length - 1] = knot;
+	}
+	return moved;
 }
 
 /** Takes R's quantiles of all values. If ties make knots coincide, it takes those of the allowed bins instead. */

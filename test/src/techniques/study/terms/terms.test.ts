@@ -82,6 +82,25 @@ describe("ns(x, df)", () => {
 		`);
 	});
 
+	test("has its boundary knots near the quantiles of a small study", () => {
+		// The 137 patients of `bmt` (Klein and Moeschberger; R's KMsurv). R's quantiles at 5% and 95% are 15 and 45.
+		const ages =
+			"7 8 11 13 14 14 15 15 15 15 15 16 17 17 17 17 17 17 18 18 18 18 18 19 19 19 19 20 20 20 20 20 21 21 21 22 22 22 22 22 22 22 23 23 23 23 23 23 24 24 24 25 25 25 25 26 26 26 26 26 27 27 27 27 27 27 27 27 28 28 28 28 28 29 29 29 29 29 30 30 30 30 30 31 31 31 32 32 32 32 32 33 33 33 33 33 33 34 34 35 35 35 35 35 35 35 35 35 36 36 36 37 37 37 37 37 37 39 39 39 40 40 41 42 43 43 44 45 45 45 46 47 48 50 50 50 52"
+				.split(" ")
+				.map(Number);
+		const columns = [
+			numeric("x", 100, ages),
+			numeric(
+				"y",
+				10,
+				sequence(ages.length, (row) => row % 7),
+			),
+		];
+		const [knots] = allKnots(fitOf(splitStudy(columns), "y ~ ns(x, 3)"));
+		expect(Math.abs(knots![0]! - 15)).toBeLessThanOrEqual(1);
+		expect(Math.abs(knots![3]! - 45)).toBeLessThanOrEqual(1);
+	});
+
 	test("uses the rows that `where` selects", () => {
 		const [knots] = allKnots(fitOf(gbsg2(), "cens ~ ns(age, 2)", { where: "age >= 55" }));
 		expect(Math.min(...knots!)).toBeGreaterThanOrEqual(55);
