@@ -174,8 +174,13 @@ class Pages {
 		const titles = this.#child(element, "TR");
 		drawHead(head.map((cell) => ({ ...cell, element: this.#child(titles, "TH", { scope: "Column" }) })));
 		const indented = new Set(table.indented);
-		for (const [at, [label = "", ...values]] of table.rows.entries()) {
-			const cells = cellsOf([indented.has(at) ? INDENT + label : label, ...values], STYLES.result);
+		const body = table.rows.map(([label = "", ...values], at) =>
+			cellsOf([indented.has(at) ? INDENT + label : label, ...values], STYLES.result),
+		);
+		for (const [at, cells] of body.entries()) {
+			// A heading stays with the first row under it.
+			const isHeading = !indented.has(at) && indented.has(at + 1);
+			if (isHeading && setter.makeRoom(setter.roomPt(cells) + setter.roomPt(body[at + 1]!))) drawHead(head);
 			setter.row(this.#taggedRow(element, cells), () => drawHead(head));
 		}
 		setter.rule(INK, 0.9);
