@@ -1,6 +1,7 @@
 /** Infers a schema from the records themselves, without noise. It is for rehearsal only (src/data/rehearsalSchema.ts). */
 import { AlthingError } from "../../crypto/error.ts";
 import { type ColumnLook, lookOf } from "../../node/data/describing/fileLook.ts";
+import { namesOnlyRole } from "../../node/data/describing/repeatedIds.ts";
 import { isNone } from "../../node/data/measuring/columnTally.ts";
 import { cellOf } from "../../node/models/cells.ts";
 import { categoryIndex, categoryKey } from "../../src/data/features/categories.ts";
@@ -69,6 +70,16 @@ export function lookAt(name: string, files: readonly (readonly string[])[], noti
 	if (rest.kind !== "date" && !rest.isMeasured) return look;
 	notify(`Column "${name}" has ${strays} cells that are not a ${rest.kind}. They count as missing.`);
 	return rest;
+}
+
+/**
+ * Takes a column for numbers if nothing but a name such as `donor` makes it an id. This suits jobs that name their columns,
+ * whereas a model would learn from every column.
+ */
+export function withoutDoubtfulId(look: ColumnLook, cells: readonly string[]): ColumnLook {
+	if (!look.isRepeatedId || !namesOnlyRole(look.name)) return look;
+	const { kind, isMeasured } = lookOf("", countsOf(cells));
+	return kind === "number" ? { ...look, kind, isMeasured } : look;
 }
 
 /** Whether the commonest values cover less than half of the cells, as with serial numbers and job titles. */

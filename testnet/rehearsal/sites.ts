@@ -21,6 +21,7 @@ import {
 	isBlank,
 	lookAt,
 	unusable,
+	withoutDoubtfulId,
 } from "./inferredSchema.ts";
 import {
 	inOneFormat,
@@ -146,7 +147,9 @@ async function readFiles(
 	const looks = (given ? [] : candidates).map((name) => {
 		const cells = read.map((table) => table.get(name)!);
 		const declared = categories.get(name);
-		return declared ? declaredLook(name, cells.flat(), declared) : lookAt(name, cells, notify);
+		if (declared) return declaredLook(name, cells.flat(), declared);
+		const look = lookAt(name, cells, notify);
+		return options.label === undefined ? withoutDoubtfulId(look, cells.flat()) : look;
 	});
 	for (const { name, isRepeatedId } of looks)
 		if (isRepeatedId && person === undefined)

@@ -54,6 +54,11 @@ export function suggestsPerson(name: string): boolean {
 	return hintOf(name) === "person";
 }
 
+/** Whether a name is a bare word such as `donor`, under which a table may as well hold the donor's age. */
+export function namesOnlyRole(name: string): boolean {
+	return new RegExp(`^${PERSON_WORD}$`).test(wordsOf(name));
+}
+
 function hasIdValues(texts: readonly string[]): boolean {
 	const present = texts.filter((text) => !matchesNobody(text));
 	return present.filter((text) => ID_VALUE.test(text.trim())).length > 0.9 * present.length;

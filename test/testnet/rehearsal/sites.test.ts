@@ -125,6 +125,20 @@ describe("the user's records", () => {
 		expect(persons.reduce((one, other) => one.union(other)).size).toBe(50);
 	});
 
+	it("keep numbers under a name such as donor, unless a model would learn from them", async () => {
+		const rows = Array.from(
+			{ length: 100 },
+			(_, row) => `${20 + (row % 37)},${row >> 1},${row % 7},${row % 2}`,
+		);
+		const path = await file("donors.csv", ["donor,donor_id,dose,died", ...rows]);
+		const { sites, notices } = await read("--data", path);
+		expect([...sites[0]!.table.keys()]).toEqual(["donor", "dose", "died"]);
+		expect(notices.join()).toContain("--person donor.");
+		expect((await read("--data", path, "--label", "died")).notices).toContain(
+			"Left out as ids or free text: donor, donor_id.",
+		);
+	});
+
 	it("may be one file for each site, in different formats", async () => {
 		const north = await file("north.csv", ["dose;only", "1,5;a", "2,25;b"]);
 		const south = await file("south.jsonl", ['{"dose": 7.5}']);
