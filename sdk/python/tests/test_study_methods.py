@@ -69,9 +69,16 @@ class TestKinds(unittest.TestCase):
         for result in STUDY:
             self.assertTrue(result.plot(ax=Figure().subplots()).has_data())
         labels = STUDY["hazards"].plot(ax=Figure().subplots()).get_yticklabels()
-        self.assertEqual([label.get_text() for label in labels], ["tgradeII", "tgradeIII"])
+        self.assertEqual([label.get_text() for label in labels], ["tgrade: II", "tgrade: III"])
         self.assertEqual(STUDY["hazards"].plot("age", Figure().subplots()).get_ylabel(), "Hazard ratio, against 48")
         self.assertRaises(ValueError, STUDY["hazards"].plot, "tsize")
+
+        term = STUDY["pooled"].answer["pooled"][-1]["term"]
+        self.assertEqual(STUDY["pooled"].plot(term, Figure().subplots()).get_title(), term)
+        curves = STUDY["survival"].answer
+        named = {curves["time"]: "Days", curves["by"]: {"levels": {curves["curves"][0]["group"]: "Treated"}}}
+        axes = quietly({**JOB, "spec": {**JOB["spec"], "labels": named}})["survival"].plot(Figure().subplots())
+        self.assertEqual((axes.get_xlabel(), axes.get_legend().get_texts()[0].get_text()), ("Days", "Treated"))
 
 
 class TestKeys(unittest.TestCase):

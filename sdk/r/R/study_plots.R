@@ -19,13 +19,17 @@ plot.althing_fit <- function(x, term = NULL, ...) {
   rows <- tidy.althing_fit(x, conf.int = TRUE)
   for (one in x$answer[["splines"]]) rows <- rows[!grepl(one$term, rows$term, fixed = TRUE), ]
   rows <- rows[rows$term != "(Intercept)", ]
-  if (is.null(term) && nrow(rows) > 0) return(plot_forest(rows, rows$term, x[["ratio"]], ...))
+  if (is.null(term) && nrow(rows) > 0) {
+    labels <- term_labels(x)
+    rows <- rows[order(match(rows$term, names(labels))), ]
+    return(plot_forest(rows, ifelse(rows$term %in% names(labels), labels[rows$term], rows$term), x[["ratio"]], list(...)))
+  }
 
   spline <- Find(function(one) is.null(term) || term %in% c(one$variable, one$term), splines)
   if (is.null(spline)) stop("The fit has no such term to plot. `term` names the variable of a spline.", call. = FALSE)
   rows <- on_ratio_scale(frame_of(spline$curve$points, numbers = c(value = "value", ESTIMATE_FIELDS)), x[["ratio"]])
   open_plot(
-    rows$value, unlist(rows[-1]), list(...), log = if (is.null(x[["ratio"]])) "" else "y", xlab = spline$variable,
+    rows$value, unlist(rows[-1]), list(...), log = if (is.null(x[["ratio"]])) "" else "y", xlab = column_label(x, spline$variable),
     ylab = paste0(effect_name(x[["ratio"]], "Difference"), ", against ", spline$curve$reference)
   )
   draw_band(rows$value, rows, 1)
@@ -35,12 +39,13 @@ plot.althing_fit <- function(x, term = NULL, ...) {
 
 #' @rdname study_plots
 #' @export
-plot.althing_kaplan_meier <- function(x, ...) plot_times(x, x$points$strata, 1, "Survival", ...)
+plot.althing_kaplan_meier <- function(x, ...) plot_times(x, level_labels(x, x$answer[["by"]], x$points$strata), 1, "Survival", ...)
 
 #' @rdname study_plots
 #' @export
 plot.althing_cumulative_incidence <- function(x, ...) {
-  plot_times(x, paste(x$rows$cause, x$rows$strata, sep = ", "), 0, "Cumulative incidence", ...)
+  causes <- level_labels(x, x$answer[["event"]], x$rows$cause)
+  plot_times(x, paste(causes, level_labels(x, x$answer[["by"]], x$rows$strata), sep = ", "), 0, "Cumulative incidence", ...)
 }
 
 #' @rdname study_plots
@@ -48,7 +53,14 @@ plot.althing_cumulative_incidence <- function(x, ...) {
 plot.althing_meta_analysis <- function(x, term = NULL, ...) {
   rows <- x$rows[x$rows$term == (term %||% c(setdiff(x$rows$term, "(Intercept)"), "(Intercept)")[1]), ]
   if (nrow(rows) == 0) stop("`term` must be one of ", printable(toString(unique(x$rows$term))), ".", call. = FALSE)
-  plot_forest(rows, ifelse(is.na(rows$site), paste(rows$model, "effects"), rows$site), x$answer[["ratio"]], ...)
+  # One site's estimate has nothing to be pooled with.
+  if (sum(rows$model == "site") == 1) rows <- rows[rows$model == "site", ]
+  rows <- rows[order(rows$site), ]
+
+  headings <- grep("^  ", x$tables[["Estimates by site"]][[1]], value = TRUE, invert = TRUE)
+  title <- if (length(headings) > 0) headings[match(rows$term[1], unique(x$rows$term))] else rows$term[1]
+  labels <- ifelse(is.na(rows$site), paste(rows$model, "effects"), rows$site)
+  plot_forest(rows, labels, x$answer[["ratio"]], utils::modifyList(list(main = title), list(...)))
 }
 
 #' @rdname study_plots
@@ -65,6 +77,31 @@ plot.althing_validation <- function(x, ...) {
   invisible(rows)
 }
 
+# The job's `labels` give a column a text, or a list with `label` and `levels`.
+labels_for <- function(result, column) {
+  given <- if (!is.null(column)) result[["labels"]][[column]]
+  if (is.list(given)) given else list(label = given)
+}
+
+column_label <- function(result, column) labels_for(result, column)[["label"]] %||% column
+
+level_labels <- function(result, column, levels) {
+  known <- labels_for(result, column)[["levels"]]
+  vapply(levels, function(level) known[[level]] %||% level, "", USE.NAMES = FALSE)
+}
+
+# A fit's labels by term, in the order of the node's table of coefficients. That lists a factor's levels under its name.
+term_labels <- function(fit) {
+  if (length(fit$tables) == 0) return(character())
+  table <- fit$tables[[1]]
+  labels <- table[[1]]
+  if (is.null(table[["Term"]])) return(stats::setNames(labels, vapply(fit$answer$coefficients, `[[`, "", "term")))
+
+  isLevel <- startsWith(labels, "  ")
+  labels[isLevel] <- paste0(labels[!isLevel][cumsum(!isLevel)], ": ", trimws(labels))[isLevel]
+  stats::setNames(labels, table[["Term"]])[nzchar(table[["Term"]])]
+}
+
 # chosen: the caller's graphical parameters, which replace those in `...`.
 open_plot <- function(x, y, chosen, ...) {
   corners <- list(x = range(x, finite = TRUE), y = range(y, finite = TRUE), type = "n")
@@ -78,7 +115,7 @@ on_ratio_scale <- function(rows, ratio) {
   rows
 }
 
-plot_forest <- function(rows, labels, ratio, ...) {
+plot_forest <- function(rows, labels, ratio, chosen) {
   rows <- on_ratio_scale(rows, ratio)
   at <- rev(seq_len(nrow(rows)))
   none <- as.numeric(!is.null(ratio))
@@ -87,7 +124,7 @@ plot_forest <- function(rows, labels, ratio, ...) {
   on.exit(graphics::par(before))
 
   open_plot(
-    c(none, unlist(rows[names(ESTIMATE_FIELDS)])), c(0.5, nrow(rows) + 0.5), list(...), log = if (none) "x" else "", yaxt = "n",
+    c(none, unlist(rows[names(ESTIMATE_FIELDS)])), c(0.5, nrow(rows) + 0.5), chosen, log = if (none) "x" else "", yaxt = "n",
     xlab = effect_name(ratio, "Coefficient"), ylab = ""
   )
   graphics::axis(2, at, labels, las = 1, tick = FALSE)
@@ -100,7 +137,7 @@ plot_forest <- function(rows, labels, ratio, ...) {
 # groups: the curve of each row. start: every curve's value at time 0.
 plot_times <- function(result, groups, start, title, ...) {
   rows <- as.data.frame(result)
-  open_plot(c(0, rows$time), 0:1, list(...), xlab = result$answer[["time"]], ylab = title)
+  open_plot(c(0, rows$time), 0:1, list(...), xlab = column_label(result, result$answer[["time"]]), ylab = title)
   for (index in seq_along(unique(groups))) {
     curve <- rows[groups == unique(groups)[index], ]
     levels <- rbind(start, curve[names(ESTIMATE_FIELDS)])

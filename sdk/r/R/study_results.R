@@ -3,7 +3,7 @@
 # detail: a completed job, as `job.show` has it. Raises the study's warnings.
 study_of <- function(detail) {
   answer <- with_site_names(detail$answer, detail[["participants"]])
-  about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]])
+  about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]], labels = detail$spec[["labels"]])
   sections <- unclass(detail$presentation$result$sections) %||% list(NULL)
   specs <- lapply(detail$spec$analyses, c, list(cohort = detail$spec$data))
   results <- Map(analysis_result, unclass(answer$analyses), specs, sections, list(about))
@@ -107,7 +107,7 @@ print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
     " at ", result$answer[["contributors"]] %||% result$organizations, " organizations",
     if (result$dropped > 0) paste0("; ", whole(round(result$dropped)), " dropped for missing values"), "."
   )
-  event <- if (hasCounts && !is.null(result$eventLevel)) paste0("The event is \"", result$eventLevel, "\".")
+  event <- if (hasCounts && (result$eventLevel %||% "TRUE") != "TRUE") paste0("The event is \"", result$eventLevel, "\".")
   warnings <- vapply(result$warnings, function(one) paste("Warning:", one$message), "")
   writeLines(c("", strwrap(printable(c(paste(counts, event), notes, promise_text(result$promise), warnings)), exdent = 2)))
 }

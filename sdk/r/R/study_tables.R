@@ -172,38 +172,3 @@ glance.althing_table_one <- function(x, ...) {
 #' @rdname study_tables
 #' @export
 summary.althing_table_one <- function(object, ...) object
-
-#' @export
-print.althing_table_one <- function(x, digits = max(3L, getOption("digits") - 3L), ...) {
-  cat("Table 1", if (!is.null(x$by)) c(" by ", printable(x$by)), "\n\n", sep = "")
-  isWithheld <- x$rows$kind == "withheld"
-  shown <- x$rows[!isWithheld, ]
-  blocks <- lapply(split(shown, factor(shown$column, unique(shown$column))), column_lines, c(NA, x$groups$group), digits)
-  lines <- do.call(rbind, c(list(n = c(whole(round(c(x$records, x$groups$records))), "", "")), unname(blocks)))
-  colnames(lines) <- c("Overall", x$groups$group, "SMD", "p")
-  print(lines[, if (is.null(x$by)) 1 else TRUE, drop = FALSE], quote = FALSE, right = TRUE)
-  print_footer(x, sprintf("%s is withheld: %s", x$rows$column[isWithheld], x$rows$withheld[isWithheld]))
-  invisible(x)
-}
-
-# The printed lines of one column: a matrix with a column for each group, the standardized difference and the p-value.
-column_lines <- function(rows, groups, digits) {
-  hasMissing <- any(round(rows$missing) > 0, na.rm = TRUE)
-  cells <- do.call(cbind, lapply(groups, function(group) {
-    part <- rows[rows$group %in% group, ]
-    c(summary_cells(part, digits), missing = if (hasMissing) whole(round(part$missing[1])))
-  }))
-  rownames(cells) <- paste0(rows$column[1], ": ", rownames(cells))
-  on_first <- function(value, text) c(if (is.na(value)) "" else text, character(nrow(cells) - 1))
-  cbind(cells, on_first(rows$smd[1], sprintf("%.3f", rows$smd[1])), on_first(rows$p.value[1], format.pval(rows$p.value[1], 2, 0.001)))
-}
-
-summary_cells <- function(part, digits) {
-  if (part$kind[1] == "category") return(stats::setNames(sprintf("%.0f (%.1f%%)", part$count, 100 * part$proportion), part$level))
-  number <- function(value) format(value, digits = digits)
-  place <- if (part$kind == "date") function(days) format(as.Date(round(days), origin = "1970-01-01")) else number
-  c(
-    `mean (SD)` = sprintf("%s (%s)", place(part$mean), number(part$sd)),
-    `median [Q1, Q3]` = sprintf("%s [%s, %s]", place(part$median), place(part$q1), place(part$q3))
-  )
-}

@@ -73,6 +73,24 @@ test_that("every result plots", {
   expect_error(plot(study$hazards, "tsize"), "no such term")
 })
 
+test_that("plots show labels, and a meta-analysis names its term", {
+  texts_of <- function(result) {
+    path <- tempfile(fileext = ".pdf")
+    grDevices::pdf(path, compress = FALSE, useKerning = FALSE)
+    plot(result)
+    grDevices::dev.off()
+    sub(".*Tm \\((.*)\\) Tj", "\\1", grep("Tj$", readLines(path, warn = FALSE), value = TRUE, useBytes = TRUE))
+  }
+  curves <- study$survival
+  curves$labels <- stats::setNames(
+    list("Days", list(levels = stats::setNames(list("Treated"), curves$groups$strata[1]))), c(curves$answer$time, curves$answer$by)
+  )
+  expect_equal(setdiff(c("Days", "Treated"), texts_of(curves)), character())
+  expect_true("tgrade: III" %in% texts_of(study$hazards))
+  expect_true("horTh: yes" %in% texts_of(study$odds))
+  expect_true(setdiff(study$pooled$rows$term, "(Intercept)")[1] %in% texts_of(study$pooled))
+})
+
 test_that("further keys and kinds reach the job", {
   node <- study_node()
   suppressMessages(study_coxph(

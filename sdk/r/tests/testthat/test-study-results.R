@@ -50,8 +50,16 @@ test_that("curves and Table 1 become data frames", {
   expect_identical(rows$first$count, NA_real_)
 })
 
+test_that("Table 1 prints the node's labels, hidden cells and notes", {
+  job <- stored_job("exact")
+  table <- list(title = "Characteristics", columns = c("Characteristic", "Overall"), rows = list(c("Abortions", ""), c("Two", "*")), indented = 1)
+  section <- list(title = "Table 1", tables = list(table), notes = list("*: hidden"))
+  job$presentation$result$sections <- replace(vector("list", length(job$answer$analyses)), 3, list(section))
+  expect_output(print(suppressWarnings(study_of(job))$table_one), "Abortions.*  Two +\\*.*\\*: hidden")
+})
+
 test_that("a study prints every analysis", {
-  expect_output(print(study), "12 dropped.*induced: 1 +68 \\(27.4%\\).*first is withheld.*log-rank test: 1.126 on 2.*was refused")
+  expect_output(print(study), "12 dropped.*table_one.*log-rank test: 1.126 on 2.*was refused")
   expect_output(print(summary(study)), "odds ratio.*t value.*hazard ratio.*n.risk.*before +after")
   expect_identical(as.data.frame(study)$refused, c(rep(NA, 7), "study.disclosive"))
 })

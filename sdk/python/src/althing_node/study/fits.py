@@ -114,13 +114,28 @@ class Fit(Analysis):
         """
         splines, ratio = self.answer.get("splines", ()), self.answer.get("ratio")
         hidden = ["(Intercept)", *(one["term"] for one in splines)]
-        rows = [(one["term"], one) for one in self.answer["coefficients"] if not any(part in one["term"] for part in hidden)]
-        if term is None and rows:
+        shown = {one["term"]: one for one in self.answer["coefficients"] if not any(part in one["term"] for part in hidden)}
+        if term is None and shown:
+            labels = self._term_labels()
+            rows = [(labels.get(name, name), shown[name]) for name in {**labels, **shown} if name in shown]
             return plots.forest(rows, ratio, ax)
         for spline in splines:
             if "curve" in spline and term in (None, spline["variable"], spline["term"]):
-                return plots.spline_curve(spline, ratio, ax)
+                return plots.spline_curve(spline, self.job.label(spline["variable"]), ratio, ax)
         raise ValueError("The fit has no such term to plot. `term` names the variable of a spline.")
+
+    def _term_labels(self) -> dict[str, str]:
+        """Returns the labels by term, in the order of the node's table of coefficients. That lists a factor's levels under its name."""
+        table = self._summary.tables[0]
+        if table["columns"][-1] != "Term":
+            return {one["term"]: row[0] for one, row in zip(self.answer["coefficients"], table["rows"])}
+
+        labels, heading = {}, ""
+        for at, row in enumerate(table["rows"]):
+            is_level = at in table.get("indented", ())
+            heading = heading if is_level else row[0]
+            labels[row[-1]] = f"{heading}: {row[0]}" if is_level else heading
+        return labels
 
     def _field(self, key: str, lack: str) -> Any:
         if key in self.answer:

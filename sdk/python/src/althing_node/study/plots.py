@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ..errors import printable
@@ -17,7 +17,7 @@ def forest(rows: Sequence[tuple[str, Answer]], ratio: str | None, axes: Any) -> 
     axes.hlines(range(len(rows)), lower, upper)
     axes.plot(estimate, range(len(rows)), "s")
     axes.axvline(1 if ratio else 0, color="gray", linestyle="--")
-    axes.set_yticks(range(len(rows)), [_text(label) for label, _ in rows])
+    axes.set_yticks(range(len(rows)), [plain_text(label) for label, _ in rows])
     axes.set_ylim(len(rows) - 0.5, -0.5)
     if ratio:
         axes.set_xscale("log")
@@ -26,7 +26,7 @@ def forest(rows: Sequence[tuple[str, Answer]], ratio: str | None, axes: Any) -> 
     return axes
 
 
-def spline_curve(spline: Answer, ratio: str | None, axes: Any) -> Any:
+def spline_curve(spline: Answer, variable: str, ratio: str | None, axes: Any) -> Any:
     import numpy
 
     axes = _axes(axes)
@@ -37,21 +37,21 @@ def spline_curve(spline: Answer, ratio: str | None, axes: Any) -> Any:
     axes.plot(values, estimate)
     axes.axhline(1 if ratio else 0, color="gray", linestyle="--")
     effect = f"{ratio.capitalize()} ratio" if ratio else "Difference"
-    axes.set(xlabel=_text(spline["variable"]), ylabel=f"{effect}, against {curve['reference']:g}")
+    axes.set(xlabel=plain_text(variable), ylabel=f"{effect}, against {curve['reference']:g}")
     if ratio:
         axes.set_yscale("log")
         _label_plainly(axes.yaxis)
     return axes
 
 
-def time_curves(curves: Mapping[str, Sequence[Answer]], start: float, has_steps: bool, axes: Any) -> Any:
+def time_curves(curves: Sequence[tuple[str, Sequence[Answer]]], start: float, has_steps: bool, axes: Any) -> Any:
     """Draws labeled curves over time with their bands. Each has the value `start` at time 0."""
     axes = _axes(axes)
-    for label, points in curves.items():
+    for label, points in curves:
         times = [0, *(point["time"] for point in points)]
         estimate, lower, upper = _intervals([dict.fromkeys(ESTIMATE, start), *points])
         axes.fill_between(times, lower, upper, alpha=0.15, step="post" if has_steps else None)
-        axes.plot(times, estimate, label=_text(label), drawstyle="steps-post" if has_steps else "default")
+        axes.plot(times, estimate, label=plain_text(label), drawstyle="steps-post" if has_steps else "default")
     axes.legend()
     return axes
 
@@ -86,6 +86,6 @@ def _intervals(estimates: Sequence[Answer]) -> list[list[float]]:
     return [[number(one[key]) for one in estimates] for key in ESTIMATE]
 
 
-def _text(label: str) -> str:
-    # Matplotlib would run the text between dollar signs as TeX.
+def plain_text(label: str) -> str:
+    """Escapes dollar signs, between which matplotlib would run TeX."""
     return printable(label).replace("$", r"\$")

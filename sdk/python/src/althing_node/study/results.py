@@ -80,9 +80,13 @@ class Curves(Analysis):
 
     def plot(self, ax: Any = None) -> Any:
         """Draws the curves with their 95% bands, and returns matplotlib's axes."""
-        curves = {", ".join(labels.values()): curve["points"] for labels, curve in labeled_curves(self.answer)}
+        columns = {"cause": self.answer["event"], "group": self.answer.get("by", "")}
+        curves = [
+            (", ".join(self.job.label(columns[key], level) for key, level in levels.items()), curve["points"])
+            for levels, curve in labeled_curves(self.answer)
+        ]
         ax = plots.time_curves(curves, self._start, not self.job.is_private, ax)
-        ax.set(xlabel=self.answer["time"], ylabel=self._title)
+        ax.set(xlabel=plots.plain_text(self.job.label(self.answer["time"])), ylabel=self._title)
         return ax
 
 
@@ -117,8 +121,15 @@ class MetaAnalysis(Analysis):
         """Draws the forest plot of a coefficient, by default the first after the intercept, and returns matplotlib's axes."""
         terms = {one["term"]: one for one in self.answer["pooled"]}
         pooled = terms[term or min(terms, key=lambda name: name == "(Intercept)")]
-        rows = [*((one["site"], one) for one in pooled["sites"]), *((f"{model} effects", pooled[model]) for model in ("fixed", "random"))]
-        return plots.forest(rows, self.answer.get("ratio"), ax)
+        rows = [(one["site"], one) for one in sorted(pooled["sites"], key=lambda one: one["site"])]
+        if len(rows) > 1:
+            rows += [(f"{model} effects", pooled[model]) for model in ("fixed", "random")]
+
+        table = next(one for one in self._summary.tables if one["title"] == "Estimates by site")
+        labels = dict(zip(terms, (row[0] for row in table["rows"] if row[1] == "")))
+        ax = plots.forest(rows, self.answer.get("ratio"), ax)
+        ax.set_title(plots.plain_text(labels[pooled["term"]]))
+        return ax
 
 
 class Validation(Analysis):

@@ -43,6 +43,7 @@ class Study:
         self.id: str = job["id"]
         self.answer: Answer = job["answer"]
         self.is_private = self._promise is not None
+        self._labels: Answer = job.get("spec", {}).get("labels", {})
         names = {one["peer"]: one["organization"] for one in job.get("participants", ())}
         self._analyses = with_site_names(self.answer["analyses"], names)
 
@@ -92,6 +93,12 @@ class Study:
             raise ValueError(f"The path of a report must end in one of {', '.join(REPORT_SUFFIXES)}, but is {file}.")
         file.write_bytes(base64.b64decode(self._request("job.report", job=self.id, format=file.suffix[1:].lower())["base64"]))
         return file
+
+    def label(self, column: str, level: str | None = None) -> str:
+        """Returns what the job's `labels` call a column or one of its levels, or else its name."""
+        given = self._labels.get(column, {})
+        labels = {"label": given} if isinstance(given, str) else given
+        return str(labels.get("label", column) if level is None else labels.get("levels", {}).get(level, level))
 
     def _summary(self, sections: list[Answer], *closing: str) -> Summary:
         return Summary(self._view.get("warnings", []), sections, [self._privacy_text(), *closing])
