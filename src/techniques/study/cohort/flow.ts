@@ -2,7 +2,7 @@
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
 import { addTerms } from "../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { CohortFlow, DropReason } from "../contract/answer.ts";
+import type { AnalysisResult, CohortFlow, DropReason } from "../contract/answer.ts";
 import type { Need } from "../contract/kind.ts";
 import { type Scans, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
@@ -25,6 +25,9 @@ interface Part {
 	readonly units: number;
 }
 
+/** The rows that a result describes. */
+type Analyzed = Pick<AnalysisResult, "records"> & { readonly sites?: readonly object[] };
+
 /** The numbers of complete rows, of ties and of organizations with a complete row. */
 const CLOSING_COUNTS = 3;
 
@@ -32,17 +35,17 @@ export function flowLength(cohort: Cohort): number {
 	return 2 * (cohort.selection.stepCount + reasonsOf(cohort).length) + CLOSING_COUNTS;
 }
 
-/** @param analyzed the number of records in the analysis's result */
 export function* countFlow(
 	cohort: Cohort,
-	analyzed: number,
+	{ records: analyzed, sites = [] }: Analyzed,
 ): Steps<ExactSum, { flow: CohortFlow; contributors: number; warnings: AnswerWarning[] }> {
 	const { setting, selection } = cohort;
 	const length = flowLength(cohort);
+	const excludedSites = sites.flatMap((site, at) => ("excluded" in site ? [at] : []));
 	function* scans(): Scans<Float64Array> {
 		const { sums } = yield {
 			sums: length - 1,
-			add: (block, tally) => addTerms(tally.sums, countsIn(cohort, block)),
+			add: (block, tally) => addTerms(tally.sums, countsIn(cohort, block, excludedSites)),
 		};
 		return Float64Array.from([...sums, Number(sums.at(-2)! > 0)]);
 	}
@@ -54,8 +57,9 @@ export function* countFlow(
 	const selected = complete + recordsIn(causes);
 	const reasons = [...reasonsOf(cohort), { cause: "other" } as const];
 	// A method may drop further rows, or keep incomplete ones.
-	const explained = analyzed <= complete ? causes : [];
-	const other = selected - recordsIn(explained) - analyzed;
+	const explained = analyzed <= complete ? orderOfChecks(cohort).map((index) => causes[index]!) : [];
+	const atExcludedSites = causes.slice(-1).filter(({ records }) => records > 0);
+	const other = selected - recordsIn([...atExcludedSites, ...explained]) - analyzed;
 	const found = [
 		...explained,
 		{ index: reasons.length - 1, records: other, units: setting.hasPersons ? 1 : other },
@@ -65,26 +69,26 @@ export function* countFlow(
 		steps: group.length,
 		records: isFew(group, setting) ? null : recordsIn(group),
 	}));
-	const ascending = found.toSorted((a, b) => a.records - b.records);
-	const dropped = withoutSmall(ascending, setting)
-		.reverse()
-		.map((group) => ({
-			reasons: found.filter((part) => group.includes(part)).map(({ index }) => reasons[index]!),
+	// Joining would not hide the records of excluded sites, since the result has the others' dropped records.
+	const dropped = [...atExcludedSites.map((part) => [part]), ...withoutSmall(found, setting)].map(
+		(group) => ({
+			reasons: group.map(({ index }) => reasons[index]!),
 			records: recordsIn(group),
-		}));
+		}),
+	);
 	const isHidden = exclusions.some(({ records }) => records === null);
 	return {
 		flow: { records: isHidden ? null : selected + recordsIn(steps), exclusions, selected, dropped },
 		contributors,
 		warnings: [
-			...absenceWarnings(contributors, setting.organizations.length),
+			...(excludedSites.length > 0 ? [] : absenceWarnings(contributors, setting.organizations.length)),
 			...found.flatMap(({ index }) => lossWarnings(reasons[index]!)),
 			...(ties > 0 ? [TIED_ROWS] : []),
 		],
 	};
 }
 
-/** Two for each column, and then one for each need. */
+/** Two for each column, one for each need, and last the exclusion of a site. */
 function reasonsOf({ columns, needs }: Cohort): DropReason[] {
 	return [
 		...columns.flatMap((subject): DropReason[] => [
@@ -92,14 +96,29 @@ function reasonsOf({ columns, needs }: Cohort): DropReason[] {
 			{ cause: "unlisted", subject },
 		]),
 		...needs.map(({ cause, subject }) => ({ cause, subject })),
+		{ cause: "excluded_site" },
 	];
 }
 
-function countsIn(cohort: Cohort, block: StudyTable): number[] {
+/** Returns the indices of the reasons in the order in which {@link reasonsIn} tries them. */
+function orderOfChecks({ columns, needs }: Cohort): number[] {
+	const checks = needs.flatMap((need, index) => [
+		...sourcesOf(need, columns).flatMap((at) => [2 * at, 2 * at + 1]),
+		2 * columns.length + index,
+	]);
+	return [...new Set(checks)];
+}
+
+function sourcesOf(need: Need, columns: readonly string[]): number[] {
+	return [...columns.keys()].filter((at) => need.columns?.includes(columns[at]!) ?? true);
+}
+
+function countsIn(cohort: Cohort, block: StudyTable, excludedSites: readonly number[]): number[] {
 	const { selection } = cohort;
 	const { steps, ties } = selection.stepsOf(block);
 	const selected = selection.view(block);
 	const reasons = reasonsIn(cohort, selected);
+	if (excludedSites.includes(block.organization)) reasons.fill(reasonsOf(cohort).length - 1);
 	return [
 		...rowsAndUnits(block, steps, selection.stepCount),
 		...rowsAndUnits(selected, reasons, reasonsOf(cohort).length),
@@ -115,7 +134,7 @@ function reasonsIn({ columns, needs }: Cohort, table: StudyTable): Int32Array {
 	const codes = columns.map((name) => table.codes(name));
 	for (const [index, need] of needs.entries()) {
 		const own = need.values(table);
-		const sources = [...columns.keys()].filter((at) => need.columns?.includes(columns[at]!) ?? true);
+		const sources = sourcesOf(need, columns);
 		for (let row = 0; row < table.rows; row++) {
 			if (reasons[row] !== KEPT || Number.isFinite(own[row])) continue;
 			const empty = sources.find((at) => Number.isNaN(values[at]![row]));

@@ -3,8 +3,10 @@ import type { Need } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import type { Grouping } from "../formula/columns.ts";
 import { modelOf } from "../formula/model.ts";
+import { parseFormula } from "../formula/parse.ts";
 import { startsTooLate } from "../formula/response.ts";
 import type { Design } from "../formula/types.ts";
+import { columnsIn } from "../formula/variables.ts";
 
 export function valueIn(column: string): Need {
 	return { subject: column, columns: [column], cause: "not_finite", values: (table) => table.values(column) };
@@ -47,11 +49,12 @@ export function needsOf(design: Design, setting: StudySetting, statedOffset?: st
 		cause: "not_finite",
 		values,
 	});
+	const columns = columnsIn(parseFormula(design.formula).response, setting);
 	return [
-		...(time ? [...time.faults.needs, finite(time)] : []),
-		...(start ? [{ ...finite(start), cause: "bad_start" } as const] : []),
+		...(time ? [...time.faults.needs, finite({ ...time, columns })] : []),
+		...(start ? [{ ...finite({ ...start, columns }), cause: "bad_start" } as const] : []),
 		...(start && horizon !== undefined ? [startBefore(horizon, start)] : []),
-		{ ...finite(response), ...(response.levels && { cause: "not_a_level" }) },
+		{ ...finite({ ...response, columns }), ...(response.levels && { cause: "not_a_level" }) },
 		...[...variables, ...strata].map((one) =>
 			"column" in one && one.column ? levelIn({ ...one, name: one.column.name }) : finite(one),
 		),

@@ -97,10 +97,7 @@ function exactOver<Result extends AnalysisResult>(
 		maxLength: Math.max(analysis.maxLength, flowLength(weightedBy(() => new Float64Array()))),
 		*steps(weights) {
 			const result = yield* advisingLevels(overView(analysis.steps(weights), cohort.selection.view), cohort);
-			const { warnings, ...counted } = yield* countFlow(
-				weights ? weightedBy(weights) : cohort,
-				result.records,
-			);
+			const { warnings, ...counted } = yield* countFlow(weights ? weightedBy(weights) : cohort, result);
 			// An analysis that excludes sites counts its own contributors.
 			const contributors = result.contributors ?? counted.contributors;
 			return { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };

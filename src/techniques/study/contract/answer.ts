@@ -56,12 +56,13 @@ export interface CohortFlow {
 	readonly exclusions: readonly { readonly steps: number; readonly records: number | null }[];
 	/** The number of records after the exclusions. */
 	readonly selected: number;
-	/** The selected records that were not used, each under its first reason. */
+	/** The selected records that were not used, each under its first reason, in the order of the reasons. */
 	readonly dropped: readonly { readonly reasons: readonly DropReason[]; readonly records: number }[];
 }
 
 export interface DropReason {
 	readonly cause:
+		| "excluded_site"
 		| "missing"
 		| "unlisted"
 		| "not_a_level"
@@ -71,7 +72,7 @@ export interface DropReason {
 		| "after_horizon"
 		| "no_weight"
 		| "other";
-	/** A column, or a term as R prints it. The cause `other` has none. */
+	/** A column, or a term as R prints it. The causes `excluded_site` and `other` have none. */
 	readonly subject?: string;
 }
 

@@ -86,5 +86,15 @@ export function countsText(result: AnalysisResult, { isPrivate }: Context): stri
 	const dropped =
 		result.dropped === 0 && !isPrivate ? "no record" : count(result.dropped, "incomplete record");
 	const from = result.contributors === undefined ? "" : ` from ${count(result.contributors, "organization")}`;
-	return `${count(result.records, "record")}${persons}${events}${from}; ${dropped} dropped`;
+	const lost = result.flow?.dropped.find(({ reasons }) => reasons[0]!.cause === "excluded_site");
+	const sites = "sites" in result ? result.sites.filter((site) => "excluded" in site).length : 0;
+	const excluded = lost
+		? ` there, and ${count(lost.records, "record")} left out at ${count(sites, "excluded site")}`
+		: "";
+	return `${count(result.records, "record")}${persons}${events}${from}; ${dropped} dropped${excluded}`;
+}
+
+/** Such as `, where "dead" is the event`. A condition or a yes-no column needs no explanation. */
+export function levelClause(level: string | undefined, role = "event"): string {
+	return level === undefined || level === "TRUE" ? "" : `, where "${level}" is the ${role}`;
 }

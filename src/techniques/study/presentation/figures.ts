@@ -15,7 +15,7 @@ import {
 	noInterceptNote,
 	referenceText,
 } from "./fitSection.ts";
-import { flowFigures } from "./flowSection.ts";
+import { flowFigures, repeatedFlows } from "./flowSection.ts";
 import { incidenceFigures } from "./incidenceSection.ts";
 import { metaAnalysisFigures } from "./metaAnalysisSection.ts";
 import { pText } from "./numbers.ts";
@@ -28,9 +28,12 @@ import { validationFigures } from "./validationSection.ts";
 export function studyFigures(job: ResolvedStudyJob, { answer, nameOf }: Answered): Figure[] {
 	const contexts = contextsOf(job, nameOf);
 	const noisy = job.privacy.mechanism === "none" ? "" : ", with noise";
-	return (answer as StudyAnswer).analyses.flatMap((one, section) => {
+	const { analyses } = answer as StudyAnswer;
+	const repeated = repeatedFlows(analyses, contexts);
+	return analyses.flatMap((one, section) => {
 		const context = contexts[section]!;
-		const figures = [...figuresOf(inOrderOfNames(one, context), context), ...flowFigures(one, context)];
+		const flows = repeated[section] === undefined ? flowFigures(one, context) : [];
+		const figures = [...figuresOf(inOrderOfNames(one, context), context), ...flows];
 		return figures.map((figure) => ({ ...figure, title: figure.title + noisy, section }));
 	});
 }

@@ -3,7 +3,7 @@ import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { Coefficient, CoxFit, Propensity } from "../contract/answer.ts";
 import { clusterNotes, clusterTables } from "./clusterSection.ts";
-import { type Context, levelLabel, type SectionBody } from "./context.ts";
+import { type Context, levelClause, levelLabel, type SectionBody } from "./context.ts";
 import { imputationNotes } from "./imputationText.ts";
 import { countText, decimalsOf, estimateText, fixed, pText, testText } from "./numbers.ts";
 import { type AnyFit, namedTerm, type TermRow, termLabeler, termRows } from "./termRows.ts";
@@ -44,10 +44,7 @@ export function referenceText({ ratio }: AnyFit): string {
 
 export function fitSection(fit: AnyFit, context: Context): SectionBody {
 	const event = fit.kind === "propensity" ? fit.groups[1]?.group : fit.eventLevel;
-	const eventText =
-		event === undefined
-			? ""
-			: `, where "${event}" is the ${fit.kind === "propensity" ? "treatment" : "event"}`;
+	const eventText = levelClause(event, fit.kind === "propensity" ? "treatment" : "event");
 	return {
 		summary: [`Model: ${fit.formula}${eventText}.`, ...(fit.kind === "cox" ? [BASELINES[fit.method]] : [])],
 		tables: [

@@ -9,6 +9,7 @@ import { type Context, labelOf } from "./context.ts";
 import { countText } from "./numbers.ts";
 
 const CAUSES: Record<DropReason["cause"], (subject: string) => string> = {
+	excluded_site: () => "at excluded sites",
 	missing: (subject) => `${subject} is missing`,
 	unlisted: (subject) => `${subject} is unlisted`,
 	not_a_level: (subject) => `${subject} is not a level`,
@@ -19,6 +20,20 @@ const CAUSES: Record<DropReason["cause"], (subject: string) => string> = {
 	no_weight: (subject) => `${subject} gives no weight`,
 	other: () => "the method cannot use the record",
 };
+
+/** Returns, for each analysis, the index of the first earlier one that has the same flow. */
+export function repeatedFlows(
+	answers: readonly AnalysisAnswer[],
+	contexts: readonly Context[],
+): (number | undefined)[] {
+	const flows = answers.map((one, at) => {
+		const stages = "refused" in one ? [] : stagesOf(one, contexts[at]!);
+		return stages.length < 2 ? undefined : JSON.stringify(stages);
+	});
+	return flows.map((flow, at) =>
+		flow !== undefined && flows.indexOf(flow) < at ? flows.indexOf(flow) : undefined,
+	);
+}
 
 /** Returns no table if every record was used. */
 export function flowTables(result: AnalysisResult, context: Context): PrintedTable[] {
@@ -42,7 +57,7 @@ export function flowTables(result: AnalysisResult, context: Context): PrintedTab
 export function flowFigures(answer: AnalysisAnswer, context: Context): Figure[] {
 	const stages = "refused" in answer ? [] : stagesOf(answer, context);
 	if (stages.length < 2) return [];
-	const caption = `A record is counted at the first step that leaves it out. A condition on a missing value does not hold. Reasons that apply to fewer than ${context.setting.smallestCell} records or persons are joined with others.`;
+	const caption = `A record is counted at the first step that leaves it out. A condition on a missing value does not hold. A step that leaves out fewer than ${context.setting.smallestCell} records or persons is joined with a neighbor. All dropped records together, and those at excluded sites, are shown however few they are.`;
 	return [{ title: "Cohort flow", caption, svg: flowChart(stages) }];
 }
 
@@ -55,7 +70,7 @@ function stagesOf({ flow, records }: AnalysisResult, context: Context): FlowStag
 		count: one.records === null ? few : countText(one.records),
 	}));
 	const incomplete = flow.dropped.map(({ reasons, records }) => ({
-		label: `Dropped: ${reasons.map(({ cause, subject = "" }) => CAUSES[cause](labelOf(subject, context))).join(", or ")}`,
+		label: `${reasons[0]!.cause === "excluded_site" ? "Excluded" : "Dropped"}: ${reasons.map(({ cause, subject = "" }) => CAUSES[cause](labelOf(subject, context))).join(", or ")}`,
 		count: countText(records),
 	}));
 
@@ -75,11 +90,20 @@ function stagesOf({ flow, records }: AnalysisResult, context: Context): FlowStag
 }
 
 function exclusionsOf({ exclusions }: CohortFlow, { where = [], onePerPerson }: AnalysisSpec) {
-	const steps = [
-		...[where].flat().map((condition) => `not (${condition})`),
-		...(onePerPerson ? [`not a person's ${orderText(onePerPerson)}`] : []),
-	];
-	return exclusions.map((one) => ({ text: steps.splice(0, one.steps).join(", or "), records: one.records }));
+	const conditions = [where].flat();
+	return exclusions.map(({ steps, records }) => {
+		const unmet = conditions.splice(0, steps);
+		const texts = [
+			...(unmet.length > 0 ? [unmetText(unmet)] : []),
+			...(onePerPerson && unmet.length < steps ? [`not a person's ${orderText(onePerPerson)}`] : []),
+		];
+		return { text: texts.join(", or "), records };
+	});
+}
+
+function unmetText(conditions: readonly string[]): string {
+	if (conditions.length === 1) return `does not meet ${conditions[0]}`;
+	return `does not meet ${conditions.length === 2 ? "both" : "all of"} ${listText(conditions.map((text) => `(${text})`))}`;
 }
 
 function orderText(order: NonNullable<AnalysisSpec["onePerPerson"]>): string {

@@ -7,6 +7,7 @@ import { type Context, groupText, type SectionBody } from "./context.ts";
 import { ERRORS, effectName, effectText, INTERCEPT } from "./fitSection.ts";
 import { decimalsOf, estimateText, fixed, NO_VALUE, percentText, pStatement, pText } from "./numbers.ts";
 import { countCells, countTitles, forestPlace, modelSentence, modelText, siteRows } from "./siteTables.ts";
+import { isOfSpline } from "./splineFigures.ts";
 import { termLabeler } from "./termRows.ts";
 
 type Heterogeneity = NonNullable<PooledTerm["heterogeneity"]>;
@@ -17,9 +18,24 @@ function labeled(result: MetaAnalysis, context: Context): MetaAnalysis {
 	return { ...result, pooled: result.pooled.map((one) => ({ ...one, term: labelOfTerm(one.term) })) };
 }
 
+/** One site's estimate has nothing to be pooled with. */
+function isPooled({ sites }: PooledTerm): boolean {
+	return sites.length > 1;
+}
+
+function poolingNotes({ pooled, errors }: MetaAnalysis): string[] {
+	const advice = "A glm or cox analysis of all records together needs fewer at each site.";
+	if (pooled.length === 0) return [`No site has an estimate. ${advice}`];
+	if (!pooled.some(isPooled)) return [`Only one site has estimates, so nothing is pooled. ${advice}`];
+	return [
+		`The sites' ${ERRORS[errors]} count as known. With few sites, tau² and I² are very uncertain.`,
+		...(pooled.every(isPooled) ? [] : ["A term that only one site estimates is not pooled."]),
+	];
+}
+
 export function metaAnalysisSection(answer: MetaAnalysis, context: Context): SectionBody {
 	const result = labeled(answer, context);
-	const { pooled, references, errors } = result;
+	const { pooled, references } = result;
 	const referenceTexts = references.map(({ column, level }) => groupText(column, level, context));
 	const tables = [pooledTable(result), heterogeneityTable(result), estimatesTable(result, context)];
 	return {
@@ -27,9 +43,7 @@ export function metaAnalysisSection(answer: MetaAnalysis, context: Context): Sec
 		tables: [...tables.filter(({ rows }) => rows.length > 0), sitesTable(result, context)],
 		notes: [
 			...(references.length === 0 ? [] : [`Reference levels at every site: ${referenceTexts.join("; ")}.`]),
-			...(pooled.length === 0
-				? ["No site has an estimate. A glm or cox analysis of all records together needs fewer at each site."]
-				: [`The sites' ${ERRORS[errors]} count as known. With few sites, tau² and I² are very uncertain.`]),
+			...poolingNotes(result),
 			...(result.ratio && pooled[0]?.term === INTERCEPT
 				? [`The intercept gives the baseline ${result.ratio}, not a ratio.`]
 				: []),
@@ -41,11 +55,13 @@ function pooledTable(result: MetaAnalysis): PrintedTable {
 	return {
 		title: `Pooled ${effectName(result).toLowerCase()}s (95% CI)`,
 		columns: ["Term", "Sites", "Fixed effect", "p", "Random effects", "p"],
-		rows: result.pooled.map(({ term, sites, fixed: common, random }) => [
-			term,
-			String(sites.length),
-			...[common, random].flatMap((one) => [effectText(one), pText(one.pValue)]),
-		]),
+		rows: result.pooled
+			.filter(isPooled)
+			.map(({ term, sites, fixed: common, random }) => [
+				term,
+				String(sites.length),
+				...[common, random].flatMap((one) => [effectText(one), pText(one.pValue)]),
+			]),
 	};
 }
 
@@ -76,10 +92,12 @@ function estimatesTable(result: MetaAnalysis, { nameOf }: Context): PrintedTable
 			percentText(one.randomWeight),
 		]),
 	]);
+	const weights = result.pooled.some(isPooled) ? ["Fixed weight (%)", "Random weight (%)"] : [];
+	const columns = ["Term and site", `${effectName(result)} (95% CI)`, ...weights];
 	return {
 		title: "Estimates by site",
-		columns: ["Term and site", `${effectName(result)} (95% CI)`, "Fixed weight (%)", "Random weight (%)"],
-		rows,
+		columns,
+		rows: rows.map((cells) => cells.slice(0, columns.length)),
 		indented: rows.flatMap((cells, at) => (cells[1] === "" ? [] : [at])),
 	};
 }
@@ -111,7 +129,8 @@ function predictionText({ prediction }: Heterogeneity): string {
 }
 
 export function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Figure[] {
-	const result = labeled(answer, context);
+	const drawn = answer.pooled.filter((one) => isPooled(one) && !isOfSpline(one.term, answer));
+	const result = labeled({ ...answer, pooled: drawn }, context);
 	const [effect, isRatio] = [effectName(result), result.ratio !== undefined];
 	const rowOf = (label: string, role: ForestRow["role"], one: Coefficient): ForestRow => ({
 		label,
@@ -119,7 +138,7 @@ export function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Fig
 		...forestPlace(one),
 		effectText: effectText(one),
 	});
-	const shown = result.pooled.filter(({ term }) => term !== INTERCEPT || result.pooled.length === 1);
+	const shown = result.pooled.filter(({ term }) => term !== INTERCEPT || answer.pooled.length === 1);
 	return shown.flatMap(({ term, sites, fixed: common, random, heterogeneity: spread }) => {
 		const rows: ForestRow[] = [
 			...sites.map((one) => ({
@@ -153,7 +172,10 @@ export function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Fig
 export function metaAnalysisText(result: MetaAnalysis, { spec }: Context, fitDetails: string): string {
 	const included = result.sites.filter((one) => !("excluded" in one)).length;
 	const adjusted = "knappHartung" in spec && spec.knappHartung ? " and the Knapp-Hartung adjustment" : "";
-	return `fitted ${modelText(result)} separately at ${included} of ${result.sites.length} organizations${fitDetails}, pooled each coefficient by inverse-variance weighting with a fixed effect and with random effects (REML${adjusted}), and described heterogeneity by Cochran's Q, I², tau² and a prediction interval`;
+	const fitted = `fitted ${modelText(result)} separately at ${included} of ${result.sites.length} organizations${fitDetails}`;
+	if (!result.pooled.some(isPooled))
+		return `${fitted}, and pooled nothing, because fewer than two organizations had estimates`;
+	return `${fitted}, pooled each coefficient by inverse-variance weighting with a fixed effect and with random effects (REML${adjusted}), and described heterogeneity by Cochran's Q, I², tau² and a prediction interval`;
 }
 
 /** A row's `group` is a site, `fixed`, `random` or `prediction`. */
@@ -175,9 +197,13 @@ export function metaAnalysisRows(result: MetaAnalysis) {
 				{ quantity: "fixedWeight", term, group: site, estimate: fixedWeight },
 				{ quantity: "randomWeight", term, group: site, estimate: randomWeight },
 			]),
-			...effectRows(term, "fixed", common),
-			...effectRows(term, "random", random),
-			...(heterogeneity ? heterogeneityRows(term, heterogeneity) : []),
+			...(heterogeneity
+				? [
+						...effectRows(term, "fixed", common),
+						...effectRows(term, "random", random),
+						...heterogeneityRows(term, heterogeneity),
+					]
+				: []),
 		]),
 		...result.references.map(({ column, level }) => ({ quantity: "reference", term: column, level })),
 		...result.sites.flatMap((one) => siteRows(one, one.site)),

@@ -44,13 +44,12 @@ export function studyMethods(
 		...dataSentences(job.data.set, answer.organizations, cohort),
 		`The organizations combined sums over their own records by secure aggregation${isPrivate ? `, and each added ${noise}` : ""}.`,
 		...personSentences(job),
-		...answer.analyses.flatMap((one, at) => [
-			analysisSentence(one, at, contexts[at]!),
-			...termMethods(one, contexts[at]!),
-		]),
 		`Intervals are at 95% and tests are two-sided, without adjustment for multiple comparisons.${isPrivate ? " Both account for the noise, and all counts are noisy." : ""}`,
 	];
-	return [computed.join(" "), revealedParagraph(disclosure, nameOf)];
+	const analyses = answer.analyses.map((one, at) =>
+		[analysisSentence(one, at, contexts[at]!), ...termMethods(one, contexts[at]!)].join(" "),
+	);
+	return [computed.join(" "), ...analyses, revealedParagraph(disclosure, nameOf)];
 }
 
 /** Bounding a person's rows changes what is estimated. */

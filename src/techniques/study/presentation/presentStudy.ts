@@ -13,7 +13,7 @@ import { analysisLabel, analysisText } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
-import { flowTables, selectionSentences } from "./flowSection.ts";
+import { flowTables, repeatedFlows, selectionSentences } from "./flowSection.ts";
 import { incidenceSection } from "./incidenceSection.ts";
 import { metaAnalysisSection } from "./metaAnalysisSection.ts";
 import { studyMethods } from "./methods.ts";
@@ -69,18 +69,25 @@ function resultOf(
 	{ nameOf, disclosure }: JobOutcome,
 ): ResultView {
 	const contexts = contextsOf(job, nameOf);
+	const repeated = repeatedFlows(answer.analyses, contexts);
 	return {
 		caption: `Computed from the sums of ${answer.organizations} organizations.`,
 		// The warnings of an analysis are in its section.
 		warnings: answer.warnings?.filter(({ message }) => !message.startsWith("analyses[")),
 		sections: answer.analyses.map((one, at) =>
-			sectionOf(inOrderOfNames(one, contexts[at]!), at, contexts[at]!),
+			sectionOf(inOrderOfNames(one, contexts[at]!), at, contexts[at]!, repeated[at]),
 		),
 		methods: studyMethods(job, answer, contexts, disclosure ?? studyDisclosure(job)),
 	};
 }
 
-function sectionOf(answer: AnalysisAnswer, at: number, context: Context): ResultSection {
+/** @param sameFlowAt the index of an earlier analysis that shows the same cohort flow */
+function sectionOf(
+	answer: AnalysisAnswer,
+	at: number,
+	context: Context,
+	sameFlowAt: number | undefined,
+): ResultSection {
 	const { name } = context.spec;
 	const kind = "family" in answer ? GLM_TITLES[answer.family] : TITLES[answer.kind];
 	const title = `Analysis ${at + 1}: ${kind}${name === undefined ? "" : ` (${name})`}`;
@@ -97,11 +104,14 @@ function sectionOf(answer: AnalysisAnswer, at: number, context: Context): Result
 			...summary,
 			...selectionSentences(context),
 			`${capitalized(countsText(answer, context))}.`,
+			...(sameFlowAt === undefined ? [] : [`The cohort flow is that of analysis ${sameFlowAt + 1}.`]),
 			...(context.isPrivate ? [NOISY] : []),
 		],
-		tables: [...tables, ...termTables(answer, context), ...flowTables(answer, context)].map((table) =>
-			context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table,
-		),
+		tables: [
+			...tables,
+			...termTables(answer, context),
+			...(sameFlowAt === undefined ? flowTables(answer, context) : []),
+		].map((table) => (context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table)),
 		notes: [...notes, ...termNotes(answer, context)],
 	};
 }

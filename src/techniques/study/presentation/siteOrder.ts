@@ -1,9 +1,10 @@
 /** An answer lists organizations by their peer ids, which look random. People see them by name. */
-import type { AnalysisAnswer } from "../contract/answer.ts";
+import type { AnalysisAnswer, Coefficient } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import type { Context } from "./context.ts";
 
 const NAMES = new Intl.Collator("en", { numeric: true });
+const SITE_LEVEL = /(?<=(?:^|:)site\(\))[^:]+/;
 
 export function inOrderOfNames(answer: AnalysisAnswer, { nameOf }: Context): AnalysisAnswer {
 	if ("refused" in answer) return answer;
@@ -18,6 +19,23 @@ export function inOrderOfNames(answer: AnalysisAnswer, { nameOf }: Context): Ana
 	if (answer.kind === "meta_analysis") {
 		const pooled = answer.pooled.map((term) => ({ ...term, sites: bySite(term.sites) }));
 		return { ...answer, sites: bySite(answer.sites), pooled };
+	}
+	if ("coefficients" in answer) {
+		// The coefficients of one term of the formula differ only in their sites, and exchange places.
+		const termOf = ({ term }: Coefficient) => term.replace(SITE_LEVEL, "");
+		const ofSites = answer.coefficients.filter(({ term }) => SITE_LEVEL.test(term));
+		const ofTerm = Map.groupBy(
+			sorted(ofSites, ({ term }) => SITE_LEVEL.exec(term)![0]),
+			termOf,
+		);
+		const order = answer.coefficients.map((one) =>
+			answer.coefficients.indexOf(ofTerm.get(termOf(one))?.shift() ?? one),
+		);
+		return {
+			...answer,
+			coefficients: order.map((j) => answer.coefficients[j]!),
+			covariance: order.map((j) => order.map((k) => answer.covariance[j]![k]!)),
+		};
 	}
 	if (!("by" in answer) || answer.by !== SITE) return answer;
 	if (answer.kind === "kaplan_meier") return { ...answer, curves: byGroup(answer.curves) };

@@ -2,6 +2,7 @@
 import type { ForestRow } from "../../../charts/forestPlot.ts";
 import { capitalized } from "../../../jobs/results/presentation.ts";
 import type { Estimate, ExcludedSite, MetaAnalysis, SiteCounts, Validation } from "../contract/answer.ts";
+import { levelClause } from "./context.ts";
 import { countText } from "./numbers.ts";
 
 const COUNTS = ["records", "persons", "events"] as const;
@@ -17,8 +18,7 @@ export function modelText({ model, formula }: MetaAnalysis | Validation): string
 }
 
 export function modelSentence(result: MetaAnalysis | Validation): string {
-	const { eventLevel } = result;
-	return `Model: ${modelText(result)}${eventLevel === undefined ? "" : `, where "${eventLevel}" is the event`}.`;
+	return `Model: ${modelText(result)}${levelClause(result.eventLevel)}.`;
 }
 
 export function countTitles(counts: Partial<SiteCounts>): string[] {

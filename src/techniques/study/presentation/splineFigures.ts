@@ -42,6 +42,6 @@ export function splineFigures(fit: AnyFit, context: Context): Figure[] {
 }
 
 /** Whether a coefficient is that of one function of a spline's basis, which a forest plot leaves out. */
-export function isOfSpline(coefficient: string, { splines = [] }: AnyFit): boolean {
+export function isOfSpline(coefficient: string, { splines = [] }: Pick<AnyFit, "splines">): boolean {
 	return splines.some(({ term }) => coefficient.includes(term));
 }

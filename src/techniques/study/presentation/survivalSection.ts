@@ -111,7 +111,7 @@ export function survivalSection(result: KaplanMeier, context: Context): SectionB
 	};
 	return {
 		summary: [
-			`Time: ${time}. Event: ${event}${eventLevel === undefined ? "" : ` is "${eventLevel}"`}.`,
+			`Time: ${time}. Event: ${event}${eventLevel === undefined || eventLevel === "TRUE" ? "" : ` is "${eventLevel}"`}.`,
 			...(logRank
 				? [`${capitalized(logRank.name.replace(/log-rank$/, "$& test"))}: ${testText(logRank)}.`]
 				: []),

@@ -69,7 +69,11 @@ export function termLabel(term: string, splines: readonly SplineTerm[], context:
 		(text, { term: call, variable }) => text.replaceAll(call, () => `${labelOf(variable, context)} (spline)`),
 		term,
 	);
-	const parts = short.split(":").map((part) => labelOf(part, context));
+	const parts = short
+		.split(":")
+		.map((part) =>
+			labelOf(part, context).replace(/(?<=^\w+\()[^()]+(?=\)$)/, (inner) => labelOf(inner, context)),
+		);
 	return parts.join(":") === short ? short : parts.join(" × ");
 }
 

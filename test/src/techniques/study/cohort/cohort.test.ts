@@ -152,11 +152,11 @@ describe("the cohort flow", () => {
 		expect(
 			fit.flow!.dropped.map(({ reasons, records }) => [reasons[0]!.cause, reasons[0]!.subject, records]),
 		).toEqual([
-			["no_weight", "w", 15],
-			["not_a_level", "dose", 14],
-			["unlisted", "arm", 13],
-			["not_finite", "log(x)", 12],
 			["missing", "x", 11],
+			["not_finite", "log(x)", 12],
+			["unlisted", "arm", 13],
+			["not_a_level", "dose", 14],
+			["no_weight", "w", 15],
 		]);
 		expect(fit.warnings.map(({ code }) => code)).toEqual([
 			"study.not_finite",
@@ -234,7 +234,7 @@ describe("the cohort flow", () => {
 		});
 	});
 
-	it("joins a small cause with the next smallest, and counts persons", () => {
+	it("joins a small cause with its neighbor, and counts persons", () => {
 		const lacking = (name: string, low: number, high: number, step: number) =>
 			column(name, 300, (row) => (row >= low && row < high ? Number.NaN : (row * step) % 101));
 		const columns = [Y, lacking("a", 0, 18, 3), lacking("b", 18, 78, 5), lacking("c", 78, 108, 7)];
@@ -242,8 +242,18 @@ describe("the cohort flow", () => {
 			analyze({ kind: "glm", formula: "y ~ a + b + c" }, columns, split).flow!.dropped.map(
 				({ records }) => records,
 			);
-		expect(counts()).toEqual([60, 30, 18]);
-		expect(counts({ persons: sequence(300, (row) => row >> 1) })).toEqual([60, 48]);
+		expect(counts()).toEqual([18, 60, 30]);
+		expect(counts({ persons: sequence(300, (row) => row >> 1) })).toEqual([78, 30]);
+	});
+
+	it("shows the causes in the order in which it counts them", () => {
+		const lacking = (name: string, rows: number, step: number) =>
+			column(name, 300, (row) => (row < rows ? Number.NaN : (row * step) % 101));
+		const columns = [Y, lacking("a", 50, 3), lacking("b", 12, 5)];
+		expect(analyze({ kind: "glm", formula: "y ~ b + a" }, columns).flow!.dropped).toEqual([
+			{ reasons: [{ cause: "missing", subject: "b" }], records: 12 },
+			{ reasons: [{ cause: "missing", subject: "a" }], records: 38 },
+		]);
 	});
 
 	it("is not counted for a refused analysis", () => {

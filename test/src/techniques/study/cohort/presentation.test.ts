@@ -60,7 +60,7 @@ it("labels columns and levels", () => {
 it("shows the flow as a table, a figure, tidy rows and in the methods", () => {
 	const steps = [
 		"In the cohort",
-		"Excluded: not (age >= 35)",
+		"Excluded: does not meet age >= 35",
 		"Selected",
 		"Dropped: Cholesterol is missing",
 		"Analyzed",
@@ -70,7 +70,7 @@ it("shows the flow as a table, a figure, tidy rows and in the methods", () => {
 		studyFigures(job, outcome).find(({ section, title }) => section === 1 && title === "Cohort flow")!.svg,
 	).toContain("n = 1,945");
 	expect(tidyRows(job, outcome).filter((row) => row.includes("chol is missing"))).toHaveLength(1);
-	expect(methods![0]).toMatch(
+	expect(methods!.join(" ")).toMatch(
 		/In analysis 2 \(records where age >= 35: [\d,]+ records of \d+ persons from 3 organizations;/,
 	);
 });

@@ -18,7 +18,9 @@ it("shows the random intercepts in a table, the methods and the tidy rows", () =
 	const { title, rows } = sections![0]!.tables.find((table) => table.title.startsWith("Random"))!;
 	expect(title).toBe("Random intercepts of 3 organizations");
 	expect(rows.map(([quantity]) => quantity)).toContain("Intraclass correlation");
-	expect(methods![0]).toContain("3 organizations have normal random intercepts, by restricted maximum");
+	expect(methods!.join(" ")).toContain(
+		"3 organizations have normal random intercepts, by restricted maximum",
+	);
 	expect(tidyRows(job, answered).flat()).toContain("intraclassCorrelation");
 });
 

@@ -29,8 +29,10 @@ test("a study of a derived time shows weighted curves, a common baseline and inc
 	expect(weighted!.summary.join()).toContain("Weighted log-rank test");
 	expect(weighted!.tables[2]!.rows.map(([time]) => time)).toEqual(["365"]);
 	expect(incidence!.tables[3]!.title).toMatch(/incidence of end: 2/);
-	expect(methods![0]).toMatch(/propensity weights.*weighted log-rank.*approximation.*Aalen-Johansen.*Gray/);
-	expect(methods![1]).toContain("usually its weight");
+	expect(methods!.join(" ")).toMatch(
+		/propensity weights.*weighted log-rank.*approximation.*Aalen-Johansen.*Gray/,
+	);
+	expect(methods!.at(-1)).toContain("usually its weight");
 	expect(JSON.stringify(disclosureOf(job))).toContain("to choose the intervals");
 
 	const { estimate } = (answer.analyses[3] as CumulativeIncidence).causes[1]!.curves[0]!.atTimes![0]!;

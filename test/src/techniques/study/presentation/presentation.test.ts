@@ -46,7 +46,7 @@ describe("an exact study", () => {
 	});
 
 	test("states the cohort, and briefly what was revealed", () => {
-		const [computed, revealed] = result.methods!;
+		const [computed, revealed] = [result.methods!.slice(0, -1).join(" "), result.methods!.at(-1)];
 		expect(computed).toMatch(/3 organizations.*age >= 18.*Efron.*Analysis 5 was refused/);
 		expect(revealed).toContain("no differential privacy");
 		expect(revealed).not.toContain("analyses[");
@@ -80,7 +80,7 @@ test("options that change what a number means are stated", () => {
 	const times = sections![0]!.tables[1]!.rows.map(([time]) => Number(time));
 	expect(times.slice(0, 3)).toEqual([0, 365, 730]);
 	expect(sections![1]!.notes.join()).toContain("baseline odds, not a ratio");
-	expect(methods![1]).toMatch(/each organization's own totals.*in each time interval/);
+	expect(methods!.at(-1)).toMatch(/each organization's own totals.*in each time interval/);
 });
 
 test("a numeric column is not taken for the level that its name resembles", () => {
@@ -112,8 +112,8 @@ test("a numeric column is not taken for the level that its name resembles", () =
 test("a private study is marked as noisy, and states its guarantee", () => {
 	const { sections, methods } = presented(finishedStudy(ANALYSES.slice(0, 1), 4));
 	expect(sections![0]!.tables[0]).toMatchObject({ title: expect.stringContaining("with noise") });
-	expect(methods![1]).toMatch(/epsilon 4 and delta 0.000001, where the unit of privacy is one record/);
-	expect(methods![1]).not.toContain("exact");
+	expect(methods!.at(-1)).toMatch(/epsilon 4 and delta 0.000001, where the unit of privacy is one record/);
+	expect(methods!.at(-1)).not.toContain("exact");
 });
 
 test("numbers never read as 0 or as a threshold that they are not", () => {

@@ -20,3 +20,16 @@ it("lists organizations by name, each with its own numbers", () => {
 			.map((cells) => cells.toReversed()),
 	);
 });
+
+it("lists the coefficients of site() by name, after the reference", () => {
+	const spec = { kind: "glm", formula: "tsize ~ age * site()" };
+	const { job, answer } = finishedStudy([spec], undefined, { revision: 2 });
+	const rowsWith = (names: string[]) => {
+		const nameOf = (peer: string) => names[Number(peer.at(-1))]!;
+		return presentStudy(job, { answer, nameOf } as never).result!.sections![0]!.tables[0]!.rows.slice(-5);
+	};
+	const [rows, usual] = [rowsWith(["M", "Z", "A"]), rowsWith(["A", "B", "C"])];
+
+	expect(rows.slice(0, 3).map(([label]) => label)).toEqual(["M", "A", "Z"]);
+	expect(rows.map((cells) => cells[1])).toEqual([0, 2, 1, 4, 3].map((at) => usual[at]![1]));
+});

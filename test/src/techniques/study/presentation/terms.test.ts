@@ -28,7 +28,7 @@ test("shows joint tests, knots and the test of proportional hazards", () => {
 
 	const knots = "knots at 48 and 59, and boundary knots at 36 and 68";
 	expect(sections[0]!.notes.join()).toContain(knots);
-	expect(methods[0]).toMatch(new RegExp(`${knots}.*joint Wald.*score test against time`));
+	expect(methods.join(" ")).toMatch(new RegExp(`${knots}.*joint Wald.*score test against time`));
 });
 
 test("draws a spline as a curve, and leaves it out of the forest plot", () => {
