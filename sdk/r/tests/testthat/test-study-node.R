@@ -18,7 +18,7 @@ test_that("a study equals glm() on the pooled records", {
   expect_identical(rownames(study$curved$proportional_hazards), c(rownames(anova(study$curved)), "GLOBAL"))
   named <- paste0("site()", as.data.frame(node$job$show(job = study$sites$job)$participants)$organization)
   expect_length(intersect(names(coef(study$sites)), named), 2)
-  expect_output(print(study), "Table 1 by arm.*Surv\\(months, outcome\\) ~ 1")
+  expect_output(print(study), "Characteristics by arm.*Surv\\(months, outcome\\) ~ 1")
   expect_identical(study_result(node, study$odds$job), study)
   expect_identical(readBin(study_report(node, study, tempfile(fileext = ".pdf")), raw(), 4), charToRaw("%PDF"))
 })
