@@ -39,6 +39,11 @@ const GLM_TITLES = {
 	binomial: "Logistic regression",
 	poisson: "Poisson regression",
 };
+const LATE_EVENTS = {
+	code: "study.outside_bounds",
+	message:
+		"This study ran as in release 0.3, where an event after the time's upper bound counts as an event at the bound. If follow-up can be longer, run it again once every member has upgraded.",
+};
 const NOISY = "All values include privacy noise, so counts may not add up.";
 
 export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presentation {
@@ -99,7 +104,7 @@ function sectionOf(
 	const { summary, tables, notes } = bodyOf(answer, context);
 	return {
 		title,
-		warnings: answer.warnings,
+		warnings: [...answer.warnings, ...(clampsUnnoticed(answer, context) ? [LATE_EVENTS] : [])],
 		summary: [
 			...summary,
 			...selectionSentences(context),
@@ -114,6 +119,11 @@ function sectionOf(
 		].map((table) => (context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table)),
 		notes: [...notes, ...termNotes(answer, context)],
 	};
+}
+
+/** An exact study counts its clamped times, and warns itself. */
+function clampsUnnoticed({ kind }: AnalysisResult, { isPrivate, setting }: Context): boolean {
+	return isPrivate && !setting.isRevised && (kind === "cox" || kind === "kaplan_meier");
 }
 
 function bodyOf(result: AnalysisResult, context: Context): SectionBody {

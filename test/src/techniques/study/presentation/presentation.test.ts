@@ -3,6 +3,7 @@ import { presentation } from "../../../../../node/api/jobs/presentation.ts";
 import { resultText } from "../../../../../node/cli/jobs/resultText.ts";
 import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
 import { estimateText, fixed, pText } from "../../../../../src/techniques/study/presentation/numbers.ts";
+import { presentStudy } from "../../../../../src/techniques/study/presentation/presentStudy.ts";
 import { revealedParagraph } from "../../../../../src/techniques/study/presentation/revealed.ts";
 import { termRows } from "../../../../../src/techniques/study/presentation/termRows.ts";
 import { gbsg2 } from "../survival/tables.ts";
@@ -136,4 +137,13 @@ test("numbers never read as 0 or as a threshold that they are not", () => {
 	);
 	expect(estimateText({ estimate: 2, lower: 0.0004, upper: 1e7 }, true)).toBe("2.00 (0.00040 to 1.0e+7)");
 	expect(estimateText({ estimate: 2, lower: null, upper: null }, true)).toBe("2.00 (no interval)");
+});
+
+test.each([
+	[{}, true],
+	[{ revision: 2 }, false],
+])("warns of late events in a private curve with the keys %j: %s", (keys, warns) => {
+	const { job, answer } = finishedStudy([{ kind: "kaplan_meier", time: "time", event: "cens" }], 8, keys);
+	const { warnings } = presentStudy(job, { answer, nameOf: String, contributors: 3 }).result!.sections![0]!;
+	expect(warnings.some(({ message }) => message.includes("release 0.3"))).toBe(warns);
 });
