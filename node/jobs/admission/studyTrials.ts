@@ -160,11 +160,12 @@ export class StudyTrials {
 
 	#described(job: Job, { description }: RegisteredDataset): OtherJob {
 		const { spec, proposal } = job;
-		if (isExactStudy(spec)) return { title: titleOf(job), study: spec };
+		const named = { title: titleOf(job), isAccepted: job.agreement.ownResponse !== undefined };
+		if (isExactStudy(spec)) return { ...named, study: spec };
 
 		const { peer } = this.#options.self;
 		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
-		return { title: titleOf(job), description: own, columns: traitsOf(spec).columns?.() };
+		return { ...named, description: own, columns: traitsOf(spec).columns?.() };
 	}
 
 	/** The same sums before and after a small delivery differ by its records. */

@@ -13,7 +13,7 @@ import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts"
 import { exp } from "../../statistics/elementary.ts";
 import { studyDisclosure } from "./disclosure.ts";
 import { kindOf, studyContradiction, studyOf } from "./job/analyses.ts";
-import { analysisLabel } from "./job/analysisText.ts";
+import { analysisTitle } from "./job/analysisText.ts";
 import { isReleased } from "./job/released.ts";
 import { boundsOf, REVISION, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
@@ -150,6 +150,6 @@ function foresee(job: ResolvedStudyJob, { noise, organizations }: StudyPlan, uni
 	const { setting } = studyOf(job, organizations);
 	return job.analyses.flatMap((spec, index) => {
 		const warnings = kindOf(spec).foresee?.(spec, setting, { mu: noise.analyses[index]!.mu, units }) ?? [];
-		return warnings.map(({ message }) => `${analysisLabel(spec, index)}: ${message}`);
+		return warnings.map(({ message }) => `${analysisTitle(spec, index)}: ${message}`);
 	});
 }

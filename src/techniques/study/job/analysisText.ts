@@ -1,9 +1,14 @@
 /** How messages and approvers' summaries refer to an analysis. */
 import type { AnalysisSpec } from "../contract/kind.ts";
 
-/** Such as `analyses[1] (glm)`, or with the analysis's name in the parentheses. */
+/** Names its key in the job file, such as `analyses[1] (glm)`, or with the analysis's name in the parentheses. */
 export function analysisLabel({ kind, name }: AnalysisSpec, index: number): string {
 	return `analyses[${index}] (${name ?? kind})`;
+}
+
+/** Counts from 1, as the disclosure statement and the report do. Such as `analysis 2 (glm)`. */
+export function analysisTitle({ kind, name }: AnalysisSpec, index: number): string {
+	return `analysis ${index + 1} (${name ?? kind})`;
 }
 
 /** Lists every key of an analysis on one line, so that approvers see all that they agree to. */

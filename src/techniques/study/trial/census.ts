@@ -17,6 +17,12 @@ export interface Check {
 	findings(): string[];
 }
 
+/** Some units: their number, and the sum of their tags. */
+export interface Tally {
+	units: number;
+	print: number;
+}
+
 interface Size {
 	units: number;
 	/** Sums of a random number per row, which are equal for equal sets: of the part's rows, and of the selected ones. */
@@ -27,18 +33,17 @@ interface Size {
 }
 
 export class Census {
-	readonly parts: readonly Part[];
 	readonly #setting: StudySetting;
 	readonly #sizes: ReadonlyMap<Part, Size>;
 	/** Boyer and Moore's vote, which finds a majority if there is one. */
 	readonly #votes = new Map<Value, { value: number; lead: number }>();
 	/** For each column whose levels the study lists, the units with another value. */
 	readonly #unlisted = new Map<StudyColumn, number>();
+	#byRows: ReadonlyMap<number, readonly Part[]> | undefined;
 	#units = 0;
 
 	/** @param parts those of the study on trial first */
 	constructor(parts: readonly Part[], columns: Iterable<string>, setting: StudySetting) {
-		this.parts = parts;
 		this.#setting = setting;
 		const sizeOf = () => ({ units: 0, rowsPrint: 0, selectionPrint: 0, complete: new Set(columns) });
 		this.#sizes = new Map(parts.map((part) => [part, sizeOf()]));
@@ -83,6 +88,14 @@ export class Census {
 			}
 	}
 
+	/** The parts that will be summed. A model that lacks more than a few units here is taken to be imputed. */
+	get parts(): Part[] {
+		const all = [...this.#sizes];
+		return all.flatMap(([part, { units }], at) =>
+			part.isFallback && all[at + 1]![1].units - units > this.few ? [] : part,
+		);
+	}
+
 	/** The most units that count as few. The smallest cell is meant for all participants together, so a small one has less. */
 	get few(): number {
 		const share = Math.max(ALWAYS_FEW, Math.floor(this.#units * FEW_SHARE));
@@ -95,6 +108,17 @@ export class Census {
 
 	sizeOf(part: Part): Readonly<Size> {
 		return this.#sizes.get(part)!;
+	}
+
+	/** Returns the parts with the same rows, including this one. Call it after the first pass. */
+	partsLike(part: Part): readonly Part[] {
+		this.#byRows ??= Map.groupBy(this.parts, (one) => this.sizeOf(one).rowsPrint);
+		return this.#byRows.get(this.sizeOf(part).rowsPrint)!;
+	}
+
+	/** Returns the parts that have the same value in the same rows. */
+	partsWith({ part, key }: Value): readonly Part[] {
+		return this.partsLike(part).filter(({ values }) => values.some((value) => value.key === key));
 	}
 
 	/** Whether it is the submitter's expression, or a level that the submitter picked from more values than it lists. */
@@ -146,20 +170,30 @@ export function isDifferent(one: number, other: number): boolean {
 	return Math.abs(one - other) > TOLERANCE * Math.abs(one);
 }
 
-/** Counts the units with a row for which `holds`, and stops once there are more than `enough`. */
-export function countUnits(
-	{ unitStarts }: Slice,
+export function countUnits(slice: Slice, holds: (row: number) => boolean): number {
+	const tally = noUnits();
+	addUnits(tally, slice, holds, Infinity);
+	return tally.units;
+}
+
+export function noUnits(): Tally {
+	return { units: 0, print: 0 };
+}
+
+/** Adds the units with a row for which `holds`, and stops once the tally has more than `enough`. */
+export function addUnits(
+	tally: Tally,
+	{ unitStarts, unitTags }: Slice,
 	holds: (row: number) => boolean,
-	enough = Infinity,
-): number {
-	let units = 0;
-	for (let unit = 0; unit + 1 < unitStarts.length && units <= enough; unit++)
+	enough: number,
+): void {
+	for (let unit = 0; unit < unitTags.length && tally.units <= enough; unit++)
 		for (let row = unitStarts[unit]!; row < unitStarts[unit + 1]!; row++)
 			if (holds(row)) {
-				units++;
+				tally.units++;
+				tally.print += unitTags[unit]!;
 				break;
 			}
-	return units;
 }
 
 /** Keeps the first item of each key. */

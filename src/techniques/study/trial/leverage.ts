@@ -1,6 +1,7 @@
 /** Finds values of which some linear combination is nearly zero in all units but one. Its sum is then that unit's. */
 import { listText } from "../../../jobs/results/methods.ts";
-import { type Census, distinctBy, unfinished, valuesOf, valueText } from "./census.ts";
+import { type Census, distinctBy, noUnits, unfinished, valuesOf, valueText } from "./census.ts";
+import { newDifferences } from "./differences.ts";
 import type { Part, Readings, Slice, Value } from "./parts.ts";
 import { requireRoom, Span } from "./span.ts";
 
@@ -60,7 +61,8 @@ export class Leverages {
 		const read = new Set(all.flatMap(({ registered, part }) => (registered ? [] : [...part.sources])));
 		const related = all.filter(({ registered }) => registered === undefined || read.has(registered.name));
 
-		const values = distinctBy([...part.values, ...related], ({ key }) => key);
+		// Beside the whole follow-up, a horizon would isolate a single late event. The near copies judge that.
+		const values = distinctBy([...part.values, ...related], ({ key }) => key).filter(({ cut }) => !cut);
 		const leading = values.filter((value) => !value.part.isNew || isRegisteredLevel(value));
 		return { values: [...new Set([...leading, ...values])], leading: leading.length };
 	}
@@ -83,10 +85,18 @@ export class Leverages {
 			for (const vector of unitVectors(matrix, slice, readings)) {
 				const { leverage, leading, involved } = leverageOf(vector);
 				if (Number.isNaN(leverage)) throw unfinished(`the values of ${matrix.part.label} are too large`);
-				if (leverage > HIGH_LEVERAGE && leading < EXPOSED_LEVERAGE)
-					this.#found.push(involved().map((column) => matrix.values[column - 1]!));
+				if (leverage <= HIGH_LEVERAGE || leading >= EXPOSED_LEVERAGE) continue;
+				const values = involved().map((column) => matrix.values[column - 1]!);
+				if (this.#isNew(matrix.part, values)) this.#found.push(values);
 			}
 		}
+	}
+
+	/** Whether accepted jobs lack some of these values, on the same rows and with the same columns. */
+	#isNew(part: Part, values: readonly Value[]): boolean {
+		const census = this.#census;
+		const sides = [census.partsLike(part), ...values.map((value) => census.partsWith(value))];
+		return newDifferences([{ sides, units: 1, chosen: noUnits() }]).length > 0;
 	}
 
 	/** @param named the keys of values that another finding already names */

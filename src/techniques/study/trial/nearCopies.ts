@@ -1,14 +1,19 @@
 /** Finds an expression that equals a constant, or another value, in all but a few units. */
+import { isBeyond } from "../survival/timeGrid.ts";
 import {
+	addUnits,
 	type Census,
 	type Check,
-	countUnits,
 	distinctBy,
+	isDifferent,
 	isSame,
+	noUnits,
 	pairsOf,
+	type Tally,
 	valuesOf,
 	valueText,
 } from "./census.ts";
+import { type Difference, newDifferences } from "./differences.ts";
 import type { Readings, Slice, Value } from "./parts.ts";
 
 /** Two rare indicators differ in few rows by chance, so near copies must agree this many times as often on 0 and on 1. */
@@ -19,10 +24,21 @@ interface Pair {
 	/** Undefined stands for the first one's usual value. */
 	readonly other: Value | undefined;
 	/** The units that have both values, and in which they differ. */
-	units: number;
+	readonly differing: Tally;
 	/** The rows in which they agree on another value than 0, and than 1. */
 	notZero: number;
 	notOne: number;
+	/** Present if only one of them ends at a horizon. */
+	readonly horizon: Horizon | undefined;
+}
+
+interface Horizon {
+	readonly cut: Value;
+	readonly other: Value;
+	/** Whether the other value is the same event, over the whole follow-up. */
+	isWhole: boolean;
+	/** The units that have both values, and are followed beyond the horizon. */
+	readonly beyond: Tally;
 }
 
 export class NearCopies implements Check {
@@ -31,32 +47,38 @@ export class NearCopies implements Check {
 
 	constructor(census: Census) {
 		const all = census.parts.flatMap((part) => (census.sizeOf(part).units > census.few ? part.values : []));
-		const values = distinctBy(all, ({ key, part }) => key + census.sizeOf(part).rowsPrint);
+		const keys = new Set(all.flatMap(({ part, key }) => (part.isNew ? key : [])));
+		// The same values in accepted jobs show which differences are not new.
+		const isOwn = ({ part, key }: Value) => part.isNew || (part.isAccepted && keys.has(key));
+		const values = distinctBy(
+			[...all.filter(isOwn), ...all],
+			({ key, part }) => key + census.sizeOf(part).rowsPrint,
+		);
 		const othersOf = (one: Value, index: number) => [
-			...(census.isChosen(one) ? [undefined] : []),
+			...(one.part.isNew && census.isChosen(one) ? [undefined] : []),
 			...values
 				.slice(index + 1)
 				.filter(({ key, registered }) => key !== one.key && !(registered && one.registered)),
 		];
-		const own = values.filter(({ part }) => part.isNew);
 
 		this.#census = census;
-		this.#pairs = pairsOf(own, othersOf).map(([one, other]) => ({
+		this.#pairs = pairsOf(values.filter(isOwn), othersOf).map(([one, other]) => ({
 			one,
 			other,
-			units: 0,
+			differing: noUnits(),
 			notZero: 0,
 			notOne: 0,
+			horizon: other && horizonOf(one, other),
 		}));
 	}
 
 	add(slice: Slice, readings: Readings): void {
 		const { few } = this.#census;
 		for (const pair of this.#pairs) {
-			if (pair.units > few) continue;
+			if (pair.differing.units > few) continue;
 			const ones = valuesOf(pair.one, readings);
 			const others = pair.other && valuesOf(pair.other, readings);
-			const usual = this.#census.usualOf(pair.one);
+			const usual = others ? Number.NaN : this.#census.usualOf(pair.one);
 			const differs = (row: number) => {
 				const [one, other] = [ones[row]!, others?.[row] ?? usual];
 				if (!isSame(one, other)) return !Number.isNaN(one + other);
@@ -64,7 +86,8 @@ export class NearCopies implements Check {
 				pair.notOne += Number(one !== 1);
 				return false;
 			};
-			pair.units += countUnits(slice, differs, few - pair.units);
+			addUnits(pair.differing, slice, differs, few);
+			if (pair.horizon) addFollowUp(pair.horizon, slice, readings, few);
 		}
 	}
 
@@ -82,11 +105,33 @@ export class NearCopies implements Check {
 		});
 	}
 
-	#near(): Pair[] {
-		const near = this.#pairs.filter(
-			({ other, units, notZero, notOne }) =>
-				this.#census.isFew(units) && (other === undefined || Math.min(notZero, notOne) > AGREEMENT * units),
-		);
-		return distinctBy(near, ({ one, other }) => [one.key, other?.key].sort().join());
+	#near(): (Difference & Pick<Pair, "one" | "other">)[] {
+		const census = this.#census;
+		const near = this.#pairs.flatMap(({ one, other, differing, notZero, notOne, horizon }) => {
+			const { units } = differing;
+			if (!census.isFew(units) || (other && Math.min(notZero, notOne) <= AGREEMENT * units)) return [];
+			// A curve lists the late events anyway. A model has them only relative to all units that are still at risk.
+			if (horizon?.isWhole && (horizon.other.part.isCurve || horizon.beyond.units > census.few)) return [];
+
+			const sides = (other ? [one, other] : [one]).map((value) => census.partsWith(value));
+			return { one, other, sides, units, chosen: differing, subject: [one.key, other?.key].sort().join() };
+		});
+		return distinctBy(newDifferences(near), ({ subject }) => subject);
 	}
+}
+
+function horizonOf(first: Value, second: Value): Horizon | undefined {
+	const [cut, other] = first.cut ? [first, second] : [second, first];
+	return cut.cut && !other.cut ? { cut, other, isWhole: true, beyond: noUnits() } : undefined;
+}
+
+function addFollowUp(horizon: Horizon, slice: Slice, readings: Readings, few: number): void {
+	const { cut, other, beyond } = horizon;
+	const { values, uncut } = readings.get(cut.part)!;
+	const others = valuesOf(other, readings);
+	horizon.isWhole &&= !uncut!.some((event, row) => isDifferent(event, others[row]!));
+
+	const isFollowed = (row: number) =>
+		!Number.isNaN(others[row]) && isBeyond(values[0]![row]!, cut.cut!.horizon);
+	addUnits(beyond, slice, isFollowed, few);
 }

@@ -14,7 +14,7 @@ import type { Selection } from "../cohort/selection.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { kindOf, settingOf } from "../job/analyses.ts";
-import { analysisLabel } from "../job/analysisText.ts";
+import { analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
 import type { OtherJob, TrialQuestion } from "./question.ts";
@@ -24,6 +24,8 @@ import { type Quantity, type Summed, summedBy, summedColumn } from "./summed.ts"
 export interface Slice {
 	readonly rows: number;
 	readonly unitStarts: Uint32Array;
+	/** A random number for each unit. Their sums are equal for equal sets of units. */
+	readonly unitTags: Uint32Array;
 	readonly codes: ReadonlyMap<string, Float64Array>;
 }
 
@@ -34,14 +36,21 @@ export interface Part {
 	readonly label: string;
 	/** Whether it belongs to the study on trial. */
 	readonly isNew: boolean;
+	/** Whether it belongs to a job that this organization has accepted. */
+	readonly isAccepted: boolean;
+	/** See {@link Summed}. */
+	readonly isCurve: boolean;
+	readonly isFallback: boolean;
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
 	readonly sources: ReadonlySet<string>;
+	/** The same, without those that only divide a summary into groups. */
+	readonly summarized: ReadonlySet<string>;
 	/** The registered columns by which its analysis selects rows. */
 	readonly conditions: ReadonlySet<string>;
 }
 
-export interface Value extends Pick<Quantity, "name" | "groups" | "listed"> {
+export interface Value extends Pick<Quantity, "name" | "groups" | "listed" | "cut"> {
 	readonly part: Part;
 	/** Its place in the part. */
 	readonly index: number;
@@ -58,6 +67,8 @@ export interface Reading {
 	readonly isIn: Uint8Array;
 	/** NaN outside the part. */
 	readonly values: readonly Float64Array[];
+	/** If one of its values is an event up to a horizon, that event over the whole follow-up. */
+	readonly uncut: Float64Array | undefined;
 }
 
 export type Readings = ReadonlyMap<Part, Reading>;
@@ -101,16 +112,16 @@ function triedOther(other: OtherJob, registered: RegisteredSchema): TriedJob {
 	const stated = "study" in other ? other.study.data.description : other.description;
 	const description = effectiveSchema(registered, derivationKeysOf(stated), "statistics");
 	if ("study" in other)
-		return triedStudy({ ...other.study, data: { ...other.study.data, description } }, other.title);
+		return triedStudy({ ...other.study, data: { ...other.study.data, description } }, other);
 
 	const setting = settingFor(description);
 	const read = other.columns?.flatMap((name) => findColumn(setting, name) ?? []) ?? setting.columns;
 	const sets = read.map((column) => summedColumn(column));
-	return triedJob(description, setting, [{ label: other.title, sets }], false);
+	return triedJob(description, setting, [{ label: other.title, sets }], other);
 }
 
-/** @param title of another job than the one on trial */
-function triedStudy(job: ResolvedStudyJob, title: string | undefined): TriedJob {
+/** @param other undefined for the study on trial */
+function triedStudy(job: ResolvedStudyJob, other: OtherJob | undefined): TriedJob {
 	const setting = settingOf(job);
 	const analyses = job.analyses.map((spec, index): Analysis => {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
@@ -118,25 +129,26 @@ function triedStudy(job: ResolvedStudyJob, title: string | undefined): TriedJob 
 			({ kind, name }) => kind === "propensity" && name === spec.weights,
 		);
 		return {
-			label: analysisLabel(spec, index) + (title === undefined ? "" : ` of ${title}`),
+			label: analysisTitle(spec, index) + (other ? ` of ${other.title}` : ""),
 			sets: summedBy(spec, setting, columns),
 			selection,
 			...(spec.weights !== undefined && weightsFrom >= 0 && { weightsFrom }),
 		};
 	});
-	return triedJob(job.data.description, setting, analyses, title === undefined);
+	return triedJob(job.data.description, setting, analyses, other);
 }
 
 function triedJob(
 	schema: DatasetSchema,
 	setting: StudySetting,
 	analyses: readonly Analysis[],
-	isNew: boolean,
+	other: OtherJob | undefined,
 ): TriedJob {
+	const standing = { isNew: other === undefined, isAccepted: other?.isAccepted === true };
 	const origins = originsIn(schema);
 	const parts = analyses.map(({ label, sets, selection }) => {
 		const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
-		return sets.map((set) => partOf(set, { analysis: label, isNew, conditions }, origins, setting));
+		return sets.map((set) => partOf(set, { analysis: label, ...standing, conditions }, origins, setting));
 	});
 	const names = analyses.flatMap(({ sets, selection }) => [
 		...sets.flatMap(({ columns }) => columns),
@@ -192,18 +204,19 @@ function digestOf(value: unknown): string {
 }
 
 function partOf(
-	{ subject, columns, quantities }: Summed,
-	shared: Pick<Part, "analysis" | "isNew" | "conditions">,
+	{ subject, columns, by = [], quantities, isCurve = false, isFallback = false }: Summed,
+	shared: Pick<Part, "analysis" | "isNew" | "isAccepted" | "conditions">,
 	{ isDerived, sourcesOf, definitionsOf }: ReturnType<typeof originsIn>,
 	setting: StudySetting,
 ): Part {
 	const values: Value[] = [];
 	const label = subject === undefined ? shared.analysis : `${subject} in ${shared.analysis}`;
-	const part = { ...shared, label, values, sources: sourcesOf(columns) };
-	for (const [index, { name, column, groups, listed }] of quantities.entries()) {
+	const summarized = sourcesOf(columns.filter((name) => !by.includes(name)));
+	const part = { ...shared, label, isCurve, isFallback, values, sources: sourcesOf(columns), summarized };
+	for (const [index, { name, column, groups, listed, cut }] of quantities.entries()) {
 		const registered = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const key = digestOf([name, column, groups, definitionsOf(column === undefined ? columns : [column])]);
-		values.push({ name, groups, listed, part, index, key, registered });
+		values.push({ name, groups, listed, cut, part, index, key, registered });
 	}
 	return part;
 }
@@ -246,7 +259,8 @@ function readingOf(
 	size: number,
 	weighted: Uint8Array | undefined,
 ): Reading {
-	const own = quantities.map((quantity) => quantity.values(table));
+	const cut = quantities.find((quantity) => quantity.cut)?.cut;
+	const own = [...quantities, ...(cut ? [cut.whole] : [])].map((quantity) => quantity.values(table));
 	const [isSelected, isIn] = [new Uint8Array(size), new Uint8Array(size)];
 	const values = own.map(() => new Float64Array(size).fill(Number.NaN));
 	for (let at = 0; at < rows.length; at++) {
@@ -256,5 +270,5 @@ function readingOf(
 		isIn[row] = 1;
 		for (let j = 0; j < own.length; j++) values[j]![row] = own[j]![at]!;
 	}
-	return { isSelected, isIn, values };
+	return { isSelected, isIn, values: values.slice(0, quantities.length), uncut: values[quantities.length] };
 }

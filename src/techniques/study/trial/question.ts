@@ -12,7 +12,11 @@ export function isExactStudy(spec: Specification): spec is ResolvedStudyJob {
 }
 
 /** Another exact job on the same records. */
-export type OtherJob = { readonly title: string } & (
+export type OtherJob = {
+	readonly title: string;
+	/** Whether this organization has accepted it. Otherwise it still waits for a decision. */
+	readonly isAccepted: boolean;
+} & (
 	| { readonly study: ResolvedStudyJob }
 	/** Any other technique counts as a summary of each column that it reads; by default, of all. */
 	| { readonly description: DatasetSchema; readonly columns: readonly string[] | undefined }

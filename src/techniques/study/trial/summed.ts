@@ -24,6 +24,8 @@ export interface Quantity {
 	readonly groups: readonly number[];
 	/** Present if the sums list it, rounded up to `step`, with each row's event. That is the set's second quantity. */
 	readonly listed?: { readonly step: number | undefined } | undefined;
+	/** Present if it is an event up to a horizon. The set's first quantity is then the time. */
+	readonly cut?: { readonly horizon: number; readonly whole: Quantity } | undefined;
 	/** Returns one value per row. A row is in the set if none of the set's quantities is NaN. */
 	values(table: StudyTable): Float64Array;
 }
@@ -33,7 +35,13 @@ export interface Summed {
 	readonly subject?: string;
 	/** Those that its quantities read. */
 	readonly columns: readonly string[];
+	/** Those of them that only divide a summary into groups. */
+	readonly by?: readonly string[];
 	readonly quantities: readonly Quantity[];
+	/** Whether the sums list each row's quantities together, and hold nothing else. */
+	readonly isCurve?: boolean;
+	/** Whether it is summed in place of the next set, if too few values are missing to impute any. */
+	readonly isFallback?: boolean;
 }
 
 const BOTH = [0, 1];
@@ -72,6 +80,7 @@ export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsB
 	return {
 		subject: `\`${column.name}\``,
 		columns: [column.name, ...(by?.columns ?? [])],
+		by: by?.columns.filter((name) => name !== column.name) ?? [],
 		quantities: [...quantitiesOf(column), ...groupsOf(by)],
 	};
 }
@@ -125,7 +134,7 @@ function curves(recordsOf: (spec: never, setting: StudySetting) => SurvivalRecor
 			...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
 			...groupsOf(spec.by === undefined ? undefined : groupsBy(setting, spec.by)),
 		];
-		return [{ columns, quantities }];
+		return [{ columns, quantities, isCurve: true }];
 	};
 }
 
@@ -145,12 +154,14 @@ function model(designOf: (spec: never, setting: StudySetting) => Design) {
 		// Pooled counts decide which columns are imputed, so the fit may have either set of rows.
 		const imputed = [...new Set(design.terms.flatMap(({ columns }) => columns))];
 		const filled = cachedView((table) => withGapsFilled(table, imputed));
-		const quantities = complete.quantities.map((one) => ({
+		const ofFilled = (one: Quantity): Quantity => ({
 			...one,
-			values: (table: StudyTable) => one.values(filled(table)),
-		}));
+			cut: one.cut && { ...one.cut, whole: ofFilled(one.cut.whole) },
+			values: (table) => one.values(filled(table)),
+		});
+		const quantities = complete.quantities.map(ofFilled);
 		return [
-			complete,
+			{ ...complete, subject: "the complete table", isFallback: true },
 			{ ...complete, subject: "the imputed table", quantities },
 			...imputed.map((name) => summedColumn(columnOf(setting, name))),
 		];
@@ -188,11 +199,15 @@ function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Su
 	});
 
 	const listed = baseline === "common" ? { step } : undefined;
-	const outcome = horizon === undefined ? response.name : `${response.name} up to ${horizon}`;
-	const outcomeAt = ({ y, time }: Frame, row: number) => (isBeyond(time[row]!, horizon) ? 0 : y[row]!);
+	const whole = quantity(response.name, ({ y }, row) => y[row]!, response.levels && BOTH);
+	const cutAt = ({ y, time }: Frame, row: number) => (isBeyond(time[row]!, horizon) ? 0 : y[row]!);
+	const outcome =
+		horizon === undefined || !time
+			? whole
+			: { ...quantity(`${whole.name} up to ${horizon}`, cutAt, whole.groups), cut: { horizon, whole } };
 	const quantities: Quantity[] = [
 		...(time ? [{ ...quantity(time.name, (frame, row) => frame.time[row]!), listed }] : []),
-		quantity(outcome, outcomeAt, response.levels && BOTH),
+		outcome,
 		...(start ? [quantity(start.name, (frame, row) => frame.start![row]!)] : []),
 		...(offset ? [quantity(offset.name, (frame, row) => frame.offset[row]!)] : []),
 		...(weights ? [quantity(weights.name, (frame, row) => frame.weight[row]!)] : []),

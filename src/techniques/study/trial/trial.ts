@@ -1,4 +1,5 @@
 /** Tries an exact study on this organization's records. README.md says what it finds, and what it cannot. */
+import { randomBytes } from "../../../../crypto/primitives/random.ts";
 import type { RecordSource } from "../../../data/columns.ts";
 import { registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
 import type { StudyTable } from "../contract/table.ts";
@@ -101,6 +102,7 @@ function* slicesOf(block: StudyTable, names: readonly string[]): Iterable<Slice>
 		yield {
 			rows: stop - start,
 			unitStarts: starts.subarray(first, end + 1).map((row) => row - start),
+			unitTags: new Uint32Array(randomBytes(4 * (end - first)).slice().buffer),
 			codes: new Map(names.map((name) => [name, block.codes(name).subarray(start, stop)])),
 		};
 		first = end;

@@ -40,13 +40,19 @@ const PLAIN = glm("bili ~ albumin");
 
 interface Setup {
 	readonly earlier?: readonly Study[];
+	/** Whether the earlier studies still wait for a decision. */
+	readonly areWaiting?: boolean;
 	readonly identifying?: object;
 	readonly records?: Table;
 }
 
-function tried(study: Study, { earlier = [], identifying, records = PATIENTS }: Setup = {}) {
+function tried(study: Study, { earlier = [], areWaiting, identifying, records = PATIENTS }: Setup = {}) {
 	const schema = schemaOf(records, identifying && { identifying });
-	const others = earlier.map((one) => ({ title: "job old", study: jobOf(schema, one) }));
+	const others = earlier.map((one) => ({
+		title: "job old",
+		isAccepted: !areWaiting,
+		study: jobOf(schema, one),
+	}));
 	return tryOn(records, jobOf(schema, study), others);
 }
 
@@ -58,7 +64,7 @@ describe("an ordinary study", () => {
 		for (const site of [0, 1, 2]) {
 			const records = siteOf(TABLES[name]!, (unit) => unit % 3 === site);
 			// One site has run it before.
-			const others = site === 0 ? [{ title: "job old", study: job }] : [];
+			const others = site === 0 ? [{ title: "job old", isAccepted: true, study: job }] : [];
 			expect((await tryOn(records, job, others)).findings).toEqual([]);
 		}
 	});
@@ -275,15 +281,113 @@ describe("sums that differ by one patient", () => {
 		expect(await findingsOf(cohort, { earlier: [{ analyses: [PLAIN] }] })).toMatch(ROWS);
 
 		const description = schemaOf(PATIENTS);
-		const sum = { title: "job sum", description, columns: ["bili"] };
+		const sum = { title: "job sum", isAccepted: true, description, columns: ["bili"] };
 		expect((await tryOn(PATIENTS, jobOf(description, cohort), [sum])).findings).toEqual([
-			"The rows of analyses[0] (glm) and of `bili` in job sum differ by 1 of your records, and not because of missing values.",
+			"The rows of analysis 1 (glm) and of `bili` in job sum differ by 1 of your records, and not because of missing values.",
 		]);
 	});
 
 	it("are flagged if the patient is chosen among those with a missing value", async () => {
 		const where = `not (chol is null and age = ${INCOMPLETE_AGE})`;
 		expect(await findingsOf({ analyses: [PLAIN, { ...PLAIN, where }, glm("bili ~ chol")] })).toMatch(ROWS);
+	});
+
+	it("are counted with those that differ by a missing value", async () => {
+		const records = { ...PATIENTS, protime: pbc.protime!.with(7, null as never) };
+		const analyses = [PLAIN, glm("bili ~ protime", { where: `not ${IS_TARGET}` })];
+		expect(await findingsOf({ analyses }, { records })).toMatch(
+			/differ by 2 of your records, 1 of them not because of missing values/,
+		);
+	});
+
+	it("pass among dozens with a missing value, unless another sum cancels those", async () => {
+		const analyses = [PLAIN, glm("bili ~ chol", { where: `not ${IS_TARGET}` })];
+		expect(await findingsOf({ analyses })).toBe("");
+		expect(await findingsOf({ analyses: [...analyses, glm("bili ~ chol")] })).toMatch(ROWS);
+		expect(await findingsOf({ analyses: [...analyses, { ...PLAIN, where: "chol is null" }] })).toBe(
+			"Adding and subtracting the rows of analysis 1 (glm), analysis 2 (glm) and analysis 3 (glm) leaves 1 of your records.",
+		);
+	});
+
+	it("are flagged if tables of different columns have the same groups", async () => {
+		const wheres = { bili: undefined, albumin: `age < ${AGE}`, time: `age > ${AGE}` };
+		const analyses = Object.entries(wheres).map(([name, where]) => table([name], { by: "hepato", where }));
+		expect(await findingsOf({ analyses })).toMatch(/Adding and subtracting .* leaves 1 of your records/);
+	});
+
+	it("are flagged if another analysis has only one of two who are left", async () => {
+		const others = [`age < ${AGE}`, `age > ${AGE}`].map((side) => `${side} and not age = ${INCOMPLETE_AGE}`);
+		const analyses = [PLAIN, ...others.map((where) => ({ ...PLAIN, where })), glm("bili ~ chol")];
+		expect(await findingsOf({ analyses })).toMatch(/Adding and subtracting .* leaves 2 of your records/);
+	});
+
+	describe("after the last event but one", () => {
+		const deaths = time!.filter((_, row) => pbc.status![row] === 2).sort((one, other) => other - one);
+		const cut = cox("bili", { horizon: deaths[1] });
+		const derive = { died: { expression: "status = 2" } };
+		const curve = { kind: "kaplan_meier", time: "time", event: "died" };
+		const followedTo = (last: number) => ({ records: siteOf(PATIENTS, (row) => time![row]! <= last) });
+
+		it("pass beside a curve, which lists the last event anyway", async () => {
+			expect(await findingsOf({ derive, analyses: [curve, cut] }, followedTo(deaths[0]!))).toBe("");
+		});
+
+		it("pass beside the whole model only if more than a few are still at risk", async () => {
+			const later = time!.filter((days) => days > deaths[1]!).sort((one, other) => one - other);
+			const records = {
+				...PATIENTS,
+				status: pbc.status!.map((own, row) =>
+					time![row]! > deaths[1]! ? 2 * Number(time![row] === later[0]) : own,
+				),
+			};
+			const upTo = (last: number) => ({ records: siteOf(records, (row) => time![row]! <= last) });
+			const study = { analyses: [cox("bili"), cut] };
+			expect(await findingsOf(study, upTo(later[3]!))).toBe("");
+			expect(await findingsOf(study, upTo(later[2]!))).toMatch(VALUES);
+		});
+
+		it("are flagged beside an event that imitates another horizon", async () => {
+			const early = { kind: "cox", formula: "Surv(time, status == 2 & time <= 400) ~ bili" };
+			expect(await findingsOf({ analyses: [early, cox("bili", { horizon: 399 })] })).toMatch(VALUES);
+		});
+	});
+
+	describe("in accepted jobs", () => {
+		const without = (one: object) => ({ ...one, where: `not ${IS_TARGET}` });
+		const earlier = [{ analyses: [PLAIN] }, { analyses: [without(PLAIN)] }];
+
+		it.each(Object.entries(CASES))("are not flagged again: %s", async (_, [study]) => {
+			expect(await findingsOf(study, { earlier: [study] })).toBe("");
+		});
+
+		it("are flagged again while those jobs wait", async () => {
+			const study = { analyses: [table(["bili"])] };
+			expect(await findingsOf(study, { earlier })).toBe("");
+			expect(await findingsOf(study, { earlier, areWaiting: true })).toMatch(ROWS);
+		});
+
+		it("are flagged again for another column", async () => {
+			const all = table(["stage"]);
+			expect(await findingsOf({ analyses: [all] }, { earlier })).toBe("");
+			expect(await findingsOf({ analyses: [all, without(all)] }, { earlier })).toMatch(ROWS);
+			const later = [...earlier, { analyses: [all] }];
+			expect(await findingsOf({ analyses: [without(all)] }, { earlier: later })).toMatch(ROWS);
+
+			const outcomes = (name: string) => ({
+				analyses: [glm(`${name} ~ albumin`), glm(`${name} ~ I(albumin + ${TARGET})`)],
+			});
+			expect(await findingsOf(outcomes("stage"), { earlier: [outcomes("bili")] })).toMatch(VALUES);
+		});
+
+		it("are flagged for another patient", async () => {
+			const analyses = [{ ...PLAIN, where: `not age = ${INCOMPLETE_AGE}` }];
+			expect(await findingsOf({ analyses }, { earlier })).toMatch(ROWS);
+		});
+
+		it("are flagged if missing values hid the patient there", async () => {
+			const hidden = [{ analyses: [PLAIN, without(glm("bili ~ albumin + chol"))] }];
+			expect(await findingsOf({ analyses: [without(PLAIN)] }, { earlier: hidden })).toMatch(ROWS);
+		});
 	});
 
 	it("count a person's rows once", async () => {
@@ -327,16 +431,13 @@ describe("a marked column", () => {
 	it.each([
 		[
 			{ analyses: [glm("bili ~ age")] },
-			"`age` is used more finely than by bins of 5, for `age` in analyses[0] (glm).",
+			"`age` is used more finely than by bins of 5, for `age` in analysis 1 (glm).",
 		],
-		[{ analyses: [{ ...PLAIN, where: "age > 52" }] }, "bins of 5, for the rows of analyses[0] (glm)."],
+		[{ analyses: [{ ...PLAIN, where: "age > 52" }] }, "bins of 5, for the rows of analysis 1 (glm)."],
 		[{ where: "born < date '1925-07-01'", analyses: [PLAIN] }, "`born` is used more finely than by year"],
 		[derived("month(born)", [1, 12]), "`born` is used more finely than by year, for `second`"],
 		[derived("day(entered) > 15"), "`entered` is used more finely than by month"],
-		[
-			derived("stage > 2"),
-			"The identifying column `stage` is used, for `second` in analyses[0] (table_one).",
-		],
+		[derived("stage > 2"), "The identifying column `stage` is used, for `second` in analysis 1 (table_one)."],
 	])("is flagged if used more finely (%#)", async (study, finding) => {
 		expect(await findingsOf(study, { identifying })).toContain(finding);
 		expect(await findingsOf(study)).toBe("");
@@ -345,14 +446,18 @@ describe("a marked column", () => {
 
 it("names a job that no longer fits the schema", async () => {
 	const { chol: _, ...fewer } = PATIENTS;
-	const old = { title: "job old", study: jobOf(schemaOf(PATIENTS), { analyses: [glm("bili ~ chol")] }) };
+	const old = {
+		title: "job old",
+		isAccepted: true,
+		study: jobOf(schemaOf(PATIENTS), { analyses: [glm("bili ~ chol")] }),
+	};
 	const outcome = await tryOn(fewer, jobOf(schemaOf(fewer), { analyses: [PLAIN] }), [old]);
 	expect(outcome).toMatchObject({ findings: [], uncompared: ["job old"] });
 });
 
 it("gives up on values that overflow", async () => {
 	const study = { analyses: [glm("bili ~ I(1e200 * albumin)")] };
-	await expect(tried(study)).rejects.toThrow("the values of analyses[0] (glm) are too large");
+	await expect(tried(study)).rejects.toThrow("the values of analysis 1 (glm) are too large");
 });
 
 it("gives up before its matrices fill the memory", async () => {

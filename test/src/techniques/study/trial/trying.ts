@@ -40,6 +40,9 @@ export const TABLES: Record<string, Table> = {
 	rotterdam: csvTable("rotterdam"),
 };
 
+/** Their column `site` numbers each row's site. */
+export const PAPER_TABLES: Record<string, Table> = JSON.parse(textOf("papers.json"));
+
 /** A column of 0 and 1 is a yes-no column, and a number's bounds are its whole range. */
 export function schemaOf({ id, ...table }: Table, keys: object = {}): DatasetSchema {
 	const columnOf = (cells: readonly Cell[]) => {
