@@ -92,7 +92,7 @@ it("the same study without one patient waits at her hospital, whose approvers al
 	await node.start();
 	const shown = await althing(node, "inbox", job, "--wait", "120");
 	expect(shown).toMatch(
-		/Flagged by the trial.*\n {2}- The rows of analyses\[0\] \(glm\) and of .* of job first/,
+		/Flagged by the trial.*\n {2}- The rows of analysis 1 \(glm\) and of .* of job first/,
 	);
 	expect(await althing(node, "inbox")).toContain("flagged study on patients");
 
@@ -122,8 +122,13 @@ it("the same study without one patient waits at her hospital, whose approvers al
 it("a marked column holds an exact study at the submitter's node too, but no private one", async () => {
 	const node = fleet.node(0);
 	const analyses = [{ kind: "table_one", columns: ["born"] }];
-	const exact = await submit(node, "births", analyses);
-	expect(await althing(node, "inbox", exact, "--wait", "120")).toContain(
+	const file = join(node.directory, "births.yaml");
+	const spec = { technique: "study", data: { set: "patients" }, privacy: { mechanism: "none" }, analyses };
+	await writeFile(file, JSON.stringify({ name: "births", ...spec }));
+	const submitted = await althing(node, "job", "submit", file);
+	expect(submitted).toMatch(/^now: .*(`althing inbox`|checking the job)/m);
+	expect(submitted).not.toContain("more finely");
+	expect(await althing(node, "inbox", "births", "--wait", "120")).toContain(
 		"`born` is used more finely than by year",
 	);
 

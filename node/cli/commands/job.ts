@@ -2,12 +2,16 @@
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
+import { hasCode } from "../../../crypto/error.ts";
+import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { BundleFile } from "../../api/jobs/trainers.ts";
+import type { RpcClient } from "../../rpc/client.ts";
 import { parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { shortId, table, timeText } from "../common/text.ts";
+import { Awaited, waitFor } from "../common/waiting.ts";
 import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
 import { schemaProblems } from "../data/offerText.ts";
 import { passesOf, passText } from "../data/passProgress.ts";
@@ -16,6 +20,9 @@ import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
 import { registerJobReport } from "../jobs/reportFile.ts";
 import { reviewJob, reviewTrial } from "./inbox.ts";
+
+/** How long `job submit` waits for the trial of a study on this node. */
+const TRIAL_SECONDS = 5;
 
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
@@ -41,7 +48,10 @@ export function registerJob(program: Command, bind: Bind): void {
 			const files = code === undefined ? undefined : await listedCode(code, out);
 			const submitted = await (await client()).call("job.submit", { spec, code: files });
 			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
-			out.result(submitted, (job) => [jobLine(job), ...disclosureBlocks(job.disclosure, out)].join("\n\n"));
+			const held = out.json ? undefined : await heldHere(await client(), submitted);
+			out.result(submitted, (job) =>
+				[jobLine({ ...job, ...held }), ...disclosureBlocks(job.disclosure, out)].join("\n\n"),
+			);
 			if (submitted.cannotRun === undefined) return exitCodes.ok;
 
 			out.note(
@@ -232,6 +242,24 @@ export function registerJob(program: Command, bind: Bind): void {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);
 		},
 	);
+}
+
+/** Returns a study's status if this node has not accepted it by the end of its trial, or after a short wait. */
+async function heldHere(
+	rpc: RpcClient,
+	{ id, technique, decision }: JobStatus,
+): Promise<JobStatus | undefined> {
+	if (technique !== "study" || decision !== "pending") return undefined;
+
+	let status: JobStatus | undefined;
+	await waitFor({ note: () => undefined }, TRIAL_SECONDS, async () => {
+		status = await rpc.call("job.status", { job: id });
+		const isChecking = status.decision === "pending" && status.now?.step === "preparation";
+		return isChecking ? new Awaited("the node to check the job") : status;
+	}).catch((error) => {
+		if (!hasCode(error, "cli.wait_timeout")) throw error;
+	});
+	return status?.decision === "pending" ? status : undefined;
 }
 
 /** Reads a folder of code, and shows the submitter which files it has. */

@@ -27,6 +27,9 @@ interface Known {
 type Finding = Pick<JobNow, "step" | "message"> & Pick<Wait, "awaited">;
 
 const MAX_NAMES = 5;
+/** Every role reads this, so it does not say why. */
+const HELD_HERE =
+	"This organization has yet to decide. Its privacy officer or admin finds the job with `althing inbox`.";
 
 /** Completes the sentence "Waiting for NAME to ...". */
 const OWED: Readonly<Record<Step, string>> = {
@@ -74,7 +77,11 @@ export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 
 function findingOf(job: JobRuntime, known: Known): Finding {
 	if (known.shortfall !== undefined) return { step: "quorum", awaited: [], message: known.shortfall };
-	return job.participates ? afterStart(job, known) : beforeStart(job, known);
+	if (job.participates) return afterStart(job, known);
+
+	const found = beforeStart(job, known);
+	const isHeldHere = known.isLeftToPerson && found.awaited.includes(known.self);
+	return isHeldHere ? { ...found, message: `${found.message} ${HELD_HERE}` } : found;
 }
 
 function beforeStart(job: JobRuntime, known: Known): Finding {

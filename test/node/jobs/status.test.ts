@@ -113,13 +113,14 @@ it("waits for no person's decision while the node still applies its policy", asy
 	const { message } = await untilWaiting(3, job, "preparation", [3]);
 	expect(message).toBe("This node is checking the job against its policy.");
 	resolve();
-	await untilWaiting(3, job, "approval", [1, 2, 3]);
+	expect((await untilWaiting(3, job, "approval", [1, 2, 3])).message).toContain("`althing inbox`");
 });
 
 async function started(): Promise<string> {
 	const { id: job } = await nodes[0]!.jobs.submit({ spec: SPEC });
 	const { message } = await untilWaiting(0, job, "approval", [1, 2, 3]);
 	expect(message).toContain("to decide: 1 of 3 needed approvals");
+	expect(message).not.toContain("inbox");
 	for (const { jobs } of nodes.slice(1)) await vi.waitFor(() => jobs.approve({ job }), PATIENCE);
 	return job;
 }
