@@ -22,6 +22,7 @@ import { Daemon } from "./daemon.ts";
 import { type DataSlices, type RecordFile, recordFiles, sliceDataset } from "./dataSlices.ts";
 import { until } from "./deadline.ts";
 import { coordinatorOf, EventFeed, endOf, inputPhaseOf } from "./eventFeed.ts";
+import { approveFlaggedStudies } from "./flaggedStudies.ts";
 import { foundFederation, linkedUp } from "./founding.ts";
 import { isGossip, type TestnetJob, type TrainingJob, testnetJob } from "./job.ts";
 import { parseOptions, type TestnetOptions, USAGE } from "./options.ts";
@@ -249,9 +250,13 @@ class Testnet {
 	}
 
 	async #federate(job: TestnetJob): Promise<EventFeed> {
-		const feed = new EventFeed(this.#daemons, AbortSignal.any([this.#signal, this.#feeding.signal]));
+		const feed = this.#followEvents();
 		await this.#link(job, job);
 		return feed;
+	}
+
+	#followEvents(): EventFeed {
+		return new EventFeed(this.#daemons, AbortSignal.any([this.#signal, this.#feeding.signal]));
 	}
 
 	/** Creates the federation, waits for its connections and pins the nodes' addresses. */
@@ -460,6 +465,8 @@ class Testnet {
 	/** Prints how to use the nodes, and waits for Ctrl-C or for `althing stop` at one of them. */
 	async #keepRunning(): Promise<void> {
 		const reporter = this.#reporter;
+		approveFlaggedStudies(this.#followEvents(), reporter);
+
 		const nodes = this.#daemons.map(({ name, organization: { dataDirectory } }) => ({
 			organization: name,
 			dataDirectory,

@@ -138,9 +138,10 @@ describe.skipIf(!HAS_R)("from R", () => {
 			quakes$zone <- factor(findInterval(quakes$lat, c(-25, -20)), c(2, 0, 1))
 			node <- althing_testnet(quakes, nodes = 3, command = command)
 			fit <- study_glm(node, mag ~ depth + zone, "records", gaussian)
+			said <- capture.output(type = "message", fewer <- study_glm(node, mag ~ depth + zone, "records", gaussian, where = "mag < 6.3"))
 			close(node)
-			cat(grepl("no column", refused), isTRUE(all.equal(unname(coef(fit)), unname(coef(lm(mag ~ depth + zone, quakes))), 1e-5)), any(dir.exists(attr(node, "directories"))))`;
-		expect(await rscript(fleet.node(0), code)).toMatch(/TRUE TRUE FALSE$/);
+			cat(sum(grepl("flags study.*differ by 1 of your records", said)), grepl("no column", refused), isTRUE(all.equal(unname(coef(fit)), unname(coef(lm(mag ~ depth + zone, quakes))), 1e-5)), any(dir.exists(attr(node, "directories"))))`;
+		expect(await rscript(fleet.node(0), code)).toMatch(/1 TRUE TRUE FALSE$/);
 	});
 
 	it("organizations fit a model with differential privacy, which all their records pay for", {

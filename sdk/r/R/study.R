@@ -80,6 +80,7 @@ study_result <- function(node, job) {
   }
   # study_of() raises these warnings under the names that the analyses have in R.
   detail <- suppressWarnings(until_ended(node, job, show), classes = "althing_warning")
+  if (inherits(node, "althing_testnet")) show_notices(attr(node, "process"))
   if (detail$state == "completed") return(study_of(detail))
   stop(refusal(
     paste0("The study has no results. ", state_text(detail)), paste0("job.", detail$state), list(job = detail$id)
@@ -181,6 +182,7 @@ checked_study <- function(node, spec) {
 approval_text <- function(id) {
   paste0(
     "Waiting for approvals. Where a policy needs a person, they run `althing job approve ", id, "`.\n",
+    "Your own organization may have to approve too. Its privacy officer finds the study with `althing inbox`.\n",
     "You can interrupt, and return with study_result(node, \"", id, "\")."
   )
 }

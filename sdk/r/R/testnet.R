@@ -35,17 +35,17 @@ althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL
   )
   flags <- unlist(Map(function(flag, values) sprintf("--%s=%s", flag, as.character(values)), names(given), given))
 
-  output <- file.path(folder, "output")
+  output <- tempfile("althing-output-")
   file.create(output)
   started <- paste(command, "testnet --keep --no-job --json --stop-with-input", paste(shQuote(flags), collapse = " "))
   script <- sprintf("exec >%s 2>&1; %s; echo \"ended $?\"", shQuote(output), started)
   # The testnet stops when this pipe closes, also if R is killed. In its own session, Ctrl-C does not reach it.
-  process <- new.env()
+  process <- list2env(list(output = output, shown = 0))
   process$input <- pipe(paste(if (nzchar(Sys.which("setsid"))) "setsid", "sh -c", shQuote(script)), "w")
   reg.finalizer(process, stop_testnet, onexit = TRUE)
   directories <- NULL
   on.exit(if (is.null(directories)) stop_testnet(process), add = TRUE, after = FALSE)
-  directories <- wait_for_nodes(output)
+  directories <- wait_for_nodes(process)
 
   node <- althing_connect(directories[[1]])
   structure(node, class = c("althing_testnet", class(node)), directories = directories, process = process)
@@ -59,6 +59,7 @@ stop_testnet <- function(process) {
   input <- process$input
   process$input <- NULL
   if (!is.null(input)) close(input)
+  unlink(process$output)
   invisible(NULL)
 }
 
@@ -95,22 +96,33 @@ write_categories <- function(frames, folder) {
   path
 }
 
+is_event <- function(lines) startsWith(lines, "{") & vapply(lines, jsonlite::validate, TRUE, USE.NAMES = FALSE)
+
+events_named <- function(lines, name) {
+  Filter(function(one) identical(one$event, name), lapply(lines[is_event(lines)], jsonlite::fromJSON))
+}
+
+# Shows the notices that the testnet has printed since the last call, such as the findings on a flagged study.
+show_notices <- function(process) {
+  notices <- events_named(readLines(process$output, warn = FALSE, encoding = "UTF-8"), "notice")
+  for (one in notices[seq_along(notices) > process$shown]) message(encodeString(one$notice))
+  process$shown <- length(notices)
+}
+
 # Shows the testnet's notices, and returns each site's data directory.
-wait_for_nodes <- function(output) {
+wait_for_nodes <- function(process) {
+  named <- function(name) events_named(lines, name)
   repeat {
-    lines <- readLines(output, warn = FALSE, encoding = "UTF-8")
-    is_event <- startsWith(lines, "{") & vapply(lines, jsonlite::validate, TRUE, USE.NAMES = FALSE)
-    events <- lapply(lines[is_event], jsonlite::fromJSON)
-    named <- function(name) Filter(function(one) identical(one$event, name), events)
+    lines <- readLines(process$output, warn = FALSE, encoding = "UTF-8")
     ended <- grep("^ended [0-9]+$", lines, value = TRUE)
     if (length(ended) + length(named("testnet.kept")) > 0) break
     Sys.sleep(TESTNET_POLL_SECONDS)
   }
 
-  for (one in named("notice")) message(encodeString(one$notice))
+  show_notices(process)
   for (one in named("failed")) stop(refusal(one$message, one$code))
   for (one in named("testnet.kept")) return(stats::setNames(one$nodes$dataDirectory, one$nodes$organization))
-  text <- paste(setdiff(lines[!is_event], ended), collapse = "\n")
+  text <- paste(setdiff(lines[!is_event(lines)], ended), collapse = "\n")
   if (ended[[1]] == "ended 127") {
     stop(refusal(paste0(text, ". Install the npm package, or pass its path as `command`."), "testnet.not_installed"))
   }

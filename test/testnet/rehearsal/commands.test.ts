@@ -117,9 +117,14 @@ describe("the testnet on the user's records", () => {
 			.filter(Boolean)
 			.join(":");
 		const script = join(import.meta.dirname, "notebook.py");
-		await promisify(execFile)("env", [command, `PYTHONPATH=${packages}`, "python3", "-B", script], {
-			env: environment(),
-		});
+		const { stderr } = await promisify(execFile)(
+			"env",
+			[command, `PYTHONPATH=${packages}`, "python3", "-B", script],
+			{
+				env: environment(),
+			},
+		);
+		expect(stderr).toMatch(/flags study .* The testnet approves it.* differ by 1 of your records/);
 		expect(await readdir(scratch)).toEqual([]);
 	});
 

@@ -24,3 +24,6 @@ numpy.testing.assert_allclose(fit.params["age"], numpy.polyfit(frame.age, frame.
 means = frame.groupby("stage", observed=True).weight.mean()
 fit = federation.glm("weight ~ stage", data="records", family="gaussian")
 numpy.testing.assert_allclose(list(fit.params), [means[3], means[1] - means[3], means[2] - means[3]], rtol=1e-5)
+
+# One site flags this study, which leaves out its oldest patient.
+federation.glm("weight ~ age", data="records", family="gaussian", where=f"age < {frame.age.nlargest(2).mean()}")

@@ -9,10 +9,11 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import threading
 import weakref
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import IO, Any
+from typing import IO, Any, cast
 
 from .connection import Node, connect
 from .errors import AlthingError, printable
@@ -158,18 +159,30 @@ class _Process:
 
     def wait_for_nodes(self, errors: IO[str]) -> dict[str, str]:
         """Prints the testnet's notices, and returns each site's data directory."""
-        for line in self._child.stdout or ():
-            event = json.loads(line) if line.startswith(b"{") else {}
-            if event.get("event") == "notice":
-                print(printable(event["notice"]), file=sys.stderr)
-            elif event.get("event") == "failed":
+        events = _events_of(self._child)
+        for event in events:
+            if event.get("event") == "failed":
                 raise AlthingError(event["message"], code=event["code"])
-            elif event.get("event") == "testnet.kept":
+            if event.get("event") == "testnet.kept":
+                # Later notices are the findings on flagged studies.
+                threading.Thread(target=list, args=(events,), daemon=True).start()
                 return {node["organization"]: node["dataDirectory"] for node in event["nodes"]}
 
         code = "usage.invalid" if self._child.wait() == 2 else "testnet.failed"
         errors.seek(0)
         raise AlthingError(errors.read().strip() or "The testnet ended before its nodes were ready.", code=code)
+
+
+def _events_of(child: subprocess.Popen[bytes]) -> Iterator[dict[str, Any]]:
+    """Prints the testnet's notices, and yields its other events."""
+    # The reader has its own descriptor, because stopping the testnet closes the process's.
+    with open(os.dup(cast("IO[bytes]", child.stdout).fileno()), "rb") as output:
+        for line in output:
+            event = json.loads(line) if line.startswith(b"{") and line.endswith(b"\n") else {}
+            if event.get("event") == "notice":
+                print(printable(event["notice"]), file=sys.stderr)
+            else:
+                yield event
 
 
 def _stop(child: subprocess.Popen[bytes], owner_pid: int) -> None:
