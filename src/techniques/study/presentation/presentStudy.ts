@@ -9,7 +9,7 @@ import {
 } from "../../../jobs/results/presentation.ts";
 import type { AnalysisAnswer, AnalysisResult, StudyAnswer } from "../contract/answer.ts";
 import { studyDisclosure } from "../disclosure.ts";
-import { analysisLabel, analysisText } from "../job/analysisText.ts";
+import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Context, contextsOf, countsText, type SectionBody } from "./context.ts";
 import { fitSection } from "./fitSection.ts";
@@ -51,7 +51,7 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 	return {
 		subject: analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`,
 		settings: [
-			...analyses.map((spec, index) => ({ label: analysisLabel(spec, index), value: analysisText(spec) })),
+			...analyses.map((spec, index) => ({ label: analysisTitle(spec, index), value: analysisText(spec) })),
 			...Object.entries(job.levels ?? {}).map(([column, levels]) => ({
 				label: `levels of ${column}`,
 				value: levels.join(", "),
