@@ -172,3 +172,6 @@ glance.althing_table_one <- function(x, ...) {
 #' @rdname study_tables
 #' @export
 summary.althing_table_one <- function(object, ...) object
+
+#' @export
+print.althing_table_one <- function(x, ...) NextMethod()
