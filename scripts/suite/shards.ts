@@ -82,7 +82,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "trainers",
-		minutes: 6,
+		minutes: 8,
 		tests: [
 			"daemon/trainer{Bundles,Modes,Restart}",
 			"daemon/flower/**",
@@ -147,15 +147,15 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "tutorials",
-		minutes: 5,
+		minutes: 6,
 		tests: ["daemon/tutorials/*", "testnet/**"],
 		sources: ["docs/tutorials", "testnet", "configs/jobs"],
 		needs: ["python"],
 	},
 	{
 		name: "analyses",
-		minutes: 4,
-		tests: ["daemon/{persons,psi,query,study,trees,twoMembers,vertical,wideSums}"],
+		minutes: 5,
+		tests: ["daemon/{persons,psi,query,study*,trees,twoMembers,vertical,wideSums}"],
 		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting"],
 		needs: ["python"],
 	},
@@ -167,7 +167,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "audits",
-		minutes: 4,
+		minutes: 6,
 		tests: ["{adversary,conformance,replay}/**", "daemon/replay{Audit,Generated}"],
 		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,generated,replay}"],
 	},
@@ -215,7 +215,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{ name: "operations", minutes: 4, tests: ["{daemon,node}/**"], sources: ["node"] },
 	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
-	{ name: "techniques", minutes: 4, tests: ["src/**"], sources: ["crypto", "src"] },
+	{ name: "techniques", minutes: 5, tests: ["src/**"], sources: ["crypto", "src"] },
 	{ name: "benchmarks", minutes: 5, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
 ];
 

@@ -51,10 +51,10 @@ function expectMeasures(
 }
 
 describe.each([
-	["in memory", {}, []],
-	["streamed", { blockUnits: 400 }, ["slow"]],
-] as const)("%s", (_, options, tags) => {
-	test.each(Object.keys(CASES))("the %s model agrees with R", { tags: [...tags] }, (name) => {
+	["in memory", {}, {}],
+	["streamed", { blockUnits: 400 }, { tags: "slow" }],
+] as const)("%s", (_, options, placement) => {
+	test.each(Object.keys(CASES))("the %s model agrees with R", placement, (name) => {
 		const result = run(CASES[name]!, periods(), options);
 		const expected = references.validation[name]!;
 		const isStreamed = "blockUnits" in options;
