@@ -17,6 +17,7 @@ import { acquireInstanceLock, type InstanceLock } from "../lifecycle/instanceLoc
 import { createLifecycle, type StartPart } from "../lifecycle/lifecycle.ts";
 import { requireSelfTests } from "../lifecycle/selfTests.ts";
 import { createLogger } from "../logging/logger.ts";
+import { proxyChecks } from "../outbound/checks.ts";
 import { Connector } from "../outbound/connector.ts";
 import { openServerCertificate } from "../outbound/serverCertificate.ts";
 import { VERSION } from "../version.ts";
@@ -69,6 +70,8 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	checkSocketPath(socketPathOf(directory, config));
 	const connector = await Connector.open(directory, config.outbound);
 	const log = createLogger({ level: config.log.level });
+	for (const { name, state, detail, remedy } of proxyChecks(connector))
+		if (state === "warning") log.warn({ remedy }, `${name}: ${detail}`);
 	const certificate = await openServerCertificate(directory, config.network, log);
 	const explain = (error: unknown) => explainDiskFailure(error, directory);
 	const lifecycle = createLifecycle({ log, explain });

@@ -10,7 +10,18 @@ type Check = DoctorReport["checks"][number];
 const WARNING_MS = 21 * 86_400_000;
 const REMEDY = "replace the files in network.webSocket.tls; no restart is needed";
 
-export function proxyChecks({ proxy, ignoredVariable }: Connector): Check[] {
+export function proxyChecks(connector: Connector): Check[] {
+	return [...routeChecks(connector), ...exceptionChecks(connector)];
+}
+
+function exceptionChecks({ ignoredEntries }: Connector): Check[] {
+	if (ignoredEntries.length === 0) return [];
+	const detail = `ignored, because it is not a host name, an IP address or a range: ${ignoredEntries.join(", ")}`;
+	const remedy = `if this node must reach such a host directly, write it as example.org or 10.0.0.0/8 and ${RESTART_THE_NODE}`;
+	return [{ name: "proxy exceptions", state: "warning", detail, remedy }];
+}
+
+function routeChecks({ proxy, ignoredVariable }: Connector): Check[] {
 	const name = "proxy";
 	const route =
 		proxy === undefined

@@ -96,6 +96,12 @@ export class Connector {
 		return this.#proxy?.address;
 	}
 
+	/** The entries of `NO_PROXY` that were not understood, such as `entry 2 of no_proxy`. */
+	get ignoredEntries(): string[] {
+		const { variable, unknownEntries = [] } = this.#proxy?.exceptions ?? {};
+		return unknownEntries.map((position) => `entry ${position} of ${variable}`);
+	}
+
 	/** Returns the host and port of the proxy that a connection uses, or undefined if it is direct. */
 	proxyFor(target: Target): string | undefined {
 		return this.#proxyOf(target)?.address;
@@ -142,7 +148,7 @@ export class Connector {
 	}
 
 	#proxyOf({ host, port, usesProxy }: Target): WebProxy | undefined {
-		return usesProxy && !this.#proxy?.excludes(host, port) ? this.#proxy : undefined;
+		return usesProxy && !this.#proxy?.exceptions.lists(host, port) ? this.#proxy : undefined;
 	}
 
 	/** Parsing several hundred certificates blocks the event loop, so it is done once, on first use. */

@@ -1,31 +1,30 @@
 /** `NO_PROXY`, the list of hosts that are dialed directly. It has no standard, so this reads the common forms. */
 import { BlockList, isIP } from "node:net";
-import { AlthingError } from "../../crypto/error.ts";
 
 type Matcher = (host: string, port: number) => boolean;
 
+export interface NoProxy {
+	readonly lists: Matcher;
+	/** The positions, from 1, of the entries that were not understood. Their text may be a misplaced proxy login. */
+	readonly unknownEntries: readonly number[];
+}
+
 /**
- * Parses entries that are separated by commas or spaces: `*`, a name (which includes its subdomains), an IP address,
- * a range (`10.0.0.0/8` or `10.*`), or `<local>` for names without a dot. A name or address may end in `:PORT`.
- * Names are never resolved, so a range matches only hosts that are written as addresses.
- * @throws AlthingError `config.bad_proxy`
+ * Parses entries that are separated by commas, semicolons or spaces: `*`, a name (which includes its subdomains), an
+ * IP address, a range (`10.0.0.0/8` or `10.*`), or `<local>` for names without a dot. A name or address may end in
+ * `:PORT`. Names are never resolved, so a range matches only hosts that are written as addresses.
+ * Other programs share the variable and know other forms, so an unknown entry is no error. It matches no host.
  */
-export function parseNoProxy(variable: string, text: string): Matcher {
-	const entries = text
+export function parseNoProxy(text: string): NoProxy {
+	const matchers = text
 		.toLowerCase()
-		.split(/[\s,]+/)
-		.filter((entry) => entry !== "");
-	const matchers = entries.map((entry, index) => {
-		const matcher = entryMatcher(entry);
-		if (matcher !== undefined) return matcher;
-		// The entry is not quoted, in case it is a proxy URL in the wrong variable.
-		throw new AlthingError(
-			"config.bad_proxy",
-			`Entry ${index + 1} of ${variable} is not a host name, an IP address or a range such as 10.0.0.0/8.`,
-			{ variable },
-		);
-	});
-	return (host, port) => matchers.some((matches) => matches(host.toLowerCase().replace(/\.$/, ""), port));
+		.split(/[\s,;]+/)
+		.filter((entry) => entry !== "")
+		.map(entryMatcher);
+	return {
+		lists: (host, port) => matchers.some((matches) => matches?.(host.toLowerCase().replace(/\.$/, ""), port)),
+		unknownEntries: matchers.flatMap((matcher, index) => (matcher === undefined ? [index + 1] : [])),
+	};
 }
 
 function entryMatcher(entry: string): Matcher | undefined {

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { AlthingError } from "../../crypto/error.ts";
 import { authorityOf } from "./failure.ts";
-import { parseNoProxy } from "./noProxy.ts";
+import { type NoProxy, parseNoProxy } from "./noProxy.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -12,8 +12,8 @@ export class WebProxy {
 	readonly host: string;
 	readonly port: number;
 	readonly isTls: boolean;
-	/** Whether `NO_PROXY` lists a destination. */
-	readonly excludes: (host: string, port: number) => boolean;
+	/** The destinations that are dialed directly, and the variable that lists them. */
+	readonly exceptions: NoProxy & { readonly variable: string };
 	/** The variable that sets this proxy. */
 	readonly #variable: string;
 	/** A private field, so that no logger or serializer can reach the login. */
@@ -28,10 +28,13 @@ export class WebProxy {
 		const [variable, exceptions] = [nameOf("https_proxy"), nameOf("no_proxy")];
 		const text = environment[variable]?.trim();
 		if (!text) return undefined;
-		return new WebProxy(variable, text, parseNoProxy(exceptions, environment[exceptions] ?? ""));
+		return new WebProxy(variable, text, {
+			variable: exceptions,
+			...parseNoProxy(environment[exceptions] ?? ""),
+		});
 	}
 
-	private constructor(variable: string, text: string, excludes: WebProxy["excludes"]) {
+	private constructor(variable: string, text: string, exceptions: WebProxy["exceptions"]) {
 		const url = URL.parse(text.includes("://") ? text : `http://${text}`);
 		if (url === null || url.port === "0") throw badProxy(variable, "is not a valid URL");
 		if (!/^https?:$/.test(url.protocol)) throw badProxy(variable, "must start with http:// or https://");
@@ -39,7 +42,7 @@ export class WebProxy {
 		if (url.pathname !== "/" || /[?#]/.test(text)) throw badProxy(variable, "must end after the port");
 		this.isTls = url.protocol === "https:";
 		({ host: this.host, port: this.port } = endpointOf(url));
-		this.excludes = excludes;
+		this.exceptions = exceptions;
 		this.#variable = variable;
 		this.#authorization = authorizationOf(variable, url);
 	}

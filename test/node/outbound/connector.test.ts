@@ -115,6 +115,7 @@ describe("NO_PROXY", () => {
 		["a.test:443,b.test:8443,[fd00::1]:443", "a.test fd00::1", "b.test"],
 		["10.0.0.0/9,192.168.*,fd00::/8,::1", "10.127.0.1 192.168.9.9 fd12::1 0:0::1", "10.128.0.1 10.a.test"],
 		["169.254/16,192.168.", "169.254.9.9 192.168.9.9", "169.255.0.1 192.169.0.1"],
+		["a.test;b.test", "a.test b.test", "c.test"],
 		["<local>,0.1", "mlflow", "a.test 10.0.0.1 ::1"],
 	])("%j lists %j and not %j", (list, direct, proxied) => {
 		const hosts = `${direct} ${proxied}`.trim().split(" ");
@@ -122,9 +123,23 @@ describe("NO_PROXY", () => {
 		expect(hosts.filter((host) => connector.proxyFor(secure(host)) === undefined).join(" ")).toBe(direct);
 	});
 
-	it.each(["10.0.0.0/33", "http://a.test", "a*.test"])("refuses %s, but only if a proxy is set", (entry) => {
-		expect(() => withList(`ok.test,${entry}`)).toThrow("Entry 2 of NO_PROXY");
-		expect(new Connector({ environment: { NO_PROXY: entry } }).proxy).toBeUndefined();
+	it.each(["10.0.0.0/33", "http://olga:hunter2@a.test", "*a.test", "/var/run/docker.sock"])(
+		"warns of %s without quoting it, and keeps the other entries",
+		(entry) => {
+			const connector = withList(`ok.test,${entry},b.test`);
+			const routes = ["ok.test", "a.test", "b.test"].map((host) => connector.proxyFor(secure(host)));
+			expect(routes).toEqual([undefined, "proxy.test:1", undefined]);
+			const [, check] = proxyChecks(connector);
+			expect(check).toMatchObject({
+				state: "warning",
+				detail: expect.stringMatching(/: entry 2 of NO_PROXY$/),
+			});
+			expect(inspect(check)).not.toContain(entry);
+		},
+	);
+
+	it("has no effect without a proxy", () => {
+		expect(proxyChecks(new Connector({ environment: { NO_PROXY: "*a.test" } }))).toEqual([]);
 	});
 });
 
