@@ -103,6 +103,15 @@ describe("the SBOM", () => {
 		expect(sbomText(project().inventory(BUNDLED, "darwin"))).toContain("runtime-darwin");
 	});
 
+	it("has a serial number that changes with its content", () => {
+		const serialOf = (platform: NodeJS.Platform) =>
+			JSON.parse(sbomText(project().inventory(BUNDLED, platform))).serialNumber;
+		expect(serialOf("linux")).toMatch(
+			/^urn:uuid:[\da-f]{8}-[\da-f]{4}-5[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/,
+		);
+		expect(serialOf("linux")).not.toBe(serialOf("darwin"));
+	});
+
 	it("does not depend on the folder or on the bundler's order", () => {
 		expect(sbomText(project().inventory())).toBe(sbomText(project().inventory(BUNDLED.toReversed())));
 	});
