@@ -44,7 +44,7 @@ export const oidcSettings = z
 			.union([z.string().min(1), z.array(z.string().min(1)).min(1)])
 			.default("groups")
 			.describe(
-				"The ID token's claim with the person's groups or roles. Dots select a nested claim, such as `realm_access.roles`. If a name contains a dot, write the path as a list.",
+				"The claim with the person's groups or roles, in the ID token or else in UserInfo. Dots select a nested claim, such as `realm_access.roles`. If a name contains a dot, write the path as a list.",
 			),
 		roles: z
 			.array(

@@ -8,7 +8,8 @@ import { isProtected, type OidcSettings } from "../../../config/oidc.ts";
 import type { Connector } from "../../../outbound/connector.ts";
 import { fetchThrough } from "../../../outbound/http.ts";
 import { readSecret } from "../../../outbound/secrets.ts";
-import type { Claims } from "./claims.ts";
+import type { Claims, UserInfo } from "./claims.ts";
+import { ClientAuthentication } from "./clientAuthentication.ts";
 
 const TIMEOUT_SECONDS = 10;
 const ENDPOINTS = ["authorization_endpoint", "token_endpoint", "jwks_uri"] as const;
@@ -26,10 +27,19 @@ export interface Checks {
 	readonly codeVerifier: string;
 }
 
+/** A verified sign-in. The provider's tokens are discarded with it. */
+export interface Redeemed {
+	/** The claims of the ID token. */
+	readonly claims: Claims;
+	/** Resolves with the claims of the UserInfo endpoint, or with none if the provider has no such endpoint. */
+	fetchUserInfo(): Promise<UserInfo>;
+}
+
 /** The provider as its discovery document describes it. Pass any error to {@link reasonOf}. */
 export class Provider {
 	readonly #settings: OidcSettings;
 	readonly #configuration: client.Configuration;
+	readonly #authentication: ClientAuthentication;
 
 	static async discover(settings: OidcSettings, { directory, connector }: Outbound): Promise<Provider> {
 		const issuer = new URL(settings.issuer);
@@ -37,18 +47,23 @@ export class Provider {
 		// By default, the library trusts TLS instead of verifying the ID token's signature.
 		const execute = [client.enableNonRepudiationChecks];
 		if (issuer.protocol === "http:") execute.push(client.allowInsecureRequests);
-		const authentication = authenticationWith(await clientSecret(settings, directory));
-		const configuration = await client.discovery(issuer, settings.clientId, undefined, authentication, {
+		const authentication = new ClientAuthentication(await clientSecret(settings, directory));
+		const configuration = await client.discovery(issuer, settings.clientId, undefined, authentication.apply, {
 			[client.customFetch]: (url, options) => fetch(url, options as RequestInit),
 			timeout: TIMEOUT_SECONDS,
 			execute,
 		});
 		requireUsable(issuer, configuration.serverMetadata());
-		return new Provider(settings, configuration);
+		return new Provider(settings, configuration, authentication);
 	}
 
-	private constructor(settings: OidcSettings, configuration: client.Configuration) {
+	private constructor(
+		settings: OidcSettings,
+		configuration: client.Configuration,
+		authentication: ClientAuthentication,
+	) {
 		this.#settings = settings;
+		this.#authentication = authentication;
 		this.#configuration = configuration;
 	}
 
@@ -64,22 +79,33 @@ export class Provider {
 	}
 
 	/**
-	 * Redeems a code, and verifies the ID token's signature, issuer, audience, expiry and nonce. The provider's tokens
-	 * are then discarded.
+	 * Redeems a code, and verifies the ID token's signature, issuer, audience, expiry and nonce.
 	 * @param query the query with which the provider redirected the browser
 	 */
-	async redeem(query: string, { state, nonce, codeVerifier }: Checks): Promise<Claims> {
+	async redeem(query: string, { state, nonce, codeVerifier }: Checks): Promise<Redeemed> {
 		const url = redirectUriOf(this.#settings);
 		url.search = query;
-		const tokens = await client.authorizationCodeGrant(this.#configuration, url, {
+		const checks = {
 			expectedState: state,
 			expectedNonce: nonce,
 			pkceCodeVerifier: codeVerifier,
 			idTokenExpected: true,
-		});
+		};
+		const tokens = await this.#authentication.tryEachMethod(this.#configuration.serverMetadata(), () =>
+			client.authorizationCodeGrant(this.#configuration, url, checks),
+		);
+
 		const claims = tokens.claims();
 		if (claims === undefined || claims.sub === "") throw unusable("The provider named no subject.");
-		return claims;
+		return { claims, fetchUserInfo: () => this.#fetchUserInfo(tokens.access_token, claims.sub) };
+	}
+
+	/** The library refuses an answer about another subject (OpenID Connect Core 1.0, section 5.3.2). */
+	async #fetchUserInfo(accessToken: string, subject: string): Promise<UserInfo> {
+		const metadata = this.#configuration.serverMetadata();
+		if (metadata.userinfo_endpoint === undefined) return {};
+		requireProtected(new URL(this.#settings.issuer), metadata, "userinfo_endpoint");
+		return client.fetchUserInfo(this.#configuration, accessToken, subject);
 	}
 }
 
@@ -95,13 +121,15 @@ export function requireUsable(issuer: URL, metadata: client.ServerMetadata): voi
 			"The provider announces another issuer. Set dashboard.oidc.issuer to the `iss` claim of your own tenant's ID tokens.",
 		);
 	}
-	for (const name of ENDPOINTS) {
-		const text = metadata[name];
-		const url = typeof text === "string" ? URL.parse(text) : null;
-		// Only a provider on loopback may have endpoints without TLS.
-		if (url === null || !isProtected(url) || !["https:", issuer.protocol].includes(url.protocol))
-			throw unusable(`The provider's ${name} is not an https:// URL.`);
-	}
+	for (const name of ENDPOINTS) requireProtected(issuer, metadata, name);
+}
+
+function requireProtected(issuer: URL, metadata: client.ServerMetadata, endpoint: string): void {
+	const text = metadata[endpoint];
+	const url = typeof text === "string" ? URL.parse(text) : null;
+	// Only a provider on loopback may have endpoints without TLS.
+	if (url === null || !isProtected(url) || !["https:", issuer.protocol].includes(url.protocol))
+		throw unusable(`The provider's ${endpoint} is not an https:// URL.`);
 }
 
 export function redirectUriOf({ origin }: OidcSettings): URL {
@@ -113,6 +141,8 @@ export function reasonOf(error: unknown): string {
 	let reason = "The provider did not give a valid response.";
 	for (let at = error; at instanceof Error; at = at.cause) {
 		if (at instanceof AlthingError) return at.message;
+		if (at instanceof client.WWWAuthenticateChallengeError)
+			return "The provider refused this node's credentials.";
 		const { code, error: refusal } = at as { code?: unknown; error?: unknown };
 		if (typeof refusal === "string" && /^[a-z_]{1,40}$/.test(refusal))
 			return `The provider answered ${refusal}.`;
@@ -128,14 +158,6 @@ async function clientSecret({ clientSecretFile }: OidcSettings, directory: strin
 	throw unusable(
 		"There is no client secret. Set dashboard.oidc.clientSecretFile or ALTHING_OIDC_CLIENT_SECRET.",
 	);
-}
-
-/** Prefers the request body, because providers disagree on how to decode a Basic header. */
-function authenticationWith(secret: string): client.ClientAuth {
-	return (server, ...request) => {
-		const takesPost = server.token_endpoint_auth_methods_supported?.includes("client_secret_post");
-		return (takesPost ? client.ClientSecretPost : client.ClientSecretBasic)(secret)(server, ...request);
-	};
 }
 
 function unusable(message: string): AlthingError {

@@ -12,8 +12,8 @@ import type { Clock } from "../../../api/clock.ts";
 import type { DoctorReport } from "../../../api/operations/node.ts";
 import type { OidcSettings } from "../../../config/oidc.ts";
 import { newSecret, type SignedIn } from "../sessions.ts";
-import { type Claims, personOf, roleOf } from "./claims.ts";
-import { type Checks, type Outbound, Provider, reasonOf, redirectUriOf } from "./provider.ts";
+import { type Claims, nameIn, personOf, roleOf, rolesIn, whyNoRole, withUserInfo } from "./claims.ts";
+import { type Checks, type Outbound, Provider, type Redeemed, reasonOf, redirectUriOf } from "./provider.ts";
 
 const SIGN_IN_MS = 10 * 60_000;
 
@@ -58,12 +58,15 @@ export class OidcSignIn {
 		if (!isOwn || !(this.#options.clock.nowMs() < Number.parseInt(secret, 10)))
 			throw failed("This sign-in has expired, or it began in another tab. Sign in again.");
 		const provider = await this.#discover();
-		const claims = await provider.redeem(query, checks).catch((error) => {
-			this.#options.log.warn({ reason: reasonOf(error) }, "sign-in failed");
-			throw failed(
-				"The sign-in was not confirmed. Try again, or ask an administrator to check the node's log.",
-			);
-		});
+		const claims = await provider
+			.redeem(query, checks)
+			.then((redeemed) => this.#complete(redeemed))
+			.catch((error) => {
+				this.#options.log.warn({ reason: reasonOf(error) }, "sign-in failed");
+				throw failed(
+					"The sign-in was not confirmed. Try again, or ask an administrator to check the node's log.",
+				);
+			});
 		return this.#admit(claims);
 	}
 
@@ -81,6 +84,21 @@ export class OidcSignIn {
 		}
 	}
 
+	/** Asks UserInfo for roles or a name that the ID token lacks, as a conforming provider's does (Core 1.0, section 5.4). */
+	async #complete({ claims, fetchUserInfo }: Redeemed): Promise<Claims> {
+		const { rolesClaim } = this.#settings;
+		const hasRoles = rolesIn(claims, rolesClaim) !== undefined;
+		if (hasRoles && nameIn(claims) !== undefined) return claims;
+		try {
+			return withUserInfo(claims, await fetchUserInfo(), rolesClaim);
+		} catch (error) {
+			if (!hasRoles) throw error;
+			// The name is only for display.
+			this.#options.log.warn({ reason: reasonOf(error) }, "sign-in without a name: UserInfo failed");
+			return claims;
+		}
+	}
+
 	#admit(claims: Claims): SignedIn {
 		const { id, actor } = personOf(claims);
 		const role = roleOf(claims, this.#settings);
@@ -93,7 +111,7 @@ export class OidcSignIn {
 		// The audit log only counts these, because anyone may have an account at the provider.
 		this.#options.log.warn(
 			{ person: actor, claim: this.#settings.rolesClaim },
-			"sign-in refused: no role matches",
+			`sign-in refused: ${whyNoRole(claims, this.#settings.rolesClaim)}`,
 		);
 		throw new AlthingError(
 			"dashboard.no_role",

@@ -167,6 +167,51 @@ describe("a sign-in", () => {
 	});
 });
 
+describe("UserInfo", () => {
+	const stating = (claims: Record<string, unknown>) => (token: string) =>
+		resigned(token, claims, provider.key);
+	const reader = { realm_access: { roles: ["readers"] } };
+
+	it("supplies a missing name, but does not change the ID token's roles", async () => {
+		provider.faults.idToken = stating(reader);
+		expect((await signIn()).json()).toMatchObject({ name: "Ann Müller", role: "auditor" });
+	});
+
+	it("supplies roles whose parent claim is in the ID token", async () => {
+		provider.faults.idToken = stating({ realm_access: {} });
+		expect((await signIn()).json()).toMatchObject({ role: "privacy_officer" });
+	});
+
+	it("does not change the issuer", async () => {
+		provider.faults.userInfo = { iss: "https://other.invalid" };
+		await signIn();
+		expect(opened()).toMatchObject([{ facts: { issuer: provider.issuer } }]);
+	});
+
+	it("is refused if it names another subject, which costs only the name if the ID token has roles", async () => {
+		provider.faults.userInfo = { sub: "eve" };
+		expect((await signIn()).json()).toMatchObject({ code: "dashboard.sign_in_failed" });
+		provider.faults.idToken = stating(reader);
+		expect((await signIn()).json()).toMatchObject({ name: "ann", role: "auditor" });
+	});
+
+	it("gets no access token without TLS", async () => {
+		provider.faults.metadata = { userinfo_endpoint: "ftp://127.0.0.1/me" };
+		expect((await signIn()).status).toBe(401);
+		expect(JSON.stringify(logged)).toContain("userinfo_endpoint is not an https:// URL");
+	});
+
+	it.each([
+		["neither the ID token nor UserInfo", {}],
+		["listed in dashboard.oidc.roles", { realm_access: { roles: [] } }],
+		["above 200 groups", { _claim_names: { realm_access: "src1" } }],
+	])("leaves a person without a role, and the log says %j", async (reason, claims) => {
+		provider.faults.idToken = stating(claims);
+		expect((await signIn("nobody")).json()).toMatchObject({ code: "dashboard.no_role" });
+		expect(JSON.stringify(logged)).toContain(reason);
+	});
+});
+
 describe("a person's sessions", () => {
 	it("are listed, and end by revocation, signing out and idleness", async () => {
 		provider.accounts.namesake = provider.accounts.ann!;
@@ -232,6 +277,16 @@ describe("the setup", () => {
 		provider.faults.metadata = { token_endpoint_auth_methods_supported: ["client_secret_basic"] };
 		expect((await signIn()).status).toBe(200);
 	});
+
+	it.each([400, 401] as const)(
+		"uses Basic if the provider answers the other method with %i",
+		async (status) => {
+			provider.faults.requiresBasic = status;
+			expect((await signIn()).status).toBe(200);
+			provider.faults.metadata = { token_endpoint_auth_methods_supported: ["client_secret_post"] };
+			expect((await signIn()).status).toBe(401);
+		},
+	);
 
 	it.each([
 		{ issuer: "http://login.example.org" },

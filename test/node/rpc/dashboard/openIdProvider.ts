@@ -1,4 +1,7 @@
-/** The oidc-provider library on loopback, with one client and a login form that asks only for an account's name. */
+/**
+ * The oidc-provider library on loopback, with one client and a login form that asks only for an account's name. As by
+ * default, names and roles are at its UserInfo endpoint and not in its ID tokens.
+ */
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -46,18 +49,29 @@ export async function startProvider(origin: string, publicHost?: string) {
 		jwks: { keys: [key.export({ format: "jwk" })] },
 		cookies: { keys: ["a key for tests"] },
 		claims: { profile: ["name", "realm_access"], email: ["email"] },
-		conformIdTokenClaims: false,
 		pkce: { required: () => true },
 		features: { devInteractions: { enabled: false } },
 		ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
 		findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, ...accounts[sub] }) }),
 	});
 	/** What a test changes to make the provider misbehave. */
-	const faults: { isDown?: boolean; idToken?: (token: string) => string; metadata?: Claims } = {};
+	const faults: {
+		isDown?: boolean;
+		idToken?: (token: string) => string;
+		metadata?: Claims;
+		userInfo?: Claims;
+		/** The status with which it refuses a client that sends no Basic header, as strict providers do. */
+		requiresBasic?: 400 | 401;
+	} = {};
 	provider.use(async (context, next) => {
+		if (faults.requiresBasic && context.path === "/token" && !context.get("authorization")) {
+			if (faults.requiresBasic === 401) context.set("www-authenticate", 'Basic realm="provider"');
+			return void Object.assign(context, { status: faults.requiresBasic, body: { error: "invalid_client" } });
+		}
 		await next();
 		const body = context.body as { id_token?: string };
 		if (context.path.startsWith("/.well-known/")) Object.assign(body, faults.metadata);
+		if (context.path === "/me") Object.assign(body, faults.userInfo);
 		if (body?.id_token && faults.idToken) body.id_token = faults.idToken(body.id_token);
 	});
 	provider.proxy = true;
