@@ -1,4 +1,5 @@
 /** The relay's process: checks its options, and runs the server and the health endpoints until a signal arrives. */
+import { isIP } from "node:net";
 import { Registry } from "prom-client";
 import { AlthingError } from "../../crypto/error.ts";
 import { isPeerId, type PeerId, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
@@ -21,6 +22,7 @@ export interface RelayFlags {
 	readonly key?: string;
 	readonly only?: readonly string[];
 	readonly healthPort?: number;
+	readonly healthHost?: string;
 }
 
 export interface RelayContact {
@@ -52,7 +54,7 @@ export async function runRelay(
 	dataDirectory: string,
 	flags: RelayFlags,
 ): Promise<{ contact: RelayContact; stopped: Promise<ExitCode> }> {
-	const { federation: federationId = "", only, healthPort } = flags;
+	const { federation: federationId = "", only, healthPort, healthHost } = flags;
 	const { listen, announce } = checkedAddresses(flags);
 	if (!/^[0-9a-f]{64}$/.test(federationId))
 		throw badRelay(
@@ -62,6 +64,8 @@ export async function runRelay(
 	if (unknown !== undefined)
 		throw badRelay(`--only ${unknown} is not a peer id. \`althing status\` prints a node's`);
 	if (healthPort !== undefined && healthPort > 65_535) throw badRelay("--health-port must be at most 65535");
+	if (healthHost !== undefined && (healthPort === undefined || isIP(healthHost) === 0))
+		throw badRelay("--health-host needs an IP address of this machine, such as 0.0.0.0, and --health-port");
 	const log = createLogger({ level: "info" });
 	const webSocket = { listen, tls: certificateFiles(listen, flags) };
 	const certificate = await openServerCertificate(process.cwd(), { announce, webSocket }, log);
@@ -77,7 +81,7 @@ export async function runRelay(
 		if (healthPort === undefined) return relay;
 		const ready = () => ({ relay: lifecycle.ready || "not running" });
 		const health = createHealthServer({
-			host: "127.0.0.1",
+			host: healthHost ?? "127.0.0.1",
 			port: healthPort,
 			registry,
 			ready,

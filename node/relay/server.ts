@@ -4,6 +4,7 @@
  * Its handshake has the federation's Noise prologue, so a peer that does not know the federation id cannot connect.
  * Members run a handshake of their own inside each circuit, and the relay forwards only their ciphertext.
  */
+
 import { noise } from "@chainsafe/libp2p-noise";
 import {
 	type CircuitRelayService,
@@ -20,15 +21,16 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { multiplexer, pingService, privateKeyOf } from "../network/libp2p/config.ts";
 import { listenError } from "../network/libp2p/discovery/addresses.ts";
 import type { NetworkLog } from "../network/libp2p/options.ts";
+import { HOP_STREAMS, RELAY_PEERS } from "../network/libp2p/relays/capacity.ts";
 import { isUnused, transport } from "../network/libp2p/transports/transports.ts";
 import { federationNames } from "../network/libp2p/wire/names.ts";
 import type { ServerCertificate } from "../outbound/serverCertificate.ts";
 
 const DEFAULT_LIMITS = {
 	/** Connected peers. Each has one connection, and at most one reservation. */
-	peers: 256,
+	peers: RELAY_PEERS,
 	/** Circuits that one peer has opened. */
-	circuitsPerPeer: 256,
+	circuitsPerPeer: HOP_STREAMS,
 	/** Memory for buffers, above which circuits with a lagging receiver are closed. */
 	bufferBytes: 512 * 2 ** 20,
 };

@@ -25,10 +25,10 @@ export function registerRelay(program: Command, bind: Bind): void {
 			.option("--certificate <file>", "PEM file with the certificate chain for a /wss address")
 			.option("--key <file>", "PEM file with the certificate's private key")
 			.option("--only <peer>", "refuse all peers but those listed, candidates included; repeatable", repeated)
+			.option("--health-port <port>", "serve /healthz, /readyz and /metrics on this port", parseInteger)
 			.option(
-				"--health-port <port>",
-				"serve /healthz, /readyz and /metrics on this loopback port",
-				parseInteger,
+				"--health-host <address>",
+				"IP address for --health-port, which has no authentication (default: 127.0.0.1)",
 			)
 			.option(
 				"--print-address",

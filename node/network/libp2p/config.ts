@@ -1,4 +1,5 @@
 /** The libp2p configuration: transports, encryption, multiplexing, DHT and gossipsub. */
+
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { circuitRelayServer, RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
@@ -19,6 +20,7 @@ import type { Gate } from "./gate.ts";
 import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
 import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions } from "./options.ts";
+import { HOP_STREAMS, RELAY_PEERS } from "./relays/capacity.ts";
 import type { Relays } from "./relays/relays.ts";
 import { TCP_IDLE_MS, transport } from "./transports/transports.ts";
 import type { FederationNames } from "./wire/names.ts";
@@ -181,8 +183,10 @@ export async function createNode(
 			...(relay.serve === true
 				? {
 						relay: circuitRelayServer({
+							maxInboundHopStreams: HOP_STREAMS,
+							maxOutboundHopStreams: HOP_STREAMS,
 							// The default limits of 128 KiB and 2 minutes are too small for a model update.
-							reservations: { maxReservations: 64, applyDefaultLimit: false },
+							reservations: { maxReservations: RELAY_PEERS, applyDefaultLimit: false },
 						}),
 					}
 				: {}),

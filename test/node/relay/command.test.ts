@@ -61,6 +61,8 @@ describe("althing relay", () => {
 		[{ listen: ["/ip4/127.0.0.1/tcp/0/ws"], announce: ["/ip4/192.0.2.1/tcp/1"] }, /accepts plain TCP/],
 		[{ only: ["Hospital A"] }, /not a peer id/],
 		[{ healthPort: 65_536 }, /at most 65535/],
+		[{ healthHost: "127.0.0.1" }, /and --health-port/],
+		[{ healthHost: "everywhere", healthPort: 0 }, /needs an IP address/],
 	])("refuses %j", async (flags, message) => {
 		const usable = { federation: FEDERATION, listen: ["/ip4/127.0.0.1/tcp/0"] };
 		await expect(runRelay(await directory(), { ...usable, ...flags })).rejects.toThrow(message);

@@ -254,6 +254,19 @@ describe("the relay's rights and limits", () => {
 		expect(relay.node.getProtocols().sort()).toEqual(["/althing/ping/1.0.0", RELAY_V2_HOP_CODEC]);
 	});
 
+	it("answers a load balancer's health check on its WebSocket port", async () => {
+		const { address } = await relayNamed("r", { at: "/ip4/127.0.0.1/tcp/0/ws" });
+		const statusOf = async (path: string, method = "GET") =>
+			(await fetch(`http://127.0.0.1:${address.split("/")[4]}${path}`, { method })).status;
+		const answers = [
+			statusOf("/"),
+			statusOf("/healthz?a", "HEAD"),
+			statusOf("/metrics"),
+			statusOf("/", "POST"),
+		];
+		expect(await Promise.all(answers)).toEqual([200, 200, 400, 400]);
+	});
+
 	it("admits no peer beyond its limit, until one leaves", slow, async () => {
 		const relay = await relayNamed("r", { limits: { peers: 1 } });
 		const a = await hidden("a", [relay.address]);

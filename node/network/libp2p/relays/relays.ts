@@ -1,10 +1,12 @@
 /** This node's side of circuit relay v2: its reservations, its relayed addresses and its routes to other members. */
+
 import { type CircuitRelayTransportComponents, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
 import type { Listener, Transport } from "@libp2p/interface";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { Node } from "../node.ts";
 import type { Membership, NetworkLimits, NetworkLog } from "../options.ts";
 import { byRelay, circuitTo, isRelayed, relayIdOf } from "../wire/circuits.ts";
+import { withRoomForCircuits } from "./capacity.ts";
 import { Reservation } from "./reservation.ts";
 import { SilenceCheck } from "./silence.ts";
 
@@ -52,7 +54,7 @@ export class Relays {
 				// Every granted reservation empties the transport's queue, so no request may wait in it.
 				reservationConcurrency: this.#configured.size + 1,
 				reservationCompletionTimeout: this.#deps.limits.layeredDialMs,
-			})(withoutOwnAddresses(components));
+			})(componentsFor(components));
 			this.#createListener = () => transport.createListener({ upgrader: components.upgrader });
 			return transport;
 		};
@@ -183,13 +185,14 @@ export class Relays {
 }
 
 /**
- * Denies the transport any say in this node's addresses. It would reserve on any peer that hands over a connection,
+ * Returns the components of the relay transport, which deny it any say in this node's addresses. It would reserve on any peer that hands over a connection,
  * advertise whatever a relay lists in a reservation, and throw in an event handler if that is not a network address.
  */
-function withoutOwnAddresses(components: CircuitRelayTransportComponents): CircuitRelayTransportComponents {
+function componentsFor(components: CircuitRelayTransportComponents): CircuitRelayTransportComponents {
 	const ignore = (): void => {};
 	const getAddresses = () => components.addressManager.getAddresses();
 	return Object.create(components, {
+		connectionManager: { value: withRoomForCircuits(components.connectionManager) },
 		transportManager: { value: { listen: ignore } },
 		addressManager: { value: { getAddresses, confirmObservedAddr: ignore, removeObservedAddr: ignore } },
 	});

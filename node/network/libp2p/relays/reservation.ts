@@ -2,6 +2,7 @@
  * Keeps a reservation on one relay. libp2p asks for a reservation once, at startup, and fails to start without it
  * (js-libp2p #3601).
  */
+
 import { RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
 import type { Connection, Listener } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
@@ -9,6 +10,7 @@ import { unlessAborted } from "../../../outbound/connector.ts";
 import { dialInTurn } from "../discovery/dialing.ts";
 import type { Node } from "../node.ts";
 import type { NetworkLimits } from "../options.ts";
+import { HOP_STREAMS } from "./capacity.ts";
 import type { SilenceCheck } from "./silence.ts";
 
 const FIRST_PAUSE_MS = 200;
@@ -100,8 +102,13 @@ export class Reservation {
 		const signal = AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(layeredDialMs)]);
 		try {
 			// The transport never asks a peer again that once lacked the protocol, so check that first.
-			if (!this.#isHeld)
-				(await connection.newStream(RELAY_V2_HOP_CODEC, { signal })).abort(new Error("only a probe"));
+			if (!this.#isHeld) {
+				const probe = await connection.newStream(RELAY_V2_HOP_CODEC, {
+					signal,
+					maxOutboundStreams: HOP_STREAMS,
+				});
+				probe.abort(new Error("only a probe"));
+			}
 			await unlessAborted(
 				this.#deps.listener.listen(multiaddr(`/p2p/${connection.remotePeer}/p2p-circuit`)),
 				signal,

@@ -1,6 +1,11 @@
 /** Accepts plain TCP or WebSockets. Each TLS connection gets the certificate that is current when it arrives. */
 import { once, setMaxListeners } from "node:events";
-import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
+import {
+	createServer as createHttpServer,
+	type Server as HttpServer,
+	type IncomingMessage,
+	type ServerResponse,
+} from "node:http";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
@@ -36,9 +41,7 @@ export class SocketListener extends TypedEventEmitter<ListenerEvents> implements
 	readonly #parts: ListenerParts;
 	readonly #server: Server = createServer({ pauseOnConnect: true, noDelay: true, keepAlive: true });
 	/** It only parses requests. `#server` owns the port. */
-	readonly #http: HttpServer = createHttpServer((_, response) =>
-		response.writeHead(400, { connection: "close" }).end("Only WebSocket connections are supported"),
-	);
+	readonly #http: HttpServer = createHttpServer(answerPlainRequest);
 	readonly #sockets = new Set<Socket>();
 	readonly #deadlines = new WeakMap<Duplex, NodeJS.Timeout>();
 	readonly #closing = new AbortController();
@@ -123,4 +126,12 @@ export class SocketListener extends TypedEventEmitter<ListenerEvents> implements
 			stream.destroy();
 		}
 	}
+}
+
+/** Answers a request that asks for no WebSocket. Load balancers check `/` by default, and accept only status 200. */
+function answerPlainRequest({ method = "", url = "" }: IncomingMessage, response: ServerResponse): void {
+	const isHealthCheck = ["GET", "HEAD"].includes(method) && /^\/(healthz)?(\?|$)/.test(url);
+	response
+		.writeHead(isHealthCheck ? 200 : 400, { connection: "close", "cache-control": "no-store" })
+		.end(isHealthCheck ? "ok\n" : "Only WebSocket connections are supported");
 }
