@@ -61,6 +61,7 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 		"small-federations": spec.aggregation.assumedCorrupt !== undefined,
 		embeddings: schema !== undefined && embeddedColumnsOf(registeredSchemaOf(schema).features).length > 0,
 		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
+		waiting: spec.waitFor !== undefined || spec.expires !== undefined,
 	});
 	return [...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common];
 }

@@ -38,6 +38,8 @@ export const JOB_CAPABILITIES = {
 	"named-metrics": { what: "a trainer's own metrics", avoid: "leave out training.metrics" },
 	"flower-apps": { what: "a Flower app" },
 	bundles: { what: "code that travels with it", avoid: "have each organization run `althing trainer add`" },
+	// It also covers the charter's `jobDefaults`.
+	waiting: { what: "the keys waitFor and expires", avoid: "leave out waitFor and expires" },
 } as const satisfies Record<string, JobFeature>;
 
 export type JobCapability = keyof typeof JOB_CAPABILITIES;

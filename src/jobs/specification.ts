@@ -5,12 +5,15 @@ import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { checkValue } from "../yaml/issues.ts";
 import { readYaml } from "../yaml/read.ts";
+import type { WaitFor } from "./keys/waitingKeys.ts";
 
 /** A job of any technique. */
 export interface Specification {
 	readonly name: string;
 	readonly technique: string;
 	readonly description?: string | undefined;
+	readonly waitFor?: WaitFor | undefined;
+	readonly expires?: string | undefined;
 	readonly data: {
 		/** The name under which every organization registered its dataset. */
 		readonly set: string;

@@ -11,8 +11,15 @@ export interface MemberReference {
 	readonly isKey: boolean;
 }
 
-/** Each holds one member or a list. */
-const VALUES = ["data.from", "data.publishedBy", "results.to", "results.value.of", "evaluation.sites"];
+/** Each holds one member or a list. A single value of `waitFor` is a keyword. */
+const VALUES = [
+	"data.from",
+	"data.publishedBy",
+	"results.to",
+	"results.value.of",
+	"evaluation.sites",
+	"waitFor",
+];
 /** Its keys are members. */
 const KEYED = ["data", "at"];
 
@@ -23,7 +30,7 @@ export function memberReferences(job: unknown): MemberReference[] {
 		const value = valueAt(job, path);
 		return Array.isArray(value)
 			? value.map((text, i) => ({ path: [...path, i], text }))
-			: { path, text: value };
+			: { path, text: key === "waitFor" ? undefined : value };
 	});
 	const keyed = valueAt(job, KEYED);
 	return [

@@ -15,6 +15,7 @@ import {
 	contributionKeys,
 } from "../../jobs/keys/contributionBounds.ts";
 import { describedData } from "../../jobs/keys/describedRecords.ts";
+import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
 import { oneRowPerPerson } from "../psi/alignment.ts";
 import { ALL_PROGRAMS } from "./allPrograms.ts";
 import { ALL_GARBLED_PROGRAMS } from "./garbled/allPrograms.ts";
@@ -63,6 +64,7 @@ const organizations = z
 export const programJobKeys = {
 	name: jobName,
 	description: jobDescription,
+	...waitingKeys,
 	data: describedData.extend({
 		from: organizations.describe(
 			"peer IDs of the organizations that contribute records; the others only compute and need no data. All participants by default",

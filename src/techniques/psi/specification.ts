@@ -11,6 +11,7 @@ import { MAX_PASSES } from "../../data/keys/passes.ts";
 import { keyedUnitKeys } from "../../jobs/keyedPersons.ts";
 import { choiceAt, choicesIn, cohortKeys } from "../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../jobs/keys/commonKeys.ts";
+import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
 import { defaultPasses } from "./defaultPasses.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "./organizations.ts";
 import { shownCount } from "./shownCount.ts";
@@ -41,6 +42,7 @@ export const psiJobSchema = z
 			)
 			.default("x25519"),
 		description: jobDescription,
+		...waitingKeys,
 		data: z.strictObject({
 			set: jobName.describe(
 				"The name under which every organization registered its dataset. Each dataset needs a key column; the other columns may differ.",

@@ -11,12 +11,14 @@ import {
 } from "../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../jobs/keys/describedRecords.ts";
 import { sumBits } from "../../jobs/keys/sumBits.ts";
+import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
 import { federatedQuerySchema } from "./spec.ts";
 
 export const queryJobSchema = z.strictObject({
 	name: jobName,
 	technique: z.literal("query"),
 	description: jobDescription,
+	...waitingKeys,
 	data: describedData,
 	query: federatedQuerySchema,
 	aggregation: z

@@ -16,6 +16,7 @@ import {
 	minimumSurvivors,
 	phaseTimeoutMs,
 } from "../../jobs/keys/commonKeys.ts";
+import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
 import { alignedKeys, maximumRecords, oneRowPerPerson } from "../psi/alignment.ts";
 
 const MIN_NORM = 1e-100;
@@ -27,6 +28,7 @@ export const verticalJobSchema = z.strictObject({
 	name: jobName,
 	technique: z.literal("vertical_learning"),
 	description: jobDescription,
+	...waitingKeys,
 	data: z.strictObject({
 		set: jobName.describe("The name under which every organization registered its own columns."),
 		records: z

@@ -138,6 +138,8 @@ function drawWeights({ dice, job }: Place): unknown {
 export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])[] = [
 	[/^name$/, oneOf("generated", "trial-2.b")],
 	[/^description$/, oneOf("A generated job.", 'Größe <b> & "試験"')],
+	[/^waitFor$/, ({ dice, peers }) => dice.pick(["all", "quorum", peers.slice(0, 1)])],
+	[/^expires$/, oneOf("14d", "2999-12-31")],
 	[/^data\.set$/, oneOf("table")],
 	[/^(analyses\.|data\.(at\.\*\.)?)where$/, oneOf(...COHORTS)],
 	[/derive\.(\*|name)$/, ({ dice }) => `derived${dice.integer(1, 9999)}`],

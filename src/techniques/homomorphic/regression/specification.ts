@@ -10,6 +10,7 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import { isPeerId } from "../../../../crypto/primitives/identity.ts";
 import { modelColumnKeys, requireValidChoices } from "../../../jobs/keys/columnChoices.ts";
 import { jobDescription, jobName, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
+import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { alignedKeys, maximumRecords, oneRowPerPerson } from "../../psi/alignment.ts";
 import { encryptionKeys } from "../securityBits.ts";
 
@@ -17,6 +18,7 @@ export const encryptedJobSchema = z.strictObject({
 	name: jobName,
 	technique: z.literal("homomorphic_encryption"),
 	description: jobDescription,
+	...waitingKeys,
 	data: z.strictObject({
 		set: jobName.describe("name of the dataset in which each organization registered its own columns"),
 		records: z

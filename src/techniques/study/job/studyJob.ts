@@ -16,6 +16,7 @@ import {
 	unitKeys,
 } from "../../../jobs/keys/privacyUnit.ts";
 import { sumBits } from "../../../jobs/keys/sumBits.ts";
+import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { MAX_LEVELS } from "../formula/columns.ts";
@@ -51,6 +52,7 @@ export const studyJobSchema = z.strictObject({
 	name: jobName,
 	technique: z.literal("study"),
 	description: jobDescription,
+	...waitingKeys,
 	data: describedData,
 	privacy: z
 		.discriminatedUnion("mechanism", [exact, noised])

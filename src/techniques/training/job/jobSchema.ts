@@ -10,6 +10,7 @@ import {
 } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import { selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
+import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { robustnessSchema } from "../robustness/robustnessChoice.ts";
 import { compressionSchema } from "./compressionChoice.ts";
 import { modelChoiceSchema } from "./modelChoice.ts";
@@ -54,6 +55,7 @@ export const jobSpecSchema = z.strictObject({
 	name: trainingName,
 	technique: federatedLearning,
 	description: jobDescription,
+	...waitingKeys,
 	data: describedData.describe("The dataset to train on."),
 	model: modelChoiceSchema.describe("The model to train."),
 	training: trainingSchema

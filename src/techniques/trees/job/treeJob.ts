@@ -23,6 +23,7 @@ import {
 import { MAX_RECORD_CAP, recordCap } from "../../../jobs/keys/recordCap.ts";
 import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { sumBits } from "../../../jobs/keys/sumBits.ts";
+import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import type { Participation } from "../../../jobs/participation.ts";
 import {
 	finalEvaluationShare,
@@ -187,6 +188,7 @@ export const treeJobSchema = z.strictObject({
 	name: trainingName,
 	technique: federatedLearning,
 	description: jobDescription,
+	...waitingKeys,
 	data: describedData.extend({
 		maximumRecordsPerSite: z
 			.union([z.int().min(100).max(MAX_RECORD_CAP), z.literal(DECLARED_CAP)])
