@@ -7,6 +7,7 @@ import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 
 const WARNING =
 	"Isolation does not make hostile code private: it can still encode records in its model or its updates.";
+const BRIEF = { name: "Code", text: "The requester's code will read your records. Have it reviewed first." };
 /** Code cannot run before it is approved, so the node cannot know this yet. */
 const UNTRIED =
 	"If this version changes the records or features, approving the job stops with data.changed. The operator then runs `althing data rm` and `althing data add` for the dataset, which keeps its budget, and you approve again.";
@@ -46,7 +47,8 @@ export async function withCode(
 	}
 	if (code === undefined) return request;
 
-	const shown = { ...request, code, warnings: [WARNING, ...request.warnings] };
+	const brief = request.brief && [...request.brief, BRIEF];
+	const shown = { ...request, ...(brief && { brief }), code, warnings: [WARNING, ...request.warnings] };
 	if (unregistered === undefined)
 		return code.request === undefined ? shown : { ...shown, warnings: [...shown.warnings, UNTRIED] };
 	const approve =

@@ -10,15 +10,24 @@ export function words(name: string): string {
 	return name.replaceAll("_", " ");
 }
 
-/** Lists all names, abbreviating runs of four or more consecutive ones, such as pixels, to `p0 to p63`. */
-export function namesText(names: readonly string[]): string {
+/**
+ * Lists names, abbreviating runs of four or more consecutive ones, such as pixels, to `p0 to p63`.
+ * @param limit the number of names and runs after which the rest are only counted
+ */
+export function namesText(names: readonly string[], limit = Number.POSITIVE_INFINITY): string {
 	const runs: string[][] = [];
 	for (const name of names) {
 		const run = runs.at(-1);
 		if (run?.at(-1)?.replace(/\d{1,9}$/, (number) => String(Number(number) + 1)) === name) run.push(name);
 		else runs.push([name]);
 	}
-	return runs.flatMap((run) => (run.length < 4 ? run : `${run[0]} to ${run.at(-1)}`)).join(", ");
+
+	const entries = runs.flatMap((run) => (run.length < 4 ? run.map((name) => [name]) : [run]));
+	const listed = entries
+		.slice(0, limit)
+		.map((run) => (run.length === 1 ? run[0] : `${run[0]} to ${run.at(-1)}`));
+	const more = entries.slice(limit).flat().length;
+	return `${listed.join(", ")}${more === 0 ? "" : ` and ${more} more`}`;
 }
 
 const MAX_LISTED = 12;

@@ -4,6 +4,7 @@
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Statement } from "../../src/audit/declarations/statement.ts";
+import { distinctName } from "../../src/audit/memberNames.ts";
 import { EXACT_TEXT, exactStated, type StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { shownSchema } from "../../src/catalog/ownSchema.ts";
@@ -20,6 +21,9 @@ import { unitText } from "../../src/privacy/budget/unitText.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
+import { jobBrief } from "./jobBrief.ts";
+
+const MAX_BRIEF_COLUMNS = 6;
 
 export interface WaitingJob {
 	readonly jobId: string;
@@ -37,7 +41,15 @@ type OwnColumns = Pick<OwnRecords, "description" | "columns">;
 export interface JobCircumstances {
 	readonly detail: Pick<
 		JobDetail,
-		"participants" | "here" | "notices" | "reason" | "spec" | "parameters" | "submittedBy" | "decidedBy"
+		| "participants"
+		| "assumedCorrupt"
+		| "here"
+		| "notices"
+		| "reason"
+		| "spec"
+		| "parameters"
+		| "submittedBy"
+		| "decidedBy"
 	>;
 	readonly self: PeerId;
 	readonly nameOf: (peer: PeerId) => string;
@@ -63,10 +75,20 @@ export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): Inbo
 
 export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDetail {
 	const { detail, statement, self, nameOf } = around;
-	const disclosure = stateDisclosure(job.spec, { self, submitter: job.proposal.submitter, nameOf });
+	const { submitter } = job.proposal;
+	const corruption = detail.assumedCorrupt ?? 0;
+	const disclosure = stateDisclosure(job.spec, { self, submitter, corruption, nameOf });
 	return {
 		...jobItem(job, nameOf),
 		...detail.here,
+		brief: jobBrief(job.spec, {
+			submitter: distinctName(detail.participants, submitter),
+			corruption,
+			bringsRecords: traitsOf(job.spec).bringsRecords?.(self) ?? true,
+			columns: columnsText(job, around, MAX_BRIEF_COLUMNS),
+			budget: detail.here?.budget,
+			disclosure,
+		}),
 		disclosure,
 		facts: [
 			...jobFacts(job, disclosure, around),
@@ -92,22 +114,22 @@ interface Parties {
 }
 
 function jobFacts(
-	{ spec, proposal }: WaitingJob,
+	job: WaitingJob,
 	disclosure: StatedDisclosure,
 	around: JobCircumstances,
 ): InboxDetail["facts"] {
-	const { detail, own, self, nameOf } = around;
+	const { spec } = job;
+	const { detail, self, nameOf } = around;
 	const { promise, rounds, finishesEarly, recorded, bringsRecords, comparesKeys, alignment } = traitsOf(spec);
 	const { data, results: { to, ...result } = {} } = spec as Parties;
 	const isLent = bringsRecords?.(self) ?? true;
-	const submitted = proposal.submitter === self;
-	const schema = own ? shownSchema(spec, { ...own, peer: self, submitted }) : spec.data.description;
+	const schema = schemaHere(job, around);
 	// In PSI, only the parties whose keys are compared receive the result.
 	const recipients = to ?? (comparesKeys && alignment === undefined ? data.from : undefined);
 	return factsOf({
 		Purpose: spec.description || "not stated",
 		Dataset: isLent ? spec.data.set : "none: this organization only computes",
-		Columns: isLent && own !== undefined ? columnsText(spec, own, schema) : undefined,
+		Columns: isLent ? columnsText(job, around) : undefined,
 		...Object.fromEntries(derivationFacts(schema).map(({ label, value }) => [capitalized(label), value])),
 		Technique: `${words(spec.technique)}, ${finishesEarly ? "at most " : ""}${rounds} ${rounds === 1 ? "round" : "rounds"}`,
 		Computes: settingsText({ ...recorded.model, privacy: undefined, parameters: detail.parameters }),
@@ -147,11 +169,21 @@ export function columnsRead(
 	return [...(usesKey ? keyColumnsOf({ key }) : []), ...all.filter((column) => asked.has(caseless(column)))];
 }
 
-function columnsText(
-	spec: ResolvedSpecification,
-	own: OwnColumns,
-	schema: DatasetSchema = own.description,
-): string {
+/** The schema with which this organization reads its dataset in the job. */
+function schemaHere(
+	{ spec, proposal }: WaitingJob,
+	{ own, self }: JobCircumstances,
+): DatasetSchema | undefined {
+	const submitted = proposal.submitter === self;
+	return own ? shownSchema(spec, { ...own, peer: self, submitted }) : spec.data.description;
+}
+
+/** Returns undefined if the dataset is not registered. @param limit as in {@link namesText} */
+function columnsText(job: WaitingJob, around: JobCircumstances, limit?: number): string | undefined {
+	const { spec } = job;
+	const { own } = around;
+	if (own === undefined) return undefined;
+	const schema = schemaHere(job, around) ?? own.description;
 	if (own.columns?.length === 0 && traitsOf(spec).columns === undefined)
 		return "all columns that this organization's trainer reads";
 	const { key } = own.description;
@@ -160,7 +192,7 @@ function columnsText(
 		if (keyColumnsOf({ key }).includes(column)) return `${column} (key)`;
 		return label.kind !== "none" && column === label.column ? `${column} (label)` : column;
 	});
-	return namesText(marked) || "none";
+	return namesText(marked, limit) || "none";
 }
 
 function warningsOf(

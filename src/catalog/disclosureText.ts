@@ -1,7 +1,7 @@
 /** Renders a job's disclosure statement as text. */
 
 import { EXACT_TEXT, type StatedDisclosure, type StatedItem } from "../audit/statedDisclosure.ts";
-import type { Audience, DisclosedItem, Protection } from "../jobs/disclosure.ts";
+import { type Audience, type DisclosedItem, type Protection, withCorruption } from "../jobs/disclosure.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { keysQueriedOf } from "./keysQueried.ts";
 import { disclosureOf, traitsOf } from "./techniques.ts";
@@ -12,6 +12,8 @@ export interface Reader {
 	readonly self?: string;
 	/** Peer id of the job's submitter, where known. */
 	readonly submitter?: string;
+	/** The number of members that may be corrupt. Without it, as for a job of no federation, the statement says f. */
+	readonly corruption?: number | undefined;
 	/** The organization's name for a peer id. */
 	readonly nameOf: (peer: string) => string;
 }
@@ -40,7 +42,7 @@ const UNITS = {
 
 /** The statement of a resolved job, with exact items first and organizations by name. */
 export function stateDisclosure(spec: Specification, reader: Reader): StatedDisclosure {
-	const { items, status, statusReason } = disclosureOf(spec);
+	const { items, status, statusReason } = withCorruption(disclosureOf(spec), reader.corruption);
 	const sorted = items.toSorted(
 		(a, b) => ORDER.indexOf(a.protection.kind) - ORDER.indexOf(b.protection.kind),
 	);

@@ -76,6 +76,20 @@ export const ASSUMPTIONS = {
 	realInputs: "parties that submit their real records",
 } as const;
 
+/** Returns a statement that gives f, the number of members that may be corrupt in its job, if that is known. */
+export function withCorruption(statement: Disclosure, corruption: number | undefined): Disclosure {
+	if (corruption === undefined) return statement;
+	const bound =
+		corruption === 0
+			? "no corrupt member"
+			: `at most ${corruption} corrupt ${corruption === 1 ? "member" : "members"}`;
+	const items = statement.items.map((item) => ({
+		...item,
+		assumes: item.assumes.map((one) => (one === ASSUMPTIONS.fewCorrupt ? bound : one)),
+	}));
+	return { ...statement, items };
+}
+
 /** The items of a statement that differential privacy does not protect, other than public sizes. */
 export function exactItems({ items }: Disclosure): DisclosedItem[] {
 	return items.filter(({ protection }) => protection.kind === "exact");

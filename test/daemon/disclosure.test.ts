@@ -93,8 +93,11 @@ it("gives one statement to the submitter, the approver and the audit log", { tim
 	expect(await althing(approver, "inbox")).toMatch(
 		new RegExp(`${EXACT}: which of your records.*epsilon 0.1`),
 	);
-	const request = await althing(approver, "inbox", job);
-	expect(request.indexOf(EXACT)).toBeLessThan(request.indexOf("epsilon 0.1"));
+	const request = await althing(approver, "inbox", job, "--full");
+	expect(request.indexOf(EXACT)).toBeLessThan(request.indexOf("epsilon 0.1,"));
+	const brief = await althing(approver, "inbox", job);
+	expect(brief).toMatch(/Who asks: +"Lakeside Clinic".*Shared exactly: .*Warning: .*Approve: .*--full/s);
+	expect(brief).not.toContain("Reveals");
 	for (const text of [request, checked, submitted, await althing(approver, "job", "show", job)]) {
 		for (const { what } of disclosure?.items ?? []) expect(text).toContain(what);
 		expect(text).toContain("up to 1,000 keys");
@@ -132,6 +135,10 @@ it.skipIf(CHROMIUM === undefined)(
 			await page.goto((await approver.call("dashboard.link", { role: "privacy_officer" })).url);
 			await settled(page);
 			await visit(page, `#/requests/${job}`);
+			expect(await page.locator("main .card").first().textContent()).toMatch(
+				/Shared exactly.*are exact.*Refuse.*Approve/s,
+			);
+			await page.getByText("Full statement and details").click();
 			expect(await page.locator("main h3").first().textContent()).toBe("Exact, no differential privacy");
 			expect(await page.locator("main").textContent()).toMatch(
 				/How your keys are read.*Readable.*Written like/,

@@ -153,6 +153,7 @@ export const jobDetail = jobSummary.extend({
 		.optional(),
 	/** The job's disclosure statement: what it reveals, to whom, and with what protection. */
 	disclosure: statedDisclosureSchema.optional(),
+	assumedCorrupt: count.optional().describe("The number of corrupt members that the statement allows for."),
 	/** Keys that other organizations have tested exactly against this organization's records so far. */
 	keysQueried: count.optional(),
 	/** The number of parameters in the trained model. */

@@ -37,6 +37,14 @@ const localTrial = z.object({
 });
 
 export const inboxDetail = inboxItem.extend({
+	brief: z
+		.array(
+			facts.element.extend({
+				isQuoted: z.literal(true).optional().describe("The text is the requester's own, and not the node's"),
+			}),
+		)
+		.optional()
+		.describe("A job's summary in plain words. Show it with `trial`, `warnings`, `refusal` and `code`"),
 	facts,
 	/** The dataset's processing statement, to compare with the job's purpose. */
 	stated: facts,

@@ -35,12 +35,19 @@ const UNCHECKED: LocalTrial = {
 	findings: [],
 };
 
+/** The parts of a request that are shown only if asked for. */
+interface Shown {
+	readonly files?: boolean;
+	readonly full?: boolean;
+}
+
 export function registerInbox(program: Command, bind: Bind): void {
-	bind<{ forecast?: boolean; files?: boolean; wait?: number }>(
+	bind<Shown & { forecast?: boolean; wait?: number }>(
 		program
 			.command("inbox [request]")
 			.description("list requests that need this organization's decision, or show one by its name or ID")
 			.addOption(waitOption("the request to arrive, or for any"))
+			.option("--full", "show a job's full disclosure statement, its details and the members' decisions")
 			.option("--files", "show the request's code in full, instead of its difference")
 			.option("--forecast", "include a training job's expected accuracy, simulated without your records"),
 		async (session, [text], options) => {
@@ -59,9 +66,7 @@ export function registerInbox(program: Command, bind: Bind): void {
 			const detail = await waitFor(out, options.wait, () => requestNamed(rpc, text, out));
 			const expected = options.forecast ? await rpc.call("inbox.forecast", { request: detail.id }) : {};
 			const keys = detail.kind === "job" ? await fetchKeyReport(session, { job: detail.id }) : undefined;
-			out.result({ ...detail, ...expected, keys }, (shown) =>
-				requestText(shown, out, { showsFiles: options.files }),
-			);
+			out.result({ ...detail, ...expected, keys }, (shown) => requestText(shown, out, options));
 		},
 	);
 }
@@ -184,25 +189,16 @@ function listText(requests: readonly InboxItem[], out: Output): string {
 	);
 }
 
+/** A job shows its brief, and its full statement only on request. Warnings go last, where no long text can hide them. */
 function requestText(
 	request: InboxDetail & InboxForecast & { readonly keys: KeyReport | undefined },
 	out: Output,
-	{
-		showsFiles = false,
-		isBeingApproved = false,
-	}: { showsFiles?: boolean | undefined; isBeingApproved?: boolean },
+	{ files = false, full = false, isBeingApproved = false }: Shown & { isBeingApproved?: boolean },
 ): string {
-	const { id, kind, askedBy, askedAt, budget, stated, refusal, forecast, noForecast } = request;
+	const { id, kind, brief, stated, refusal, forecast, noForecast, warnings } = request;
 	const [approve, refuse] = COMMANDS[kind];
 	const newCode = kind === "job" && request.code?.request ? ` --code ${shortId(request.code.request)}` : "";
-	const lines = (facts: InboxDetail["facts"]) => facts.map(({ name, text }) => [name, text] as const);
-	const decisions = request.decisions
-		.filter(({ self }) => !(self && isBeingApproved))
-		.map(({ organization, self, decision, reason }) => [
-			self ? `${organization} (you)` : organization,
-			decision,
-			reason,
-		]);
+	const isFull = full || brief === undefined;
 	const approval: [string, string] =
 		refusal === undefined
 			? ["Approve", `althing ${approve} ${shortId(id)}${newCode}`]
@@ -211,25 +207,49 @@ function requestText(
 		"Refuse",
 		`althing ${refuse} ${shortId(id)}${kind === "code" ? "" : " --reason TEXT"}`,
 	];
+	const commands = [
+		...(!isBeingApproved || refusal !== undefined ? [approval, rejection] : []),
+		...(isFull ? [] : [["Full statement", `althing inbox ${shortId(id)} --full`] as const]),
+	];
 	return [
 		out.colors.bold(printable(request.title)),
-		request.trial && trialText(request.trial, out),
-		...disclosureBlocks(request.disclosure, out),
-		request.code && codeText(request.code, out, showsFiles),
+		brief && factsText(brief),
 		request.differences && differencesText(request.differences, out),
-		fields([
-			["Requested by", askedAt === undefined ? askedBy : `${askedBy}, ${timeText(askedAt)}`],
-			...lines(request.facts),
-			...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),
-			...request.warnings.map((warning) => ["Warning", warning] as const),
-		]),
-		stated.length > 0 && `Dataset declarations:\n${fields(lines(stated))}`,
+		...(isFull ? statementBlocks(request, out, isBeingApproved) : []),
+		stated.length > 0 && `Dataset declarations:\n${factsText(stated)}`,
 		request.keys && keyReportText(request.keys),
 		forecast && forecastText(forecast),
 		noForecast && `No forecast: ${printable(noForecast)}`,
-		table(["ORGANIZATION", "DECISION", "REASON"], decisions, "", out.colors.bold),
-		(!isBeingApproved || refusal !== undefined) && fields([approval, rejection]),
+		request.code && codeText(request.code, out, files),
+		request.trial && trialText(request.trial, out),
+		fields(warnings.map((warning) => ["Warning", warning])),
+		fields(commands),
 	]
 		.filter(Boolean)
 		.join("\n\n");
+}
+
+/** Quotes the requester's words as JSON does, so that they cannot end their own quotation. */
+function factsText(facts: NonNullable<InboxDetail["brief"]>): string {
+	return fields(facts.map(({ name, text, isQuoted }) => [name, isQuoted ? JSON.stringify(text) : text]));
+}
+
+function statementBlocks(request: InboxDetail, out: Output, isBeingApproved: boolean): string[] {
+	const { askedBy, askedAt, budget } = request;
+	const decisions = request.decisions
+		.filter(({ self }) => !(self && isBeingApproved))
+		.map(({ organization, self, decision, reason }) => [
+			self ? `${organization} (you)` : organization,
+			decision,
+			reason,
+		]);
+	return [
+		...disclosureBlocks(request.disclosure, out),
+		factsText([
+			{ name: "Requested by", text: askedAt === undefined ? askedBy : `${askedBy}, ${timeText(askedAt)}` },
+			...request.facts,
+			...(budget === undefined ? [] : [{ name: "Cost here", text: costText(budget) }]),
+		]),
+		table(["ORGANIZATION", "DECISION", "REASON"], decisions, "", out.colors.bold),
+	];
 }

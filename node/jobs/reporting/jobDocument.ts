@@ -11,6 +11,7 @@ import {
 	type Section,
 } from "../../../src/documents/blocks.ts";
 import { fittedTables } from "../../../src/documents/columnWidths.ts";
+import { withCorruption } from "../../../src/jobs/disclosure.ts";
 import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
 import { dataSentences, disclosureParagraph, listText } from "../../../src/jobs/results/methods.ts";
 import {
@@ -209,5 +210,6 @@ function generalMethods(job: JobDetail): string[] {
 		...dataSentences(specOf(job).data.set, contributorsOf(job).length, derivation),
 		`The technique was ${technique}${stated === "" ? "" : ` (${stated})`}.`,
 	];
-	return [computed.join(" "), disclosureParagraph(disclosureOf(specOf(job)), namesIn(job))];
+	const statement = withCorruption(disclosureOf(specOf(job)), job.assumedCorrupt);
+	return [computed.join(" "), disclosureParagraph(statement, namesIn(job))];
 }

@@ -14,7 +14,7 @@ import type { PeerState } from "../../network/port.ts";
 import { cohortSecurityOf } from "../admission/cohortSecurity.ts";
 import { WITHOUT_SPENT } from "../admission/deliveries.ts";
 import type { FinishedRound } from "../runs/run.ts";
-import { jobDisclosure } from "../runtime/jobDisclosure.ts";
+import { assumedCorruptIn, jobDisclosure } from "../runtime/jobDisclosure.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { JobStates } from "../state/jobStates.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
@@ -72,6 +72,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 					},
 				}),
 		disclosure: jobDisclosure(job, job.self),
+		assumedCorrupt: assumedCorruptIn(job),
 		...(model === undefined ? {} : { parameters: model.parameters() }),
 		spec: JSON.parse(JSON.stringify(job.spec)) as JsonObject,
 		participants: job.charter.members.map(({ peer, organization }) => {
@@ -101,6 +102,7 @@ export function detailWithResult(job: JobRuntime, known: Known): Detail {
 	const presentation = presentJob(job.spec, {
 		answer: detail.answer,
 		contributors: detail.history.at(-1)?.survivors.length ?? 0,
+		corruption: detail.assumedCorrupt,
 		nameOf: (peer) => distinctName(detail.participants, peer),
 	});
 	const partial = (job.participants ?? []).filter((peer) => isPartial(known.answers.get(peer)));

@@ -83,6 +83,8 @@ export interface JobOutcome {
 	readonly answer: object | undefined;
 	/** The number of organizations whose contributions are in the last round. */
 	readonly contributors: number;
+	/** The number of members that may be corrupt. */
+	readonly corruption?: number | undefined;
 	/** The job's complete disclosure statement. The catalog fills it in once there is an answer. */
 	readonly disclosure?: Disclosure | undefined;
 	/** Returns the name of the organization with this peer id. */

@@ -63,6 +63,7 @@ async function approves(stage: Stage): Promise<void> {
 	await row(page, /reading-forms.*Lakeside Clinic.*epsilon 3/)
 		.getByRole("link")
 		.click();
+	expect(await page.locator(".brief q").last().textContent()).toBe(MARKUP);
 	expect(await fact(page, "Purpose")).toBe(MARKUP);
 	expect(await fact(page, "Columns")).toBe("digit (label), p0 to p63");
 	expect(await fact(page, "Accuracy")).toMatch(/^[\d.]+%$/);

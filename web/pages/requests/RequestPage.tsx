@@ -47,9 +47,7 @@ export function RequestPage({ id }: { readonly id: string }) {
 					</>
 				)
 			}
-			// Changing the key closes an open dialog. A colleague may approve the job, which can then halt under
-			// the same id.
-			actions={request && <Decision key={`${request.kind} ${request.id}`} request={request} />}
+			actions={request && !request.brief && <Choice request={request} />}
 		>
 			{query.error?.code === "inbox.not_found" ? (
 				<Empty>This request is not pending. It may have been decided or withdrawn.</Empty>
@@ -64,8 +62,14 @@ function NamedFacts({ facts }: Pick<Request, "facts">) {
 	return <Facts facts={Object.fromEntries(facts.map(({ name, text }) => [name, text]))} />;
 }
 
-function Grounds({ request }: { readonly request: Request }) {
-	const { id, kind, refusal, warnings, facts, stated, budget, decisions, spec, disclosure } = request;
+/** Changing the key closes an open dialog. A colleague may approve the job, which can then halt under the same id. */
+function Choice({ request }: { readonly request: Request }) {
+	return <Decision key={`${request.kind} ${request.id}`} request={request} />;
+}
+
+/** What no approver may miss. */
+function Alerts({ request }: { readonly request: Request }) {
+	const { refusal, warnings } = request;
 	return (
 		<>
 			{refusal && <Notice tone="bad">This request cannot be approved: {refusal}</Notice>}
@@ -75,6 +79,59 @@ function Grounds({ request }: { readonly request: Request }) {
 					{warning}
 				</Notice>
 			))}
+		</>
+	);
+}
+
+function Brief({ request }: { readonly request: Request }) {
+	const lines = request.brief?.map(({ name, text, isQuoted }) => [
+		name,
+		isQuoted ? <q key={name}>{text}</q> : text,
+	]);
+	return (
+		<Section
+			title="In short"
+			description="Written by your node. Text in quotation marks is the requester’s own."
+		>
+			<div class="brief">
+				<Facts facts={Object.fromEntries(lines ?? [])} />
+			</div>
+			<Alerts request={request} />
+			<div class="row">
+				<Choice request={request} />
+			</div>
+		</Section>
+	);
+}
+
+function Statement({ request: { disclosure, facts, spec } }: { readonly request: Request }) {
+	return (
+		<div class="stack">
+			{disclosure && <Disclosure disclosure={disclosure} />}
+			<Section title="Request details">
+				<NamedFacts facts={facts} />
+				{spec && (
+					<details>
+						<summary>Signed job specification</summary>
+						<Code>{JSON.stringify(spec, null, "\t")}</Code>
+					</details>
+				)}
+			</Section>
+		</div>
+	);
+}
+
+function Grounds({ request }: { readonly request: Request }) {
+	const { id, kind, brief, stated, budget, decisions, spec } = request;
+	return (
+		<>
+			{brief ? <Brief request={request} /> : <Alerts request={request} />}
+			{brief && (
+				<details>
+					<summary>Full statement and details</summary>
+					<Statement request={request} />
+				</details>
+			)}
 			{request.differences && (
 				<Section title="Changed rules">
 					<RuleChanges differences={request.differences} label="Differences" />
@@ -83,16 +140,7 @@ function Grounds({ request }: { readonly request: Request }) {
 			{request.code && <CodeReview {...request.code} />}
 			<div class="columns">
 				<div class="stack">
-					{disclosure && <Disclosure disclosure={disclosure} />}
-					<Section title="Request details">
-						<NamedFacts facts={facts} />
-						{spec && (
-							<details>
-								<summary>Signed job specification</summary>
-								<Code>{JSON.stringify(spec, null, "\t")}</Code>
-							</details>
-						)}
-					</Section>
+					{!brief && <Statement request={request} />}
 					{kind === "job" && may("job.approve") && <KeyReport job={id} />}
 					{spec && (
 						<Section title="Purpose of the dataset">

@@ -1,0 +1,108 @@
+/** The plain summary of a proposed job: who asks, why, for which data, what others learn and what it costs. */
+
+import type { StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
+import { plainDisclosure } from "../../src/catalog/plainDisclosure.ts";
+import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
+import { derivationOf, disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
+import { exactItems } from "../../src/jobs/disclosure.ts";
+import { listText } from "../../src/jobs/results/methods.ts";
+import type { InboxDetail } from "../api/operations/inbox.ts";
+import { factsOf, words } from "./facts.ts";
+
+type Brief = NonNullable<InboxDetail["brief"]>;
+
+export interface BriefSetting extends Pick<InboxDetail, "budget"> {
+	/** The submitter's name, distinct from its namesakes'. */
+	readonly submitter: string;
+	/** The number of members that may be corrupt. */
+	readonly corruption: number;
+	readonly bringsRecords: boolean;
+	/** The columns that the job reads here. Undefined if the dataset is not registered. */
+	readonly columns: string | undefined;
+	readonly disclosure: StatedDisclosure;
+}
+
+const MAX_PURPOSE_CHARACTERS = 200;
+
+const TASKS: Readonly<Record<string, string>> = {
+	federated_learning: "Training a model together",
+	differential_privacy: "Training a model on your records alone",
+	vertical_learning: "Training a model on linked records",
+	query: "A query",
+	study: "A statistical study",
+	secure_mpc: "A joint computation",
+	homomorphic_encryption: "A joint computation",
+	psi: "Finding shared records",
+};
+
+/** Only the entries marked `isQuoted` hold text that the submitter can choose freely. */
+export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Brief {
+	const { exact, noised, size, caveats } = plainDisclosure(spec, setting.corruption);
+	return [
+		{ name: "Who asks", text: singleSpaced(setting.submitter), isQuoted: true },
+		purposeOf(spec),
+		...factsOf({
+			What: taskText(spec),
+			"Your data": setting.bringsRecords
+				? `${dataText(spec, setting.columns)} ${size}`.trim()
+				: "None: your organization only computes.",
+			"Shared exactly": `${exact} ${setting.disclosure.keysQueriedText ?? ""}`.trim(),
+			"Shared with noise": noised,
+			Cost: costText(spec, setting),
+			Caveats: caveats,
+		}),
+	];
+}
+
+/** Blank and invisible characters could start a line that seems to be the node's. */
+function singleSpaced(text: string): string {
+	return text.replace(/[\s\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]+/gu, " ").trim();
+}
+
+function purposeOf({ description = "" }: ResolvedSpecification): Brief[number] {
+	const characters = [...singleSpaced(description)];
+	if (characters.length === 0) return { name: "Why", text: "No purpose is stated." };
+
+	const text = characters.slice(0, MAX_PURPOSE_CHARACTERS).join("");
+	return characters.length > MAX_PURPOSE_CHARACTERS
+		? { name: "Why (shortened)", text: `${text}…`, isQuoted: true }
+		: { name: "Why", text, isQuoted: true };
+}
+
+function taskText(spec: ResolvedSpecification): string {
+	if (traitsOf(spec).evaluates !== undefined) return "Testing a trained model.";
+	// Keywords of the job file, which the submitter cannot invent.
+	const { model, query, program } = spec as Partial<
+		Record<"model" | "query" | "program", { kind?: string; name?: string }>
+	>;
+	const keyword = model?.kind ?? query?.kind ?? program?.name;
+	const task = TASKS[spec.technique] ?? words(spec.technique);
+	return keyword === undefined
+		? `${task}.`
+		: `${task}: ${words(keyword.replace(/[A-Z]/g, " $&").toLowerCase())}.`;
+}
+
+function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
+	const chosen = derivationOf(spec, String);
+	const choices = [
+		chosen.some(({ label, value }) => label.startsWith("cohort") && value !== "all rows") && "selects rows",
+		chosen.some(({ label }) => label.startsWith("derived")) && "derives columns",
+	].filter((choice) => choice !== false);
+
+	const read = columns === undefined ? "which is not registered here" : `columns: ${columns}`;
+	return `Dataset ${spec.data.set}, ${read}.${choices.length === 0 ? "" : ` The requester ${listText(choices)}.`}`;
+}
+
+function costText(spec: ResolvedSpecification, { bringsRecords, budget }: BriefSetting): string {
+	if (!bringsRecords) return "No privacy budget is spent.";
+	const { promise } = traitsOf(spec);
+	if (promise === undefined) return "No privacy budget is spent, and none limits exact results.";
+	const uncovered = exactItems(disclosureOf(spec)).length > 0 ? " No budget limits exact results." : "";
+	if (budget === undefined) return `Privacy budget, for a job with epsilon ${promise.epsilon}.${uncovered}`;
+
+	// Rounded so that the cost is never understated.
+	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
+	const percentOf = (epsilon: number) => Math.ceil((100 * epsilon) / epsilonLimit - 1e-9);
+	const left = Math.max(0, 100 - percentOf(epsilonAfter));
+	return `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget (job epsilon ${promise.epsilon}), leaving ${left}%.${uncovered}`;
+}

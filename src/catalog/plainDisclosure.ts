@@ -1,0 +1,160 @@
+/**
+ * A job's disclosure statement in plain words, for an approver without statistics. Each item counts with the worst that
+ * it admits and with its whole audience, so the summary never promises more than the statement.
+ */
+import { ASSUMPTIONS, type Audience, type DisclosedItem, type Protection } from "../jobs/disclosure.ts";
+import { listText } from "../jobs/results/methods.ts";
+import type { Specification } from "../jobs/specification.ts";
+import { disclosureOf, techniqueOf, traitsOf } from "./techniques.ts";
+
+interface Topic {
+	readonly text: string;
+	/** The ids of the items that reveal it, separated by spaces. */
+	readonly items: string;
+	/** Further items, which reveal it only if they have no noise. */
+	readonly ifExact?: string;
+}
+
+/** The gravest first. An item without a topic keeps its own words. */
+const TOPICS: readonly Topic[] = [
+	{
+		text: "values of single records",
+		items: "chosen_cohort few_records submitter_gradients other_gradients table_one_sums model_sums indirect",
+		ifExact: "aggregate result activations common_sum own_contribution",
+	},
+	{ text: "every record's time, event and group", items: "kaplan_meier_sums" },
+	{ text: "each record's outcome at the requester", items: "labels errors randomized_labels" },
+	{ text: "numbers for each shared record", items: "activations" },
+	{
+		text: "which of their records you also hold",
+		items: "intersection submitter_intersection common_keys",
+		ifExact: "common_count common_sum",
+	},
+	{ text: "identifying details of your records", items: "agreeing_passes false_matches" },
+	{ text: "whether a named person meets the job's condition", items: "cohort_membership" },
+	{
+		text: "whether your records flag the study (which can test one person's values)",
+		items: "flagged_study",
+	},
+	{ text: "your individual contribution", items: "own_contribution update_projections" },
+	{ text: "measurements of your contribution", items: "update_norm update_distances median_digits" },
+	{
+		text: "your organization's own totals",
+		items: "own_totals others_part record_count model_sums indirect convergence",
+		ifExact: "aggregate held_out_metrics",
+	},
+	{ text: "your organization's own model", items: "personal_model" },
+	{ text: "your organization's own test scores", items: "organization_metrics reported_loss" },
+	{ text: "the result", items: "result log_rank" },
+	{ text: "the model", items: "model estimates" },
+	{ text: "pooled totals", items: "aggregate column_statistics" },
+	{ text: "test scores", items: "held_out_metrics held_out_quality" },
+	{ text: "the number of shared records", items: "common_count" },
+	{ text: "a column's total over shared records", items: "common_sum" },
+	{ text: "your column names and ranges", items: "schema" },
+	{ text: "traces of rounding", items: "rounding_trace" },
+	{
+		text: "the outcome of data checks",
+		items: `divergence above_cap threshold_reached intersection_threshold cohort_minimum round_count unusable_keys
+			unusable_column own_key_counts column_checks column_variation coarse_steps`,
+	},
+];
+
+const MEMBERS = "All members";
+const PARTICIPANTS = "Participants";
+
+/** Organizations choose their own names, so none appears here. A coordinator or a role may be any participant. */
+const AUDIENCES: Readonly<Record<Audience["kind"], string>> = {
+	members: MEMBERS,
+	participants: PARTICIPANTS,
+	coordinator: PARTICIPANTS,
+	role: PARTICIPANTS,
+	peers: "Organizations that the job names",
+	submitter: "The requester",
+	own_data_scientists: "Your data scientists",
+};
+
+const PROTECTED = {
+	record: "any one record",
+	person: "any one person",
+	organization: "any one organization",
+	aligned_record: "a record's values, not its presence",
+	aligned_person: "a person's values here, not their presence",
+} as const;
+
+/** Sentences, each empty if the statement has nothing of its kind. */
+export interface PlainDisclosure {
+	readonly exact: string;
+	readonly noised: string;
+	/** Who learns the size of the dataset, which the sentence calls "it". */
+	readonly size: string;
+	/** What the statement assumes, and whether it is experimental. */
+	readonly caveats: string;
+}
+
+/** @param corruption the number of members that may be corrupt */
+export function plainDisclosure(spec: Specification, corruption: number): PlainDisclosure {
+	const { items, status } = disclosureOf(spec);
+	const itemsWith = (kind: Protection["kind"]) => items.filter(({ protection }) => protection.kind === kind);
+	const units = new Set(items.flatMap(({ protection }) => ("unit" in protection ? [protection.unit] : [])));
+	const sizeLearner = techniqueOf(spec).alone ? "Whoever sees the job" : MEMBERS;
+	return {
+		exact: learnedSentences(spec, itemsWith("exact"), "can learn").join(" "),
+		noised: [
+			...learnedSentences(spec, itemsWith("differential_privacy"), "can see noisy versions of"),
+			...[...units].map((unit) => `The noise limits what they learn about ${PROTECTED[unit]}.`),
+		].join(" "),
+		size: itemsWith("public_size").length === 0 ? "" : `${sizeLearner} can learn its rough size.`,
+		caveats: [
+			...assumptionSentences(items, corruption),
+			...(status === "experimental" ? ["The method is experimental."] : []),
+		].join(" "),
+	};
+}
+
+/** One sentence for each audience, without what a wider audience learns anyway. */
+function learnedSentences(spec: Specification, items: readonly DisclosedItem[], verb: string): string[] {
+	const { alone } = techniqueOf(spec);
+	const groups = Map.groupBy(items, ({ to }) =>
+		alone ? "Whoever gets the model or sees the job" : AUDIENCES[to.kind],
+	);
+	const topicsFor = (audience: string) => topicsOf(spec, groups.get(audience) ?? []);
+	return [...groups.keys()].flatMap((audience) => {
+		const wider = audience === MEMBERS ? [] : [MEMBERS, PARTICIPANTS].filter((one) => one !== audience);
+		const known = wider.flatMap(topicsFor);
+		const topics = topicsFor(audience).filter((topic) => !known.includes(topic));
+		return topics.length === 0 ? [] : [`${audience} ${verb} ${listText(topics)}.`];
+	});
+}
+
+function topicsOf(spec: Specification, items: readonly DisclosedItem[]): string[] {
+	// The sums of a training job give its model.
+	const models = items.flatMap((item) =>
+		item.id === "aggregate" && traitsOf(spec).model !== undefined ? [{ ...item, id: "model" }] : [],
+	);
+	const unlisted = items.filter((item) => !TOPICS.some((topic) => reveals(item, topic)));
+	const listed = TOPICS.filter((topic) => [...items, ...models].some((item) => reveals(item, topic)));
+	return [...unlisted.map(({ what }) => what), ...listed.map(({ text }) => text)];
+}
+
+function reveals({ id, protection }: DisclosedItem, { items, ifExact = "" }: Topic): boolean {
+	return `${items} ${protection.kind === "exact" ? ifExact : ""}`.split(/\s+/).includes(id);
+}
+
+function assumptionSentences(items: readonly DisclosedItem[], corruption: number): string[] {
+	const assumed = new Set(items.flatMap(({ assumes }) => assumes));
+	const needsAllHonest = assumed.delete(ASSUMPTIONS.semiHonest);
+	const needsFewCorrupt = assumed.delete(ASSUMPTIONS.fewCorrupt);
+	const failures = [
+		...(needsAllHonest || needsFewCorrupt ? [cheatingText(needsAllHonest ? 0 : corruption)] : []),
+		...(assumed.size === 0 ? [] : ["an assumption in the full statement fails"]),
+	];
+	return failures.length === 0 ? [] : [`More can leak if ${failures.join(", or if ")}.`];
+}
+
+function cheatingText(tolerated: number): string {
+	if (tolerated === 0) return "any member cheats or colludes";
+	return tolerated === 1
+		? "more than 1 member cheats or colludes"
+		: `more than ${tolerated} members cheat or collude`;
+}
