@@ -11,7 +11,7 @@ export const dashboardSettings = z
 			.max(65_535)
 			.default(0)
 			.describe(
-				"The port on 127.0.0.1, opened by the first `althing dashboard`, or at startup if both this and `oidc` are set. 0 picks a free port. It accepts dashboard sessions only, not access tokens.",
+				"The port on 127.0.0.1, opened at startup if people can sign in with a token or with `oidc`. 0 picks a free port at the first `althing dashboard`. It accepts access tokens only for signing in.",
 			),
 		idleMinutes: z
 			.int()
@@ -29,8 +29,19 @@ export const dashboardSettings = z
 			.describe(
 				"The maximum length of a session, in hours. A token or person has at most 16 sessions at a time.",
 			),
+		tokenSignIn: z
+			.boolean()
+			.optional()
+			.describe(
+				"Whether people can sign in by entering a personal access token. The default is true, or false if `oidc` is set.",
+			),
 		oidc: oidcSettings.optional(),
 	})
 	.describe("The web dashboard.");
 
 export type DashboardSettings = z.output<typeof dashboardSettings>;
+
+/** A token must not bypass an identity provider's rules, unless the operator allows it. */
+export function offersTokenSignIn({ tokenSignIn, oidc }: DashboardSettings): boolean {
+	return tokenSignIn ?? oidc === undefined;
+}

@@ -1,27 +1,76 @@
 /** The page without a session: the reason, and the ways to sign in. */
-import { useEffect, useState } from "preact/hooks";
-import { Code, Page } from "../components/index.ts";
-import { RpcError } from "../rpc/error.ts";
-import { goToProvider, hasProvider } from "./provider.ts";
+import { Code, Failure, Field, Loaded, Page } from "../components/index.ts";
+import { send } from "../rpc/call.ts";
+import { useAction, useLive } from "../rpc/hooks.ts";
+import type { SignInMethods } from "../rpc/types.ts";
+import { goToProvider } from "./provider.ts";
+import { signInWithToken } from "./signIn.ts";
 
 export function SignedOut({ reason }: { readonly reason: string }) {
-	const [isOffered, setIsOffered] = useState(false);
-	const [failure, setFailure] = useState<string | undefined>(undefined);
-	// If the node is unreachable, the page still shows the command.
-	useEffect(() => void hasProvider().then(setIsOffered, () => undefined), []);
-	const signIn = () => goToProvider().catch((thrown) => setFailure(RpcError.from(thrown).message));
+	const methods = useLive<SignInMethods>(
+		"sign-in",
+		async (signal) => (await send("/dashboard/sign-in", { signal })).json(),
+		{ once: true },
+	);
 	return (
 		<main class="card signed-out">
 			<Page title="Sign in">
-				<p role="alert">{failure ?? reason}</p>
-				{isOffered && (
-					<button type="button" class="primary" onClick={signIn}>
-						Sign in with your organization
-					</button>
-				)}
-				<p class="muted">{isOffered ? "Or run" : "Run"} this command to get a new sign-in link:</p>
+				<p role="alert">{reason}</p>
+				<Loaded query={methods}>
+					{({ provider, token }) => (
+						<>
+							{provider && <ProviderButton />}
+							{token && <TokenForm />}
+						</>
+					)}
+				</Loaded>
+				<p class="muted">With a terminal, you can get a sign-in link:</p>
 				<Code>althing dashboard</Code>
 			</Page>
 		</main>
+	);
+}
+
+function ProviderButton() {
+	const { run, error } = useAction(goToProvider);
+	return (
+		<>
+			<button type="button" class="primary" onClick={() => run()}>
+				Sign in with your organization
+			</button>
+			<Failure error={error} />
+		</>
+	);
+}
+
+function TokenForm() {
+	const { run, isBusy, error } = useAction(signInWithToken);
+	function submit(event: Event & { readonly currentTarget: HTMLFormElement }): void {
+		event.preventDefault();
+		void run(String(new FormData(event.currentTarget).get("token")).trim());
+	}
+	return (
+		<form class="stack" method="post" onSubmit={submit}>
+			<Field
+				label="Access token"
+				hint="Your administrator gives you a personal token."
+				error={error?.message}
+			>
+				<input
+					name="token"
+					type="password"
+					autocomplete="current-password"
+					required
+					// Other characters cannot be sent in a header.
+					pattern="\s*[!-~]+\s*"
+					title="Paste only the token, which begins with althing_"
+				/>
+			</Field>
+			<div class="row">
+				<button type="submit" class="primary" aria-disabled={isBusy}>
+					Sign in
+				</button>
+			</div>
+		</form>
 	);
 }

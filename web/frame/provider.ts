@@ -4,11 +4,6 @@ import type { SessionView } from "../rpc/types.ts";
 
 const STORED = "althing.sign-in";
 
-/** Whether the node offers a sign-in with OpenID Connect. */
-export async function hasProvider(): Promise<boolean> {
-	return (await (await send("/dashboard/sign-in")).json()).offered;
-}
-
 /** @throws RpcError */
 export async function goToProvider(): Promise<void> {
 	const { url, secret } = await (await send("/dashboard/sign-in", { method: "POST" })).json();

@@ -5,7 +5,8 @@
  * |---|---|---|
  * | `GET` a file | none | serves the file |
  * | `POST session` | link secret | signs in |
- * | `GET sign-in` | none | returns whether OpenID Connect is offered |
+ * | `POST token` | personal access token | signs in |
+ * | `GET sign-in` | none | returns which ways to sign in are offered |
  * | `POST sign-in` | none | returns the provider's URL and a sign-in secret |
  * | `POST callback` | sign-in secret | signs in with the provider's response |
  * | `GET session` | session secret | returns the remaining time |
@@ -19,17 +20,18 @@
 
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { parseActor } from "../../../src/audit/actor.ts";
+import { OWNER_TOKEN_NAME, parseActor } from "../../../src/audit/actor.ts";
 import { actorOf } from "../../api/call.ts";
 import type { Role } from "../../api/common.ts";
 import { jsonReply, type Reply } from "../../api/http/reply.ts";
-import type { DashboardSettings } from "../../config/dashboard.ts";
-import { refuseWhenOver } from "../http/access.ts";
+import { type DashboardSettings, offersTokenSignIn } from "../../config/dashboard.ts";
+import { refuseWhenOver, type Unauthenticated } from "../http/access.ts";
 import type { HttpRequest } from "../http/request.ts";
 import type { RpcLimits } from "../limits.ts";
 import { methods } from "../methods/index.ts";
 import { RateLimiter } from "../rateLimit.ts";
 import { permits } from "../registry.ts";
+import type { TokenStore } from "../tokens.ts";
 import { type Assets, loadAssets } from "./assets.ts";
 import type { OidcSignIn, SignInOptions } from "./oidc/signIn.ts";
 import { Sessions, type SessionsOptions } from "./sessions.ts";
@@ -40,6 +42,7 @@ const callbackBody = z.strictObject({ query: z.string() });
 
 export interface DashboardOptions extends SessionsOptions, SignInOptions {
 	readonly settings: DashboardSettings;
+	readonly tokens: Pick<TokenStore, "authenticate" | "isLive">;
 	readonly limits: Pick<RpcLimits, "unauthenticatedRate">;
 }
 
@@ -56,6 +59,12 @@ export interface SessionView {
 	readonly methods: readonly string[];
 	readonly idleInMs: number;
 	readonly expiresInMs: number;
+}
+
+/** The ways to sign in on the page, besides a link. */
+export interface SignInMethods {
+	readonly provider: boolean;
+	readonly token: boolean;
 }
 
 export class Dashboard {
@@ -89,16 +98,21 @@ export class Dashboard {
 	 * @param name the path after `/dashboard/`
 	 * @param secret the request's bearer token
 	 * @returns the response, or the reason that authentication failed
-	 * @throws AlthingError `rpc.not_found`, `rpc.rate_limited`, and the errors of {@link OidcSignIn}
+	 * @throws AlthingError `rpc.not_found`, `rpc.forbidden`, `rpc.rate_limited`, and the errors of {@link OidcSignIn}
 	 */
-	async answer(request: HttpRequest, name: string, secret: string): Promise<Reply | "link" | "session"> {
+	async answer(request: HttpRequest, name: string, secret: string): Promise<Reply | Unauthenticated> {
 		switch (`${request.method} ${name}`) {
 			case "POST session": {
 				const opened = await this.sessions.open(secret);
 				return opened === undefined ? "link" : this.#view(opened);
 			}
+			case "POST token":
+				return this.#signInWithToken(secret);
 			case "GET sign-in":
-				return jsonReply({ offered: this.oidc !== undefined });
+				return jsonReply({
+					provider: this.oidc !== undefined,
+					token: offersTokenSignIn(this.#options.settings),
+				} satisfies SignInMethods);
 			case "POST sign-in":
 				return jsonReply(await this.#limitedOidc().begin(request.url.origin));
 			case "POST callback":
@@ -121,6 +135,23 @@ export class Dashboard {
 	stop(): Promise<void> {
 		clearInterval(this.#sweeping);
 		return this.sessions.sweep("node_stopped");
+	}
+
+	async #signInWithToken(token: string): Promise<Reply | Unauthenticated> {
+		const { settings, tokens } = this.#options;
+		// Checked first, so that the answer does not reveal whether the token is valid.
+		if (!offersTokenSignIn(settings)) {
+			const message = "Sign-in with a token is turned off on this node (dashboard.tokenSignIn in node.yaml).";
+			throw new AlthingError("rpc.forbidden", message);
+		}
+
+		const holder = tokens.authenticate(token);
+		if (typeof holder === "string") return holder;
+		if (holder.tokenName === OWNER_TOKEN_NAME) return "shared";
+
+		// Each session adds permanent audit entries.
+		refuseWhenOver(this.#signIns.take(holder.tokenId));
+		return this.#view(await this.sessions.openFor(holder));
 	}
 
 	/** Counts the request first, because it makes the node contact the provider. */

@@ -5,6 +5,7 @@ import type { Caller } from "../../api/call.ts";
 import type { Role } from "../../api/common.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import type { ListedSession } from "../../api/operations/sessions.ts";
+import { offersTokenSignIn } from "../../config/dashboard.ts";
 import type { DashboardService } from "../registry.ts";
 import type { Dashboard, DashboardOptions } from "./dashboard.ts";
 
@@ -43,10 +44,15 @@ export class DashboardOnDemand implements DashboardService {
 		});
 	}
 
-	/** Opens a fixed port if people sign in with OpenID Connect, because they never run `althing dashboard`. */
+	/** Opens a fixed port if people sign in on the page, because they never run `althing dashboard`. */
 	async start(): Promise<void> {
-		const { enabled, oidc, port } = this.#options.settings;
-		if (enabled && oidc !== undefined && port !== 0) await this.#listen();
+		const { settings, log } = this.#options;
+		if (!settings.enabled || settings.port === 0) return;
+
+		if (settings.oidc !== undefined) await this.#listen();
+		else if (offersTokenSignIn(settings))
+			// This is on by default, so a taken port must not stop the node. The next link tries the port again.
+			await this.#listen().catch((err) => log.warn({ err }, "dashboard not listening"));
 	}
 
 	sessions(): ListedSession[] {

@@ -1,5 +1,6 @@
 /**
- * Dashboard sessions, and the one-time links that open them. A sign-in with OpenID Connect also opens one.
+ * Dashboard sessions, and the one-time links that open them. A sign-in with a personal token or with OpenID
+ * Connect also opens one.
  *
  * Each secret is 256 random bits. Only its SHA-256 is kept, in memory, so lookup timing reveals nothing about
  * the secret and a restart ends all sessions. A link or session never outlives the access token that
@@ -91,6 +92,11 @@ export class Sessions {
 		this.#links.delete(hashOf(linkSecret));
 		if (link === undefined || this.#whyEnded(link) !== undefined) return undefined;
 		return this.#open(link.caller, undefined);
+	}
+
+	/** Opens a session for the holder of an authenticated token, and returns its secret. */
+	openFor(holder: Caller): Promise<string> {
+		return this.#open(holder, undefined);
 	}
 
 	/**

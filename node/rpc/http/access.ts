@@ -20,7 +20,8 @@ export interface ListenerBindings {
 	/** The accepted Host headers. Undefined with TLS, which already authenticates the name. */
 	readonly hosts: Pick<ReadonlySet<string>, "has"> | undefined;
 	/**
-	 * Set for the dashboard's port. Any role can cause that port to open, so it must not accept access tokens.
+	 * Set for the dashboard's port. Any role can cause that port to open, so it must not accept calls with
+	 * access tokens.
 	 */
 	readonly sessionsOnly?: boolean;
 }
@@ -37,11 +38,13 @@ const UNAUTHENTICATED = {
 	unknown: "The access token is not known to this node.",
 	expired: "The access token has expired. Ask an administrator for a new one.",
 	revoked: "The access token was revoked. Ask an administrator for a new one.",
+	shared:
+		"This is the data directory's token, which names nobody. Ask an administrator for a personal token.",
 	link: "This link has already been used or has expired.",
 	session: "The session has ended.",
 	listener: "This port serves only the dashboard. Use access tokens on the socket or on rpc.http.",
 };
-type Unauthenticated = keyof typeof UNAUTHENTICATED;
+export type Unauthenticated = keyof typeof UNAUTHENTICATED;
 
 export class Access {
 	readonly #options: AccessOptions;

@@ -37,7 +37,7 @@ export async function watchedContext(browser: Browser, faults: string[]): Promis
 	context.on("weberror", (thrown) => faults.push(`uncaught: ${thrown.error().stack}`));
 	context.on("console", (message) => {
 		// Chromium logs every refused or broken call; a page shows those itself.
-		const isCall = /\/(rpc\/v1\/.*|events|session|sign-in|activity)$/.test(message.location().url);
+		const isCall = /\/(rpc\/v1\/.*|events|session|token|sign-in|activity)$/.test(message.location().url);
 		const isRefusal = isCall && /^Failed to load resource: (net::|.* status of 4)/.test(message.text());
 		if (message.type() === "error" && !isRefusal)
 			faults.push(`${message.text()} (${message.location().url})`);

@@ -12,6 +12,7 @@ export function signInCases(stage: Stage): void {
 		await using page = await stage.openApart(address);
 		const signIn = page.getByRole("button", { name: "Sign in with your organization" });
 		await signIn.waitFor();
+		expect(await page.getByLabel("Access token").count()).toBe(0);
 		expect(await violations(page)).toEqual([]);
 		await signIn.click();
 		await page.locator("[name=account]").fill("ann");
