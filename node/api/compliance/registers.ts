@@ -1,8 +1,9 @@
 /** The compliance registers: processing statements, data subject requests, and erasure. */
 
+import { z } from "zod";
 import type { Statement } from "../../../src/audit/declarations/statement.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
-import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
+import { type AffectedJob, affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
 import type { CallContext } from "../call.ts";
 import type { JobDetail, JobSummary } from "../jobs/jobs.ts";
@@ -19,6 +20,26 @@ export interface Erased {
 	readonly stopped: string[];
 	readonly jobs: AffectedJob[];
 }
+
+export const erasureView = z.object({
+	removes: z.array(z.string()).describe("The registered datasets that an erasure would withdraw now"),
+	shared: z.array(z.string()).describe("Those of them that hold other records, and so need `shared`"),
+	stops: z.array(z.object({ job: z.string(), name: z.string() })).describe("The jobs that it would stop"),
+	jobs: z.array(affectedJobSchema),
+	retrainable: z
+		.array(
+			z.object({
+				job: z.string(),
+				requested: z
+					.object({ by: z.string(), start: z.string() })
+					.optional()
+					.describe("The request that awaits a second person; `start` is a model hash or `random`"),
+			}),
+		)
+		.describe("The jobs that an earlier erasure affected, and that no other job replaces yet"),
+	needsSecondPerson: z.boolean(),
+});
+export type ErasureView = z.infer<typeof erasureView>;
 
 export interface Retraining {
 	readonly job: string;
@@ -39,6 +60,8 @@ export interface RegisterService {
 	extendRequest(reference: string, actor: string): Promise<RequestRecord>;
 	closeRequest(answer: FactsOf<"request.closed">, actor: string): Promise<RequestRecord>;
 	affected(dataset: string): Promise<AffectedJob[]>;
+	/** Returns what erasing a dataset would reach, and what remains to be retrained. */
+	erasure(dataset: string): Promise<ErasureView>;
 	erase(
 		dataset: string,
 		reference: string | undefined,

@@ -6,10 +6,11 @@ import { type AffectedJob, affectedJobs, erasureRecords } from "../../../src/com
 import type { History } from "../../../src/compliance/registers/history.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
-import type { Erased, Retraining } from "../../api/compliance/registers.ts";
+import type { Erased, ErasureView, Retraining } from "../../api/compliance/registers.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
+import { isEnd } from "../../jobs/state/jobStates.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { Trainers } from "../../trainers/trainers.ts";
 import { completedDescent } from "./descent.ts";
@@ -17,7 +18,7 @@ import { completedDescent } from "./descent.ts";
 export interface ErasuresOptions {
 	readonly store: Store;
 	readonly datasets: Pick<Datasets, "get" | "latest" | "list" | "remove" | "eraseSamples">;
-	readonly jobs: Pick<AllJobs, "abort" | "show" | "submit" | "using">;
+	readonly jobs: Pick<AllJobs, "abort" | "list" | "show" | "submit" | "using">;
 	readonly trainers: Pick<Trainers, "eraseLogs">;
 }
 
@@ -27,6 +28,8 @@ export interface CheckedRetraining {
 	readonly dataset: string;
 	readonly start: string | undefined;
 }
+
+type Reach = Pick<ErasureView, "removes" | "shared" | "stops" | "jobs"> & { readonly retrainable: string[] };
 
 /**
  * A fingerprint reveals the exact number of records, so it stays in the encrypted store and out of the log.
@@ -47,6 +50,32 @@ export class Erasures {
 		return affectedJobs(await completedDescent(this.#options.store), dataset);
 	}
 
+	/** Returns what {@link erase} would do now, and the affected jobs that {@link retrain} would consider. */
+	async reach(dataset: string): Promise<Reach> {
+		const { store, jobs } = this.#options;
+		const history = await completedDescent(store);
+		const removes = await this.#inAccountOf(dataset, history);
+
+		const using = this.#jobsUsing([dataset, ...removes]);
+		// A node outside any federation refuses to list jobs unless it has some.
+		const stops = (using.length === 0 ? [] : await jobs.list())
+			// A failed job is stopped too, because it could be resumed.
+			.filter(({ id, state }) => using.includes(id) && (state === "failed" || !isEnd(state)))
+			.map(({ id, name }) => ({ job: id, name }));
+
+		const affected = affectedJobs(history, dataset);
+		const withdrawn = new Set(
+			erasureRecords(history).flatMap((erasure) => erasure.jobs.map(({ job }) => job)),
+		);
+		// Local queries and tuning runs are affected too, but are no jobs that could be proposed again.
+		const isJob = (id: string) => jobs.using(history.jobs.get(id)?.dataset ?? "").includes(id);
+		const retrainable = affected
+			.filter((one) => withdrawn.has(one.job) && !isReplaced(one) && isJob(one.job))
+			.map(({ job }) => job);
+
+		return { removes, shared: this.#withOtherRecords(dataset, removes), stops, jobs: affected, retrainable };
+	}
+
 	/**
 	 * Withdraws a dataset and stops its jobs. Safe to repeat after a crash. The source data and models are not
 	 * deleted.
@@ -59,11 +88,9 @@ export class Erasures {
 		context: CallContext,
 		shared = false,
 	): Promise<Erased> {
-		const { store, datasets, jobs, trainers } = this.#options;
+		const { store, datasets, trainers } = this.#options;
 		const history = await completedDescent(store);
-		const removed = (await datasets.list())
-			.map(({ name }) => name)
-			.filter((name) => history.accountOf(name) === history.accountOf(dataset));
+		const removed = await this.#inAccountOf(dataset, history);
 		if (!shared) this.#requireCopies(dataset, removed);
 		for (const name of removed) {
 			const { content, addedAt } = datasets.get(name) ?? {};
@@ -71,7 +98,7 @@ export class Erasures {
 			await datasets.remove({ name }, context);
 		}
 		const stopped: string[] = [];
-		for (const job of [...new Set([dataset, ...removed])].flatMap((name) => jobs.using(name)))
+		for (const job of this.#jobsUsing([dataset, ...removed]))
 			if (await this.#stop(job, context)) stopped.push(job);
 		await datasets.eraseSamples({ dataset, account: history.accountOf(dataset) });
 		// Any trainer may have read the same file, whatever dataset it is registered for.
@@ -128,21 +155,35 @@ export class Erasures {
 		return { job, withOwnRecords: own !== undefined };
 	}
 
+	/** Returns the registered datasets that share a dataset's budget account. */
+	async #inAccountOf(dataset: string, history: History): Promise<string[]> {
+		const names = (await this.#options.datasets.list()).map(({ name }) => name);
+		return names.filter((name) => history.accountOf(name) === history.accountOf(dataset));
+	}
+
+	#jobsUsing(datasets: readonly string[]): string[] {
+		return [...new Set(datasets)].flatMap((name) => this.#options.jobs.using(name));
+	}
+
 	/**
-	 * Refuses an erasure that would also remove datasets with different records. An overlap estimate, a delivery or an
-	 * operator's choice can put other people's records in the same account, and a stopped job cannot be
-	 * resumed.
+	 * Returns those of `names` whose records differ from a dataset's. An overlap estimate, a delivery or an
+	 * operator's choice can put other people's records in the same account.
 	 */
-	#requireCopies(dataset: string, names: readonly string[]): void {
+	#withOtherRecords(dataset: string, names: readonly string[]): string[] {
 		const { datasets } = this.#options;
 		const named = datasets.latest(dataset);
-		const others = names.filter((name) => {
+		return names.filter((name) => {
 			const other = datasets.get(name);
 			const isJoined = [named, other].some(
 				(one) => one?.overlaps !== undefined || one?.budgetChosen || one?.deliveries,
 			);
 			return isJoined && other?.content !== named?.content;
 		});
+	}
+
+	/** Refuses an erasure that would also remove other records, because a stopped job cannot be resumed. */
+	#requireCopies(dataset: string, names: readonly string[]): void {
+		const others = this.#withOtherRecords(dataset, names);
 		if (others.length === 0) return;
 		throw new AlthingError(
 			"compliance.shared_budget",
@@ -166,6 +207,10 @@ export class Erasures {
 	}
 }
 
+function isReplaced({ retraining }: AffectedJob): boolean {
+	return retraining !== null && ["proposed", "running", "completed"].includes(retraining.state);
+}
+
 function requireRetrainable(id: string, affected: readonly AffectedJob[]): void {
 	const found = affected.find(({ job }) => job === id);
 	if (found === undefined)
@@ -175,7 +220,7 @@ function requireRetrainable(id: string, affected: readonly AffectedJob[]): void 
 			{ job: id },
 		);
 	const { retraining } = found;
-	if (retraining !== null && ["proposed", "running", "completed"].includes(retraining.state))
+	if (retraining !== null && isReplaced(found))
 		throw new AlthingError(
 			"compliance.already_retrained",
 			`Job ${retraining.job} already retrains it and is ${retraining.state}. Retraining again would spend the budget twice.`,

@@ -7,11 +7,17 @@ import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
 import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
-import type { Erased, NewRequest, RegisterService, Retraining } from "../../api/compliance/registers.ts";
+import type {
+	Erased,
+	ErasureView,
+	NewRequest,
+	RegisterService,
+	Retraining,
+} from "../../api/compliance/registers.ts";
 import { latestStatement, updateStatement } from "../../data/processingStatement.ts";
 import { type CheckedRetraining, Erasures, type ErasuresOptions } from "./erasures.ts";
 import { Requests } from "./requests.ts";
-import { requireSecondPerson } from "./secondPerson.ts";
+import { awaitingSecondPerson, requireSecondPerson } from "./secondPerson.ts";
 
 export interface RegistersOptions extends ErasuresOptions {
 	readonly policy?: { readonly retrainNeedsSecondPerson: boolean };
@@ -68,6 +74,21 @@ export class Registers implements RegisterService {
 	async affected(dataset: string): Promise<AffectedJob[]> {
 		await this.#requireKnown(dataset);
 		return this.#inTurn(() => this.#erasures.affected(dataset));
+	}
+
+	async erasure(dataset: string): Promise<ErasureView> {
+		await this.#requireKnown(dataset);
+		const { retrainable, ...reach } = await this.#inTurn(() => this.#erasures.reach(dataset));
+
+		const needsSecondPerson = this.#needsSecondPerson;
+		const withRequest = async (job: string) => {
+			const request = needsSecondPerson ? await awaitingSecondPerson(this.#audit, job) : undefined;
+			return {
+				job,
+				requested: request && { by: request.actor ?? "", start: request.facts.start ?? "random" },
+			};
+		};
+		return { ...reach, retrainable: await Promise.all(retrainable.map(withRequest)), needsSecondPerson };
 	}
 
 	async erase(

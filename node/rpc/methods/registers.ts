@@ -7,6 +7,7 @@ import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts"
 import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
 import { actorOf } from "../../api/call.ts";
 import { shortName } from "../../api/common.ts";
+import { erasureView } from "../../api/compliance/registers.ts";
 import { jobDetail, jobSummary } from "../../api/jobs/jobs.ts";
 import { defineMethod } from "../registry.ts";
 
@@ -88,6 +89,16 @@ export const registerMethods = [
 		errors: ["data.not_found"],
 		timeoutMs,
 		handler: async ({ services }, params) => ({ jobs: await services.registers.affected(params.dataset) }),
+	}),
+	defineMethod({
+		name: "erasure.show",
+		summary: "Show what erasing a dataset would withdraw and stop, and which jobs remain to be retrained",
+		roles: ["privacy_officer", "auditor"],
+		params: z.strictObject({ dataset }),
+		result: erasureView,
+		errors: ["data.not_found"],
+		timeoutMs,
+		handler: ({ services }, params) => services.registers.erasure(params.dataset),
 	}),
 	defineMethod({
 		name: "erasure.order",
