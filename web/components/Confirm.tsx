@@ -7,10 +7,13 @@ import { Failure } from "./states.tsx";
 interface ConfirmProps {
 	/** The verb shown on the button that opens the dialog and on the confirmation button. */
 	readonly label: string;
+	/** The text of the confirmation button, if it differs. */
+	readonly verb?: string;
 	/** The question that the dialog asks. */
 	readonly title: string;
 	readonly kind?: "primary" | "danger";
 	readonly disabled?: boolean;
+	readonly onOpen?: () => void;
 	/** Receives the named fields among `children`. If it throws, the dialog stays open and shows the error. */
 	readonly onConfirm: (fields: Readonly<Record<string, string>>) => unknown;
 	/** An explanation of the action, and any form fields. */
@@ -28,7 +31,10 @@ export function Confirm(props: ConfirmProps) {
 				class={props.kind}
 				disabled={props.disabled}
 				aria-haspopup="dialog"
-				onClick={() => setIsOpen(true)}
+				onClick={() => {
+					props.onOpen?.();
+					setIsOpen(true);
+				}}
 			>
 				{props.label}
 			</button>
@@ -58,7 +64,7 @@ function Dialog(props: ConfirmProps & { readonly onClose: () => void }) {
 						Cancel
 					</button>
 					<button type="submit" class={props.kind ?? "primary"} aria-disabled={action.isBusy}>
-						{props.label}
+						{props.verb ?? props.label}
 					</button>
 				</div>
 			</form>

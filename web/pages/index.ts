@@ -15,6 +15,7 @@ import { NewJob } from "./newJob/NewJob.tsx";
 import { NodePage } from "./node/NodePage.tsx";
 import { Peers } from "./node/Peers.tsx";
 import { Overview } from "./overview/Overview.tsx";
+import { Registers } from "./registers/Registers.tsx";
 import { Requests } from "./requests/Requests.tsx";
 import { Rules } from "./rules/Rules.tsx";
 
@@ -33,6 +34,7 @@ const privacy: PageEntry[] = [
 	{ path: "requests", title: "Requests", needs: "inbox.list", view: Requests },
 	{ path: "budgets", title: "Budgets", needs: "budget.tree", view: Budgets },
 	{ path: "compliance", title: "Compliance", needs: "compliance.status", view: Compliance },
+	{ path: "registers", title: "Registers", needs: "request.list", view: Registers },
 	{ path: "rules", title: "Rules", needs: "federation.rules", view: Rules },
 ];
 

@@ -1,7 +1,17 @@
-/** The laws, control states and data subject rights that audit entries can name. These values are stored. */
+/** The laws, legal roles, control states and data subject rights that audit entries can name. These values are stored. */
 
 export const LAWS = ["gdpr", "hipaa", "ccpa"] as const;
 export type Law = (typeof LAWS)[number];
+
+export const LEGAL_ROLES = [
+	"controller",
+	"joint_controller",
+	"processor",
+	"covered_entity",
+	"business_associate",
+	"business",
+	"service_provider",
+] as const;
 
 export const CONTROL_STATES = [
 	"checks_passed",

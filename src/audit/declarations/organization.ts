@@ -3,6 +3,7 @@
  * should name offices, never individuals.
  */
 import { z } from "zod";
+import { LEGAL_ROLES } from "./laws.ts";
 
 const text = z.string().trim().min(1).max(200);
 const country = z.string().regex(/^[A-Z]{2}$/, "expected an ISO 3166-1 code such as DE");
@@ -19,20 +20,7 @@ export const documentSchema = z.strictObject({
 export const profileSchema = z.strictObject({
 	name: text,
 	country,
-	roles: z
-		.array(
-			z.enum([
-				"controller",
-				"joint_controller",
-				"processor",
-				"covered_entity",
-				"business_associate",
-				"business",
-				"service_provider",
-			]),
-		)
-		.min(1)
-		.max(7),
+	roles: z.array(z.enum(LEGAL_ROLES)).min(1).max(7),
 	contact: text,
 });
 

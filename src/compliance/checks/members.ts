@@ -1,6 +1,6 @@
 /** Checks of the other organizations that took part in jobs. */
 
-import type { Entry } from "../../audit/entry.ts";
+import { type Agreement, inForceAt } from "../registers/agreements.ts";
 import { reworded } from "../wordings.ts";
 import { anyOf, type Check, judged, named, type Problem, unknown } from "./check.ts";
 import { eachJob } from "./jobs.ts";
@@ -10,8 +10,6 @@ const NO_JOB = "No job with others ran in scope.";
 const EEA = new Set(
 	"AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IS IT LI LT LU LV MT NL NO PL PT RO SE SI SK".split(" "),
 );
-
-type Agreement = Entry<"compliance.agreement">;
 
 /**
  * @param problemOf receives the agreements in force at a job's first and last activity, with undefined where
@@ -38,13 +36,6 @@ function eachPartner(problemOf: (inForce: readonly (Agreement | undefined)[]) =>
 				});
 		})(examined);
 	};
-}
-
-/** A later declaration supersedes earlier ones from its start date, so it can also end an agreement early. */
-function inForceAt(agreements: readonly Agreement[], time: string): Agreement | undefined {
-	const atMs = Date.parse(time);
-	const begun = agreements.findLast(({ facts }) => Date.parse(facts.validFrom) <= atMs);
-	return begun !== undefined && atMs < Date.parse(begun.facts.expiresAt) ? begun : undefined;
 }
 
 export const memberChecks = {

@@ -43,6 +43,11 @@ const TIME_LIMITS: Readonly<Record<Law, Partial<Record<Right, TimeLimit>>>> = {
 	},
 };
 
+/** Returns the rights for which a law sets a deadline. */
+export function rightsUnder(law: Law): Right[] {
+	return Object.keys(TIME_LIMITS[law]) as Right[];
+}
+
 /**
  * @returns the response deadline, and the extended deadline if the law allows an extension
  * @throws AlthingError `compliance.unknown_right`
@@ -56,7 +61,7 @@ export function deadlineOf(
 	if (limit === undefined)
 		throw new AlthingError(
 			"compliance.unknown_right",
-			`${law.toUpperCase()} sets no deadline for ${right}. Choose one of: ${Object.keys(TIME_LIMITS[law]).join(", ")}.`,
+			`${law.toUpperCase()} sets no deadline for ${right}. Choose one of: ${rightsUnder(law).join(", ")}.`,
 			{ law, right },
 		);
 	const { provision, unit, count, extended } = limit;

@@ -1,14 +1,14 @@
 /** One control: its legal requirement, the node's findings with their evidence, and attestations. */
 
-import { useRef } from "preact/hooks";
 import { actorText } from "../../../src/compliance/actorText.ts";
 import { Confirm, Facts, Field, Section, Sentence, Status, type Tone } from "../../components/index.ts";
 import { formatDate, formatWords } from "../../format.ts";
-import { call } from "../../rpc/call.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
+import { type Fields, submit, useDocument } from "../registers/forms.tsx";
 import { Evidence } from "./Evidence.tsx";
 import { useNames } from "./names.tsx";
+import { Remedy } from "./Remedy.tsx";
 
 export type Law = ResultOf<"compliance.status">["laws"][number];
 export type Control = Law["controls"][number];
@@ -69,11 +69,7 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 								<Sentence text={text} />
 							</p>
 							<p>{finding}</p>
-							{remedy && (
-								<p>
-									<strong>To do:</strong> <Sentence text={remedy} />
-								</p>
-							)}
+							<Remedy id={id} remedy={remedy} entries={entries} />
 							{entries.length > 0 && <Evidence ranges={entries} withNames={withNames} />}
 						</article>
 					))}
@@ -118,18 +114,9 @@ function Attested({ attestation }: { readonly attestation: Attestation }) {
 }
 
 function Attest({ attestation: { id, statement, role } }: { readonly attestation: Attestation }) {
-	const chosen = useRef<HTMLInputElement>(null);
-	async function attest(given: Readonly<Record<string, string>>): Promise<void> {
-		const digest = await crypto.subtle.digest("SHA-256", await chosen.current!.files![0]!.arrayBuffer());
-		await call("compliance.attest", {
-			attestation: id,
-			role: given.role!,
-			documentSha256: Array.from(new Uint8Array(digest), (byte) => byte.toString(16).padStart(2, "0")).join(
-				"",
-			),
-			reference: given.reference || undefined,
-		});
-	}
+	const document = useDocument();
+	const attest = async (fields: Fields) =>
+		submit("compliance.attest", { attestation: id, role: fields.role!, ...(await document.read(fields)) });
 	return (
 		<Confirm label="Attest" title={`Attest ${id}?`} onConfirm={attest}>
 			<p>{statement}</p>
@@ -140,15 +127,7 @@ function Attest({ attestation: { id, statement, role } }: { readonly attestation
 					))}
 				</select>
 			</Field>
-			<Field
-				label="Document"
-				hint="The document stays on this device. Only its hash is recorded in the audit log."
-			>
-				<input ref={chosen} type="file" required />
-			</Field>
-			<Field label="Location" hint="Optional. Where an auditor can find the document.">
-				<input name="reference" maxLength={200} />
-			</Field>
+			{document.fields}
 		</Confirm>
 	);
 }

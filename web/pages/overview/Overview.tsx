@@ -7,6 +7,7 @@ import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { isUnderWay } from "../jobs/JobState.tsx";
 import { useJobList } from "../jobs/Jobs.tsx";
+import { OpenRequests } from "../registers/SubjectRequests.tsx";
 import { WHEN_ASKED } from "../requests/RequestPage.tsx";
 import { FullestBudgets, LatestJobs, Members } from "./excerpts.tsx";
 
@@ -32,6 +33,7 @@ export function Overview() {
 			)}
 			<div class="stats">
 				{may("inbox.list") && <WaitingRequests />}
+				{may("request.list") && <OpenRequests />}
 				<Stat
 					label="Active jobs"
 					href={href(["jobs"], { view: "under-way" })}

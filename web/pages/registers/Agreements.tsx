@@ -1,0 +1,146 @@
+/** The agreements with present and former members. */
+import type { Entry } from "../../../src/audit/entry.ts";
+import { distinctName } from "../../../src/audit/memberNames.ts";
+import { type Agreement, inForceAt } from "../../../src/compliance/registers/agreements.ts";
+import { dayOf } from "../../../src/compliance/registers/deadlines.ts";
+import { Confirm, Field, Loaded, Section, Status, Table } from "../../components/index.ts";
+import { href } from "../../route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import { useEntries } from "./entries.ts";
+import { CountryField, type Fields, recordedText, submit, useDocument } from "./forms.tsx";
+import { LABELS } from "./refusals.ts";
+
+interface Partner {
+	readonly peer: string;
+	readonly name: string;
+	/** In log order. */
+	readonly agreements: readonly Agreement[];
+}
+
+export function Agreements() {
+	const node = useQuery("node.status", {});
+	const entries = useEntries("charter.changed", "compliance.agreement");
+	return (
+		<Loaded query={node}>
+			{({ peer }) => (
+				<Loaded query={entries}>{(all) => <Partners partners={partnersOf(all, peer)} />}</Loaded>
+			)}
+		</Loaded>
+	);
+}
+
+function partnersOf(
+	entries: readonly Entry<"charter.changed" | "compliance.agreement">[],
+	self: string,
+): Partner[] {
+	const members = entries.flatMap((entry) => (entry.type === "charter.changed" ? entry.facts.members : []));
+	const agreements = entries.filter((entry) => entry.type === "compliance.agreement");
+	return [...new Set(members.map(({ peer }) => peer))]
+		.filter((peer) => peer !== self)
+		.map((peer) => ({
+			peer,
+			name: distinctName(members, peer),
+			agreements: agreements.filter(({ facts }) => facts.peer === peer),
+		}));
+}
+
+function Partners({ partners }: { readonly partners: readonly Partner[] }) {
+	const action = { title: "Action", cell: (partner: Partner) => <RecordAgreement {...partner} /> };
+	const recorded = partners.flatMap(({ name, agreements }) =>
+		agreements.map((entry) => ({ ...entry, name })),
+	);
+	return (
+		<>
+			<Section
+				title="Members"
+				description="Each present or former member that takes part in a job needs an agreement."
+			>
+				<Table
+					label="Members"
+					rows={partners}
+					rowKey={({ peer }) => peer}
+					empty="There are no other members."
+					columns={[
+						{ title: "Member", value: ({ name }) => name },
+						{ title: "Agreement", cell: (partner) => <Standing {...partner} /> },
+						...(may("compliance.agreement") ? [action] : []),
+					]}
+				/>
+			</Section>
+			<Section
+				title="Recorded agreements"
+				description="A later entry replaces earlier ones from its start date."
+			>
+				<Table
+					label="Recorded agreements"
+					rows={recorded.toSorted((a, b) => b.index - a.index)}
+					rowKey={({ index }) => index}
+					columns={[
+						{ title: "Member", value: ({ name }) => name },
+						{ title: "From", value: ({ facts }) => dayOf(facts.validFrom) },
+						{ title: "Expires", value: ({ facts }) => dayOf(facts.expiresAt) },
+						{ title: LABELS.country, value: ({ facts }) => facts.country, secondary: true },
+						{
+							title: LABELS.transferInstrument,
+							value: ({ facts }) => facts.transferInstrument,
+							secondary: true,
+						},
+						{ title: LABELS.reference, value: ({ facts }) => facts.reference, secondary: true },
+						{
+							title: "Recorded",
+							cell: (entry) => <a href={href(["audit", `${entry.index}`])}>{recordedText(entry)}</a>,
+							secondary: true,
+						},
+					]}
+				/>
+			</Section>
+		</>
+	);
+}
+
+function Standing({ agreements }: Partner) {
+	if (inForceAt(agreements, new Date().toISOString())) return <Status tone="good">In force</Status>;
+	return <Status tone="warning">{agreements.length === 0 ? "Missing" : "Not in force"}</Status>;
+}
+
+function RecordAgreement({ peer, name, agreements }: Partner) {
+	const latest = agreements.at(-1)?.facts;
+	const document = useDocument(latest);
+	// A time of day that was recorded by other means stays as it is.
+	const timeOf = (day = "", before = "") => (day === dayOf(before) ? before : `${day}T00:00:00.000Z`);
+	const save = async (fields: Fields) =>
+		submit("compliance.agreement", {
+			member: peer,
+			country: fields.country!.toUpperCase(),
+			validFrom: timeOf(fields.validFrom, latest?.validFrom),
+			expiresAt: timeOf(fields.expiresAt, latest?.expiresAt),
+			transferInstrument: fields.transferInstrument?.trim() || undefined,
+			...(await document.read(fields)),
+		});
+	return (
+		<Confirm
+			label={latest ? "Update" : "Record"}
+			verb="Save"
+			title={`Agreement with ${name}`}
+			onConfirm={save}
+		>
+			{latest && <p>To end the agreement early, change its expiry.</p>}
+			<div class="fields">
+				{(["validFrom", "expiresAt"] as const).map((key) => (
+					<Field key={key} label={LABELS[key]} hint="At the start of this day, UTC.">
+						<input name={key} type="date" required defaultValue={latest && dayOf(latest[key])} />
+					</Field>
+				))}
+			</div>
+			<CountryField value={latest?.country} />
+			<Field
+				label={LABELS.transferInstrument}
+				hint="For a member outside the EEA, such as standard contractual clauses."
+			>
+				<input name="transferInstrument" defaultValue={latest?.transferInstrument} />
+			</Field>
+			{document.fields}
+		</Confirm>
+	);
+}

@@ -1,0 +1,217 @@
+/** Erasure. `#/registers/erasure/DATASET` shows what it reaches, and `?request=REFERENCE` names the request it fulfills. */
+import { useState } from "preact/hooks";
+import { descentText, listText } from "../../../src/compliance/registers/wording.ts";
+import { Confirm, Facts, Field, Loaded, Notice, Section, Table } from "../../components/index.ts";
+import { counted, formatWords } from "../../format.ts";
+import { href, type Route } from "../../route.ts";
+import { useQuery } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
+import { type KnownDataset, useKnownDatasets, WHEN_RECORDED } from "./entries.ts";
+import { type Fields, Options, submit } from "./forms.tsx";
+import { type ErasureView, Retraining } from "./Retraining.tsx";
+import { isOpen, useRequests } from "./SubjectRequests.tsx";
+
+export function Erasure({ path: [name], query }: Route) {
+	return (
+		<Loaded query={useKnownDatasets()}>
+			{(datasets) => {
+				const dataset = datasets.find((one) => one.name === name);
+				if (dataset === undefined) return <Choice datasets={datasets} query={query} />;
+				return <DatasetErasure dataset={dataset} request={query.get("request")} />;
+			}}
+		</Loaded>
+	);
+}
+
+function Choice({ datasets, query }: { readonly datasets: KnownDataset[]; readonly query: URLSearchParams }) {
+	const link = ({ name }: KnownDataset) => (
+		<a href={href(["registers", "erasure", name], Object.fromEntries(query))}>{name}</a>
+	);
+	return (
+		<Section
+			title="Datasets"
+			description="Choose a dataset to see what erasing it would reach, or what remains to be retrained."
+		>
+			<Table
+				label="Datasets"
+				rows={datasets}
+				rowKey={({ name }) => name}
+				empty="No datasets."
+				columns={[
+					{ title: "Dataset", value: ({ name }) => name, cell: link },
+					{ title: "State", value: ({ standing }) => formatWords(standing) },
+				]}
+			/>
+		</Section>
+	);
+}
+
+interface Subject {
+	readonly dataset: KnownDataset;
+	readonly request: string | null;
+}
+
+function DatasetErasure({ dataset, request }: Subject) {
+	const { name, standing } = dataset;
+	const [done, report] = useState<string | undefined>(undefined);
+	const erasure = useQuery("erasure.show", { dataset: name }, { ...WHEN_RECORDED, on: ["job.state"] });
+	return (
+		<Loaded query={erasure}>
+			{(view) => (
+				<>
+					{done && <Notice tone="good">{done}</Notice>}
+					{standing === "erased" && view.removes.length === 0 ? (
+						<NextSteps name={name} />
+					) : (
+						<Section
+							title={`What erasing ${name} would reach`}
+							description="Erasure withdraws the whole dataset. To erase one person, your operator then registers the other records again."
+							actions={
+								may("erasure.order") && (
+									<Erase dataset={dataset} request={request} view={view} report={report} />
+								)
+							}
+						>
+							<Reach {...view} />
+						</Section>
+					)}
+					{/* Without its key, this section would become the one above, and an open dialog would close. */}
+					<Section
+						key="jobs"
+						title="Models and results"
+						description="After an erasure, retrain them in this order. Each retraining spends budget like any job."
+					>
+						<AffectedJobs view={view} report={report} />
+					</Section>
+				</>
+			)}
+		</Loaded>
+	);
+}
+
+function Reach({ removes, stops, jobs }: ErasureView) {
+	const holders = [...new Set(jobs.flatMap(({ heldBy }) => heldBy))];
+	const results = `The models and results of ${counted(jobs.length, "job")}: ${listText(
+		jobs.map(({ name }) => name),
+		5,
+	)}.`;
+	return (
+		<Facts
+			facts={{
+				"Datasets withdrawn": listText(removes),
+				"Jobs stopped": listText(stops.map(({ name }) => name)),
+				Deleted: "The node’s stored sample of the records, and the logs of all trainers.",
+				"Not deleted": `Your source file. ${jobs.length > 0 ? results : ""}`,
+				"Results held by": holders.length > 0 && listText(holders),
+			}}
+		/>
+	);
+}
+
+function Erase(props: Subject & { readonly view: ErasureView; readonly report: (text: string) => void }) {
+	const {
+		dataset: { name },
+		view,
+	} = props;
+	const open = useRequests().data?.requests.filter(isOpen) ?? [];
+	async function erase({ reference, shared }: Fields): Promise<void> {
+		const order = { dataset: name, reference: reference || undefined, shared: shared !== undefined };
+		const { removed, stopped } = await submit("erasure.order", order);
+		props.report(
+			`Withdrew ${counted(removed.length, "dataset")} and stopped ${counted(stopped.length, "job")}.`,
+		);
+	}
+	return (
+		<Confirm label="Erase" kind="danger" title={`Erase ${name}?`} onConfirm={erase}>
+			<Notice tone="warning">This cannot be undone, and a stopped job cannot be resumed.</Notice>
+			<Reach {...view} />
+			<Field label="Subject request" hint="The request stays open until you close it.">
+				<select name="reference">
+					<Options
+						values={open.map(({ reference }) => reference)}
+						chosen={props.request}
+						none="None"
+						text={String}
+					/>
+				</select>
+			</Field>
+			{view.shared.length > 0 && (
+				// A changed list needs a new confirmation.
+				<label key={view.shared.join()}>
+					<input type="checkbox" name="shared" required /> Also withdraw the datasets that share this budget
+					but hold other records: {listText(view.shared)}
+				</label>
+			)}
+			<Field label="Dataset’s name" hint={`Type ${name} to confirm.`}>
+				<input
+					required
+					autocomplete="off"
+					autocapitalize="off"
+					pattern={name.replaceAll(".", "\\.")}
+					title={name}
+				/>
+			</Field>
+		</Confirm>
+	);
+}
+
+function NextSteps({ name }: { readonly name: string }) {
+	return (
+		<Section
+			title={`${name} is withdrawn`}
+			description="The source file and the existing models still contain the records."
+		>
+			<ol>
+				<li>
+					Have your operator delete the records at their source, and register any others under the same name.
+				</li>
+				<li>Retrain each model below, and notify those who hold the old one.</li>
+				<li>
+					Answer and close the <a href={href(["registers", "requests"])}>subject request</a>, if there is one.
+				</li>
+			</ol>
+		</Section>
+	);
+}
+
+function AffectedJobs({
+	view,
+	report,
+}: {
+	readonly view: ErasureView;
+	readonly report: (text: string) => void;
+}) {
+	return (
+		<Table
+			label="Models and results"
+			rows={view.jobs}
+			rowKey={({ job }) => job}
+			empty="No job has used this dataset."
+			columns={[
+				{
+					title: "Job",
+					value: ({ name }) => name,
+					cell: (one) => (
+						<>
+							<strong>{one.name}</strong> <code class="muted">{one.job.slice(0, 8)}</code>
+							<div class="muted">{descentText(one, view.jobs)}</div>
+						</>
+					),
+				},
+				{
+					title: "Model",
+					cell: ({ job, model }) => model && <a href={href(["models", job])}>{model.slice(0, 8)}</a>,
+					secondary: true,
+				},
+				{ title: "Held by", value: ({ heldBy }) => heldBy.join(", ") || undefined, secondary: true },
+				{
+					title: "Exported files",
+					value: ({ exportedFiles }) => exportedFiles,
+					numeric: true,
+					secondary: true,
+				},
+				{ title: "Retraining", cell: (job) => <Retraining job={job} view={view} report={report} /> },
+			]}
+		/>
+	);
+}

@@ -1,0 +1,119 @@
+/** The state of one affected job's retraining, and the actions that ask for it and approve it. */
+import { useState } from "preact/hooks";
+import { parseActor } from "../../../src/audit/actor.ts";
+import { actorText } from "../../../src/compliance/actorText.ts";
+import { Confirm, Field, Status } from "../../components/index.ts";
+import { formatWords, MISSING } from "../../format.ts";
+import { href } from "../../route.ts";
+import { RpcError } from "../../rpc/error.ts";
+import { may, session } from "../../rpc/session.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+import { submit } from "./forms.tsx";
+import { LABELS } from "./refusals.ts";
+
+export type ErasureView = ResultOf<"erasure.show">;
+
+interface Props {
+	readonly job: ErasureView["jobs"][number];
+	readonly view: ErasureView;
+	readonly report: (text: string) => void;
+}
+
+export function Retraining(props: Props) {
+	const { job, retraining } = props.job;
+	const pending = props.view.retrainable.find((one) => one.job === job);
+	if (!retraining && !pending) return <>{MISSING}</>;
+	return (
+		<div class="row">
+			{retraining && <a href={href(["jobs", retraining.job])}>{formatWords(retraining.state)}</a>}
+			{pending?.requested && <Status tone="warning">Needs a second person</Status>}
+			{pending &&
+				(may("erasure.retrain") ? (
+					<Retrain {...props} requested={pending.requested} />
+				) : (
+					!pending.requested && <Status tone="warning">To do</Status>
+				))}
+		</div>
+	);
+}
+
+function Retrain({
+	job,
+	view,
+	report,
+	requested,
+}: Props & Pick<ErasureView["retrainable"][number], "requested">) {
+	const self = parseActor(session.value?.actor ?? "");
+	if (view.needsSecondPerson && self.kind === "signed_in")
+		return <span class="muted">The second-person rule requires a personal token.</span>;
+
+	async function retrain(start: string | undefined): Promise<void> {
+		try {
+			const retrained = await submit("erasure.retrain", { job: job.job, start });
+			const records = retrained.withOwnRecords
+				? "It uses the records that are registered now."
+				: "This organization has no such records now, so the others train without it if enough remain.";
+			report([`${job.name} is proposed again.`, records, ...(retrained.job.notices ?? [])].join(" "));
+		} catch (thrown) {
+			if (RpcError.from(thrown).code !== "policy.second_person") throw thrown;
+			report("Your request is recorded. Nothing is proposed until a second person approves it on this page.");
+		}
+	}
+
+	const effect = "This proposes the job again without the withdrawn records, and spends budget like any job.";
+	if (requested !== undefined && parseActor(requested.by).identity !== self.identity) {
+		const start = requested.start === "random" ? "random parameters" : `the model ${requested.start}`;
+		return (
+			// An open dialog must not approve a request that has changed.
+			<Confirm
+				key={requested.start}
+				label="Approve"
+				kind="primary"
+				title={`Retrain ${job.name}?`}
+				onConfirm={() => retrain(requested.start)}
+			>
+				<p>
+					Requested by {actorText(requested.by)}, starting from {start}.
+				</p>
+				<p>{effect}</p>
+			</Confirm>
+		);
+	}
+	return (
+		<Confirm
+			label={requested ? "Change" : "Retrain"}
+			verb={view.needsSecondPerson ? "Request approval" : "Retrain"}
+			title={`Retrain ${job.name}?`}
+			onConfirm={({ start }) => retrain(start?.trim() || undefined)}
+		>
+			<p>
+				{effect} Without differential privacy, comparing the old and new results can reveal the erased
+				records.
+			</p>
+			{job.model !== null && <StartFields />}
+		</Confirm>
+	);
+}
+
+function StartFields() {
+	const [isOther, setIsOther] = useState(false);
+	return (
+		<>
+			<Field label="Start from">
+				<select
+					name={isOther ? "" : "start"}
+					onChange={(event) => setIsOther(event.currentTarget.value === "other")}
+				>
+					<option value="">The job’s own start, or its replacement</option>
+					<option value="random">Random parameters</option>
+					<option value="other">Another model</option>
+				</select>
+			</Field>
+			{isOther && (
+				<Field label={LABELS.start} hint="The 64 digits on the model’s card.">
+					<input name="start" required pattern="\s*[0-9a-f]{64}\s*" title="64 hexadecimal digits" />
+				</Field>
+			)}
+		</>
+	);
+}
