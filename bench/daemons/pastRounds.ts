@@ -6,7 +6,8 @@
 import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import type { RoundView } from "../../node/api/jobs/jobs.ts";
-import { roundView } from "../../node/api/jobs/jobs.ts";
+import type { RecordKind } from "../../node/api/restoreRules.ts";
+import { JOB_ROUNDS } from "../../node/jobs/state/roundHistory.ts";
 import type { Store } from "../../node/store/index.ts";
 import { type SumValue, valueHash } from "../../protocols/aggregation/index.ts";
 import { type RoundResult, resultHash } from "../../protocols/training/index.ts";
@@ -68,15 +69,17 @@ export async function addRounds(
 	rounds: number,
 	more: (jobId: string, round: number) => readonly (readonly [kind: string, body: Encodable])[],
 ): Promise<void> {
-	const views = store.collection("job-rounds", roundView, "index");
+	const views = store.collection(JOB_ROUNDS);
 	let last = await lastRounds(store);
 	for (let added = 0; added < rounds; added++) {
 		const next = last.map(roundAfter);
 		await Promise.all(
 			next.flatMap(({ jobId, result, sums, view }) => [
-				...more(jobId, result.round).map(([kind, body]) => store.journal.append(kind, encodeCanonical(body))),
+				...more(jobId, result.round).map(([kind, body]) =>
+					store.journal.append(kind as RecordKind, encodeCanonical(body)),
+				),
 				...[{ kind: "computed" as const, content: result }, ...sums].map((promise) =>
-					store.journal.append(TRAINING + jobId, encodeCanonical(promise as never)),
+					store.journal.append((TRAINING + jobId) as RecordKind, encodeCanonical(promise as never)),
 				),
 				views.put(`${jobId}/${String(view.round).padStart(7, "0")}`, view),
 			]),
@@ -86,7 +89,7 @@ export async function addRounds(
 }
 
 async function lastRounds(store: Store): Promise<LastRound[]> {
-	const views = store.collection("job-rounds", roundView, "index").entries();
+	const views = store.collection(JOB_ROUNDS).entries();
 	const viewOf = new Map<string, RoundView>();
 	for await (const [key, view] of views) viewOf.set(key.split("/")[0] as string, view);
 	const promises = new Map<string, TrainingWriteAhead[]>();

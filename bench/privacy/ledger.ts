@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
+import type { RecordKind } from "../../node/api/restoreRules.ts";
 import { Budgets } from "../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../node/budget/ledgerRecords.ts";
 import { summariseInThread } from "../../node/budget/summaries.ts";
@@ -115,7 +116,9 @@ async function ask({ journal }: Store, charges: number): Promise<void> {
 		const records = Array.from({ length: together }, (_, i) =>
 			chargesOf(`question-${asked + i}`, 0, asked + i),
 		).flat();
-		await Promise.all(records.map(([kind, body]) => journal.append(kind, encodeCanonical(body))));
+		await Promise.all(
+			records.map(([kind, body]) => journal.append(kind as RecordKind, encodeCanonical(body))),
+		);
 	}
 }
 

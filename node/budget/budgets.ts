@@ -21,6 +21,7 @@ import { type Stated, type TightQuery, tightAnswer } from "../../src/privacy/bud
 import { type Protected, withUnit } from "../../src/privacy/budget/units.ts";
 import { Receipt } from "../../src/privacy/kernel/release.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import type { RecordKind } from "../api/restoreRules.ts";
 import type { Journal } from "../store/index.ts";
 import { budgetEntry } from "./auditEntries.ts";
 import { BudgetClock, type BudgetTime } from "./budgetClock.ts";
@@ -35,7 +36,7 @@ const DAY_MS = 86_400_000;
 const AS_USUAL = { composition: "adaptive", children: "sequential" } as const;
 
 export interface BudgetsOptions {
-	readonly journal: Pick<Journal, "append">;
+	readonly journal: Pick<Journal<RecordKind>, "append">;
 	/** Receives an entry for every charge, refusal and change. */
 	readonly audit?: Pick<AuditLog, "append">;
 	/**

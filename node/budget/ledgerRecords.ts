@@ -5,9 +5,10 @@
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { BudgetLedger, type LedgerState } from "../../src/privacy/budget/ledger.ts";
 import { type LedgerEntry, parseEntry } from "../../src/privacy/budget/records.ts";
+import { defineRecordKind } from "../api/restoreRules.ts";
 import type { Condense } from "../store/index.ts";
 
-export const BUDGET_KIND = "budget";
+export const BUDGET_KIND = defineRecordKind("budget", "keep");
 
 interface RecordedBudgets {
 	readonly ledger: BudgetLedger;

@@ -5,9 +5,11 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
+import { defineRecordKind, type RecordKind } from "../api/restoreRules.ts";
 import type { Journal } from "../store/journal.ts";
 
-export const PROOFS_KIND = "restored-proofs";
+/** Each restore writes these records anew, with those of the earlier ones among them. */
+export const PROOFS_KIND = defineRecordKind("restored-proofs", "discard");
 /** Keeps a journal record below 1 MiB. */
 const ROUNDS_PER_RECORD = 2000;
 
@@ -34,7 +36,7 @@ const proofsSchema = z.strictObject({
  * kept the evidence.
  */
 export async function keepProofs(
-	journal: Pick<Journal, "append">,
+	journal: Pick<Journal<RecordKind>, "append">,
 	{ rounds, dead, entriesWithoutProofs = 0 }: Executed,
 ): Promise<void> {
 	for (let first = 0; first < Math.max(1, rounds.length, dead.length); first += ROUNDS_PER_RECORD) {

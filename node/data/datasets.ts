@@ -37,10 +37,10 @@ import {
 import { updateStatement } from "./processingStatement.ts";
 import { publicSizes, requireCapacity } from "./publicSize.ts";
 import {
+	DATASETS,
 	hasImages,
 	locationOf,
 	type RegisteredDataset,
-	registeredSchema,
 	splitForPasses,
 	trainerOf,
 } from "./registered.ts";
@@ -105,7 +105,7 @@ export class Datasets implements DataService {
 	) {
 		this.deliveries = new DeliveryStore(store);
 		this.#budgets = budgets;
-		this.#collection = store.collection("datasets", registeredSchema);
+		this.#collection = store.collection(DATASETS);
 		this.#audit = store.audit;
 		this.#openAccount = openAccount;
 		this.#jobsOf = jobsOf;

@@ -9,6 +9,7 @@ import { fileNamer, type Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
 import { deliveryAccountsSchema } from "../../src/privacy/budget/records.ts";
+import { defineCollection } from "../store/collection.ts";
 import { type Delivery, personCountsSchema } from "./delivery.ts";
 import { locationSchema, type StreamedLocation } from "./sources/location.ts";
 
@@ -69,6 +70,7 @@ export const registeredSchema = z.strictObject({
 	/** The location of an in-memory dataset. Absent if release 0.1 registered it. */
 	inMemory: locationSchema.optional(),
 });
+export const DATASETS = defineCollection("datasets", registeredSchema, "keep");
 export type RegisteredDataset = z.infer<typeof registeredSchema> & {
 	/** Present if it has grown. Its location and counts are then those of these deliveries, which are stored apart. */
 	readonly deliveries?: readonly Delivery[];

@@ -11,6 +11,7 @@ import { checkSignedJob, resolveSpecification } from "../../src/catalog/specific
 import { isFinalEvaluation } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
+import { defineCollection } from "../store/collection.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
 import type { JobModel, ModelSource, ModelSpec } from "./jobModel.ts";
 import {
@@ -21,6 +22,8 @@ import {
 	modelJobSchema,
 	recordedFacts,
 } from "./records.ts";
+
+const MODEL_JOBS = defineCollection("model-jobs", modelJobSchema, "keep");
 
 /** A certified round, which the daemon reports once its state is in the blob store. */
 export interface FinishedRound {
@@ -81,7 +84,7 @@ export class RecordedModels {
 		this.#held = held;
 		this.#nowMs = nowMs;
 		this.#modelOf = modelOf;
-		this.#jobs = store.collection("model-jobs", modelJobSchema);
+		this.#jobs = store.collection(MODEL_JOBS);
 	}
 
 	/**

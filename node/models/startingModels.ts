@@ -15,9 +15,11 @@ import { parameterCount } from "../../src/learning/model.ts";
 import { trainableModel } from "../../src/techniques/training/job/startingModel.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { ImportedModel } from "../api/jobs/models.ts";
+import { defineCollection } from "../store/collection.ts";
 import type { Collection, Store } from "../store/index.ts";
 
 const keptSchema = z.strictObject({ hash: z.string(), blob: z.string() });
+const STARTING_MODELS = defineCollection("starting-models", keptSchema, "keep");
 
 export interface StartingModelsOptions {
 	readonly store: Pick<Store, "blobs" | "collection">;
@@ -37,7 +39,7 @@ export class StartingModels {
 
 	constructor(options: StartingModelsOptions) {
 		this.#options = options;
-		this.#kept = options.store.collection("starting-models", keptSchema);
+		this.#kept = options.store.collection(STARTING_MODELS);
 	}
 
 	/** @throws AlthingError as `readModelFile` */

@@ -3,6 +3,7 @@ import type { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
+import type { Loss, PartialLoss, RestoreRule } from "../api/restoreRules.ts";
 import type { SealedIndex } from "./encryptedIndex.ts";
 import { parseValue, type Versioned } from "./encryptedValue.ts";
 
@@ -11,6 +12,52 @@ import { parseValue, type Versioned } from "./encryptedValue.ts";
  * the index. `index` values do not, and suit data that can be observed or computed again.
  */
 export type Durability = "journal" | "index";
+
+declare const declared: unique symbol;
+
+/** Only {@link defineCollection} makes one, so that a restore knows every collection. */
+export interface CollectionDefinition<T> {
+	readonly [declared]: true;
+	readonly name: string;
+	readonly schema: z.ZodType<T>;
+	readonly restore: RestoreRule | PartialLoss<T>;
+	readonly durability: Durability;
+}
+
+const definitions = new Map<string, CollectionDefinition<unknown>>();
+
+/** The collections of the modules that are loaded, by name. */
+export const COLLECTIONS: ReadonlyMap<string, CollectionDefinition<unknown>> = definitions;
+
+/**
+ * Defines a collection for `store.collection`. Call it at the top level of a module.
+ * @param name 1 to 64 lower-case letters, digits or dashes
+ * @param restore see restoreRules.ts. A backup holds only the journal, so an `index` collection cannot be kept.
+ * @throws AlthingError `store.bad_collection`
+ */
+export function defineCollection<T extends Encodable | object>(
+	name: string,
+	schema: z.ZodType<T>,
+	...[restore, durability]:
+		| [restore: RestoreRule | PartialLoss<T>]
+		| [restore: "discard" | Loss, durability: "index"]
+): CollectionDefinition<T> {
+	if (!/^[a-z0-9-]{1,64}$/.test(name)) {
+		throw new AlthingError(
+			"store.bad_collection",
+			"A collection's name has 1 to 64 lower-case letters, digits or dashes.",
+			{ collection: name },
+		);
+	}
+	const definition = {
+		name,
+		schema,
+		restore,
+		durability: durability ?? "journal",
+	} as CollectionDefinition<T>;
+	definitions.set(name, definition);
+	return definition;
+}
 
 /** A typed set of records by key. Keys are not encrypted, so they must not contain secrets. */
 export interface Collection<T> {

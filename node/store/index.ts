@@ -1,6 +1,6 @@
 /** The store's public interface: `openStore` for a node, and `openJournal` for a standalone journal. */
 export type { Blobs } from "./blobs.ts";
-export type { Collection, Durability } from "./collection.ts";
+export type { Collection, CollectionDefinition, Durability } from "./collection.ts";
 export {
 	type Journal,
 	type JournalLocation,

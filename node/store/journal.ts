@@ -63,7 +63,7 @@ export interface AppendOptions {
 	readonly isLine?: boolean;
 }
 
-export interface Journal {
+export interface Journal<Kind extends string = string> {
 	readonly path: string;
 	/** Changes when the journal is rewritten. Archive positions are only valid for one id. */
 	readonly id: string;
@@ -81,7 +81,7 @@ export interface Journal {
 	 * @param kind 1 to 255 bytes of UTF-8
 	 * @param body at most 16 MiB
 	 */
-	append(kind: string, body: Uint8Array, options?: AppendOptions): Promise<number>;
+	append(kind: Kind, body: Uint8Array, options?: AppendOptions): Promise<number>;
 	/** The acknowledged records in order, optionally of one kind; every link is checked again. */
 	replay(kind?: string): AsyncGenerator<JournalRecord, void>;
 	/** Like `replay`, in batches, from an archive position or from the start. */

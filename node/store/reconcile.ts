@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../crypto/error.ts";
+import { defineRecordKind } from "../api/restoreRules.ts";
 import { corruptStore } from "./corruption.ts";
 import type { IndexEntry, NewValue, SealedIndex } from "./encryptedIndex.ts";
 import type { Versioned } from "./encryptedValue.ts";
@@ -9,8 +10,8 @@ import type { Journal } from "./journal.ts";
 import type { ArchivePosition } from "./journalArchive.ts";
 import { MAX_BODY_BYTES } from "./journalFormat.ts";
 
-/** Journal kind of a change in a journal-backed collection. */
-export const CHANGE_KIND = "collection";
+/** Journal kind of a change in a journal-backed collection. A restore asks the collection's own rule. */
+export const CHANGE_KIND = defineRecordKind("collection", "keep");
 
 const changeSchema = z.strictObject({
 	collection: z.string(),

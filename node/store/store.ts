@@ -4,7 +4,7 @@
  *
  *     const store = await openStore({ directory, key });
  *     await store.jobs.put(job.id, job);
- *     await store.journal.append("vote", bytes);
+ *     await store.journal.append(VOTES, bytes);
  *     const hash = await store.blobs.put(parameters);
  *
  * A single flipped bit in LevelDB's own log can silently lose synced records. At every start, changes that no
@@ -20,7 +20,14 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { JournalLog } from "./auditLog/journalLog.ts";
 import { ENTRY_KIND } from "./auditLog/tiles.ts";
 import { type Blobs, openBlobs } from "./blobs.ts";
-import { type ChangeLog, type Collection, type Durability, StoredCollection } from "./collection.ts";
+import {
+	type ChangeLog,
+	type Collection,
+	type CollectionDefinition,
+	type Durability,
+	defineCollection,
+	StoredCollection,
+} from "./collection.ts";
 import { corruptStore } from "./corruption.ts";
 import { SealedIndex } from "./encryptedIndex.ts";
 import { type Journal, type JournalLocation, openJournal } from "./journal.ts";
@@ -50,6 +57,13 @@ import {
 	VERSION_KIND,
 	versionIn,
 } from "./storeVersion.ts";
+
+const JOBS = defineCollection("jobs", trainingJobSchema, "keep");
+const BUDGETS = defineCollection("budgets", privacyBudgetSchema, "keep");
+const MECHANISM_EXECUTIONS = defineCollection("mechanism-executions", mechanismExecutionSchema, "keep");
+const MODELS = defineCollection("models", modelSchema, "keep");
+const PARTICIPANTS = defineCollection("participants", participantSchema, "discard", "index");
+const SESSIONS = defineCollection("sessions", secureSessionSchema, "discard", "index");
 
 /** What opening the store found and repaired, for the log. */
 export interface StoreRecovery {
@@ -83,14 +97,10 @@ export interface Store {
 	/**
 	 * Returns an additional collection. The same name always returns the same collection. Requesting it with a
 	 * different schema or durability throws `store.collection_exists`.
-	 * @param name lower-case letters, digits, `-`
-	 * @param durability default `journal`
 	 */
-	collection<T extends Encodable | object>(
-		name: string,
-		schema: z.ZodType<T>,
-		durability?: Durability,
-	): Collection<T>;
+	collection<T extends Encodable | object>(definition: CollectionDefinition<T>): Collection<T>;
+	/** @deprecated A restore drops such a collection. Use {@link defineCollection}. */
+	collection<T extends Encodable | object>(name: string, schema: z.ZodType<T>): Collection<T>;
 	close(): Promise<void>;
 }
 
@@ -278,28 +288,22 @@ class JournaledStore implements Store {
 		this.#onDamaged = onDamaged;
 		const { records: journalRecords, ...found } = journal.recovery;
 		this.recovery = { journalRecords, ...found, repairedRecords, damagedIndex, migratedFrom };
-		this.jobs = this.collection("jobs", trainingJobSchema);
-		this.budgets = this.collection("budgets", privacyBudgetSchema);
-		this.mechanismExecutions = this.collection("mechanism-executions", mechanismExecutionSchema);
-		this.models = this.collection("models", modelSchema);
+		this.jobs = this.collection(JOBS);
+		this.budgets = this.collection(BUDGETS);
+		this.mechanismExecutions = this.collection(MECHANISM_EXECUTIONS);
+		this.models = this.collection(MODELS);
 		// This data is refreshed on the next contact. Journaling every heartbeat would grow the journal
 		// needlessly.
-		this.participants = this.collection("participants", participantSchema, "index");
-		this.sessions = this.collection("sessions", secureSessionSchema, "index");
+		this.participants = this.collection(PARTICIPANTS);
+		this.sessions = this.collection(SESSIONS);
 	}
 
 	collection<T extends Encodable | object>(
-		name: string,
-		schema: z.ZodType<T>,
-		durability: Durability = "journal",
+		given: CollectionDefinition<T> | string,
+		shape?: z.ZodType<T>,
 	): Collection<T> {
-		if (!/^[a-z0-9-]{1,64}$/.test(name)) {
-			throw new AlthingError(
-				"store.bad_collection",
-				"A collection's name has 1 to 64 lower-case letters, digits or dashes.",
-				{ collection: name },
-			);
-		}
+		const { name, schema, durability } =
+			typeof given === "string" ? defineCollection(given, shape!, "discard") : given;
 		const known = this.#collections.get(name);
 		if (known) {
 			if (known.schema !== schema || known.durability !== durability) {

@@ -8,11 +8,12 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import { defineRecordKind } from "../api/restoreRules.ts";
 import { syncDirectory } from "./directorySync.ts";
 import type { Journal } from "./journal.ts";
 
 /** The journal kind of the record that holds the store's version. */
-export const VERSION_KIND = "store-version";
+export const VERSION_KIND = defineRecordKind("store-version", "keep");
 const VERSION_FILE = "version.json";
 
 const version = z.int().min(1);

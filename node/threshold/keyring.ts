@@ -22,6 +22,7 @@ import {
 } from "../../protocols/threshold/index.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import { defineRecordKind, type RecordKind } from "../api/restoreRules.ts";
 import { keyChanged } from "../federation/auditEntries.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
@@ -32,7 +33,7 @@ import { ShareFile } from "./shareFile.ts";
 
 const CHANNEL = "keys";
 /** The journal record kind for write-ahead records. */
-const WRITE_AHEAD_KIND = "threshold-key";
+const WRITE_AHEAD_KIND = defineRecordKind("threshold-key", "discard");
 
 export interface KeyringOptions {
 	readonly self: SigningKey;
@@ -42,7 +43,7 @@ export interface KeyringOptions {
 	/** The directory that stores the secrets. */
 	readonly directory: string;
 	readonly storeKey: Uint8Array;
-	readonly journal: Pick<Journal, "append">;
+	readonly journal: Pick<Journal<RecordKind>, "append">;
 	readonly audit: Pick<AuditLog, "append">;
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
 	readonly log: Logger;

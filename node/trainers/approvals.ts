@@ -10,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Logger } from "../logging/logger.ts";
+import { defineCollection } from "../store/collection.ts";
 import type { Collection, Store } from "../store/index.ts";
 import { hashCode, removeCompiled } from "./codeFolder.ts";
 
@@ -27,6 +28,10 @@ const approvedSchema = z.strictObject({
 	start: z.strictObject({ command: z.array(z.string()).min(1), directory: z.string() }).optional(),
 });
 export type ApprovedTrainer = z.infer<typeof approvedSchema>;
+const TRAINERS = defineCollection("trainers", approvedSchema, {
+	subject: "Custom trainers",
+	advice: "Add them again with `althing trainer add`.",
+});
 
 /** The approvals that a process must have to attach. */
 export interface ApprovedCode extends Pick<Approvals, "authenticate" | "requireSameCode"> {
@@ -49,7 +54,7 @@ export class Approvals {
 
 	private constructor(options: ApprovalOptions) {
 		this.#options = options;
-		this.#collection = options.store.collection("trainers", approvedSchema);
+		this.#collection = options.store.collection(TRAINERS);
 	}
 
 	static async open(options: ApprovalOptions): Promise<Approvals> {

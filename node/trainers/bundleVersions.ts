@@ -6,6 +6,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
 import { actorOf, type Caller } from "../api/call.ts";
+import { defineCollection } from "../store/collection.ts";
 import type { Collection, Store } from "../store/index.ts";
 import { type Bundle, decodeBundle, encodeBundle } from "./bundle.ts";
 
@@ -17,6 +18,10 @@ const approvedSchema = z.strictObject({
 	versions: z.array(z.strictObject({ code: z.string(), blob: z.string(), approvedAt: z.string() })),
 });
 type Approved = z.infer<typeof approvedSchema>;
+const BUNDLES = defineCollection("bundles", approvedSchema, {
+	subject: "Approved code",
+	advice: "Code that comes with a job needs approval again.",
+});
 
 /** A version that awaits a person. */
 export interface WaitingVersion {
@@ -42,7 +47,7 @@ export class BundleVersions {
 
 	private constructor(store: VersionStore) {
 		this.#store = store;
-		this.#collection = store.collection("bundles", approvedSchema);
+		this.#collection = store.collection(BUNDLES);
 	}
 
 	static async open(store: VersionStore): Promise<BundleVersions> {

@@ -19,6 +19,7 @@ import type { ForecastService } from "../../api/jobs/jobService.ts";
 import type { JobDetail, JobPlanRequest } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
 import { basisOf, basisText, requireStandIn } from "./forecastBasis.ts";
@@ -42,6 +43,7 @@ const keptSchema = z.strictObject({
 		largestError: z.number().optional(),
 	}),
 });
+const FORECASTS = defineCollection("forecasts", keptSchema, "keep");
 
 /** Shorter than the timeout of `job.plan`. */
 const LONGEST_SECONDS = 100;
@@ -72,7 +74,7 @@ export class Forecasts implements ForecastService {
 
 	constructor(parts: ForecastParts) {
 		this.#parts = parts;
-		this.#kept = parts.store.collection("forecasts", keptSchema);
+		this.#kept = parts.store.collection(FORECASTS);
 	}
 
 	async make(request: JobPlanRequest, { caller, signal }: CallContext): ReturnType<ForecastService["make"]> {

@@ -32,11 +32,16 @@ import { isExcused } from "../../network/excuses.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import type { Network } from "../../network/port.ts";
 import type { Collection } from "../../store/collection.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
 import { alarmView } from "./alarms.ts";
 
 const CHANNEL = "witnessing";
 const storedRecord = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
+const WITNESSING = defineCollection("witnessing", storedRecord, {
+	subject: "Witnesses",
+	advice: "The audit log is whole. Members cosign it anew once the node has joined.",
+});
 const MIN_INTERVAL_MS = 10_000;
 /** Limits a witness to writing about one head per second, regardless of the federation's size. */
 const INTERVAL_PER_MEMBER_MS = 1000;
@@ -108,7 +113,7 @@ export class Checkpoints {
 	}
 
 	static async open(options: CheckpointsOptions): Promise<Checkpoints> {
-		const stored = options.store.collection("witnessing", storedRecord);
+		const stored = options.store.collection(WITNESSING);
 		return new Checkpoints(options, stored, await stored.list());
 	}
 

@@ -2,12 +2,15 @@
 
 import type { ControlState } from "../../../src/audit/declarations/laws.ts";
 import type { Assessment, LawResult } from "../../../src/compliance/assessment.ts";
+import { defineCollection } from "../../store/collection.ts";
 import {
 	type Collection,
 	type ComplianceRecord,
 	complianceRecordSchema,
 	type Store,
 } from "../../store/index.ts";
+
+const COMPLIANCE_RECORDS = defineCollection("compliance-records", complianceRecordSchema, "keep");
 
 const WORST_FIRST: readonly ControlState[] = [
 	"check_failed",
@@ -17,7 +20,7 @@ const WORST_FIRST: readonly ControlState[] = [
 ];
 
 export function complianceRecordsIn(store: Store): Collection<ComplianceRecord> {
-	return store.collection("compliance-records", complianceRecordSchema);
+	return store.collection(COMPLIANCE_RECORDS);
 }
 
 /** @param assessment with the job as its scope */

@@ -11,6 +11,7 @@ import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import { isEnd } from "../../jobs/state/jobStates.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { Trainers } from "../../trainers/trainers.ts";
 import { completedDescent } from "./descent.ts";
@@ -35,6 +36,7 @@ type Reach = Pick<ErasureView, "removes" | "shared" | "stops" | "jobs"> & { read
  * A fingerprint reveals the exact number of records, so it stays in the encrypted store and out of the log.
  */
 const withdrawnSchema = z.strictObject({ content: z.string() });
+export const WITHDRAWN_RECORDS = defineCollection("withdrawn-records", withdrawnSchema, "keep");
 
 export class Erasures {
 	readonly #options: ErasuresOptions;
@@ -42,7 +44,7 @@ export class Erasures {
 
 	constructor(options: ErasuresOptions) {
 		this.#options = options;
-		this.#withdrawn = options.store.collection("withdrawn-records", withdrawnSchema);
+		this.#withdrawn = options.store.collection(WITHDRAWN_RECORDS);
 	}
 
 	/** Returns the jobs affected by any dataset that was ever registered under this name. */

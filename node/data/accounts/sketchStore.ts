@@ -8,12 +8,14 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { deliveryAccountsSchema } from "../../../src/privacy/budget/records.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { PersonSketch, Sketch } from "../overlap/sketch.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, "must be bytes");
 
 const keySchema = z.strictObject({ key: bytes });
+const SKETCH_KEY = defineCollection("record-sketch-key", keySchema, "keep");
 
 const sampleSchema = z.strictObject({ threshold: z.int(), digests: bytes });
 
@@ -38,6 +40,7 @@ const sketchSchema = z.strictObject({
 		.optional(),
 	union: z.string().optional(),
 });
+const SKETCHES = defineCollection("record-sketches", sketchSchema, "keep");
 
 const detailSchema = z.strictObject({
 	tokens: bytes,
@@ -49,6 +52,7 @@ const detailSchema = z.strictObject({
 		}),
 	),
 });
+export const SKETCH_DETAILS = defineCollection("record-sketch-details", detailSchema, "discard", "index");
 
 /** One version or delivery of a dataset. A name has one version for each content that it has had. */
 export interface SketchedRecords {
@@ -72,9 +76,9 @@ export class SketchStore {
 	#key: Promise<Uint8Array> | undefined;
 
 	constructor(store: Store) {
-		this.#keys = store.collection("record-sketch-key", keySchema);
-		this.#sketches = store.collection("record-sketches", sketchSchema);
-		this.#details = store.collection("record-sketch-details", detailSchema, "index");
+		this.#keys = store.collection(SKETCH_KEY);
+		this.#sketches = store.collection(SKETCHES);
+		this.#details = store.collection(SKETCH_DETAILS);
 	}
 
 	/** The node's secret 32-byte sketch key, created on first use. */

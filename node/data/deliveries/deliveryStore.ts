@@ -2,10 +2,13 @@
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import { type Delivery, type DeliveryRange, deliverySchema, isWithin, rangeField } from "../delivery.ts";
 import type { RegisteredDataset } from "../registered.ts";
 import { deliveriesIn, joined, latestOf } from "./joined.ts";
+
+const DELIVERIES = defineCollection("deliveries", deliverySchema, "keep");
 
 const pinSchema = z.strictObject({
 	/** Absent if the dataset had not grown. */
@@ -13,6 +16,7 @@ const pinSchema = z.strictObject({
 	version: z.string(),
 });
 type Pin = z.infer<typeof pinSchema>;
+const JOB_DELIVERIES = defineCollection("job-deliveries", pinSchema, "keep");
 
 /** Of a dataset that never grew. It is not stored, so it also covers the jobs of earlier releases. */
 const USUAL_PIN: Pin = { version: "1" };
@@ -28,8 +32,8 @@ export class DeliveryStore {
 	readonly #ranges = new WeakMap<RegisteredDataset, Map<string, RegisteredDataset>>();
 
 	constructor(store: Pick<Store, "collection">) {
-		this.#deliveries = store.collection("deliveries", deliverySchema);
-		this.#storedPins = store.collection("job-deliveries", pinSchema);
+		this.#deliveries = store.collection(DELIVERIES);
+		this.#storedPins = store.collection(JOB_DELIVERIES);
 	}
 
 	async load(registrations: Iterable<RegisteredDataset>): Promise<void> {

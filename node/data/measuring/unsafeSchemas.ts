@@ -14,10 +14,11 @@ import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { labelNamesOf } from "../../../src/data/schema.ts";
 import { NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
 import { isIdentifierName } from "../describing/identifiers.ts";
 import { counterpartOf } from "../describing/publicWords.ts";
-import { type RegisteredDataset, registeredSchema } from "../registered.ts";
+import { DATASETS, type RegisteredDataset } from "../registered.ts";
 import { recognized } from "../sources/location.ts";
 import { headerSchema } from "./headerSchema.ts";
 
@@ -25,6 +26,7 @@ type Stores = Pick<Store, "collection" | "mechanismExecutions" | "audit">;
 type CategoryColumn = Extract<FeatureColumn, { kind: "category" }>;
 
 const doneSchema = z.strictObject({ at: z.string() });
+const UPGRADES = defineCollection("upgrades", doneSchema, "discard", "index");
 const DONE = "unsafe-schemas";
 const REMOVED = "removed/";
 /** The bounds that the earlier command gave to an unmeasured column, and how much of a file it listed. */
@@ -40,9 +42,9 @@ const MANY_ORDERS = 1e4;
 
 /** Runs once for a store, before its datasets are opened. @returns the names of the datasets that were removed */
 export async function retireUnsafeSchemas(store: Stores): Promise<string[]> {
-	const upgrades = store.collection("upgrades", doneSchema, "index");
+	const upgrades = store.collection(UPGRADES);
 	if ((await upgrades.get(DONE)) !== undefined) return [];
-	const collection = store.collection("datasets", registeredSchema);
+	const collection = store.collection(DATASETS);
 	const candidates = new Map(
 		(await Array.fromAsync(collection.entries())).filter(([, set]) => hasTrainForm(set)),
 	);

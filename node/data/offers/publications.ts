@@ -2,12 +2,17 @@
 import { z } from "zod";
 import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { Datasets } from "../datasets.ts";
 
 /** Consent covers one registration and one federation, so it does not pass to a dataset that reuses the name. */
 const consentSchema = z.strictObject({ addedAt: z.string(), federationId: z.string() });
 type Consent = z.infer<typeof consentSchema>;
+const PUBLICATIONS = defineCollection("publications", consentSchema, {
+	subject: "Published schemas",
+	advice: "Publish them again with `althing data publish`.",
+});
 
 export class Publications {
 	readonly #collection: Collection<Consent>;
@@ -20,7 +25,7 @@ export class Publications {
 		store: Pick<Store, "collection" | "audit">,
 		datasets: Pick<Datasets, "get" | "require">,
 	) {
-		this.#collection = store.collection("publications", consentSchema);
+		this.#collection = store.collection(PUBLICATIONS);
 		this.#audit = store.audit;
 		this.#datasets = datasets;
 	}

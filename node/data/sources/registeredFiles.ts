@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import {
 	checkFile,
@@ -21,6 +22,7 @@ import { isOnS3 } from "./s3/endpoint.ts";
 
 const confirmedSchema = z.strictObject({ digest: z.string(), version: z.string() });
 type Confirmed = z.infer<typeof confirmedSchema>;
+const CONFIRMED_FILES = defineCollection("confirmed-files", confirmedSchema, "keep");
 
 /** One registration of a dataset. */
 interface Registration {
@@ -69,7 +71,7 @@ export class RegisteredFiles {
 
 	/** @param digestOf computes a digest on another thread */
 	constructor(store: Pick<Store, "collection">, digestOf: (file: DataFile) => Promise<string | undefined>) {
-		this.#stored = store.collection("confirmed-files", confirmedSchema);
+		this.#stored = store.collection(CONFIRMED_FILES);
 		this.#digests = new FileDigests(digestOf);
 	}
 

@@ -3,8 +3,11 @@ import { randomBytes } from "node:crypto";
 import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
 import { type Route, takes } from "../../config/alerts.ts";
 import type { Collection } from "../../store/collection.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { type Alert, alertSchema, type Cause, type Delivery } from "./alert.ts";
+
+const ALERTS = defineCollection("alerts", alertSchema, "keep");
 
 const KEPT_MS = 30 * DAY_MS;
 const MAX_KEPT = 1000;
@@ -23,7 +26,7 @@ export class AlertStore {
 
 	/** @param onState called whenever an alert fires or resolves */
 	constructor(store: IntegrationParts["store"], routes: readonly Route[], onState: (alert: Alert) => void) {
-		this.#collection = store.collection("alerts", alertSchema);
+		this.#collection = store.collection(ALERTS);
 		this.#routes = routes;
 		this.#onState = onState;
 	}

@@ -16,6 +16,7 @@ import {
 	trackedJob,
 } from "../../api/operations/mlflow.ts";
 import type { MlflowConfig } from "../../config/mlflow.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection } from "../../store/index.ts";
 import type { IntegrationParts } from "../integration.ts";
 import { EgressLog } from "../outbound/egressLog.ts";
@@ -30,6 +31,7 @@ import { Transport } from "./transport.ts";
 const sentSchema = trackedJob
 	.pick({ rounds: true, run: true, model: true, reason: true })
 	.extend({ status: z.string(), isSigned: z.boolean() });
+const MLFLOW_SENT = defineCollection("mlflow-sent", sentSchema, "discard", "index");
 
 const SHORTEST_PAUSE_MS = 1000;
 /** A job's whole history is read each time, so a long one is sent less often. */
@@ -59,7 +61,7 @@ export class MlflowTracking implements MlflowService {
 		this.#rpc = parts.rpcAs("data_scientist");
 		this.#transport = new Transport(config, parts);
 		this.#egress = new EgressLog(parts.store.audit);
-		this.#sent = parts.store.collection("mlflow-sent", sentSchema, "index");
+		this.#sent = parts.store.collection(MLFLOW_SENT);
 		const destination = hashFields("althing/mlflow-destination/1", this.#transport.url, config.experiment);
 		this.#destination = `${toHex(destination).slice(0, 16)}/`;
 	}

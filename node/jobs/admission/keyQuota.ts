@@ -8,6 +8,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
@@ -27,6 +28,7 @@ const jobKeysSchema = z.strictObject({
 	last: z.strictObject({ list: z.string(), keys: count }).optional(),
 });
 type JobKeys = z.infer<typeof jobKeysSchema>;
+const QUERIED_KEYS = defineCollection("queried-keys", jobKeysSchema, "keep");
 
 export interface KeyQuotaOptions {
 	readonly store: Pick<Store, "collection" | "audit">;
@@ -127,7 +129,7 @@ export class KeyQuota {
 	}
 
 	get #stored() {
-		return this.#options.store.collection("queried-keys", jobKeysSchema);
+		return this.#options.store.collection(QUERIED_KEYS);
 	}
 
 	#accountOf(dataset: string): string {

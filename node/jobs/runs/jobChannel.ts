@@ -7,6 +7,7 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Machine, PersistedStep } from "../../../protocols/contract.ts";
+import type { RecordKind } from "../../api/restoreRules.ts";
 import { type DriverOptions, MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";
 import { isStoreFailure } from "../../store/index.ts";
@@ -23,7 +24,7 @@ interface JobMachine<Message, Task, Result, Output, Step extends Uint8Array | Pe
 interface JobChannelOptions<Message, Task, Result, Output>
 	extends Pick<DriverOptions<Message, Task, Result, Output, never>, "execute" | "onOutput" | "overlap"> {
 	/** The network channel, and the kind of the journal records: see `channelOf`. */
-	readonly name: string;
+	readonly name: RecordKind;
 	readonly encode: (message: Message) => Uint8Array;
 	/** @throws AlthingError if the bytes are not a message of this protocol */
 	readonly decode: (body: Uint8Array) => Message;

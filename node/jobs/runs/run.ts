@@ -17,6 +17,7 @@ import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { type RecordKind, subkindOf } from "../../api/restoreRules.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
 import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";
@@ -30,7 +31,7 @@ import type { Settlement } from "./settlement.ts";
  */
 export interface RunKind {
 	/** The name used in job traits. It also prefixes the job's channel and journal records. */
-	readonly name: string;
+	readonly name: RecordKind;
 	/** @throws AlthingError if the journal's records are inconsistent */
 	open(job: StartedJob, node: RunSurroundings): Promise<Run>;
 	/** Reconciles the ledger with the job's journal records at startup, before any run opens. */
@@ -204,7 +205,7 @@ export interface RunSurroundings {
 	/** Beacons from the federation's key, if there is a federation. */
 	readonly beacons?: JobBeacons | undefined;
 	/** Durable storage: journal records by kind here, and states by hash in `blobs`. */
-	readonly journal: { append(kind: string, body: Uint8Array): Promise<unknown> };
+	readonly journal: { append(kind: RecordKind, body: Uint8Array): Promise<unknown> };
 	/** Reads the journal's current records of one kind, in order. */
 	readonly recordsOf: (kind: string) => Promise<readonly Uint8Array[]>;
 	readonly blobs: {
@@ -289,6 +290,6 @@ export function connectedAmong(participants: readonly PeerId[], links: Links): n
 }
 
 /** Returns the network channel and journal record kind of a started job. */
-export function channelOf({ name }: Pick<RunKind, "name">, jobId: string): string {
-	return `${name}/${jobId}`;
+export function channelOf({ name }: Pick<RunKind, "name">, jobId: string): RecordKind {
+	return subkindOf(name, jobId);
 }

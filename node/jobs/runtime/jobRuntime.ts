@@ -24,6 +24,7 @@ import {
 import { capabilitiesOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Characteristics } from "../../../src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
+import { defineRecordKind, type RecordKind, subkindOf } from "../../api/restoreRules.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";
 import { messageIn, packetOf } from "../../network/longMessages.ts";
@@ -79,8 +80,10 @@ export type JobEvent =
 	| { readonly kind: "fault"; readonly fault: Fault }
 	| { readonly kind: "failed"; readonly error: unknown };
 
-function agreementKind(jobId: string): string {
-	return `agreement/${jobId}`;
+const AGREEMENT = defineRecordKind("agreement", "discard");
+
+function agreementKind(jobId: string): RecordKind {
+	return subkindOf(AGREEMENT, jobId);
 }
 
 /** The resolved specification inside a proposal. @throws AlthingError `job.invalid`, `encoding.*` */

@@ -7,10 +7,12 @@ import { z } from "zod";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type JobStart, startBeacon } from "../../../protocols/agreement/index.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";
 
 const drawnSchema = z.strictObject({ beacon: z.string().regex(/^[0-9a-f]{64}$/) });
+const START_BEACONS = defineCollection("start-beacons", drawnSchema, "discard");
 
 export class StartBeacons {
 	readonly #stored: Collection<z.infer<typeof drawnSchema>>;
@@ -18,7 +20,7 @@ export class StartBeacons {
 	readonly #stopping = new AbortController();
 
 	constructor(store: Pick<Store, "collection">, beacons: JobBeacons | undefined) {
-		this.#stored = store.collection("start-beacons", drawnSchema);
+		this.#stored = store.collection(START_BEACONS);
 		this.#beacons = beacons;
 	}
 

@@ -3,6 +3,7 @@
  * its memory, is not resumed for ever.
  */
 import { z } from "zod";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
 /** The number of crashes in a row after which a job is halted. */
@@ -11,12 +12,13 @@ export const MAX_CRASHES = 3;
 const CLEARING_ROUNDS = 10;
 
 const countSchema = z.strictObject({ crashes: z.int().min(1), round: z.int().min(0) });
+const JOB_CRASHES = defineCollection("job-crashes", countSchema, "discard");
 
 export class CrashCounts {
 	readonly #stored: Collection<z.infer<typeof countSchema>>;
 
 	constructor(store: Pick<Store, "collection">) {
-		this.#stored = store.collection("job-crashes", countSchema);
+		this.#stored = store.collection(JOB_CRASHES);
 	}
 
 	/**

@@ -1,6 +1,7 @@
 /** Stores each job's state at this node across restarts. */
 import { z } from "zod";
 import type { JobState } from "../../api/jobs/jobs.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
 const storedSchema = z.strictObject({
@@ -14,6 +15,7 @@ const storedSchema = z.strictObject({
 	forgotten: z.boolean().optional(),
 });
 type Stored = z.infer<typeof storedSchema>;
+const JOB_STATES = defineCollection("job-standing", storedSchema, "discard");
 
 /** A restart does not resume a job in these states. */
 const STOPPED: readonly JobState[] = ["aborted", "failed"];
@@ -33,7 +35,7 @@ export class JobStates {
 	readonly #nowMs: () => number;
 
 	private constructor(store: Pick<Store, "collection">, nowMs: () => number) {
-		this.#stored = store.collection("job-standing", storedSchema);
+		this.#stored = store.collection(JOB_STATES);
 		this.#nowMs = nowMs;
 	}
 

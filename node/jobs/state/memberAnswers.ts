@@ -5,17 +5,19 @@
 import { z } from "zod";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobResponse } from "../../../protocols/agreement/index.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 const answerSchema = z.strictObject({ accept: z.boolean(), reason: z.string() });
 export type MemberAnswer = z.infer<typeof answerSchema>;
+const JOB_ANSWERS = defineCollection("job-answers", answerSchema, "discard", "index");
 
 export class MemberAnswers {
 	readonly #stored: Collection<MemberAnswer>;
 
 	constructor(store: Pick<Store, "collection">) {
-		this.#stored = store.collection("job-answers", answerSchema, "index");
+		this.#stored = store.collection(JOB_ANSWERS);
 	}
 
 	async note({ jobId, peer, accept, reason }: JobResponse): Promise<void> {

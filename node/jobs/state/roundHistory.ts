@@ -6,13 +6,25 @@ import { z } from "zod";
 import type { RoundView } from "../../api/jobs/jobs.ts";
 import { roundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, MechanismExecution, Store } from "../../store/index.ts";
 import type { ProvenRound } from "../runs/run.ts";
 import type { JobsOf } from "../runs/runs.ts";
 
+export const JOB_ROUNDS = defineCollection(
+	"job-rounds",
+	roundView,
+	{
+		subject: "Round statistics",
+		advice: "Rounds keep their results, but not their traffic, timing and invited members.",
+	},
+	"index",
+);
+
 type HistoryStore = Pick<Store, "collection" | "jobs" | "mechanismExecutions">;
 
 const completionSchema = z.strictObject({ isComplete: z.boolean() });
+const ROUNDS_COMPLETION = defineCollection("job-rounds-completion", completionSchema, "discard", "index");
 const COMPLETION = { federation: "all-jobs", organization: "own-jobs" } as const;
 
 export class RoundHistory {
@@ -27,8 +39,8 @@ export class RoundHistory {
 	constructor(store: HistoryStore, of: JobsOf) {
 		this.#completionKey = COMPLETION[of];
 		this.#store = store;
-		this.#stored = store.collection("job-rounds", roundView, "index");
-		this.#completion = store.collection("job-rounds-completion", completionSchema, "index");
+		this.#stored = store.collection(JOB_ROUNDS);
+		this.#completion = store.collection(ROUNDS_COMPLETION);
 	}
 
 	/** Returns a job's rounds in order. */

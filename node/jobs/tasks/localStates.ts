@@ -13,6 +13,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { RoundResult } from "../../../protocols/training/index.ts";
 import type { CommonOrder } from "../../../src/techniques/psi/keyRecords.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
 const blobHash = z.string().regex(/^[0-9a-f]{64}$/);
@@ -34,6 +35,7 @@ const recordSchema = z.strictObject({
 	),
 });
 type Kept = z.infer<typeof recordSchema>;
+const LOCAL_STATES = defineCollection("site-states", recordSchema, "keep");
 
 const orderSchema = z.strictObject({ rows: z.instanceof(Uint8Array), digest: z.instanceof(Uint8Array) });
 
@@ -51,7 +53,7 @@ export class LocalStates {
 
 	constructor(store: Pick<Store, "blobs" | "collection">, self: PeerId) {
 		this.#blobs = store.blobs;
-		this.#records = store.collection("site-states", recordSchema);
+		this.#records = store.collection(LOCAL_STATES);
 		this.#self = self;
 	}
 

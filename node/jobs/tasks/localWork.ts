@@ -2,7 +2,6 @@
 
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -35,7 +34,7 @@ import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
-import type { Collection } from "../../store/index.ts";
+import type { Collection, CollectionDefinition } from "../../store/index.ts";
 import { processorClock } from "../../workers/processorClock.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
@@ -358,8 +357,8 @@ export class LocalWork {
 	}
 
 	/** Returns a collection that is encrypted on disk. */
-	collection<T>(name: string, schema: z.ZodType<T>): Collection<T> {
-		return this.#options.store.collection(name, schema as never) as Collection<T>;
+	collection<T extends object>(definition: CollectionDefinition<T>): Collection<T> {
+		return this.#options.store.collection(definition);
 	}
 
 	/**

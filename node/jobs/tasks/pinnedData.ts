@@ -7,9 +7,11 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
 
 const pinSchema = z.strictObject({ digest: z.string() });
+const DATASET_PINS = defineCollection("job-datasets", pinSchema, "discard");
 
 /**
  * Pins the dataset durably on a job's first call, and compares it on later ones. The same file may be added again.
@@ -20,7 +22,7 @@ export async function requirePinnedData(
 	jobId: string,
 	dataset: RegisteredDataset,
 ): Promise<void> {
-	const pins = store.collection("job-datasets", pinSchema);
+	const pins = store.collection(DATASET_PINS);
 	const digest = digestOf(dataset);
 	const pinned = await pins.get(jobId);
 	if (pinned === undefined) await pins.put(jobId, { digest });

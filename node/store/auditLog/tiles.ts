@@ -5,11 +5,12 @@
  */
 import type { Entry } from "../../../src/audit/entry.ts";
 import type { EntryFilter } from "../../../src/audit/entryFilter.ts";
+import { defineRecordKind } from "../../api/restoreRules.ts";
 import type { ArchivePosition } from "../../store/journalArchive.ts";
 
 /** Journal record kinds. An entry record holds one leaf per line. */
-export const ENTRY_KIND = "audit";
-export const MARK_KIND = "audit-mark";
+export const ENTRY_KIND = defineRecordKind("audit", "keep");
+export const MARK_KIND = defineRecordKind("audit-mark", "keep");
 
 export const TILE_HEIGHT = 8;
 export const TILE_ENTRIES = 2 ** TILE_HEIGHT;

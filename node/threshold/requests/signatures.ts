@@ -12,6 +12,7 @@ import type { Charter, CharterChain } from "../../../protocols/federation/index.
 import { isLarge } from "../../../protocols/federation/index.ts";
 import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
 import type { Logger } from "../../logging/logger.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { RequestDriver } from "./requestDriver.ts";
 import {
@@ -30,6 +31,12 @@ const signedStatementSchema = z.strictObject({
 	signature: z.string().regex(/^[0-9a-f]{128}$/),
 	/** The Ed25519 verification key, in hex. */
 	publicKey: z.string().regex(/^[0-9a-f]{64}$/),
+});
+const SIGNATURES = defineCollection("federation-signatures", signedStatementSchema, {
+	subject: "Charter signatures",
+	advice: "The node collects them again once it has joined. Models keep their signatures.",
+	// It may join another federation, whose versions have the same numbers.
+	keepAs: (signed) => (subjectOf(signed.statement)?.kind === "model" ? signed : undefined),
 });
 
 export type SignedStatement = z.infer<typeof signedStatementSchema>;
@@ -75,7 +82,7 @@ export class FederationSignatures {
 
 	constructor(options: SignaturesOptions) {
 		this.#options = options;
-		this.#stored = options.store.collection("federation-signatures", signedStatementSchema);
+		this.#stored = options.store.collection(SIGNATURES);
 	}
 
 	/** Finds the statements that are still unsigned, and starts requesting their signatures. */

@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
 const loggedUseSchema = z.strictObject({
@@ -18,6 +19,7 @@ const loggedUseSchema = z.strictObject({
 	/** `policy`, or the approver's actor. */
 	by: z.string(),
 });
+const KEY_USES = defineCollection("key-uses", loggedUseSchema, "keep");
 
 export type LoggedUse = z.infer<typeof loggedUseSchema>;
 
@@ -27,7 +29,7 @@ export class UseLog {
 
 	constructor(store: Pick<Store, "collection" | "audit">) {
 		this.#audit = store.audit;
-		this.#stored = store.collection("key-uses", loggedUseSchema);
+		this.#stored = store.collection(KEY_USES);
 	}
 
 	/**

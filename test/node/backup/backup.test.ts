@@ -2,12 +2,13 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { z } from "zod";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
+import type { RecordKind } from "../../../node/api/restoreRules.ts";
 import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
+import { WITHDRAWN_RECORDS } from "../../../node/compliance/registers/erasures.ts";
 import { KeyQuota } from "../../../node/jobs/admission/keyQuota.ts";
 import { createKeystore, openKeystore } from "../../../node/keystore/keystore.ts";
 import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
@@ -56,7 +57,7 @@ async function runningNode(): Promise<{
 	await budgets.openAccount("patients");
 	await budgets.chargeForGood("patients", "answer-1", "alice", [cost]);
 	for (const kind of ["federation", "charter-link", "ticket", "agreement/j", "training/j"])
-		await store.journal.append(kind, new Uint8Array([1]));
+		await store.journal.append(kind as RecordKind, new Uint8Array([1]));
 	return { store, budgets, peer, storeKey };
 }
 
@@ -100,8 +101,7 @@ describe("a backup", () => {
 
 	it("remembers which records were withdrawn, so that no retraining takes them", async () => {
 		const { store, storeKey: key } = await runningNode();
-		const withdrawnIn = (one: Store) =>
-			one.collection("withdrawn-records", z.object({ content: z.string() }));
+		const withdrawnIn = (one: Store) => one.collection(WITHDRAWN_RECORDS);
 		await withdrawnIn(store).put("patients", { content: "ab" });
 		await backUp(data, join(base, "copy"));
 		await restore({ backup: join(base, "copy"), dataDirectory: join(base, "again"), passphrase });
@@ -131,7 +131,8 @@ describe("a backup", () => {
 		const { store } = await runningNode();
 		let isDone = false;
 		const writing = (async () => {
-			for (let i = 0; !isDone; i += 1) await store.journal.append("vote", new Uint8Array(20_000).fill(i));
+			for (let i = 0; !isDone; i += 1)
+				await store.journal.append("vote" as RecordKind, new Uint8Array(20_000).fill(i));
 		})();
 		for (const name of ["one", "two", "three"]) {
 			await backUp(data, join(base, name));

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
+import type { RecordKind } from "../../../node/api/restoreRules.ts";
 import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
 import { LocalBudgetService } from "../../../node/budget/budgetService.ts";
@@ -34,7 +35,7 @@ beforeEach(async () => {
 		await refunded(budgets, 0);
 		await budgets.charge([charge(0, 1)]);
 		const released = { round: 0, attempt: 1, state: "0".repeat(64), metrics: {} };
-		await store.journal.append(`${ALONE}job`, encodeCanonical(released));
+		await store.journal.append(`${ALONE}job` as RecordKind, encodeCanonical(released));
 		await budgets.finalise("job/0/1");
 		await store.mechanismExecutions.put("job/0/1", {
 			id: "job/0/1",
@@ -137,7 +138,7 @@ it.each(["its charge was final", "its execution was recorded"])(
 		await withNode(async (budgets, store) => {
 			await budgets.charge([charge(1, 0)]);
 			const released = { round: 1, attempt: 0, state: "0".repeat(64), metrics: {} };
-			await store.journal.append(`${ALONE}job`, encodeCanonical(released));
+			await store.journal.append(`${ALONE}job` as RecordKind, encodeCanonical(released));
 			if (step === "its execution was recorded") await budgets.finalise("job/1/0");
 		});
 		await restored();
@@ -147,7 +148,7 @@ it.each(["its charge was final", "its execution was recorded"])(
 
 it("still finds a release that nothing paid for", { timeout: 60_000 }, async () => {
 	const released = { round: 1, attempt: 0, state: "0".repeat(64), metrics: {} };
-	await withNode((_, store) => store.journal.append(`${ALONE}job`, encodeCanonical(released)));
+	await withNode((_, store) => store.journal.append(`${ALONE}job` as RecordKind, encodeCanonical(released)));
 	await restored();
 	expect((await audit()).differences).toMatchObject([{ code: "uncharged_release", round: 1 }]);
 });

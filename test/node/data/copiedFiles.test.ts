@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { Datasets } from "../../../node/data/datasets.ts";
-import { registeredSchema } from "../../../node/data/registered.ts";
+import { DATASETS } from "../../../node/data/registered.ts";
 import { digestOf, versionOf } from "../../../node/data/sources/fileDigest.ts";
 import { type FileLocation, requireUnchanged, stampOf } from "../../../node/data/sources/location.ts";
 import { RegisteredFiles } from "../../../node/data/sources/registeredFiles.ts";
@@ -92,7 +92,7 @@ it("takes the digest of an earlier release's file only while it is untouched", {
 	const paths: string[] = [];
 	for (const name of ["early", "late"]) {
 		const { digest: _, version: __, ...inMemory } = await add(name);
-		await store.collection("datasets", registeredSchema).put(name, { ...datasets.require(name), inMemory });
+		await store.collection(DATASETS).put(name, { ...datasets.require(name), inMemory });
 		paths.push(inMemory.path);
 	}
 	const [early, late] = paths as [string, string];

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { earlierSplits } from "../../../node/data/earlierSplits.ts";
-import { type RegisteredDataset, registeredSchema, splitIdOf } from "../../../node/data/registered.ts";
+import { DATASETS, type RegisteredDataset, splitIdOf } from "../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { catalog } from "../../../src/data/catalog.ts";
 
@@ -36,7 +36,7 @@ it("tells every way in which a data set was described, also of those that were r
 		...description,
 		features: { ...description.features, bounds: [0, 17] },
 	} as typeof description;
-	const datasets = store.collection("datasets", registeredSchema);
+	const datasets = store.collection(DATASETS);
 	const first = registered("digits");
 	const second = registered("digits", { description: wider });
 	await datasets.put("digits", first);

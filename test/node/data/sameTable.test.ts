@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { SplitRecords } from "../../../node/budget/budgets.ts";
 import { Datasets } from "../../../node/data/datasets.ts";
 import { publicSizes } from "../../../node/data/publicSize.ts";
-import { registeredSchema, splitIdOf } from "../../../node/data/registered.ts";
+import { DATASETS, splitIdOf } from "../../../node/data/registered.ts";
 import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { streamNeeds } from "../../../node/data/streaming/needs.ts";
 import { surveySet } from "../../../node/data/streaming/surveySet.ts";
@@ -186,7 +186,7 @@ describe("registering", () => {
 			{ ...set, split: "raw", known: { texts: [] } },
 			new AbortController().signal,
 		);
-		await store.collection("datasets", registeredSchema).put(name, {
+		await store.collection(DATASETS).put(name, {
 			...{ name, path, source: "inline", description, splitKey: KEY, split: `raw/${dealtBy}`, content },
 			...{ trainingRows, heldOutRows, columns: [...columns], inMemory: location },
 			addedAt: "2026-01-01T00:00:00.000Z",

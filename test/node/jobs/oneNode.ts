@@ -12,6 +12,7 @@ import {
 	signingKeyFromSeed,
 } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import type { RecordKind } from "../../../node/api/restoreRules.ts";
 import { withSumProtection } from "../../../node/jobs/admission/sumProtection.ts";
 import { Jobs } from "../../../node/jobs/jobs.ts";
 import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
@@ -161,7 +162,7 @@ export class OneNode {
 
 	/** Writes records as if a run of the job had. */
 	async write(kind: string, records: readonly Uint8Array[]): Promise<void> {
-		for (const record of records) await this.#store?.journal.append(kind, record);
+		for (const record of records) await this.#store?.journal.append(kind as RecordKind, record);
 	}
 
 	/** The disk loses the store's index while the node is closed. */

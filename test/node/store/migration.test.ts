@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import type { RecordKind } from "../../../node/api/restoreRules.ts";
+import { defineCollection } from "../../../node/store/collection.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import type { Migration } from "../../../node/store/migration.ts";
 
@@ -58,15 +60,17 @@ const floors: Migration = {
 /** A store of version 1 with a value in journal and index, one in the index alone, and two promises. */
 async function firstVersion(): Promise<void> {
 	const store = await openStore({ directory, key, migrations: [] });
-	const visits = store.collection("visits", visitSchema);
+	const visits = store.collection(defineCollection("visits", visitSchema, "discard"));
 	await visits.put("a", { ward: "old" });
-	await store.journal.append("vote", encodeCanonical("yes"));
+	await store.journal.append("vote" as RecordKind, encodeCanonical("yes"));
 	await visits.put("a", { ward: "north" });
 	await visits.put("b", { ward: "south" });
 	await visits.delete("b");
-	await store.collection("visits-seen", visitSchema, "index").put("s", { ward: "east" });
-	await store.collection("dropped", visitSchema).put("d", { ward: "west" });
-	await store.journal.append("other", encodeCanonical("kept"));
+	await store
+		.collection(defineCollection("visits-seen", visitSchema, "discard", "index"))
+		.put("s", { ward: "east" });
+	await store.collection(defineCollection("dropped", visitSchema, "discard")).put("d", { ward: "west" });
+	await store.journal.append("other" as RecordKind, encodeCanonical("kept"));
 	await store.close();
 }
 
@@ -80,9 +84,11 @@ async function contentOf(store: Store): Promise<object> {
 	}
 	return {
 		promises,
-		visits: await store.collection("visits", laterVisitSchema).list(),
-		seen: await store.collection("visits-seen", laterVisitSchema, "index").list(),
-		dropped: await store.collection("dropped", visitSchema).list(),
+		visits: await store.collection(defineCollection("visits", laterVisitSchema, "discard")).list(),
+		seen: await store
+			.collection(defineCollection("visits-seen", laterVisitSchema, "discard", "index"))
+			.list(),
+		dropped: await store.collection(defineCollection("dropped", visitSchema, "discard")).list(),
 	};
 }
 
@@ -138,7 +144,9 @@ describe("a store of an earlier version", () => {
 		};
 		await expect(openStore({ directory, key, migrations: [{ record }] })).rejects.toThrow("unknown vote");
 		const store = await openStore({ directory, key, migrations: [] });
-		expect(await store.collection("visits", visitSchema).list()).toEqual([{ ward: "north" }]);
+		expect(await store.collection(defineCollection("visits", visitSchema, "discard")).list()).toEqual([
+			{ ward: "north" },
+		]);
 		await store.close();
 	});
 

@@ -8,8 +8,9 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { open } from "../../../crypto/primitives/aead.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import type { RecordKind } from "../../../node/api/restoreRules.ts";
 import { openBlobs } from "../../../node/store/blobs.ts";
-import { StoredCollection } from "../../../node/store/collection.ts";
+import { defineCollection, StoredCollection } from "../../../node/store/collection.ts";
 import { SealedIndex } from "../../../node/store/encryptedIndex.ts";
 import { openStore, summariseJournal, type TrainingJob } from "../../../node/store/index.ts";
 
@@ -45,7 +46,7 @@ describe("collections", () => {
 		const store = await openStore({ directory, key });
 		await store.jobs.put("job-1", job);
 		await store.jobs.put("job-0", { ...job, id: "job-0" });
-		const notes = store.collection("notes", noteSchema, "index");
+		const notes = store.collection(defineCollection("notes", noteSchema, "discard", "index"));
 		await notes.put("b", { text: "kept", at: 1 });
 		await notes.put("a", { text: "dropped", at: 2 });
 		await notes.delete("a");
@@ -62,7 +63,10 @@ describe("collections", () => {
 		expect(await again.jobs.get("job-1")).toEqual(job);
 		expect((await again.jobs.list()).map(({ id }) => id)).toEqual(["job-0", "job-1"]);
 		const entries = [];
-		for await (const entry of again.collection("notes", noteSchema, "index").entries()) entries.push(entry);
+		for await (const entry of again
+			.collection(defineCollection("notes", noteSchema, "discard", "index"))
+			.entries())
+			entries.push(entry);
 		expect(entries).toEqual([["b", { text: "kept", at: 1 }]]);
 		await again.jobs.delete("job-1");
 		expect(await again.jobs.get("job-1")).toBeUndefined();
@@ -71,7 +75,7 @@ describe("collections", () => {
 
 	test("changes that come together leave in the index what the journal says", async () => {
 		const store = await openStore({ directory, key });
-		const notes = store.collection("notes", noteSchema);
+		const notes = store.collection(defineCollection("notes", noteSchema, "discard"));
 		const expected = new Map<string, z.infer<typeof noteSchema>>();
 		const changes: Promise<void>[] = [];
 		for (let at = 0; at < 300; at++) {
@@ -91,7 +95,7 @@ describe("collections", () => {
 
 	test("concurrent changes of one key end with the last one asked for", async () => {
 		const store = await openStore({ directory, key });
-		const notes = store.collection("notes", noteSchema);
+		const notes = store.collection(defineCollection("notes", noteSchema, "discard"));
 		await Promise.all(Array.from({ length: 30 }, (_, at) => notes.put("n", { text: "x", at })));
 		expect(await notes.get("n")).toEqual({ text: "x", at: 29 });
 		await store.close();
@@ -103,9 +107,11 @@ describe("collections", () => {
 		await expect(store.jobs.put("job-1", wrong)).rejects.toMatchObject({ code: "store.bad_record" });
 		expect(await store.jobs.get("job-1")).toBeUndefined();
 		await expect(store.sessions.get("a\u0000b")).rejects.toMatchObject({ code: "store.bad_record" });
-		expect(() => store.collection("No Name", noteSchema)).toThrowError(/lower-case/);
-		store.collection("notes", noteSchema);
-		expect(() => store.collection("notes", z.string())).toThrowError(/already/);
+		expect(() => store.collection(defineCollection("No Name", noteSchema, "discard"))).toThrowError(
+			/lower-case/,
+		);
+		store.collection(defineCollection("notes", noteSchema, "discard"));
+		expect(() => store.collection(defineCollection("notes", z.string(), "discard"))).toThrowError(/already/);
 		await store.close();
 	});
 
@@ -169,10 +175,14 @@ describe("damage", () => {
 
 	test("a record of an earlier shape is named with the place that does not fit", async () => {
 		const store = await openStore({ directory, key });
-		await store.collection("notes", z.strictObject({ text: z.string() })).put("n", { text: "x" });
+		await store
+			.collection(defineCollection("notes", z.strictObject({ text: z.string() }), "discard"))
+			.put("n", { text: "x" });
 		await store.close();
 		const again = await openStore({ directory, key });
-		await expect(again.collection("notes", noteSchema).get("n")).rejects.toMatchObject({
+		await expect(
+			again.collection(defineCollection("notes", noteSchema, "discard")).get("n"),
+		).rejects.toMatchObject({
 			code: "store.corrupt_record",
 			message: expect.stringContaining(" at at: "),
 		});
@@ -383,8 +393,10 @@ describe("a journal that has grown", () => {
 			},
 		});
 		for (const id of ["a", "b", "c"]) await store.jobs.put(id, { ...job, id });
-		await Promise.all(Array.from({ length: 5000 }, () => store.journal.append("vote", new Uint8Array(100))));
-		await store.journal.append("vote", new Uint8Array(1));
+		await Promise.all(
+			Array.from({ length: 5000 }, () => store.journal.append("vote" as RecordKind, new Uint8Array(100))),
+		);
+		await store.journal.append("vote" as RecordKind, new Uint8Array(1));
 		await promise;
 		await store.jobs.put("d", { ...job, id: "d" });
 		await store.close();

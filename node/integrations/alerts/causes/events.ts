@@ -9,6 +9,7 @@ import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
 import { RULES, type Rule } from "../../../api/operations/alertRules.ts";
 import { TILE_ENTRIES } from "../../../store/auditLog/tiles.ts";
 import type { Collection } from "../../../store/collection.ts";
+import { defineCollection } from "../../../store/collection.ts";
 import type { IntegrationParts } from "../../integration.ts";
 import { type Cause, fingerprintOf } from "../alert.ts";
 import type { AlertStore } from "../alertStore.ts";
@@ -17,6 +18,7 @@ const SOURCE = "log";
 /** The maximum number of entries without an alert that may be reread at startup. */
 const MAX_READ_AGAIN = 4096;
 const positionSchema = z.object({ next: z.int() });
+const ALERT_POSITIONS = defineCollection("alert-positions", positionSchema, "keep");
 
 const about = (rule: Rule, peer: string): Cause => ({ rule, key: peer, labels: { peer } });
 
@@ -45,7 +47,7 @@ export class EventWatch {
 	constructor(parts: Pick<IntegrationParts, "store" | "signal">, alerts: AlertStore) {
 		this.#parts = parts;
 		this.#alerts = alerts;
-		this.#positions = parts.store.collection("alert-positions", positionSchema);
+		this.#positions = parts.store.collection(ALERT_POSITIONS);
 	}
 
 	/**

@@ -5,12 +5,15 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { resultOf } from "../../../../src/techniques/homomorphic/regression/result.ts";
 import type { EncryptedJob } from "../../../../src/techniques/homomorphic/regression/specification.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";
 
+const NAME = defineRecordKind("encryption", "discard");
+
 export function encryptedRuns(site: LocalWork): RunKind {
-	return computationRuns("encryption", site, ({ spec: agreed, participants, submitter }, self) => {
+	return computationRuns(NAME, site, ({ spec: agreed, participants, submitter }, self) => {
 		const spec = agreed as EncryptedJob;
 		const from: readonly string[] = spec.data.from ?? participants;
 		const other = participants.find((peer) => peer !== submitter && from.includes(peer));

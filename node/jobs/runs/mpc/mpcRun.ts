@@ -20,6 +20,7 @@ import {
 } from "../../../../protocols/mpc/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { JsonObject } from "../../../api/common.ts";
+import type { RecordKind } from "../../../api/restoreRules.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
 import { released, reportOutput } from "../computationEvents.ts";
@@ -57,7 +58,7 @@ export interface Computation {
  * @param computationOf throws AlthingError if a required participant is missing
  */
 export function computationRuns(
-	name: string,
+	name: RecordKind,
 	site: LocalWork,
 	computationOf: (job: StartedJob, self: PeerId) => Computation,
 ): RunKind {
@@ -78,7 +79,7 @@ class MpcRun extends ChannelRun {
 
 	/** @throws AlthingError `mpc.bad_record`, `mpc.lost_state` */
 	static async open(
-		name: string,
+		name: RecordKind,
 		job: StartedJob,
 		node: RunSurroundings,
 		work: MpcWork,
@@ -89,7 +90,7 @@ class MpcRun extends ChannelRun {
 	}
 
 	private constructor(
-		name: string,
+		name: RecordKind,
 		job: StartedJob,
 		node: RunSurroundings,
 		work: MpcWork,

@@ -4,12 +4,15 @@ import { placesOf, resultOf } from "../../../../src/techniques/mpc/plan.ts";
 import { sizedJob } from "../../../../src/techniques/mpc/recordCaps.ts";
 import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
 import type { MpcPlan } from "../../../../src/techniques/mpc/stagePlan.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";
 
+const NAME = defineRecordKind("mpc", "discard");
+
 export function programRuns(site: LocalWork): RunKind {
-	return computationRuns("mpc", site, (job, self) => {
+	return computationRuns(NAME, site, (job, self) => {
 		const spec = job.spec as ResolvedMpcJob;
 		const plan = job.plan.planned as MpcPlan;
 		const { parties: computing, threshold, stages } = plan;

@@ -14,6 +14,7 @@ import type { Alignment } from "../../../../src/jobs/traits.ts";
 import { withDrawnRows } from "../../../../src/techniques/psi/keyedRecords.ts";
 import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
 import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { Packet } from "../../../network/port.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { reportOutput } from "../computationEvents.ts";
@@ -29,7 +30,7 @@ import {
 import { CommonKeys, type Comparison } from "./commonKeys.ts";
 
 /** The prefix of the alignment's channel and journal records. */
-export const ALIGNMENT = { name: "alignment" };
+export const ALIGNMENT = { name: defineRecordKind("alignment", "discard") };
 
 /** Wraps a run kind so that records are aligned first, if the job's technique requires it. */
 export function aligned(kind: RunKind, site: LocalWork): RunKind {

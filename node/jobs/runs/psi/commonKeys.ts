@@ -16,6 +16,7 @@ import {
 	multiPartyPsi,
 } from "../../../../protocols/psi/many/index.ts";
 import { shownCount } from "../../../../src/techniques/psi/shownCount.ts";
+import type { RecordKind } from "../../../api/restoreRules.ts";
 import type { Packet } from "../../../network/port.ts";
 import { type KeyMeter, listIdOf } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
@@ -25,7 +26,7 @@ import { type RunSurroundings, type StartedJob, storedFor } from "../run.ts";
 
 export interface Comparison {
 	/** The network channel, and the kind of the journal records. */
-	readonly name: string;
+	readonly name: RecordKind;
 	/**
 	 * The parties, in the same order at every node. The first computes the intersection and always learns it.
 	 */

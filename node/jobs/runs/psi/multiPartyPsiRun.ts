@@ -8,6 +8,7 @@ import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
 import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
 import { comparedBy, reportOutput } from "../computationEvents.ts";
@@ -24,7 +25,7 @@ import { CommonKeys } from "./commonKeys.ts";
 import { type KeySetting, PsiKeys } from "./psiKeys.ts";
 import { comparedAmong, onlooker, requireParticipants } from "./psiRun.ts";
 
-const NAME = "psi_of_many";
+const NAME = defineRecordKind("psi_of_many", "discard");
 
 export function multiPartyPsiRuns(site: LocalWork): RunKind {
 	const keys = new PsiKeys(site);

@@ -26,6 +26,7 @@ import {
 	type PsiJob,
 	stepsOf,
 } from "../../../../src/techniques/psi/specification.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { KeyMeter } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun, type RunChannel } from "../channelRun.ts";
@@ -46,7 +47,7 @@ import { PsiTransferWork } from "./psiTransferWork.ts";
 import { PsiWork } from "./psiWork.ts";
 import { PublishedWork } from "./publishedWork.ts";
 
-const NAME = "psi";
+const NAME = defineRecordKind("psi", "discard");
 
 export function psiRuns(site: LocalWork): RunKind {
 	const keys = new PsiKeys(site);

@@ -17,6 +17,7 @@ import { ChunkFile, chunkOf, putChunk } from "../../../../src/techniques/psi/lis
 import { paddedKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
 import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
 import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
+import { defineCollection } from "../../../store/collection.ts";
 import type { Collection } from "../../../store/index.ts";
 import { listIdOf } from "../../admission/keyQuota.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
@@ -41,6 +42,7 @@ const editionSchema = z.strictObject({
 	normalization: z.int().optional(),
 });
 type Edition = z.infer<typeof editionSchema>;
+const PUBLISHED_SETS = defineCollection("published-sets", editionSchema, "discard");
 
 export class PublishedWork {
 	readonly #site: LocalWork;
@@ -56,7 +58,7 @@ export class PublishedWork {
 		this.#site = site;
 		this.#keys = keys;
 		this.#atSite = site.tasks<PsiWorkerTasks>();
-		this.#editions = site.collection("published-sets", editionSchema);
+		this.#editions = site.collection(PUBLISHED_SETS);
 	}
 
 	execute(job: ChargedJob, setting: PsiSetting, task: PsiTask): Promise<PsiTaskResult> {

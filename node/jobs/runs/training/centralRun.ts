@@ -8,6 +8,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { awaitsRemedy } from "../failures.ts";
@@ -26,7 +27,7 @@ import {
 import { TrainerWait } from "./trainerWait.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
-const NAME = "alone";
+const NAME = defineRecordKind("alone", "discard");
 
 export function centralRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);

@@ -21,6 +21,7 @@ import {
 	type Neighbour,
 	neighboursOf,
 } from "../../../../src/techniques/training/gossip/topology.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
 import { JobChannel } from "../jobChannel.ts";
@@ -36,7 +37,7 @@ import {
 } from "../run.ts";
 import { GossipWork } from "./gossipWork.ts";
 
-const NAME = "gossip";
+const NAME = defineRecordKind("gossip", "discard");
 
 export function gossipRuns(site: LocalWork): RunKind {
 	const work = new GossipWork(site);

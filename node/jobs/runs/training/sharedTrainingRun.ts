@@ -26,6 +26,7 @@ import {
 	type SharedPlan,
 	withoutParticipants,
 } from "../../../../src/techniques/training/plan/sharedRounds.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
@@ -44,7 +45,7 @@ import {
 import { SharedTrainingWork } from "./sharedTrainingWork.ts";
 import { TrainerWait } from "./trainerWait.ts";
 
-const NAME = "training_on_shares";
+const NAME = defineRecordKind("training_on_shares", "discard");
 const WHY_GONE: Readonly<Record<Gone["why"], string>> = {
 	cheated: "violated the protocol",
 	restarted: "restarted too often",

@@ -26,6 +26,7 @@ import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
 import type { JsonObject } from "../../../api/common.ts";
+import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { Packet } from "../../../network/port.ts";
 import { cohortSecurityOf } from "../../admission/cohortSecurity.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
@@ -54,7 +55,7 @@ import { trainingEvent } from "./trainingEvents.ts";
 import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
-const NAME = "training";
+const NAME = defineRecordKind("training", "discard");
 /** The number of attempts at one round in which an aggregation task may fail, if no member is corrupt. */
 const FAILED_AGGREGATIONS = 3;
 

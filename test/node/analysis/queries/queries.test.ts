@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { Queries } from "../../../../node/analysis/queries/queries.ts";
 import type { CallContext } from "../../../../node/api/call.ts";
 import { localAnswer, localRelease } from "../../../../node/api/data/queries.ts";
+import type { RecordKind } from "../../../../node/api/restoreRules.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../../../node/data/datasets.ts";
 import { answerQuestion, costOfQuestion } from "../../../../node/jobs/tasks/queryWork.ts";
@@ -43,7 +44,7 @@ beforeEach(async () => {
 		append: (kind: string, body: Uint8Array) => {
 			steps.push("journal");
 			journalled.push(body);
-			return store.journal.append(kind, body);
+			return store.journal.append(kind as RecordKind, body);
 		},
 	};
 	budgets = new Budgets({ journal, records: [], defaults: { epsilon: 4, delta: 1e-5 } });

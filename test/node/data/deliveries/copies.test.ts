@@ -1,8 +1,8 @@
 /** Records of a grown dataset that come back in another shape must not get a second budget. */
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { TrainAccounts } from "../../../../node/analysis/trainAccounts.ts";
 import { Erasures } from "../../../../node/compliance/registers/erasures.ts";
-import { SketchStore } from "../../../../node/data/accounts/sketchStore.ts";
+import { SKETCH_DETAILS, SketchStore } from "../../../../node/data/accounts/sketchStore.ts";
 import { accountOf } from "../../../../node/data/registered.ts";
 import { Site } from "./site.ts";
 import { numbers, PLAIN, visits } from "./visits.ts";
@@ -72,9 +72,8 @@ it("opens no account in a budget that was shared by hand, unless the operator vo
 
 it("recognizes some columns of deliveries after a restore has dropped the sampled cells", slow, async () => {
 	await grow("r", months(10_000));
-	const opened = vi.spyOn(site.store, "collection");
 	new SketchStore(site.store);
-	const details = site.store.collection(...opened.mock.calls.find(([name]) => name.endsWith("details"))!);
+	const details = site.store.collection(SKETCH_DETAILS);
 	for (const key of await Array.fromAsync(details.keys("r/"))) await details.delete(key);
 	const withoutIds = (rows: number[]) => visits(rows).replace(/^\w+,/gm, "");
 	expect(await accountFor("month", withoutIds(numbers(10_700, 200)), { description: PLAIN })).toBe("r");

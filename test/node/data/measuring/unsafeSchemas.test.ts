@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { retireUnsafeSchemas } from "../../../../node/data/measuring/unsafeSchemas.ts";
-import { registeredSchema } from "../../../../node/data/registered.ts";
+import { DATASETS, registeredSchema } from "../../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 
 let folder: string;
@@ -23,7 +23,7 @@ afterEach(async () => {
 	await rm(folder, { recursive: true, force: true });
 });
 
-const datasets = () => store.collection("datasets", registeredSchema);
+const datasets = () => store.collection(DATASETS);
 const at = (second: number) => new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString();
 const category = (...values: string[]) => ({ kind: "category", values });
 const ANY_AGE = { kind: "number", bounds: [-3e38, 3e38], missing: 0 };

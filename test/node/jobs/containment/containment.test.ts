@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
+import type { RecordKind } from "../../../../node/api/restoreRules.ts";
 import { CrashCounts } from "../../../../node/jobs/state/crashCounts.ts";
 import { StoreFailure } from "../../../../node/store/storeFailure.ts";
 import { faults } from "./faultyTechnique.ts";
@@ -247,7 +248,7 @@ describe("a start", () => {
 
 	it("fails a job with an unreadable record", async () => {
 		const { site, job } = await stalledJob();
-		await site.options.store.journal.append(`training/${job}`, encodeCanonical("nonsense"));
+		await site.options.store.journal.append(`training/${job}` as RecordKind, encodeCanonical("nonsense"));
 		await site.start();
 		expect((await site.jobs.status({ job })).state).toBe("failed");
 		await expect(site.jobs.resume({ job })).rejects.toThrow("Restart the node");

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
+import type { RecordKind } from "../../../../node/api/restoreRules.ts";
 import { LocalBudgetService } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
@@ -71,7 +72,7 @@ it("makes the cohort's second attempt final, keeps what went with it, and the au
 		]);
 		await siteStates.propose("job", 0, attempt, new Uint8Array([attempt]));
 	}
-	for (const { record } of [dead, result]) await store.journal.append("training/job", record);
+	for (const { record } of [dead, result]) await store.journal.append("training/job" as RecordKind, record);
 
 	const settled = await work.recover("job", [dead.record, result.record], {
 		hasCohorts: true,

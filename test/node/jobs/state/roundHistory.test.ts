@@ -6,6 +6,7 @@ import { Level } from "level";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
 import type { RoundView } from "../../../../node/api/jobs/jobs.ts";
+import type { RecordKind } from "../../../../node/api/restoreRules.ts";
 import { RoundHistory } from "../../../../node/jobs/state/roundHistory.ts";
 import {
 	type ArchivePosition,
@@ -95,7 +96,9 @@ it("asks for all rounds again when the disk has damaged one", async () => {
 	expect(await history.of("job")).toHaveLength(3);
 	expect(await history.isComplete()).toBe(true);
 	// What a summary speaks for is not compared at the next start.
-	await Promise.all(Array.from({ length: 5000 }, () => store.journal.append("vote", new Uint8Array(100))));
+	await Promise.all(
+		Array.from({ length: 5000 }, () => store.journal.append("vote" as RecordKind, new Uint8Array(100))),
+	);
 	await summarised.promise;
 	await executed(0, "train", 0.1);
 	await store.close();

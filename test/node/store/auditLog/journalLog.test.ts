@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
+import type { RecordKind } from "../../../../node/api/restoreRules.ts";
 import { ENTRY_KIND } from "../../../../node/store/auditLog/tiles.ts";
 import { openStore, rewriteStore, type Store, summariseJournal } from "../../../../node/store/index.ts";
 import { decodeEntry } from "../../../../src/audit/entry.ts";
@@ -26,7 +27,7 @@ const leaves = async (from?: number, to?: number) =>
 /** Up to a size, with other records in between; every 700th is of another type, and jobs change every 500. */
 async function fill(size: number): Promise<void> {
 	for (let next = Math.max(1, store.audit.size); next < size; ) {
-		const writes: Promise<unknown>[] = [store.journal.append("vote", new Uint8Array(9))];
+		const writes: Promise<unknown>[] = [store.journal.append("vote" as RecordKind, new Uint8Array(9))];
 		for (const end = Math.min(size, next + 300); next < end; next++) {
 			const type = next % 700 === 0 ? "node.stopped" : "data.removed";
 			writes.push(store.audit.append({ type, job: `${Math.floor(next / 500)}-of-many-jobs`, facts: {} }));
@@ -46,7 +47,8 @@ afterEach(async () => {
 
 describe("the audit log on the journal", () => {
 	it.each([0, 2])("begins by saying that %i records are older", async (earlierRecords) => {
-		for (let i = 0; i < earlierRecords; i++) await store.journal.append("vote", new Uint8Array(1));
+		for (let i = 0; i < earlierRecords; i++)
+			await store.journal.append("vote" as RecordKind, new Uint8Array(1));
 		await reopen();
 		await fill(2);
 		expect(await store.audit.latest(5)).toMatchObject([
@@ -142,7 +144,9 @@ describe("the audit log on the journal", () => {
 	it("reads old entries neither to start nor to find new ones", { tags: "slow" }, async () => {
 		await fill(4500);
 		// Enough records for a summary.
-		await Promise.all(Array.from({ length: 4096 }, () => store.journal.append("vote", new Uint8Array(1))));
+		await Promise.all(
+			Array.from({ length: 4096 }, () => store.journal.append("vote" as RecordKind, new Uint8Array(1))),
+		);
 		await fill(6000);
 		const path = join(directory, "journal.archive");
 		await reopen(async () => writeFile(path, (await readFile(path)).fill(0, 100, 120)));
