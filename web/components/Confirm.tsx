@@ -48,6 +48,10 @@ function Dialog(props: ConfirmProps & { readonly onClose: () => void }) {
 	const titleId = useId();
 	const action = useAction(props.onConfirm);
 	useLayoutEffect(() => dialog.current?.showModal(), []);
+	// In a long form, the error appears below the visible part.
+	useLayoutEffect(() => {
+		if (action.error) dialog.current?.scrollTo(0, dialog.current.scrollHeight);
+	}, [action.error]);
 	async function submit(event: Event & { readonly currentTarget: HTMLFormElement }): Promise<void> {
 		event.preventDefault();
 		const fields = [...new FormData(event.currentTarget)].map(([name, value]) => [name, String(value)]);

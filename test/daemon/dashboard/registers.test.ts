@@ -314,6 +314,7 @@ describe.skipIf(CHROMIUM === undefined)("a privacy officer without a terminal", 
 		await button("Sign out").click();
 		await signIn("bob", "privacy_officer");
 		await button("Approve").click();
+		await page.getByText("The dataset is registered again.").waitFor();
 		await inspect("second-person");
 		await save("Approve");
 		await page.getByText("digits-baseline is proposed again.").waitFor();

@@ -10,7 +10,7 @@ type Check = ResultOf<"compliance.status">["laws"][number]["controls"][number]["
 
 const FORMS: readonly { checks: RegExp; needs: MethodName; tab: string; title: string }[] = [
 	{
-		checks: /^data\.(legal_basis|hipaa_permission|register|retention_|purpose)/,
+		checks: /^data\.(legal_basis|hipaa_permission|register|retention_)/,
 		needs: "processing.state",
 		tab: "processing",
 		title: "Record purpose and legal basis",

@@ -8,7 +8,7 @@ import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { useEntries } from "./entries.ts";
-import { CountryField, type Fields, recordedText, submit, useDocument } from "./forms.tsx";
+import { CountryField, type Fields, submit, useDocument } from "./forms.tsx";
 import { LABELS } from "./refusals.ts";
 
 interface Partner {
@@ -78,8 +78,8 @@ function Partners({ partners }: { readonly partners: readonly Partner[] }) {
 					rowKey={({ index }) => index}
 					columns={[
 						{ title: "Member", value: ({ name }) => name },
-						{ title: "From", value: ({ facts }) => dayOf(facts.validFrom) },
-						{ title: "Expires", value: ({ facts }) => dayOf(facts.expiresAt) },
+						{ title: "From", cell: ({ facts }) => <time>{dayOf(facts.validFrom)}</time> },
+						{ title: "Expires", cell: ({ facts }) => <time>{dayOf(facts.expiresAt)}</time> },
 						{ title: LABELS.country, value: ({ facts }) => facts.country, secondary: true },
 						{
 							title: LABELS.transferInstrument,
@@ -88,8 +88,8 @@ function Partners({ partners }: { readonly partners: readonly Partner[] }) {
 						},
 						{ title: LABELS.reference, value: ({ facts }) => facts.reference, secondary: true },
 						{
-							title: "Recorded",
-							cell: (entry) => <a href={href(["audit", `${entry.index}`])}>{recordedText(entry)}</a>,
+							title: "Entry",
+							cell: (entry) => <a href={href(["audit", `${entry.index}`])}>{entry.index}</a>,
 							secondary: true,
 						},
 					]}

@@ -6,7 +6,7 @@ import { counted, formatWords } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
-import { type KnownDataset, useKnownDatasets, WHEN_RECORDED } from "./entries.ts";
+import { type KnownDataset, useKnownDatasets } from "./entries.ts";
 import { type Fields, Options, submit } from "./forms.tsx";
 import { type ErasureView, Retraining } from "./Retraining.tsx";
 import { isOpen, useRequests } from "./SubjectRequests.tsx";
@@ -46,55 +46,59 @@ function Choice({ datasets, query }: { readonly datasets: KnownDataset[]; readon
 	);
 }
 
-interface Subject {
+function DatasetErasure({
+	dataset: { name, standing },
+	request,
+}: {
 	readonly dataset: KnownDataset;
 	readonly request: string | null;
-}
-
-function DatasetErasure({ dataset, request }: Subject) {
-	const { name, standing } = dataset;
+}) {
 	const [done, report] = useState<string | undefined>(undefined);
-	const erasure = useQuery("erasure.show", { dataset: name }, { ...WHEN_RECORDED, on: ["job.state"] });
+	// This reads the whole log, so it is not polled.
+	const erasure = useQuery("erasure.show", { dataset: name }, { on: ["job.state"] });
 	return (
 		<Loaded query={erasure}>
-			{(view) => (
-				<>
-					{done && <Notice tone="good">{done}</Notice>}
-					{standing === "erased" && view.removes.length === 0 ? (
-						<NextSteps name={name} />
-					) : (
-						<Section
-							title={`What erasing ${name} would reach`}
-							description="Erasure withdraws the whole dataset. To erase one person, your operator then registers the other records again."
-							actions={
-								may("erasure.order") && (
-									<Erase dataset={dataset} request={request} view={view} report={report} />
-								)
-							}
-						>
-							<Reach {...view} />
-						</Section>
-					)}
-					{/* Without its key, this section would become the one above, and an open dialog would close. */}
+			{(view) => {
+				const isWithdrawn = standing === "erased" && view.removes.length === 0;
+				const isUnfinished = isWithdrawn || view.retrainable.length > 0;
+				const reach = !isWithdrawn && (
 					<Section
-						key="jobs"
-						title="Models and results"
-						description="After an erasure, retrain them in this order. Each retraining spends budget like any job."
+						key="reach"
+						title={`What erasing ${name}${isUnfinished ? " again" : ""} would reach`}
+						description="Erasure withdraws the whole dataset. To erase one person, your operator then registers the other records again."
+						actions={
+							may("erasure.order") && (
+								<Erase name={name} request={request} view={view} report={report} onOpen={erasure.refetch} />
+							)
+						}
 					>
-						<AffectedJobs view={view} report={report} />
+						<Reach {...view} />
 					</Section>
-				</>
-			)}
+				);
+				// The keys keep an open dialog open when the sections change places.
+				return (
+					<>
+						{done && <Notice tone="good">{done}</Notice>}
+						{isUnfinished ? <NextSteps name={name} isRegistered={standing === "registered"} /> : reach}
+						<Section
+							key="jobs"
+							title="Models and results"
+							description="After an erasure, retrain them in this order. Each retraining spends budget like any job."
+						>
+							<AffectedJobs view={view} report={report} />
+						</Section>
+						{isUnfinished && reach}
+					</>
+				);
+			}}
 		</Loaded>
 	);
 }
 
 function Reach({ removes, stops, jobs }: ErasureView) {
 	const holders = [...new Set(jobs.flatMap(({ heldBy }) => heldBy))];
-	const results = `The models and results of ${counted(jobs.length, "job")}: ${listText(
-		jobs.map(({ name }) => name),
-		5,
-	)}.`;
+	const names = jobs.map(({ name }) => name);
+	const results = `The models and results of ${counted(jobs.length, "job")}: ${listText(names, 5)}.`;
 	return (
 		<Facts
 			facts={{
@@ -108,11 +112,14 @@ function Reach({ removes, stops, jobs }: ErasureView) {
 	);
 }
 
-function Erase(props: Subject & { readonly view: ErasureView; readonly report: (text: string) => void }) {
-	const {
-		dataset: { name },
-		view,
-	} = props;
+function Erase(props: {
+	readonly name: string;
+	readonly request: string | null;
+	readonly view: ErasureView;
+	readonly report: (text: string) => void;
+	readonly onOpen: () => void;
+}) {
+	const { name, view } = props;
 	const open = useRequests().data?.requests.filter(isOpen) ?? [];
 	async function erase({ reference, shared }: Fields): Promise<void> {
 		const order = { dataset: name, reference: reference || undefined, shared: shared !== undefined };
@@ -122,7 +129,7 @@ function Erase(props: Subject & { readonly view: ErasureView; readonly report: (
 		);
 	}
 	return (
-		<Confirm label="Erase" kind="danger" title={`Erase ${name}?`} onConfirm={erase}>
+		<Confirm label="Erase" kind="danger" title={`Erase ${name}?`} onOpen={props.onOpen} onConfirm={erase}>
 			<Notice tone="warning">This cannot be undone, and a stopped job cannot be resumed.</Notice>
 			<Reach {...view} />
 			<Field label="Subject request" hint="The request stays open until you close it.">
@@ -155,15 +162,17 @@ function Erase(props: Subject & { readonly view: ErasureView; readonly report: (
 	);
 }
 
-function NextSteps({ name }: { readonly name: string }) {
+function NextSteps({ name, isRegistered }: { readonly name: string; readonly isRegistered: boolean }) {
 	return (
 		<Section
-			title={`${name} is withdrawn`}
-			description="The source file and the existing models still contain the records."
+			title={`Finish the erasure of ${name}`}
+			description="The records are withdrawn, but the node deletes neither their source nor existing models."
 		>
 			<ol>
 				<li>
-					Have your operator delete the records at their source, and register any others under the same name.
+					{isRegistered
+						? "The dataset is registered again. Check with your operator that the right records were deleted."
+						: "Have your operator delete the records at their source, and register any others under the same name."}
 				</li>
 				<li>Retrain each model below, and notify those who hold the old one.</li>
 				<li>

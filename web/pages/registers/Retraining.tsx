@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { parseActor } from "../../../src/audit/actor.ts";
 import { actorText } from "../../../src/compliance/actorText.ts";
-import { Confirm, Field, Status } from "../../components/index.ts";
+import { Confirm, Field, Notice, Status } from "../../components/index.ts";
 import { formatWords, MISSING } from "../../format.ts";
 import { href } from "../../route.ts";
 import { RpcError } from "../../rpc/error.ts";
@@ -60,7 +60,19 @@ function Retrain({
 		}
 	}
 
-	const effect = "This proposes the job again without the withdrawn records, and spends budget like any job.";
+	const effect = (
+		<>
+			<p>
+				This proposes the job again without the withdrawn records, and spends budget like any job. Without
+				differential privacy, comparing the old and new results can reveal those records.
+			</p>
+			{view.removes.length === 0 && (
+				<Notice tone="warning">
+					The dataset is not registered again, so this organization will not take part.
+				</Notice>
+			)}
+		</>
+	);
 	if (requested !== undefined && parseActor(requested.by).identity !== self.identity) {
 		const start = requested.start === "random" ? "random parameters" : `the model ${requested.start}`;
 		return (
@@ -75,7 +87,7 @@ function Retrain({
 				<p>
 					Requested by {actorText(requested.by)}, starting from {start}.
 				</p>
-				<p>{effect}</p>
+				{effect}
 			</Confirm>
 		);
 	}
@@ -86,10 +98,7 @@ function Retrain({
 			title={`Retrain ${job.name}?`}
 			onConfirm={({ start }) => retrain(start?.trim() || undefined)}
 		>
-			<p>
-				{effect} Without differential privacy, comparing the old and new results can reveal the erased
-				records.
-			</p>
+			{effect}
 			{job.model !== null && <StartFields />}
 		</Confirm>
 	);
