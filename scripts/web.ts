@@ -15,6 +15,8 @@ export async function bundleWeb(directory: string): Promise<string[]> {
 		cwd: root,
 		platform: "browser",
 		input: { app: "web/main.tsx" },
+		// A page may import one function of a file in src/ without the libraries that the file's other functions need.
+		treeshake: { moduleSideEffects: (id) => !id.startsWith(join(root, "src")) },
 		output: { dir: directory, format: "esm", minify: true, codeSplitting: false },
 	});
 	const sheets = STYLES.flatMap((pattern) => globSync(pattern, { cwd: root }).sort());

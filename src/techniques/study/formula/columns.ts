@@ -105,7 +105,7 @@ export function groupingOf(column: StudyColumn): Grouping {
 	const values = (table: StudyTable) => table.values(name);
 	if (column.kind === "yes-no") return { name, levels: ["no", "yes"], values };
 	if (column.kind === "category") {
-		if (column.levels.length <= MAX_LEVELS) return { name, levels: column.levels, values };
+		if (formsGroups(column)) return { name, levels: column.levels, values };
 		throw new AlthingError(
 			"job.invalid",
 			`"${name}" has ${column.levels.length} levels, and the limit is ${MAX_LEVELS}. Merge levels in a derived column.`,
@@ -118,17 +118,29 @@ export function groupingOf(column: StudyColumn): Grouping {
 		return { name, levels: listed.map(String), values: levelsOf };
 	}
 	const first = Math.ceil(column.bounds[0]);
-	const count = Math.floor(column.bounds[1]) - first + 1;
-	if (column.kind === "date" || !(count >= 1 && count <= MAX_LEVELS))
+	if (!formsGroups(column))
 		throw new AlthingError(
 			"job.invalid",
 			`"${name}" cannot form groups: it must be a category, a yes-no column, or a number whose bounds span at most ${MAX_LEVELS} integers. List its values under \`levels\`, or group them in a derived column.`,
 		);
 	return {
 		name,
-		levels: Array.from({ length: count }, (_, index) => String(first + index)),
+		levels: Array.from({ length: integersIn(column.bounds) }, (_, index) => String(first + index)),
 		values: (table) => values(table).map((value) => (Number.isInteger(value) ? value - first : Number.NaN)),
 	};
+}
+
+/** Whether {@link groupingOf} takes the column. */
+export function formsGroups(column: StudyColumn): boolean {
+	if (column.kind === "yes-no") return true;
+	if (column.kind === "category") return column.levels.length <= MAX_LEVELS;
+	if (column.listed !== undefined) return true;
+	const count = integersIn(column.bounds);
+	return column.kind === "number" && count >= 1 && count <= MAX_LEVELS;
+}
+
+function integersIn([least, largest]: readonly [number, number]): number {
+	return Math.floor(largest) - Math.ceil(least) + 1;
 }
 
 /**
@@ -149,7 +161,8 @@ export function binaryOf(column: StudyColumn): Binary {
 	return { name, levels: [second, first], values: (table) => values(table).map((level) => 1 - level) };
 }
 
-function hasTwoValues(column: StudyColumn): boolean {
+/** Whether {@link binaryOf} takes the column. */
+export function hasTwoValues(column: StudyColumn): boolean {
 	if (column.kind === "yes-no") return true;
 	if (column.kind === "category") return column.levels.length === 2;
 	if (column.listed !== undefined) return column.listed.length === 2;

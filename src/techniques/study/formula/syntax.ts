@@ -82,9 +82,7 @@ export function textOf(node: Syntax): string {
 		case "text":
 			return JSON.stringify(node.value);
 		case "name":
-			return PLAIN_NAME.test(node.name) && !RESERVED.test(node.name)
-				? node.name
-				: `\`${node.name.replace(/[`\\]/g, "\\$&")}\``;
+			return quotedName(node.name);
 		case "dot":
 			return ".";
 		case "group":
@@ -98,6 +96,11 @@ export function textOf(node: Syntax): string {
 		case "call":
 			return `${node.name}(${node.args.map(argumentText).join(", ")})`;
 	}
+}
+
+/** Returns a column's name as a formula must spell it. */
+export function quotedName(name: string): string {
+	return PLAIN_NAME.test(name) && !RESERVED.test(name) ? name : `\`${name.replace(/[`\\]/g, "\\$&")}\``;
 }
 
 function argumentText({ name, value }: Argument): string {

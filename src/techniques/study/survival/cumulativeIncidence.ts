@@ -13,7 +13,7 @@ import type { CumulativeIncidenceSpec } from "./survivalKeys.ts";
 import { type SurvivalRecords, survivalRecordsOf } from "./survivalRecords.ts";
 
 /** More curves would not fit the room that a study plans for its answer. */
-const MAX_CAUSES = 5;
+export const MAX_CAUSES = 5;
 const CENSORED = /^(0|no|none|alive|censor|censored)$/i;
 
 /**
