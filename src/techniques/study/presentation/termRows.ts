@@ -2,6 +2,7 @@
 import type { Coefficient, CoxFit, GlmFit, HypothesisTest, Propensity } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
+import { quotedName } from "../formula/syntax.ts";
 import type { DesignFactor } from "../formula/types.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { type Context, groupText, labelOf, levelLabel } from "./context.ts";
@@ -37,11 +38,12 @@ export function termLabeler(
 	const parts = new Map<string, string>();
 	for (const factor of designOfFit(fit, context).factors) {
 		const column = columnIn(factor, context);
-		if (!context.labels.has(column)) continue;
+		if (!context.labels.has(column) && !factor.name.startsWith("`")) continue;
 		for (const level of factor.levels) parts.set(factor.name + level, groupText(column, level, context));
 	}
-	for (const [column, { label = column }] of context.labels)
-		parts.set(column, label).set(`\`${column}\``, label);
+	for (const { name } of context.setting.columns)
+		if (context.labels.has(name) || quotedName(name) !== name)
+			parts.set(quotedName(name), labelOf(name, context));
 	for (const { term, variable, knots } of fit.splines ?? [])
 		for (let k = 1; k <= knots.length + 1; k++)
 			parts.set(term + k, `${labelOf(variable, context)} (spline ${k})`);
@@ -65,8 +67,8 @@ export function termLabeler(
 
 /** Returns the column of a factor such as `factor(grade)`, or else the factor's name. */
 function columnIn({ name }: DesignFactor, { setting }: Context): string {
-	const bare = name.replace(/^(\w+\()*(?:`(.*?)`|([^,)]*)).*$/, "$2$3");
-	return name !== SITE && setting.columns.some((column) => column.name === bare) ? bare : name;
+	const [, written] = /^(?:\w+\()*(`(?:[^`\\]|\\.)*`|[^,)]*)/.exec(name)!;
+	return setting.columns.find((column) => quotedName(column.name) === written)?.name ?? name;
 }
 
 export function termRows(fit: AnyFit, context: Context): TermRow[] {
@@ -85,12 +87,16 @@ export function termRows(fit: AnyFit, context: Context): TermRow[] {
 		const label = levelLabel(column, coefficient.term.slice(factor.name.length), context);
 		const level: TermRow = { kind: "level", label, coefficient };
 		if (owners[at - 1] === factor) return [level];
-		const reference = referenceOf(factor, fit);
+		const reference = referenceOf(factor, column, fit);
 		const hasReference = reference !== undefined && !terms.has(factor.name + reference);
 		const heading = labelOf(column, context);
 		const joint = jointTerms(fit).find(({ term }) => term === factor.name)?.test;
 		return [
-			{ kind: "factor", label: heading === column ? factor.name : heading, joint },
+			{
+				kind: "factor",
+				label: heading === column && factor.name !== quotedName(column) ? factor.name : heading,
+				joint,
+			},
 			...(hasReference
 				? [{ kind: "reference", label: levelLabel(column, reference, context) } as const]
 				: []),
@@ -105,10 +111,13 @@ function isLevelOf({ name, levels }: DesignFactor, term: string): boolean {
 }
 
 /** A reference names the factor's column, which a factor such as `factor(grade)` only contains. */
-function referenceOf({ name, levels }: DesignFactor, { references }: AnyFit): string | undefined {
-	const isArgument = (column: string) => name.replaceAll("`", "").replace(/^\w+\(|[,)].*$/g, "") === column;
+function referenceOf(
+	{ name, levels }: DesignFactor,
+	contained: string,
+	{ references }: AnyFit,
+): string | undefined {
 	const own =
 		references.find(({ column }) => column === name) ??
-		references.find(({ column, level }) => isArgument(column) && levels.includes(level));
+		references.find(({ column, level }) => column === contained && levels.includes(level));
 	return own?.level;
 }

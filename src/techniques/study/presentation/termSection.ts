@@ -5,6 +5,7 @@ import type { PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { AnalysisAnswer, CoxFit, HypothesisTest } from "../contract/answer.ts";
 import type { ModelTerms, SplineTerm, TermTest } from "../contract/modelTerms.ts";
 import { findColumn } from "../formula/columns.ts";
+import { quotedName } from "../formula/syntax.ts";
 import { type Context, labelOf } from "./context.ts";
 import { fixed, NO_VALUE, pText } from "./numbers.ts";
 
@@ -69,11 +70,15 @@ export function termLabel(term: string, splines: readonly SplineTerm[], context:
 		(text, { term: call, variable }) => text.replaceAll(call, () => `${labelOf(variable, context)} (spline)`),
 		term,
 	);
-	const parts = short
-		.split(":")
-		.map((part) =>
-			labelOf(part, context).replace(/(?<=^\w+\()[^()]+(?=\)$)/, (inner) => labelOf(inner, context)),
+	const labelOfName = (written: string) =>
+		labelOf(
+			context.setting.columns.find(({ name }) => quotedName(name) === written)?.name ?? written,
+			context,
 		);
+	// A name in backticks may have a colon.
+	const parts = (short.match(/(?:`(?:[^`\\]|\\.)*`|[^:])+/g) ?? []).map((part) =>
+		labelOfName(part).replace(/(?<=^\w+\()[^()]+(?=\)$)/, labelOfName),
+	);
 	return parts.join(":") === short ? short : parts.join(" × ");
 }
 

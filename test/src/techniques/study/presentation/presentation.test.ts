@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { presentation } from "../../../../../node/api/jobs/presentation.ts";
 import { resultText } from "../../../../../node/cli/jobs/resultText.ts";
 import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
+import { quotedName } from "../../../../../src/techniques/study/formula/syntax.ts";
 import { estimateText, fixed, pText } from "../../../../../src/techniques/study/presentation/numbers.ts";
 import { presentStudy } from "../../../../../src/techniques/study/presentation/presentStudy.ts";
 import { revealedParagraph } from "../../../../../src/techniques/study/presentation/revealed.ts";
@@ -12,6 +13,39 @@ import { ANALYSES, finishedStudy } from "./studies.ts";
 function presented({ job, answer }: ReturnType<typeof finishedStudy>) {
 	return presentation.parse(presentJob(job, { answer, contributors: 3, nameOf: String })).result!;
 }
+
+test("prints names that a formula must quote without their backticks", () => {
+	const { job, answer } = finishedStudy(
+		[{ kind: "glm", formula: "cens ~ age * horTh + tgrade" }],
+		undefined,
+		{ revision: 2 },
+	);
+	const renamed = <T>(value: T): T =>
+		JSON.parse(
+			JSON.stringify(value, (key, text) => {
+				if (typeof text !== "string") return text;
+				const written = key === "formula" || key === "term" ? quotedName : String;
+				return text.replace(/^age$|\bage(?=[ :])|tgrade/g, (name) =>
+					written(name === "age" ? "age: `years`" : "grade (I, II)"),
+				);
+			}),
+		);
+	const [fit] = presented({ job: renamed(job), answer: renamed(answer) }).sections!;
+	const [coefficients, joint] = fit!.tables.map(({ rows }) => rows.map(([label]) => label));
+	expect(coefficients).toEqual([
+		"(Intercept)",
+		"age: `years`",
+		"horTh",
+		"no",
+		"yes",
+		"grade (I, II)",
+		"I",
+		"II",
+		"III",
+		"age: `years` × horThyes",
+	]);
+	expect(joint).toContain("grade (I, II)");
+});
 
 describe("an exact study", () => {
 	const rare = { kind: "glm", family: "binomial", formula: "cens ~ I(age > 78)" };
