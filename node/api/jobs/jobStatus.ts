@@ -49,7 +49,10 @@ export const jobCheck = z.object({
 			line: count.optional(),
 		}),
 	),
-	/** The spec to pass to `job.submit`. Absent if there are problems. */
+	/**
+	 * The spec to pass to `job.submit`. Absent if there are problems, unless this organization only lacks the dataset and
+	 * the other members are enough.
+	 */
 	spec: jsonObject.optional(),
 	/** How the job fits the members' published schemas. Absent if it cannot be planned, or runs at one organization. */
 	schemas: schemaFit.optional(),

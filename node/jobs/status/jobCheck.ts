@@ -71,7 +71,14 @@ export async function checkJobFile(
 		found = { problems: problemsOf(error) };
 	}
 	if (found.problems.length === 0) return { ...found, spec };
-	return { ...found, problems: found.problems.map((problem) => withKey(problem, spec)) };
+	const problems = found.problems.map((problem) => withKey(problem, spec));
+	return { ...found, problems, ...(isLeftToOthers(found) && { spec }) };
+}
+
+/** Whether this organization only lacks the dataset, and the job needs fewer than all members. */
+function isLeftToOthers({ problems, schemas }: JobCheck): boolean {
+	const lacksData = problems.every(({ code }) => code === "policy.no_data");
+	return lacksData && schemas !== undefined && schemas.needed < schemas.members.length;
 }
 
 function judgedOf({
