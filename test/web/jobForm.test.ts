@@ -1,12 +1,13 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
+import { firstAccepted } from "../../node/cli/train/chosenModel.ts";
 import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
-import { traitsOf } from "../../src/catalog/techniques.ts";
+import { capabilitiesOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
-import { formOf, type Typed, withTyped } from "../../web/pages/newJob/form.ts";
-import { fieldAt } from "../../web/pages/newJob/jobFile.ts";
+import type { Typed } from "../../web/pages/newJob/fields.ts";
+import { formOf, withTyped } from "../../web/pages/newJob/form.ts";
+import { MEMBERS, problemsIn, resolvedJob, surroundingsOf } from "./jobForm.ts";
 
 const STAYS = datasetSchemaShape.parse({
 	name: "stays",
@@ -21,21 +22,18 @@ const STAYS = datasetSchemaShape.parse({
 	},
 });
 
-function formFor(typed: Typed, records: DatasetSchema = STAYS) {
-	const columns = columnsOf(records.features).map(({ name }) => ({ name, kind: "feature" }));
-	return formOf(
-		{ dataset: { name: records.name, columns, records }, datasets: [records.name], members: 3 },
-		typed,
-	);
-}
+const formFor = (typed: Typed, records: DatasetSchema = STAYS) => formOf(surroundingsOf(records), typed);
 
-/** Of every way through the form's choices, up to six at each. */
-function filesFor(records: DatasetSchema, typed: Typed = {}): string[] {
+/** Of every way through the form's choices, up to seven at each. Studies have their own tests. */
+function filesFor(records: DatasetSchema, typed: Typed = { waitFor: "all" }): string[] {
 	const { fields, file } = formFor(typed, records);
-	const open = fields.find(({ key, options }) => options !== undefined && !(key in typed));
+	const open = fields.find(
+		({ key, options, value }) => options && typeof value === "string" && !(key in typed),
+	);
 	if (open === undefined) return [file];
 	return [...open.options!.keys()]
-		.slice(0, 6)
+		.filter((value) => value !== "study")
+		.slice(0, open.key === "data.label" && "count" in records.features ? 2 : 7)
 		.flatMap((value) => filesFor(records, { ...typed, [open.key]: value }));
 }
 
@@ -59,17 +57,13 @@ it.each(["null", "1e3", 'a: "b" # c', "x\nprivacy: { mechanism: none }", "*a"])(
 	},
 );
 
-it("leaves what is no number for the node to refuse, and finds the field again", () => {
-	const { file, fields } = formFor({
-		"model.kind": "multilayer_perceptron",
-		"model.hidden": "8, x",
-		"privacy.epsilon": "0,5",
-	});
-	expect(() => parseAnyJob(file, "form")).toThrow(/model\.hidden\.1.*privacy\.epsilon/s);
-	const labels = ["model.hidden.1", "model", "privacy.epsilon", "privacy.eps", undefined].map(
-		(key) => fieldAt(fields, key)?.label,
-	);
-	expect(labels).toEqual(["Hidden layers", "Model", "Epsilon", undefined, undefined]);
+it("leaves what is no number for the node to refuse, and finds the field again", async () => {
+	const typed = { "model.kind": "multilayer_perceptron", "model.hidden": "8, x", "privacy.epsilon": "0,5" };
+	const problems = await problemsIn(STAYS, typed);
+	expect(problems.map(({ place }) => place)).toMatchObject([
+		{ label: "Hidden layers" },
+		{ label: "Epsilon" },
+	]);
 });
 
 it("leaves the training settings to the defaults", () => {
@@ -116,4 +110,70 @@ it("writes the cohort and the rows per person, and forgets the cohort with its d
 		expect(resolved({ ...typed, technique }).data.description?.derivation?.where).toBe(typed["data.where"]);
 	expect(traitsOf(resolved(typed)).promise?.person?.rowsPerPerson).toBe(3);
 	expect(resolved(withTyped(typed, "data.set", "other")).data.description?.derivation).toBeUndefined();
+});
+
+it("trains on the chosen label and features, and states neither by default", () => {
+	const chosen = (typed: Typed) => {
+		const { label, features } = resolvedJob(STAYS, typed).data.description!;
+		return { label, features: "columns" in features && features.columns.map(({ name }) => name) };
+	};
+	expect(parse(formFor({}).file).data).toEqual({ set: "stays" });
+	expect(chosen({ "data.label": "smokes" })).toMatchObject({
+		label: { column: "smokes" },
+		features: ["weight: kg", "ward"],
+	});
+	expect(chosen({ "data.label": "ward", "data.features": ["smokes", "ward", "days"] })).toMatchObject({
+		label: { column: "ward" },
+		features: ["days", "smokes"],
+	});
+});
+
+it("never trains on all features when none is chosen", async () => {
+	expect(await problemsIn(STAYS, { "data.features": [] })).toMatchObject([{ place: { label: "Features" } }]);
+});
+
+it("asks for the label if the schema has none", async () => {
+	const records = datasetSchemaShape.parse({ ...STAYS, label: undefined });
+	expect(await problemsIn(records, {})).toMatchObject([{ place: { label: "Label" } }]);
+	expect(await problemsIn(records, { "data.label": "smokes" })).toEqual([]);
+});
+
+it.each([128, 129])("chooses the model of `althing train` for %i numbers", async (count) => {
+	for (const label of [STAYS.label, { kind: "class", column: "ill", classes: ["no", "yes"] }]) {
+		const records = datasetSchemaShape.parse({
+			...STAYS,
+			label,
+			features: { count, bounds: [0, 1], scale: "unit" },
+		});
+		const { model } = await firstAccepted(
+			records,
+			{ format: "onnx" },
+			async () => {},
+			(error) => error instanceof Error,
+		);
+		expect(parse(formFor({}, records).file).model).toEqual(model);
+	}
+});
+
+it("waits for all members for 14 days, or as chosen", async () => {
+	const { peer } = MEMBERS[1]!;
+	expect(resolvedJob(STAYS, {})).toMatchObject({ waitFor: "all", expires: "14d" });
+	expect(resolvedJob(STAYS, { waitFor: "quorum", expires: "2099-03-31" })).toMatchObject({
+		waitFor: "quorum",
+		expires: "2099-03-31",
+	});
+	expect(resolvedJob(STAYS, { waitFor: "named", members: [peer] })).toMatchObject({ waitFor: [peer] });
+	expect(await problemsIn(STAYS, { waitFor: "named", expires: "soon" })).toMatchObject([
+		{ place: { label: "Members" } },
+		{ place: { label: "Expires" } },
+	]);
+});
+
+it("leaves out what an older member cannot read, and says so", () => {
+	const members = MEMBERS.with(2, { ...MEMBERS[2]!, lacks: ["waiting", "additive-model"] });
+	const { file, groups } = formOf({ ...surroundingsOf(STAYS), members }, {});
+	const needs = capabilitiesOf(resolveSpecification(parseAnyJob(file, "form"), STAYS));
+	expect(needs).not.toContain("waiting");
+	expect(needs).not.toContain("additive-model");
+	expect(groups.at(-1)!.description).toMatch(/^West must upgrade before a job can wait/);
 });

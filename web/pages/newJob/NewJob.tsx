@@ -1,52 +1,55 @@
 /** The New job page: a form that builds a job file, which the node validates as the user types. */
-import { useRef, useState } from "preact/hooks";
-import { Code, Download, Empty, Field, Loaded, Page, Section } from "../../components/index.ts";
+import { Fragment } from "preact";
+import { useState } from "preact/hooks";
+import {
+	Code,
+	Download,
+	Empty,
+	Field,
+	Loaded,
+	Notice,
+	Page,
+	Section,
+	Sentence,
+} from "../../components/index.ts";
 import { useQuery, useSettled } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
-import { formOf, type Surroundings, type Typed, withTyped } from "./form.ts";
-import { type FormField, fieldAt } from "./jobFile.ts";
+import type { Group, Typed } from "./fields.ts";
+import { formOf, withTyped } from "./form.ts";
+import { Input } from "./Input.tsx";
+import { type PlacedProblem, placeProblem } from "./problems.ts";
+import { analysisCount, withAnotherAnalysis, withoutAnalysis } from "./study.ts";
+import type { Surroundings } from "./surroundings.ts";
+import { useLatest, useSurroundings } from "./useSurroundings.ts";
 import { Verdict } from "./Verdict.tsx";
 
-type OnType = (key: string, text: string) => void;
+interface Entered {
+	readonly typed: Typed;
+	readonly update: (change: (before: Typed) => Typed) => void;
+}
 
 export function NewJob() {
-	const [typed, setTyped] = useState<Typed>({});
-	const list = useQuery("data.list", {});
-	const federation = useQuery("federation.show", {}, { on: ["federation."] });
-	const datasets = list.data?.datasets.map(({ name }) => name) ?? [];
-	const name = datasets.find((one) => one === typed["data.set"]) ?? datasets[0];
-	const shown = useQuery("data.show", name && (federation.data || federation.error) ? { name } : undefined);
-	// Keep the form and its focus while another dataset loads.
-	const data = useLatest(shown.data);
-	const members = federation.data?.standing === "member" ? federation.data.members.length : 1;
-	const onType: OnType = (key, text) => setTyped((before) => withTyped(before, key, text));
+	const [typed, update] = useState<Typed>({});
+	const surroundings = useSurroundings(typed["data.set"] as string | undefined);
 	return (
 		<Page
 			title="New job"
 			description="The job is checked as you type against the charter and this organization's policy and budget. Checking spends no budget."
 		>
-			<Loaded query={list}>
-				{() =>
-					name === undefined ? (
+			<Loaded query={surroundings}>
+				{(around) =>
+					around === null ? (
 						<Empty>
 							A job needs a dataset. Ask the node's operator to register one with{" "}
 							<code>althing data add</code>.
 						</Empty>
 					) : (
-						<Loaded query={{ ...shown, data }}>
-							{(dataset) => <Editor around={{ dataset, datasets, members }} typed={typed} onType={onType} />}
-						</Loaded>
+						<Editor around={around} typed={typed} update={update} />
 					)
 				}
 			</Loaded>
 		</Page>
 	);
-}
-
-function useLatest<T>(value: T | undefined): T | undefined {
-	const latest = useRef(value);
-	latest.current = value ?? latest.current;
-	return latest.current;
 }
 
 /** Keeps the last result until a new one arrives. `isCurrent` says whether it applies to this exact file. */
@@ -57,25 +60,15 @@ function useCheck(file: string) {
 	return { ...found, error, isCurrent: settled === file && data !== undefined };
 }
 
-function Editor({
-	around,
-	typed,
-	onType,
-}: {
-	readonly around: Surroundings;
-	readonly typed: Typed;
-	readonly onType: OnType;
-}) {
+function Editor({ around, typed, update }: Entered & { readonly around: Surroundings }) {
 	const [edited, setEdited] = useState<string | undefined>(undefined);
-	const form = formOf(around, typed);
+	const { groups, file: written } = formOf(around, typed);
 	const isForm = edited === undefined;
-	const file = edited ?? form.file;
+	const file = edited ?? written;
 	const check = useCheck(file);
-	const problems = check.problems.map(({ key, line, message }) => {
-		const field = isForm ? fieldAt(form.fields, key) : undefined;
-		const where = field?.label ?? [line && `Line ${line}`, key].filter(Boolean).join(", ");
-		return { field, message, text: where ? `${where}: ${message}` : message };
-	});
+	// A job that can be submitted despite a problem runs without this organization.
+	const faults = check.spec === undefined ? check.problems : [];
+	const problems = faults.map((problem) => placeProblem(problem, isForm ? groups : undefined));
 	const fileSection = (
 		<Section
 			title="Job file"
@@ -107,61 +100,69 @@ function Editor({
 	);
 	return (
 		<div class={isForm ? "new-job" : "new-job as-text"}>
-			{isForm && (
-				<div class="stack">
-					{form.groups.map(({ title, fields }) => (
-						<Section key={title} title={title}>
-							<div class="fields">
-								{fields.map((field) => (
-									<Input
-										key={field.key}
-										field={field}
-										onType={onType}
-										error={problems.find((one) => one.field === field)?.message}
-									/>
-								))}
-							</div>
-						</Section>
-					))}
-				</div>
-			)}
-			<div class={isForm ? "stack" : "columns"}>
-				<Verdict {...check} problems={problems.map(({ text }) => text)} />
+			{isForm && <Groups groups={groups} problems={problems} typed={typed} update={update} />}
+			<div class={isForm ? "stack job-side" : "columns"}>
+				<Verdict
+					{...check}
+					isForOthers={faults.length < check.problems.length}
+					problems={problems.map(({ text }) => text)}
+				/>
 				{fileSection}
 			</div>
 		</div>
 	);
 }
 
-function Input({
-	field,
-	error,
-	onType,
-}: {
-	readonly field: FormField;
-	readonly error: string | undefined;
-	readonly onType: OnType;
-}) {
-	const { key, label, hint, options, text } = field;
+function Groups({
+	groups,
+	problems,
+	typed,
+	update,
+}: Entered & { readonly groups: readonly Group[]; readonly problems: readonly PlacedProblem[] }) {
+	const count = analysisCount(typed);
+	const removal = (analysis: number) => (
+		<button type="button" class="quiet" onClick={() => update((before) => withoutAnalysis(before, analysis))}>
+			Remove
+		</button>
+	);
 	return (
-		<Field label={label} hint={hint} error={error}>
-			{options ? (
-				<select value={text} onChange={(event) => onType(key, event.currentTarget.value)}>
-					{Array.from(options, ([value, name]) => (
-						<option key={value} value={value}>
-							{name}
-						</option>
-					))}
-				</select>
-			) : (
-				<input
-					value={text}
-					autocomplete="off"
-					autocapitalize="none"
-					spellcheck={false}
-					onInput={(event) => onType(key, event.currentTarget.value)}
-				/>
-			)}
-		</Field>
+		<div class="stack">
+			{groups.map((group) => (
+				<Fragment key={group.title}>
+					<Section
+						title={group.title}
+						description={group.description}
+						actions={group.analysis !== undefined && count > 1 && removal(group.analysis)}
+					>
+						{group.fields.length > 0 && (
+							<div class="fields">
+								{group.fields.map((field) => (
+									<Input
+										key={field.key}
+										field={field}
+										error={problems.find(({ place }) => place === field)?.message}
+										onChange={(value) => update((before) => withTyped(before, field.key, value))}
+									/>
+								))}
+							</div>
+						)}
+						{problems
+							.filter(({ place }) => place === group)
+							.map(({ message }) => (
+								<Notice key={message} tone="bad">
+									<Sentence text={message} />
+								</Notice>
+							))}
+					</Section>
+					{group.analysis === count - 1 && (
+						<div class="row">
+							<button type="button" onClick={() => update(withAnotherAnalysis)}>
+								Add an analysis
+							</button>
+						</div>
+					)}
+				</Fragment>
+			))}
+		</div>
 	);
 }

@@ -10,15 +10,28 @@ import { Differences } from "../datasets/Differences.tsx";
 import { DisclosedItems, privacyText } from "../jobs/Disclosure.tsx";
 import { labeledFacts } from "../jobs/settings.ts";
 
+const MAX_UNFOLDED_CHARACTERS = 160;
+
 type Check = ResultOf<"job.check">;
 
 interface VerdictProps extends Omit<Check, "problems"> {
 	readonly problems: readonly string[];
 	readonly error: RpcError | undefined;
 	readonly isCurrent: boolean;
+	/** Whether the job runs without this organization, which lacks the dataset. */
+	readonly isForOthers: boolean;
 }
 
-export function Verdict({ problems, notices, spec, cost, schemas, error, isCurrent }: VerdictProps) {
+export function Verdict({
+	problems,
+	notices,
+	spec,
+	cost,
+	schemas,
+	error,
+	isCurrent,
+	isForOthers,
+}: VerdictProps) {
 	const submit = async () => navigate(href(["jobs", (await call("job.submit", { spec: spec ?? {} })).id]));
 	const status = isCurrent ? (
 		<Status tone={spec ? "good" : "bad"}>
@@ -26,6 +39,12 @@ export function Verdict({ problems, notices, spec, cost, schemas, error, isCurre
 		</Status>
 	) : (
 		<Status tone="neutral">{error ? "Not checked" : "Checking"}</Status>
+	);
+	const absence = isForOthers && (
+		<Notice tone="warning">
+			This organization does not have the dataset. The other members can run the job, but only they receive
+			its result.
+		</Notice>
 	);
 	return (
 		<Section title="Validation and cost" actions={<span role="status">{status}</span>}>
@@ -35,11 +54,15 @@ export function Verdict({ problems, notices, spec, cost, schemas, error, isCurre
 					<Sentence text={text} />
 				</Notice>
 			))}
+			{absence}
 			{notices?.map((text) => (
 				<Notice key={text} tone="neutral">
 					{text}
 				</Notice>
 			))}
+			{spec && !spec.description && (
+				<Notice tone="warning">The job states no purpose, which approvers need.</Notice>
+			)}
 			{cost && <Cost cost={cost} />}
 			{schemas && <Schemas {...schemas} />}
 			{cost?.disclosure && (
@@ -57,9 +80,10 @@ export function Verdict({ problems, notices, spec, cost, schemas, error, isCurre
 					onConfirm={submit}
 				>
 					<p>
-						The job is signed on behalf of this organization, and starts once enough members approve it. The
-						privacy budget that it spends cannot be recovered.
+						The job is signed on behalf of this organization, and starts once the members that it waits for
+						have decided. The privacy budget that it spends cannot be recovered.
 					</p>
+					{absence}
 					{cost && <Cost cost={cost} />}
 				</Confirm>
 			</div>
@@ -89,12 +113,27 @@ function Schemas({ members, enough, summary }: NonNullable<Check["schemas"]>) {
 	);
 }
 
+/** A list of 200 features would push the cost and the submit button out of view. */
+function folded(text: string) {
+	if (text.length <= MAX_UNFOLDED_CHARACTERS) return text;
+	return (
+		<details>
+			<summary>Show all</summary>
+			{text}
+		</details>
+	);
+}
+
 function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
-	const { budget, parameters, participants, rounds, messageBytes } = cost;
+	const { budget, parameters, participants, rounds, finishesEarly, messageBytes } = cost;
+	const derivation = Object.entries(labeledFacts(cost.derivation)).map(([label, text]) => [
+		label,
+		folded(text),
+	]);
 	return (
 		<Facts
 			facts={{
-				...labeledFacts(cost.derivation),
+				...Object.fromEntries(derivation),
 				Privacy: privacyText(cost),
 				"Local budget": budget && (
 					<Meter
@@ -105,7 +144,7 @@ function Cost({ cost }: { readonly cost: NonNullable<Check["cost"]> }) {
 						text={`from ${formatNumber(budget.epsilonBefore)} to ${formatNumber(budget.epsilonAfter)} of ${formatNumber(budget.epsilonLimit)} at delta ${formatNumber(budget.delta)}`}
 					/>
 				),
-				Work: `${counted(rounds, "round")} at ${counted(participants, "organization")}`,
+				Work: `${finishesEarly ? "At most " : ""}${counted(rounds, "round")} at ${counted(participants, "organization")}`,
 				Parameters: parameters && formatCount(parameters),
 				"Update size": participants > 1 && messageBytes > 0 && formatBytes(messageBytes),
 			}}

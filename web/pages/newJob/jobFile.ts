@@ -1,77 +1,45 @@
-/**
- * Converts form fields to a job file, and maps the node's validation errors back to fields. Only the node
- * validates values.
- */
+/** Writes a job file as YAML. */
 
-export interface FormField {
-	/** The field's dotted key in the job file. */
-	readonly key: string;
-	readonly label: string;
-	readonly hint?: string;
-	readonly type?: "text" | "number" | "numbers";
-	/** Labels by value. */
-	readonly options?: ReadonlyMap<string, string>;
-	readonly text: string;
-}
+type Mapping = Record<string, unknown>;
 
-type Tree = Map<string, Tree | string>;
-
-/**
- * Builds the job file, omitting empty fields.
- * @param fixed the values that the form does not ask for, by dotted key
- */
-export function jobFile(
-	fields: readonly FormField[],
-	fixed: Readonly<Record<string, string | readonly string[]>>,
-): string {
-	const root: Tree = new Map();
-	const put = (key: string, written: string) => {
+/** @param values JSON values by dotted key, in the file's order. A number in a key is a place in a list. */
+export function jobFile(values: ReadonlyMap<string, unknown>): string {
+	const root: Mapping = {};
+	for (const [key, value] of values) {
 		const path = key.split(".");
-		const last = path.pop()!;
-		let tree = root;
-		for (const name of path) {
-			if (!tree.has(name)) tree.set(name, new Map());
-			tree = tree.get(name) as Tree;
+		let parent = root;
+		for (const [at, name] of path.slice(0, -1).entries()) {
+			parent[name] ??= /^\d+$/.test(path[at + 1]!) ? [] : {};
+			parent = parent[name] as Mapping;
 		}
-		tree.set(last, written);
-	};
-	for (const { key, type, text } of fields) {
-		if (text.trim() === "") continue;
-		if (type === "numbers")
-			put(
-				key,
-				`[${text
-					.split(/[\s,]+/)
-					.filter(Boolean)
-					.map(numeral)
-					.join(", ")}]`,
-			);
-		else put(key, type === "number" ? numeral(text.trim()) : scalar(text));
+		parent[path.at(-1)!] = value;
 	}
-	for (const [key, value] of Object.entries(fixed))
-		put(key, typeof value === "string" ? scalar(value) : `[${value.map(scalar).join(", ")}]`);
-	return yaml(root, "");
+	return block(root, "");
 }
 
-function yaml(tree: Tree, indent: string): string {
-	return Array.from(
-		tree,
-		([key, value]) =>
-			`${indent}${key}:${typeof value === "string" ? ` ${value}\n` : `\n${yaml(value, `${indent}  `)}`}`,
-	).join("");
+function block(mapping: Mapping, indent: string): string {
+	const lines = Object.entries(mapping).map(([key, value]) => {
+		const start = `${indent}${flow(key)}:`;
+		if (isMapping(value) && Object.keys(value).length > 0) return `${start}\n${block(value, `${indent}  `)}`;
+		if (Array.isArray(value) && value.some(isMapping))
+			return `${start}\n${value.map((item) => `${indent}  - ${flow(item)}\n`).join("")}`;
+		return `${start} ${flow(value)}\n`;
+	});
+	return lines.join("");
 }
 
-/** Quotes the text unless every YAML version would parse it as the same string. */
-function scalar(text: string): string {
-	return /^(?!(true|false|null|yes|no|on|off|y|n)$)[a-z][\w-]*$/i.test(text) ? text : JSON.stringify(text);
+/** Quotes a text unless every YAML version would parse it as the same string. */
+function flow(value: unknown): string {
+	if (Array.isArray(value)) return `[${value.map(flow).join(", ")}]`;
+	if (isMapping(value)) {
+		const entries = Object.entries(value).map(([key, one]) => `${flow(key)}: ${flow(one)}`);
+		return `{ ${entries.join(", ")} }`;
+	}
+	const isPlain =
+		typeof value === "string" && /^(?!(true|false|null|yes|no|on|off|y|n)$)[a-z][\w-]*$/i.test(value);
+	return isPlain ? value : JSON.stringify(value);
 }
 
-function numeral(text: string): string {
-	return Number.isFinite(Number(text)) ? String(Number(text)) : JSON.stringify(text);
-}
-
-/** Returns the field whose key equals or contains a problem's key, or the first field under that key. */
-export function fieldAt(fields: readonly FormField[], key: string | undefined): FormField | undefined {
-	if (key === undefined) return undefined;
-	return fields.find((field) => `${key}.`.startsWith(`${field.key}.`) || field.key.startsWith(`${key}.`));
+function isMapping(value: unknown): value is Mapping {
+	return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,0 +1,157 @@
+/** A data scientist's way from the New job form to a result, in Chromium, on public tables. */
+import type { Browser, Locator, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import { references } from "../../src/techniques/study/survival/tables.ts";
+import type { Fleet } from "../fleet.ts";
+import { CHROMIUM, launchChromium, setLook, settled, violations, visit, watchedContext } from "./browser.ts";
+import { foundClinics } from "./clinics.ts";
+import { ORGANIZATIONS } from "./federation.ts";
+
+type Part = Page | Locator;
+
+const button = (part: Part, name: string) => part.getByRole("button", { name, exact: true });
+const field = (part: Part, label: string) => part.getByLabel(label, { exact: true });
+const section = (page: Page, name: string) =>
+	page.locator("section.card", { has: page.getByRole("heading", { name }) });
+
+async function choose(part: Part, choices: Record<string, string>): Promise<void> {
+	for (const [label, option] of Object.entries(choices))
+		await field(part, label).selectOption({ label: option });
+}
+
+async function toggle(part: Part, ...names: string[]): Promise<void> {
+	for (const name of names) await part.getByRole("checkbox", { name, exact: true }).click();
+}
+
+async function addAnalysis(page: Page, number: number, choices: Record<string, string>): Promise<Locator> {
+	await button(page, "Add an analysis").click();
+	const analysis = section(page, `Analysis ${number}`);
+	await choose(analysis, choices);
+	return analysis;
+}
+
+/** Resolves with the job's id. */
+async function submit(page: Page): Promise<string> {
+	await button(page, "Submit").click();
+	await button(page.getByRole("dialog"), "Submit").click();
+	await page.waitForURL(/#\/jobs\//);
+	return page.url().split("/").at(-1)!;
+}
+
+describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
+	const faults: string[] = [];
+	let browser: Browser;
+	let fleet: Fleet;
+	beforeAll(async () => {
+		browser = await launchChromium();
+		fleet = await foundClinics();
+	});
+	afterAll(async () => {
+		await browser?.close();
+		await fleet?.end();
+	});
+	afterEach(() => expect(faults.splice(0)).toEqual([]));
+
+	async function openForm(node: number): Promise<Page> {
+		const page = await (await watchedContext(browser, faults)).newPage();
+		await page.goto((await fleet.node(node).call("dashboard.link", { role: "data_scientist" })).url);
+		await settled(page);
+		await visit(page, "#/new-job");
+		return page;
+	}
+
+	async function approveLast(job: string): Promise<void> {
+		await fleet.node(2).untilEvent("job.approval_wanted", (event) => event.job === job);
+		await fleet.node(2).call("job.approve", { job });
+	}
+
+	it("builds a study whose Cox model is R's", { tags: "slow" }, async () => {
+		await using page = await openForm(0);
+		await choose(page, { Dataset: "gbsg2", Technique: "Study", Results: "Exact", Groups: "hormone therapy" });
+		await field(page, "Purpose").fill("Estimate the effect of hormone therapy");
+		await page.getByText("Analysis 1, Columns: Choose at least one.").waitFor();
+		expect(await button(page, "Submit").isDisabled()).toBe(true);
+		await toggle(page, "age", "grade");
+
+		const followUp = { Time: "days", Event: "recurred" };
+		await addAnalysis(page, 2, { Kind: "Linear regression" });
+		await addAnalysis(page, 3, { Kind: "Kaplan-Meier curves", ...followUp, Groups: "hormone therapy" });
+		const cox = await addAnalysis(page, 4, { Kind: "Cox regression", ...followUp });
+		await toggle(cox, "hormone therapy", "age", 'size "mm"', "grade", "`positive` nodes", "孕激素受体");
+		await button(section(page, "Analysis 2"), "Remove").click();
+		await page.getByText("Ready to submit").waitFor();
+		await setLook(page, "phone");
+		expect(await violations(page)).toEqual([]);
+		await setLook(page, "light");
+
+		const job = await submit(page);
+		await page.locator(".job-now", { hasText: ORGANIZATIONS[2] }).waitFor();
+		await approveLast(job);
+		const { spec, answer } = await fleet.node(0).untilCompleted(job);
+		expect(spec).toMatchObject({
+			description: "Estimate the effect of hormone therapy",
+			waitFor: "all",
+			expires: "14d",
+		});
+		const estimates = references.cox.gbsg2!.estimates!;
+		expect((answer as unknown as StudyAnswer).analyses[2]).toMatchObject({
+			coefficients: estimates.map((estimate) => ({ estimate: expect.closeTo(estimate, 7) })),
+		});
+
+		await section(page, "Analysis 1").getByText("53.0 [46.0, 61.0]").waitFor();
+		await section(page, "Analysis 2").getByRole("img").waitFor();
+		const rows = section(page, "Analysis 3").getByRole("table").first().getByRole("row");
+		expect(await rows.filter({ hasText: /^yes/ }).textContent()).toContain(
+			Math.exp(estimates[0]!).toFixed(2),
+		);
+		const [report] = await Promise.all([page.waitForEvent("download"), button(page, "PDF").click()]);
+		expect(report.suggestedFilename()).toMatch(/\.pdf$/);
+		expect(await violations(page)).toEqual([]);
+	});
+
+	it("trains a model on the chosen label and features", { tags: "slow" }, async () => {
+		await using page = await openForm(0);
+		await choose(page, { Dataset: "rotterdam" });
+		await field(page, "Label").selectOption("death");
+		await toggle(page, "year", "rtime", "recur", "dtime");
+		expect(await field(page, "Model").inputValue()).toBe("additive");
+		await choose(page, { Model: "Logistic regression" });
+		await field(page, "Rounds").fill("2");
+		await choose(page, { "Wait for": "Named members" });
+		await toggle(page, ORGANIZATIONS[2]);
+
+		const job = await submit(page);
+		await approveLast(job);
+		const { spec } = await fleet.node(0).untilCompleted(job);
+		expect(spec).toMatchObject({
+			waitFor: [fleet.node(2).peer],
+			model: { kind: "logistic_regression" },
+			data: {
+				label: "death",
+				features: ["age", "meno", "size", "grade", "nodes", "pgr", "er", "hormon", "chemo"],
+			},
+		});
+		await page.getByRole("main").getByRole("link", { name: "Model", exact: true }).waitFor();
+	});
+
+	it("builds a study from a schema that only other members have", { tags: "slow" }, async () => {
+		await using page = await openForm(3);
+		await choose(page, { Dataset: "gbsg2 (at other members)", Technique: "Study", Results: "Exact" });
+		await choose(page, {
+			Kind: "Logistic regression",
+			Outcome: "recurred",
+			"Adjustment for site": "Fixed intercepts",
+		});
+		await toggle(page, "age");
+		await field(page, "Cohort").fill(`"hormone therapy" = 'yes'`);
+		await page.getByText("only they receive its result").first().waitFor();
+
+		const job = await submit(page);
+		await approveLast(job);
+		const { answer } = await fleet.node(1).untilCompleted(job);
+		expect(answer).toMatchObject({
+			analyses: [{ records: 246, formula: "recurred ~ age + strata(site())" }],
+		});
+	});
+});

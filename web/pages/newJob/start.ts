@@ -1,0 +1,41 @@
+/** The form's questions about whom a job waits for, and for how long. */
+import { distinctName } from "../../../src/audit/memberNames.ts";
+import { type Form, optionsOf } from "./fields.ts";
+import { type Member, tooOldFor } from "./surroundings.ts";
+
+const NAMED = "named";
+const CHOICES = new Map([
+	["all", "All members"],
+	[NAMED, "Named members"],
+	["quorum", "A quorum"],
+]);
+const HINTS: Readonly<Record<string, string>> = {
+	all: "Starts when each has approved or refused.",
+	[NAMED]: "Starts only with each of them.",
+	quorum: "Leaves out those who decide later.",
+};
+
+export function askStart(form: Form, members: readonly Member[]): void {
+	const outdated = tooOldFor("waiting", members);
+	if (outdated) {
+		const description = `${outdated} must upgrade before a job can wait for all members or expire. This job can start without those who decide late, and it does not expire.`;
+		form.group("Start", { description });
+		return;
+	}
+
+	form.group("Start");
+	const hint = HINTS[String(form.typed.waitFor ?? "all")]!;
+	const choice = form.choose({ key: "waitFor", label: "Wait for", hint }, CHOICES);
+	form.ask(
+		"text",
+		{ key: "expires", label: "Expires", hint: "If it has not started by then: a span or a date." },
+		"14d",
+	);
+	if (choice !== NAMED) return;
+
+	const peers = optionsOf(
+		members.map(({ peer }) => peer),
+		(peer) => distinctName(members, peer),
+	);
+	form.values.set("waitFor", form.pick({ key: "members", partOf: "waitFor", label: "Members" }, peers));
+}

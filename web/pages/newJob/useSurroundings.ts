@@ -1,0 +1,57 @@
+/** Loads what the job form needs to know from the node. */
+import { useRef } from "preact/hooks";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { call } from "../../rpc/call.ts";
+import { type Query, useLive } from "../../rpc/hooks.ts";
+import type { Dataset } from "./columns.ts";
+import type { Surroundings } from "./surroundings.ts";
+
+/**
+ * Returns the surroundings of a dataset, which are null if there is none. While another dataset loads, they stay those
+ * of the last, so that the form keeps its focus.
+ * @param wanted the dataset's name. The default is the first of this organization's own.
+ */
+export function useSurroundings(wanted: string | undefined): Query<Surroundings | null> {
+	const query = useLive(wanted ?? "", (signal) => load(wanted, signal), {
+		on: ["data.", "federation.", "peer."],
+	});
+	return { ...query, data: useLatest(query.data) };
+}
+
+export function useLatest<T>(value: T | undefined): T | undefined {
+	const latest = useRef(value);
+	if (value !== undefined) latest.current = value;
+	return latest.current;
+}
+
+async function load(wanted: string | undefined, signal: AbortSignal): Promise<Surroundings | null> {
+	const [offers, { peers }] = await Promise.all([
+		call("data.offers", {}, signal),
+		call("peer.list", {}, signal),
+	]);
+	const listed = offers.datasets.toSorted((a, b) => Number(b.reference.self) - Number(a.reference.self));
+	const chosen = listed.find(({ name }) => name === wanted) ?? listed[0];
+	if (chosen === undefined) return null;
+
+	return {
+		dataset: await (chosen.reference.self ? loadOwn : loadPublished)(chosen.name, signal),
+		datasets: new Map(
+			listed.map(({ name, reference }) => [name, reference.self ? name : `${name} (at other members)`]),
+		),
+		members: offers.members.map((member) => ({
+			...member,
+			lacks: peers.find(({ peer }) => peer === member.peer)?.lacks ?? [],
+		})),
+	};
+}
+
+async function loadOwn(name: string, signal: AbortSignal): Promise<Dataset> {
+	const { records, columns } = await call("data.show", { name }, signal);
+	return { name, schema: records as DatasetSchema, header: columns.map((column) => column.name) };
+}
+
+async function loadPublished(name: string, signal: AbortSignal): Promise<Dataset> {
+	const { reference, holders } = (await call("data.offers", { name }, signal)).datasets[0]!;
+	const { schema } = holders.find(({ peer }) => peer === reference.peer)!;
+	return { name, schema: schema as DatasetSchema, header: undefined };
+}
