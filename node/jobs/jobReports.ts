@@ -11,7 +11,6 @@ import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { jobErrorOf } from "./runs/failures.ts";
-import { leftOutNotices } from "./runs/training/fixedSet.ts";
 import type { AttendedClock } from "./runtime/attendedClock.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
@@ -64,7 +63,6 @@ export class JobReports {
 			...foreseen,
 			...spentNotices(job.spec.data.set, deliveries),
 			...(this.#parts.states.hasEnded(job.jobId) ? [] : this.#upgradeNotices(job)),
-			...(traitsOf(job.spec).fixedSet ? leftOutNotices(job.charter, job.participants) : []),
 			...(excess === undefined ? [] : [excess]),
 		];
 		const people = await this.#people.of(job);
@@ -99,6 +97,7 @@ export class JobReports {
 
 	async #known(job: JobRuntime): Promise<Parameters<typeof detailOf>[1]> {
 		return {
+			hasEnded: this.#parts.states.hasEnded(job.jobId),
 			history: await this.#parts.history.of(job.jobId),
 			answers: await this.#parts.answers.of(job),
 			peers: this.#options.network.peers(),

@@ -7,6 +7,7 @@ import { embeddingText, isEmbedded } from "../../src/data/features/embeddedColum
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../src/data/rehearsalSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { type Coverage, coverageSummary, coverageWarnings } from "../../src/jobs/results/coverage.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
@@ -15,13 +16,20 @@ import { informative } from "../../src/techniques/training/evaluation/metricText
 import { modelOf } from "../../src/techniques/training/plan/plan.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
+import type { JobDetail } from "../api/jobs/jobs.ts";
 import { cardMetrics, metricNotes } from "./cardMetrics.ts";
 import type { ModelSpec } from "./jobModel.ts";
 import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, type ModelFacts, shownMetrics } from "./records.ts";
 
+/** What a card says of the members. It is unknown once the node has left the job's federation. */
+export type JobMembers = Pick<JobDetail, "coverage" | "assumedCorrupt">;
+
 /** Returns the facts for a card that is not accompanied by exported files. */
-export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
+export function cardFacts(
+	{ job, spec, record }: LoadedModel,
+	{ coverage, assumedCorrupt }: JobMembers = {},
+): ModelCardFacts {
 	const facts = factsOf(record);
 	const { description } = spec.data;
 	const shown = informative(shownMetrics(facts));
@@ -33,6 +41,7 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
 			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isSingleOrganization ? "at the organization" : `with the ${facts.participants} participants`}.`,
+			...(coverage && { coverage: coverageLines(coverage) }),
 			...derivationLines(description),
 			features: featureLines(description, isTreeJob(spec)),
 			label: labelLine(description, isTreeJob(spec) ? tableOf(spec) : modelOf(spec)),
@@ -41,9 +50,7 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 		// A model stores the federated form of its job, even if a single organization trained it.
 		disclosure: stateDisclosure(
 			isSingleOrganization ? { ...spec, technique: "differential_privacy" } : spec,
-			{
-				nameOf: (peer) => peer,
-			},
+			{ corruption: assumedCorrupt, nameOf: (peer) => peer },
 		),
 		backend: job.backend,
 		...cardMetrics(spec, shown),
@@ -57,6 +64,12 @@ export function cardFacts({ job, spec, record }: LoadedModel): ModelCardFacts {
 		files: {},
 	};
 	return spec.model.kind === "trainer" ? ofTrainer(card, description) : card;
+}
+
+/** A card leaves the federation with its model, so it does not say why a member is lacking. */
+function coverageLines(coverage: Coverage): string[] {
+	const warnings = coverageWarnings(coverage, false).map(({ message }) => `Warning: ${message}`);
+	return [coverageSummary(coverage), ...warnings];
 }
 
 /** Of a trainer's model, the node knows only the tensors and the label that the schema states. */
@@ -111,7 +124,7 @@ function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string
 	}
 	const noise =
 		privacy.mechanism === "distributed_gaussian"
-			? "Participants add the noise jointly (distributed differential privacy). The stated epsilon holds as long as the number of participants that omit their noise or collude does not exceed the number that the job assumes to be corrupt: the charter's f, or one if that is 0."
+			? "Participants add the noise jointly (distributed differential privacy). The stated epsilon holds as long as the number of participants that omit their noise or collude does not exceed the number of corrupt members that the disclosure statement assumes."
 			: "Each participant adds all the noise for its own records. The stated epsilon depends only on this participant's software, not on the behavior of the others.";
 	return [
 		...(isSingleOrganization ? [] : [noise]),

@@ -24,7 +24,7 @@ import type {
 	Predictions,
 } from "../api/jobs/models.ts";
 import type { ReleasedModel } from "../threshold/requests/statements.ts";
-import { cardFacts } from "./card.ts";
+import { cardFacts, type JobMembers } from "./card.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
 import { JobNetwork, type NetworkOptions } from "./networks/jobNetwork.ts";
@@ -44,6 +44,8 @@ import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
 export interface ModelsOptions extends RecordedModelsOptions, NetworkOptions, TreeOptions {
 	/** Returns the federation's signature on a job's model, if it exists. */
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
+	/** Returns whom a job covers, if the node still knows the job. */
+	readonly members?: (jobId: string) => Promise<JobMembers | undefined>;
 	/** Looks up an attached trainer's initial parameters by hash, so that a job can start from them. */
 	readonly attached?: (hash: string) => Float32Array | undefined;
 	/**
@@ -69,6 +71,7 @@ export class Models implements ModelService {
 	readonly #encodersFolder: string | undefined;
 	readonly #recorded: RecordedModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
+	readonly #members: ModelsOptions["members"];
 	/**
 	 * The most recent export. A client lists the files and then fetches them one by one, and they must stay
 	 * consistent even if the job advances in between.
@@ -94,6 +97,7 @@ export class Models implements ModelService {
 			largestBytes: largestStartBytes,
 		});
 		this.#signature = signature;
+		this.#members = options.members;
 		this.#store = store;
 		this.#encodersFolder = options.encoders?.folder;
 		this.#recorded = new RecordedModels(options, ({ spec, ...source }) =>
@@ -144,7 +148,7 @@ export class Models implements ModelService {
 			...summaryOf(loaded),
 			architecture: record.architecture as JsonObject,
 			records: spec.data.description as unknown as JsonObject,
-			card: await model.card({ ...cardFacts(loaded), ...signed }),
+			card: await model.card({ ...(await this.#cardFacts(loaded)), ...signed }),
 			formats: [...model.formats],
 			...signed,
 			...(personal === undefined ? {} : { personal }),
@@ -176,7 +180,8 @@ export class Models implements ModelService {
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnFigures = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
-		const files = await source.artifacts(format, { ...cardFacts(loaded), ...signed }, asked, showsOwnFigures);
+		const facts = { ...(await this.#cardFacts(loaded)), ...signed };
+		const files = await source.artifacts(format, facts, asked, showsOwnFigures);
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
@@ -246,6 +251,10 @@ export class Models implements ModelService {
 			parameters: factsOf(record).canonicalHash,
 			files,
 		};
+	}
+
+	async #cardFacts(loaded: LoadedModel): Promise<ReturnType<typeof cardFacts>> {
+		return cardFacts(loaded, await this.#members?.(loaded.record.jobId));
 	}
 
 	async #signed(jobId: string): Promise<{ signature?: FederationSignature }> {

@@ -6,7 +6,7 @@ import { registeredSchemaOf } from "../data/derivation/effectiveSchema.ts";
 import { embeddedColumnsOf } from "../data/features/featureColumns.ts";
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
-import type { Disclosure } from "../jobs/disclosure.ts";
+import { type Disclosure, withCorruption } from "../jobs/disclosure.ts";
 import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
@@ -114,7 +114,7 @@ export function derivationOf(spec: Specification, nameOf: (peer: string) => stri
 export function presentJob(spec: Specification, outcome: JobOutcome): Presentation {
 	// Techniques see the answer as clients do, as JSON.
 	const answer: object | undefined = outcome.answer && JSON.parse(JSON.stringify(outcome.answer));
-	const disclosure = answer && disclosureOf(spec);
+	const disclosure = answer && withCorruption(disclosureOf(spec), outcome.corruption);
 	const presented = techniqueOf(spec).present?.(spec, { ...outcome, answer, disclosure }) ?? {
 		result: answer && listedAnswer(answer),
 	};

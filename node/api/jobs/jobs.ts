@@ -6,6 +6,7 @@ import { MAX_RECORD_CAP } from "../../../src/jobs/keys/recordCap.ts";
 import { accountUnitSchema, privacyUnitSchema } from "../../../src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
 import { deliveryRange } from "../data/deliveries.ts";
+import { coverage } from "./coverage.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { heldOutMetrics } from "./metrics.ts";
 import { presentation } from "./presentation.ts";
@@ -206,6 +207,7 @@ export const jobDetail = jobSummary.extend({
 	model: z.string().optional(),
 	/** A query's result, once its round has been agreed. */
 	answer: jsonObject.optional(),
+	coverage: coverage.optional(),
 	presentation: presentation.optional(),
 	localMetrics: z
 		.literal(true)

@@ -59,8 +59,8 @@ export async function watchToAnswer(
 
 	// The job has completed, even if the node has stopped since.
 	const detail = await client.call("job.show", { job }).catch(() => undefined);
-	if (detail?.answer === undefined) return code;
-	const result = detail.presentation?.result;
+	const result = detail?.presentation?.result;
+	if (detail === undefined || (detail.answer ?? result) === undefined) return code;
 	await out.write(
 		`\n${result === undefined ? jobResultText(detail, out) : resultText({ ...result, methods: [] }, out)}\n`,
 	);

@@ -88,7 +88,7 @@ export async function rehearse(
 			out.result({ mock: true, notice: MOCK_NOTICE, file: path, job: detail }, () =>
 				[
 					notice,
-					jobResultText(detail, out) || jobText(detail, out),
+					detail.answer === undefined ? jobText(detail, out) : jobResultText(detail, out),
 					notice,
 					...(path ? [printable(`Wrote ${path}.`)] : []),
 				].join("\n\n"),

@@ -7,7 +7,10 @@ import { METRICS, measurementsOf } from "./learning.ts";
 /** The path of the list that a value is in, its position there from 1, and its path within that entry. */
 type Place = readonly [table: string, row: number | undefined, field: string];
 
-/** Returns the answer, and then each round's metrics in the table `rounds`. The first row names the columns. */
+/**
+ * Returns the answer, each round's metrics in the table `rounds`, and the result's coverage in the tables
+ * `coverage.*`. The first row names the columns.
+ */
 export function fieldRows(job: JobDetail): CsvValue[][] {
 	const metrics = METRICS.flatMap((metric) =>
 		measurementsOf(job, metric).flatMap(({ rounds, value, interval }) => [
@@ -15,7 +18,32 @@ export function fieldRows(job: JobDetail): CsvValue[][] {
 			...rowsOf(interval, ["rounds", rounds, `${metric.key}Interval`]),
 		]),
 	);
-	return [["table", "row", "field", "value"], ...rowsOf(job.answer, ["", undefined, ""]), ...metrics];
+	const { summary, warnings, members = [] } = job.coverage ?? {};
+	const coverage = {
+		summary,
+		// An answer has these warnings already.
+		warnings: job.answer ? [] : warnings,
+		members: members.map(({ peer: _, ...member }) => member),
+	};
+	const top: Place = ["", undefined, ""];
+	return [
+		["table", "row", "field", "value"],
+		...rowsOf(job.answer, top),
+		...metrics,
+		...rowsOf({ coverage }, top),
+	];
+}
+
+/** Appends the result's coverage to a technique's own table. */
+export function withCoverageRows(rows: readonly CsvValue[][], { coverage }: JobDetail): CsvValue[][] {
+	const [columns = []] = rows;
+	const added: Record<string, CsvValue>[] = coverage
+		? [
+				{ quantity: "coverage", note: coverage.summary },
+				...coverage.warnings.map(({ message }) => ({ quantity: "warning", note: message })),
+			]
+		: [];
+	return [...rows, ...added.map((row) => columns.map((column) => row[String(column)]))];
 }
 
 function rowsOf(value: unknown, [table, row, field]: Place): CsvValue[][] {

@@ -13,6 +13,7 @@ import {
 import { fittedTables } from "../../../src/documents/columnWidths.ts";
 import { withCorruption } from "../../../src/jobs/disclosure.ts";
 import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
+import { coveredMembers } from "../../../src/jobs/results/coverage.ts";
 import { dataSentences, disclosureParagraph, listText } from "../../../src/jobs/results/methods.ts";
 import {
 	type Cell,
@@ -90,13 +91,12 @@ function techniqueName({ technique, techniqueTitle }: JobDetail): string {
 	return techniqueTitle ?? inWords(technique);
 }
 
-/** An organization can approve a job and then contribute to no round. Gossip rounds list only this node's neighbors. */
-function contributorsOf({ history, participants, localMetrics }: JobDetail): string[] {
-	const summed = new Set(localMetrics ? [] : history.flatMap(({ survivors }) => survivors));
-	return participants
-		.filter(({ peer, decision }) => (summed.size > 0 ? summed.has(peer) : decision === "accepted"))
-		.map(({ organization }) => organization)
-		.sort();
+/** A job without coverage ran at one organization, or left no result here. */
+function contributorsOf({ coverage, participants }: JobDetail): string[] {
+	const members = coverage
+		? coveredMembers(coverage)
+		: participants.filter(({ decision }) => decision === "accepted");
+	return members.map(({ organization }) => organization).sort();
 }
 
 function overviewOf(job: JobDetail): Field[] {

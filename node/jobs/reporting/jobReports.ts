@@ -13,7 +13,7 @@ import type { JobReportService } from "../../api/jobs/jobReports.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { qualityFigure } from "../../models/qualityFigure.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
-import { fieldRows } from "./fieldRows.ts";
+import { fieldRows, withCoverageRows } from "./fieldRows.ts";
 import { jobDocument, namesIn, specOf } from "./jobDocument.ts";
 import { learningFigures } from "./learning.ts";
 import type { ReportContent } from "./pdfWorker.ts";
@@ -57,7 +57,8 @@ export class JobReports implements JobReportService {
 
 	async #content(job: JobDetail, format: JobReportFormat, context: CallContext): Promise<ReportContent> {
 		if (format === "csv") {
-			const rows = (await reportingOf(job))?.tidyRows() ?? fieldRows(job);
+			const tidy = (await reportingOf(job))?.tidyRows();
+			const rows = tidy ? withCoverageRows(tidy, job) : fieldRows(job);
 			return { bytes: Buffer.from(rows.map((row) => `${csvLine(row)}\r\n`).join("")) };
 		}
 		const document = jobDocument(job, [...learningFigures(job), ...(await this.figures(job, context))]);

@@ -6,6 +6,8 @@ import type { ResolvedSpecification } from "../../../src/catalog/specification.t
 import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { personNotice } from "../../../src/jobs/keyedPersons.ts";
+import { warningsField, warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
+import { coverageSummary, coverageWarnings, coveredMembers } from "../../../src/jobs/results/coverage.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
@@ -18,6 +20,7 @@ import { assumedCorruptIn, jobDisclosure } from "../runtime/jobDisclosure.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { JobStates } from "../state/jobStates.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
+import { coverageOf } from "./jobCoverage.ts";
 
 /** @param roundsOver the number of stored rounds, used if the job has no run */
 export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number): JobSummary {
@@ -51,6 +54,7 @@ interface Known {
 	readonly history: readonly RoundView[];
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	readonly peers: readonly PeerState[];
+	readonly hasEnded: boolean;
 }
 
 type Detail = Omit<JobDetail, keyof JobSummary>;
@@ -99,40 +103,68 @@ export function detailWithResult(job: JobRuntime, known: Known): Detail {
 	const answer = traitsOf(job.spec).answerFrom?.(known.history) as JsonObject | undefined;
 	const detail: Detail = { ...detailOf(job, known), ...(answer && { answer }), ...job.run?.view() };
 
-	const presentation = presentJob(job.spec, {
+	const { fewestContributors, ...presentation } = presentJob(job.spec, {
 		answer: detail.answer,
 		contributors: detail.history.at(-1)?.survivors.length ?? 0,
 		corruption: detail.assumedCorrupt,
 		nameOf: (peer) => distinctName(detail.participants, peer),
 	});
-	const partial = (job.participants ?? []).filter((peer) => isPartial(known.answers.get(peer)));
-	return withSpentWarning({ ...detail, presentation }, partial);
+	if (detail.answer === undefined && detail.model === undefined) return { ...detail, presentation };
+
+	const coverage = coverageView(job, detail, known, fewestContributors);
+	const covered = { ...detail, presentation, ...(coverage && { coverage }) };
+	// A model in training is not a result yet.
+	return detail.answer !== undefined || known.hasEnded ? withCoverageShown(covered) : covered;
+}
+
+/** Returns undefined for a job of one organization. */
+function coverageView(
+	{ spec, agreement, participants = [] }: JobRuntime,
+	{ participants: members, history, finalEvaluation }: Detail,
+	{ answers }: Known,
+	fewestContributors = Number.POSITIVE_INFINITY,
+): Detail["coverage"] {
+	if (techniqueOf(spec).alone) return undefined;
+	const firstParticipants =
+		agreement.starts[0]?.start.participants.map(({ response }) => response.peer) ?? [];
+	const found = coverageOf(traitsOf(spec), {
+		members,
+		participants,
+		firstParticipants,
+		history,
+		finalEvaluation,
+	});
+	const covered = coveredMembers(found);
+	const coverage = { ...found, ...(fewestContributors < covered.length && { fewestContributors }) };
+
+	const partial = covered.filter(({ peer }) => isPartial(answers.get(peer)));
+	const spent = {
+		code: "spent_deliveries",
+		message: `The result leaves out the oldest deliveries of ${partial.map(({ peer }) => distinctName(members, peer)).join(", ")}, because too little of their budget is left.`,
+	};
+	const warnings = [...coverageWarnings(coverage), ...(partial.length === 0 ? [] : [spent])];
+	return { ...coverage, summary: coverageSummary(coverage), warnings };
 }
 
 function isPartial(answer: MemberAnswer | undefined): boolean {
 	return answer?.accept === true && answer.reason.endsWith(WITHOUT_SPENT);
 }
 
-/** Warns in a job's answer that these participants left out deliveries. */
-function withSpentWarning(detail: Detail, partial: readonly PeerId[]): Detail {
-	const { answer, presentation, participants } = detail;
-	if (partial.length === 0 || answer === undefined) return detail;
-	const names = partial.map((peer) => distinctName(participants, peer)).join(", ");
-	const warning = {
-		code: "spent_deliveries",
-		message: `The result leaves out the oldest deliveries of ${names}, because too little of their budget is left.`,
+/** Repeats the coverage in the answer and in its presentation, which is all that most clients read. */
+function withCoverageShown(detail: Detail): Detail {
+	const { answer, presentation, coverage } = detail;
+	if (coverage === undefined) return detail;
+	const { summary = [], warnings = [] } = presentation?.result ?? {};
+	const result = {
+		...presentation?.result,
+		...warningsField([...coverage.warnings, ...warnings]),
+		summary: [coverage.summary, ...summary],
 	};
-	const { result } = presentation ?? {};
+	const warned = answer && { ...answer, ...warningsField([...coverage.warnings, ...warningsIn(answer)]) };
 	return {
 		...detail,
-		answer: { ...answer, warnings: [warning, ...(Array.isArray(answer.warnings) ? answer.warnings : [])] },
-		...(presentation &&
-			result && {
-				presentation: {
-					...presentation,
-					result: { ...result, warnings: [warning, ...(result.warnings ?? [])] },
-				},
-			}),
+		...(warned && { answer: warned as JsonObject }),
+		presentation: { ...presentation, result },
 	};
 }
 

@@ -117,6 +117,8 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		forecast{ ${FORECAST} outcome{ value interval releasedBy verdict } }
 		secureSum{ participants cohorts assumedCorrupt quorum minimumSurvivors graph shareHolders threshold
 			maskedNeighbours windowSurvivors }
+		coverage{ summary warnings{ ${MESSAGE} } members{ ${MEMBER} extent gap rounds } rounds isPartlySeen
+			fewestContributors }
 		model *answer presentation{ ${PRESENTATION} }`,
 	// Both are made from what `job.show` gives the caller.
 	"job.figures": "figures{ title caption svg section }",

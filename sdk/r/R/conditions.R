@@ -6,10 +6,12 @@ refusal <- function(message, code, facts = list(), status = NULL) {
   )
 }
 
-# Signals each warning in the answer of a job or query, as a condition of its code's class. Returns `result`.
+# Signals each warning in the answer of a job or query, or on a trained model's coverage, as a condition of its code's
+# class. Returns `result`.
 warn_about <- function(result) {
   # A release of several queries has one list of warnings beside its answers.
   answer <- if (!is.list(result)) NULL else if (is.null(result[["answers"]])) result[["answer"]] else result
+  if (is.null(answer) && is.list(result) && identical(result[["state"]], "completed")) answer <- result[["coverage"]]
   for (one in if (is.list(answer)) answer[["warnings"]]) warning(coded_caution(one))
   result
 }

@@ -4,6 +4,7 @@
 study_of <- function(detail) {
   answer <- with_site_names(detail$answer, detail[["participants"]])
   about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]], labels = detail$spec[["labels"]])
+  about$coverage <- detail[["coverage"]]
   sections <- unclass(detail$presentation$result$sections) %||% list(NULL)
   specs <- lapply(detail$spec$analyses, c, list(cohort = detail$spec$data))
   results <- Map(analysis_result, unclass(answer$analyses), specs, sections, list(about))
@@ -108,8 +109,9 @@ print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
     if (result$dropped > 0) paste0("; ", whole(round(result$dropped)), " dropped for missing values"), "."
   )
   event <- if (hasCounts && (result$eventLevel %||% "TRUE") != "TRUE") paste0("The event is \"", result$eventLevel, "\".")
-  warnings <- vapply(result$warnings, function(one) paste("Warning:", one$message), "")
-  writeLines(c("", strwrap(printable(c(paste(counts, event), notes, promise_text(result$promise), warnings)), exdent = 2)))
+  coverage <- result[["coverage"]]
+  warnings <- vapply(c(unclass(coverage$warnings), unclass(result$warnings)), function(one) paste("Warning:", one$message), "")
+  writeLines(c("", strwrap(printable(c(paste(counts, event), coverage$summary, notes, promise_text(result$promise), warnings)), exdent = 2)))
 }
 
 #' @export

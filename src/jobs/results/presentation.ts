@@ -75,6 +75,8 @@ export interface Presentation {
 	readonly derivation?: readonly { readonly label: string; readonly value: string }[] | undefined;
 	/** Present once this organization has an answer. */
 	readonly result?: ResultView | undefined;
+	/** The fewest organizations with records in any part of the result, if the answer reveals that. For coverage.ts. */
+	readonly fewestContributors?: number | undefined;
 }
 
 /** The node's knowledge of a job, apart from its specification. */

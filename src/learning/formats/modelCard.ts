@@ -44,6 +44,8 @@ export interface ModelCardFacts {
 	readonly rounds: { readonly completed: number; readonly planned: number };
 	readonly data: {
 		readonly description: string;
+		/** Sentences that say whose records the model covers and lacks. Absent if one organization trained alone. */
+		readonly coverage?: readonly string[];
 		/** The cohort and the derived columns, if the job chose any. */
 		readonly derivation?: readonly string[];
 		readonly features: readonly string[];
@@ -201,7 +203,9 @@ export function cardMarkdown(
 		"",
 		escapeMarkdown(card.data.description),
 		"",
-		...(card.data.derivation ?? []).map((line) => `- ${escapeMarkdown(line)}`),
+		...[...(card.data.coverage ?? []), ...(card.data.derivation ?? [])].map(
+			(line) => `- ${escapeMarkdown(line)}`,
+		),
 		"- Features:",
 		...card.data.features.map((feature) => `  - ${escapeMarkdown(feature)}`),
 		`- Label: ${escapeMarkdown(card.data.label)}`,

@@ -106,7 +106,11 @@ export function Answer({ job, result }: { readonly job: Job; readonly result: Re
 	const nameOf = namesIn(job);
 	const file = () => ({ name: `${job.name}.json`, content: JSON.stringify(job.answer, null, 2) });
 	return (
-		<Section title="Result" description={result.caption} actions={<Download file={file}>JSON</Download>}>
+		<Section
+			title="Result"
+			description={result.caption}
+			actions={job.answer && <Download file={file}>JSON</Download>}
+		>
 			{result.warnings?.map(({ message }) => (
 				<Notice key={message} tone="warning">
 					{message}

@@ -1,9 +1,11 @@
 /** `althing train --data`: trains on a registered dataset with a single job, in the federation or at this organization alone. */
+
 import { setTimeout } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 import { derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
 import { labelName } from "../../../../src/data/derivation/effectiveSchema.ts";
 import { type DatasetSchema, datasetSchemaShape, privacyUnitOf } from "../../../../src/data/schema.ts";
+import { coveredMembers } from "../../../../src/jobs/results/coverage.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import type { Session } from "../../common/session.ts";
 import { printable, quoted, shortId } from "../../common/text.ts";
@@ -149,13 +151,13 @@ async function resultOf(
 	const isUnsigned = federation && !(await isSigned(client, job));
 	const model = await exported(client, { job, dataset }, options);
 	const detail = await client.call("job.show", { job });
-	const accepted = detail.participants.filter(({ decision }) => decision === "accepted");
+	const { coverage } = detail;
 	const unsigned =
 		"The federation has not signed the model. A later `althing model export` may include its signature.";
 	return {
 		...model,
 		model: { kind: spec.model.kind, reason },
-		participants: federation && accepted.map(({ organization }) => organization),
+		participants: coverage && coveredMembers(coverage).map(({ organization }) => organization),
 		unit: privacyUnitOf(schema),
 		rowsPerPerson: spec.privacy.rowsPerPerson,
 		sitesPerPerson: spec.privacy.sitesPerPerson,
@@ -164,6 +166,7 @@ async function resultOf(
 		delta,
 		warnings: [
 			...omittedLabelWarnings(schema, options),
+			...(coverage?.warnings ?? []).map(({ message }) => message),
 			...refusalsIn(detail),
 			...(detail.notices ?? []),
 			...(await qualityWarnings(client, model, schema)),

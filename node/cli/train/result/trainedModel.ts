@@ -40,7 +40,7 @@ interface ExportedModel extends ShownMetrics {
 export interface Trained extends ExportedModel {
 	/** For a registered dataset: the kind of model, and why it was chosen. */
 	readonly model?: { readonly kind: string; readonly reason: string } | undefined;
-	/** In a federation, the organizations that accepted the job. */
+	/** In a federation, the organizations whose records the model covers. */
 	readonly participants?: readonly string[] | undefined;
 	/** The unit of privacy. With `person`, the metrics count each person once. */
 	readonly unit: "record" | "person";

@@ -1,20 +1,9 @@
-/** Explains whom a job with a fixed set of participants leaves out, why it waits, or why it has no result. */
+/** Explains why a job with a fixed set of participants waits, or why it has no result. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../../protocols/federation/index.ts";
 import type { TrainingJob } from "../../../../protocols/training/index.ts";
 import { organizationOf } from "../jobEvents.ts";
-
-/** Names the members that a started job runs without. Empty if all take part. */
-export function leftOutNotices(charter: Charter, participants: readonly PeerId[] | undefined): string[] {
-	const others = charter.members
-		.map(({ peer }) => peer)
-		.filter((peer) => participants?.includes(peer) === false);
-	if (others.length === 0) return [];
-	return [
-		`The job started without ${namesOf(charter, others)}, which refused or did not answer. To require all members, submit it with aggregation.minimumSurvivors: ${charter.members.length}.`,
-	];
-}
 
 /** @param away the participants that are not connected */
 export function waitReason(charter: Charter, away: readonly PeerId[]): string | undefined {

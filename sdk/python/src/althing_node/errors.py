@@ -46,11 +46,13 @@ class AnswerWarning(UserWarning):
 
 
 def warn_about(result: Any) -> None:
-    """Issues an `AnswerWarning` for each warning in the `answer` of a job or query."""
+    """Issues an `AnswerWarning` for each warning in the `answer` of a job or query, or on a trained model's coverage."""
     if not isinstance(result, dict):
         return
     # A release of several queries has one list of warnings beside its answers.
     answer = result if "answers" in result else result.get("answer")
+    if answer is None and result.get("state") == "completed":
+        answer = result.get("coverage")
     for one in answer.get("warnings", []) if isinstance(answer, dict) else []:
         warn(one["message"], one["code"])
 

@@ -6,6 +6,7 @@ import math
 import sys
 from typing import TYPE_CHECKING, Any, Callable, Mapping, Sequence, cast
 
+from .errors import printable
 from .extras import require
 from .smoothing import smoothed
 
@@ -58,7 +59,7 @@ def _line() -> Callable[[JobDetail], None]:
 
     def show(job: JobDetail) -> None:
         lines = [_round_text(_figures(one, job)) for one in smoothed(job["history"])]
-        for line in [*lines, *_final_texts(job), _state_text(job)]:
+        for line in [*lines, *_final_texts(job), *_coverage_texts(job), _state_text(job)]:
             if line not in shown:
                 print(line, flush=True)
         shown.update(lines)
@@ -89,6 +90,11 @@ def _final_texts(job: Mapping[str, Any]) -> list[str]:
     """A line for the evaluation of the final model, once there is one."""
     final = job.get("finalEvaluation")
     return [] if final is None else [f"final model, {_metrics_text(_figures(final, job))}"]
+
+
+def _coverage_texts(job: Mapping[str, Any]) -> list[str]:
+    """A line that names the organizations in a completed job's result."""
+    return [printable(job["coverage"]["summary"])] if job["state"] == "completed" and "coverage" in job else []
 
 
 def _metrics_text(one: Mapping[str, Any]) -> str:
@@ -139,7 +145,7 @@ def _plot() -> Callable[[JobDetail], None]:
         evaluated = [*history, _figures(final or {}, job)]
         names = [name for name in CURVES if any(_shows(one, name) for one in evaluated)][:3]
         draw(axes, history, names, final)
-        figure.suptitle(_state_text(job))
+        figure.suptitle("\n".join([_state_text(job), *_coverage_texts(job)]), parse_math=False)
         shown.update(figure)
 
     return show

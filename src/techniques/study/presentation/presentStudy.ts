@@ -48,6 +48,9 @@ const NOISY = "All values include privacy noise, so counts may not add up.";
 
 export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presentation {
 	const { analyses } = job;
+	const answer = outcome.answer as StudyAnswer | undefined;
+	const contributors =
+		answer?.analyses.flatMap((one) => ("contributors" in one ? (one.contributors ?? []) : [])) ?? [];
 	return {
 		subject: analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`,
 		settings: [
@@ -57,7 +60,8 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 				value: levels.join(", "),
 			})),
 		],
-		result: outcome.answer && readable(resultOf(job, outcome.answer as StudyAnswer, outcome), outcome),
+		result: answer && readable(resultOf(job, answer, outcome), outcome),
+		...(contributors.length > 0 && { fewestContributors: Math.min(...contributors) }),
 	};
 }
 
@@ -76,7 +80,6 @@ function resultOf(
 	const contexts = contextsOf(job, nameOf);
 	const repeated = repeatedFlows(answer.analyses, contexts);
 	return {
-		caption: `Computed from the sums of ${answer.organizations} organizations.`,
 		// The warnings of an analysis are in its section.
 		warnings: answer.warnings?.filter(({ message }) => !message.startsWith("analyses[")),
 		sections: answer.analyses.map((one, at) =>

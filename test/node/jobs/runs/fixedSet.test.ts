@@ -129,8 +129,11 @@ it("names a member that the job runs without, and aborts while one decides", { t
 	await approver.reject({ job, reason: "not this year" });
 	await until(submitter, job, "completed");
 	expect(await submitter.show({ job })).toMatchObject({
-		answer: { places: 0b111 },
-		notices: [expect.stringMatching(/started without .*minimumSurvivors: 4/)],
+		answer: {
+			places: 0b111,
+			warnings: [{ message: expect.stringMatching(/lacks the records of .*\(refused\)/) }],
+		},
+		coverage: { summary: expect.stringContaining("Covers 3 of 4 organizations") },
 	});
 });
 

@@ -101,7 +101,7 @@ class Study:
         return str(labels.get("label", column) if level is None else labels.get("levels", {}).get(level, level))
 
     def _summary(self, sections: list[Answer], *closing: str) -> Summary:
-        return Summary(self._view.get("warnings", []), sections, [self._privacy_text(), *closing])
+        return Summary(self._view.get("warnings", []), sections, [*self._view.get("summary", []), self._privacy_text(), *closing])
 
     def _privacy_text(self) -> str:
         if self._promise is None:

@@ -1,0 +1,103 @@
+/** Whose records a job's result covers, in words. It is the same for every technique. */
+import { distinctName } from "../../audit/memberNames.ts";
+import type { AnswerWarning } from "./answerWarnings.ts";
+import { listText } from "./methods.ts";
+
+/** Why a result covers a member in part or not at all. */
+export const GAPS = {
+	undecided: "had not answered",
+	refused: "refused",
+	accepted_late: "accepted after the start",
+	dropped_out: "accepted, but did not contribute",
+	not_selected: "accepted, but no round used its contribution",
+	excluded: "excluded for violating the protocol",
+	joined_late: "joined late",
+	missed_rounds: "missed rounds",
+	missed_evaluation: "missed the final test",
+} as const;
+
+export interface CoveredMember {
+	readonly peer: string;
+	readonly organization: string;
+	/** `not_asked`: the job takes no records from this member, which may still compute or get the result. */
+	readonly extent: "whole" | "part" | "none" | "not_asked";
+	/** Present if the extent is `part` or `none`. */
+	readonly gap?: keyof typeof GAPS | undefined;
+	/** The number of rounds that used its records, if not all did. */
+	readonly rounds?: number | undefined;
+}
+
+export interface Coverage {
+	/** The members of the job's charter version. */
+	readonly members: readonly CoveredMember[];
+	/** The number of rounds with contributions that this node knows of. */
+	readonly rounds: number;
+	/** Set if this node has not seen who contributed to every round. */
+	readonly isPartlySeen?: true | undefined;
+	/** Set if a part of the result has records of only so many covered members. The job does not reveal which. */
+	readonly fewestContributors?: number | undefined;
+}
+
+/** Sentences count the members beyond these. */
+const MAX_NAMES = 10;
+
+export function coveredMembers({ members }: Coverage): CoveredMember[] {
+	return members.filter(({ extent }) => extent === "whole" || extent === "part");
+}
+
+/** Such as "Covers 3 of 4 organizations: A, B and C." */
+export function coverageSummary(coverage: Coverage): string {
+	const { members, isPartlySeen, fewestContributors } = coverage;
+	const covered = coveredMembers(coverage);
+	const asked = members.filter(({ extent }) => extent !== "not_asked").length;
+	const count =
+		covered.length < asked
+			? `${covered.length} of ${asked}`
+			: asked === members.length && asked > 2
+				? `all ${asked}`
+				: asked;
+	const verb = fewestContributors === undefined ? "Covers" : "Draws on";
+	return [
+		`${verb} ${count} ${asked === 1 ? "organization" : "organizations"}: ${namesOf(coverage, covered)}.`,
+		covered.some(({ rounds }) => rounds !== undefined) && "Not every round used all of them.",
+		fewestContributors !== undefined && `An analysis has records of only ${fewestContributors} of them.`,
+		isPartlySeen && "This node did not see who contributed to every round.",
+	]
+		.filter(Boolean)
+		.join(" ");
+}
+
+/** @param tellsWhy false for readers outside the federation, whom a member's decision does not concern */
+export function coverageWarnings(coverage: Coverage, tellsWhy = true): AnswerWarning[] {
+	const noteOn = ({ gap, rounds }: CoveredMember) =>
+		[
+			tellsWhy && gap && gap !== "missed_rounds" && GAPS[gap],
+			rounds && `in ${rounds} of ${coverage.rounds} rounds`,
+		]
+			.filter(Boolean)
+			.join("; ");
+	const warningsFor = (extent: CoveredMember["extent"], code: string, lead: string) => {
+		const found = coverage.members.filter((member) => member.extent === extent);
+		return found.length === 0 ? [] : [{ code, message: `${lead} ${namesOf(coverage, found, noteOn)}.` }];
+	};
+	const lacks = coverage.isPartlySeen ? "As far as this node saw, the result lacks" : "The result lacks";
+	return [
+		...warningsFor("none", "coverage.missing_organizations", `${lacks} the records of`),
+		...warningsFor("part", "coverage.partial_organizations", "The result covers only in part:"),
+	];
+}
+
+function namesOf(
+	{ members }: Coverage,
+	named: readonly CoveredMember[],
+	noteOn: (member: CoveredMember) => string = () => "",
+): string {
+	const sorted = named.toSorted((a, b) =>
+		a.organization.localeCompare(b.organization, "en", { numeric: true }),
+	);
+	const names = sorted.slice(0, MAX_NAMES).map((member) => {
+		const note = noteOn(member);
+		return `${distinctName(members, member.peer)}${note && ` (${note})`}`;
+	});
+	return listText(named.length > MAX_NAMES ? [...names, `${named.length - MAX_NAMES} more`] : names);
+}
