@@ -22,6 +22,14 @@ class TestWarnings(unittest.TestCase):
             self.assertEqual(shown(job), job)
         self.assertEqual((caught.warning.code, caught.filename), ("fit.not_converged", __file__))
 
+    def test_warns_of_the_organizations_that_a_completed_training_lacks(self) -> None:
+        coverage = {"warnings": [{"code": "coverage.missing_organizations", "message": "It lacks D."}]}
+        with self.assertWarnsRegex(althing.AnswerWarning, "lacks D"):
+            shown({"state": "completed", "coverage": coverage})
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            shown({"state": "running", "coverage": coverage})
+
     def test_is_silent_without_warnings(self) -> None:
         with warnings.catch_warnings():
             warnings.simplefilter("error")

@@ -105,7 +105,7 @@ fit_of <- function(model, parameters, id, about) {
   fit$max_organizations <- NULL
   fit$holds_out <- !is.null(about$spec) && !identical(about$spec$training[["records"]], "all")
   fit <- structure(
-    c(fit, list(model = model, job = id, promise = about$promise, participants = participants)),
+    c(fit, list(model = model, job = id, promise = about$promise, participants = participants, coverage = about[["coverage"]])),
     class = "althing_glm"
   )
   for (caution in cautions_of(fit)) warning(caution, call. = FALSE)

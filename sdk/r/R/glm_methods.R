@@ -118,6 +118,8 @@ print_notes <- function(fit) {
       "from earlier ones. If no record has a factor's first level, the level with NA is the reference."
     )
   }
+  coverage <- fit[["coverage"]]
+  covered <- printable(c(coverage$summary, vapply(unclass(coverage$warnings), `[[`, "", "message")))
   weighting <- if (!is.null(fit$noise)) {
     paste(
       "Records with extreme values have less weight in a private fit. If a column is heavily skewed and its effect is not",
@@ -125,7 +127,7 @@ print_notes <- function(fit) {
       "Transform such a column, with log() for example."
     )
   }
-  for (note in c(singular, weighting, person_note(fit), cautions_of(fit))) cat("", strwrap(note), sep = "\n")
+  for (note in c(covered, singular, weighting, person_note(fit), cautions_of(fit))) cat("", strwrap(note), sep = "\n")
 }
 
 person_note <- function(fit) {

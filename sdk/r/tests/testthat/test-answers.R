@@ -63,6 +63,12 @@ test_that("warnings in an answer are conditions of their code", {
   for (text in c('{"answer":{"mean":1}}', '{"answer":3}', '{"answers":[]}', "true")) expect_silent(warn_about(answer_of(text)))
 })
 
+test_that("a completed training warns of the organizations that it lacks", {
+  job <- '{"state":"%s","coverage":{"warnings":[{"code":"coverage.missing_organizations","message":"It lacks D."}]}}'
+  expect_warning(warn_about(answer_of(sprintf(job, "completed"))), "lacks D", class = "coverage.missing_organizations")
+  expect_silent(warn_about(answer_of(sprintf(job, "running"))))
+})
+
 test_that("printed answers keep the digits that tell an interval's ends apart", {
   mean <- answer_of('{"answer":{"estimate":{"value":50.00001,"interval":[49.99968,50.00032]}}}')
   expect_output(print(mean), "49.99968 50.00032", fixed = TRUE)

@@ -176,7 +176,10 @@ it("completes without a member that is not needed", async () => {
 	faults.set("contribute", { error: BUG, peer: site.peer });
 	const job = await submitter.submit();
 	await submitter.checkUntil(job, { state: "completed" });
-	expect((await submitter.jobs.show({ job })).answer).toEqual({ members: 4 });
+	expect((await submitter.jobs.show({ job })).answer).toEqual({
+		members: 4,
+		warnings: [{ code: "coverage.missing_organizations", message: expect.stringContaining("did not contribute") }],
+	});
 });
 
 describe("an abort", () => {
