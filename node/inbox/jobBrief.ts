@@ -104,5 +104,5 @@ function costText(spec: ResolvedSpecification, { bringsRecords, budget }: BriefS
 	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
 	const percentOf = (epsilon: number) => Math.ceil((100 * epsilon) / epsilonLimit - 1e-9);
 	const left = Math.max(0, 100 - percentOf(epsilonAfter));
-	return `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget (job epsilon ${promise.epsilon}), leaving ${left}%.${uncovered}`;
+	return `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget (job epsilon ${promise.epsilon}), leaving ${left}% before other jobs.${uncovered}`;
 }

@@ -18,7 +18,7 @@ interface Topic {
 /** The gravest first. An item without a topic keeps its own words. */
 const TOPICS: readonly Topic[] = [
 	{
-		text: "values of single records",
+		text: "the values of some individual records",
 		items: "chosen_cohort few_records submitter_gradients other_gradients table_one_sums model_sums indirect",
 		ifExact: "aggregate result activations common_sum own_contribution",
 	},

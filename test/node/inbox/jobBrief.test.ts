@@ -68,7 +68,7 @@ describe("the brief of every job", () => {
 		const texts = ALL.map((spec) => Object.values(briefOf({ ...spec, description: "" })).join(" "));
 		const counts = texts.map((text) => text.split(" ").length).sort((a, b) => a - b);
 		expect(counts[counts.length >> 1]).toBeLessThan(100);
-		expect(counts.at(-1)).toBeLessThan(140);
+		expect(counts.at(-1)).toBeLessThan(145);
 		for (const text of texts)
 			expect(text).not.toMatch(/undefined|_|\bf\b|delta|gradient|semi-honest|held-out|differential/);
 	});
@@ -105,7 +105,7 @@ describe("the brief of every job", () => {
 	});
 
 	it.each([
-		[/(single|individual) records?\b|value of one record/, "values of single records"],
+		[/(single|individual) records?\b|value of one record/, "the values of some individual records"],
 		[/which of (your|a recipient's) (records|keys)/, "which of their records you also hold"],
 		[/own (totals|number)|one organization's totals|other one's part/, "your organization's own totals"],
 		[/your whole update|your model after|can determine it/, "your individual contribution"],
@@ -129,7 +129,7 @@ describe("a brief", () => {
 			"Your data": "Dataset breast-cancer, columns: age, arm. All members can learn its rough size.",
 			"Shared with noise":
 				"Participants can see noisy versions of pooled totals. The noise limits what they learn about any one record.",
-			Cost: "23% of the dataset's privacy budget (job epsilon 1), leaving 67%.",
+			Cost: "23% of the dataset's privacy budget (job epsilon 1), leaving 67% before other jobs.",
 			Caveats: "More can leak if more than 2 members cheat or collude.",
 		});
 	});

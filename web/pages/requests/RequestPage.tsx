@@ -10,6 +10,7 @@ import {
 	Notice,
 	Page,
 	Section,
+	Sentence,
 	Status,
 	Table,
 	Time,
@@ -76,7 +77,7 @@ function Alerts({ request }: { readonly request: Request }) {
 			{request.trial && <Trial {...request.trial} />}
 			{warnings.map((warning) => (
 				<Notice key={warning} tone="warning">
-					{warning}
+					<Sentence text={warning} />
 				</Notice>
 			))}
 		</>
