@@ -15,6 +15,7 @@ import type { TuningService } from "./data/tuning.ts";
 import type { OpeningService } from "./federation/decryption.ts";
 import type { FederationService } from "./federation/membership.ts";
 import type { KeyService } from "./federation/thresholdKey.ts";
+import type { ApprovalService } from "./jobs/approvals.ts";
 import type { EvaluationService } from "./jobs/evaluation.ts";
 import type { JobReportService } from "./jobs/jobReports.ts";
 import type { ForecastService, JobService } from "./jobs/jobService.ts";
@@ -46,6 +47,7 @@ export interface Services {
 	readonly evaluations: EvaluationService;
 	readonly forecasts: ForecastService;
 	readonly inbox: InboxService;
+	readonly approvals: ApprovalService;
 	readonly queries: QueryService;
 	readonly train: TrainService;
 	readonly budgets: BudgetService;

@@ -10,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { VERSION } from "../version.ts";
 import { registerAlert } from "./commands/alert.ts";
 import { registerAnalyze } from "./commands/analyze.ts";
+import { registerApproval } from "./commands/approval.ts";
 import { registerAuditLog } from "./commands/auditLog.ts";
 import { registerAuditProofs } from "./commands/auditProofs.ts";
 import { registerBudget } from "./commands/budget.ts";
@@ -84,6 +85,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerTrainer(program, bind);
 	registerDecryption(program, bind);
 	registerInbox(program, bind);
+	registerApproval(program, bind);
 	registerBudget(program, forJobs);
 	registerQuery(program, bind);
 	registerFit(program, bind);

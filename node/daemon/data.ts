@@ -5,6 +5,7 @@ import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
 import { Tunings } from "../analysis/tuning/tunings.ts";
+import { StandingApprovals } from "../approvals/standingApprovals.ts";
 import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
@@ -34,6 +35,7 @@ interface DataParts extends Part {
 	readonly records: JournalState["records"];
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
+	readonly approvals: StandingApprovals;
 	readonly cluster: Cluster | undefined;
 	readonly privacy: Privacy;
 	readonly tuning: Tunings;
@@ -113,6 +115,7 @@ export async function openData(
 		records: state.records,
 		budgets,
 		datasets,
+		approvals: await StandingApprovals.open({ self: node.self.peer, audit: store.audit, datasets, budgets }),
 		cluster,
 		privacy,
 		tuning,

@@ -56,7 +56,7 @@ export async function openOwnJobs(
 
 export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope): Promise<Jobs> {
 	const { config } = node;
-	const { datasets, budgets, models, localStates, records } = local.data;
+	const { datasets, budgets, models, localStates, records, approvals } = local.data;
 	return Jobs.open({
 		...scope,
 		self: node.self,
@@ -64,6 +64,7 @@ export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope):
 		pool: local.pool,
 		datasets,
 		budgets,
+		approvals,
 		siteStates: localStates,
 		startingModels: models.starting,
 		evaluatedModels: models.evaluated,

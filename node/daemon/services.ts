@@ -7,6 +7,7 @@ import { Queries } from "../analysis/queries/queries.ts";
 import { TrainAccounts } from "../analysis/trainAccounts.ts";
 import type { PeerView } from "../api/operations/node.ts";
 import type { Services } from "../api/services.ts";
+import { Approvals } from "../approvals/approvalService.ts";
 import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
 import { clusterChecks, withoutCause } from "../data/cluster/checks.ts";
@@ -42,7 +43,7 @@ export function servicesOf(
 	const { directory, config, self } = node;
 	let jobReports: ReturnType<Services["jobReports"]> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
-	const { datasets, budgets, models, privacy, tuning, forecastThread } = parts.data;
+	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals } = parts.data;
 	const { federation, keys, keyUses: openings } = parts.membership;
 	const status = async () => statusOf(node, federation, jobs);
 	const resources = new Resources({ directory, pool, budgets, federation, threads: config.training.threads });
@@ -86,8 +87,17 @@ export function servicesOf(
 			members: () => federation.chain?.head.members ?? [],
 		}),
 		forecasts,
+		approvals: new Approvals({
+			self: self.peer,
+			approvals,
+			policy: config.policy,
+			datasets,
+			federation,
+			jobs,
+		}),
 		inbox: new Inbox({
 			self: self.peer,
+			approvals,
 			jobs,
 			federation,
 			openings,

@@ -14,6 +14,7 @@ import type { CodeRequest, TrainerService } from "../api/jobs/trainers.ts";
 import type { InboxDetail, InboxForecast, InboxItem, InboxService } from "../api/operations/inbox.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";
+import type { Claim } from "../jobs/admission/standing.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { codeItem, codeRequest, withCode } from "./codeRequests.ts";
 import { jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
@@ -21,7 +22,10 @@ import { charterRequests, openingRequest } from "./memberRequests.ts";
 
 export interface InboxParts {
 	readonly self: PeerId;
-	readonly jobs: Pick<AllJobs, "show" | "code" | "trialOf"> & { waitingForPerson(): WaitingJob[] };
+	readonly jobs: Pick<AllJobs, "show" | "code" | "trialOf" | "claimOf"> & {
+		waitingForPerson(): WaitingJob[];
+	};
+	readonly approvals: { explain(claim: Claim): string[] };
 	readonly federation: Pick<Federation, "chain" | "show" | "organizations">;
 	readonly openings: Pick<OpeningService, "list">;
 	readonly datasets: Pick<Datasets, "get">;
@@ -71,7 +75,11 @@ export class Inbox implements InboxService {
 		});
 		if (request.kind !== "job") return request;
 		return withCode(
-			{ ...request, ...(trial && { trial }) },
+			{
+				...request,
+				warnings: [...this.#missed(found, context), ...request.warnings],
+				...(trial && { trial }),
+			},
 			jobs.code({ job: found.jobId }),
 			own === undefined ? found.spec.data.set : undefined,
 		);
@@ -91,10 +99,15 @@ export class Inbox implements InboxService {
 		return made;
 	}
 
-	/** An auditor reads the inbox too, but sees nothing that depends on the records. */
-	#trialOf({ jobId, spec, awaitsAgreement }: WaitingJob, { caller: { role } }: CallContext) {
-		const approves = role === "privacy_officer" || role === "admin";
-		return approves && isExactStudy(spec) && !awaitsAgreement
+	/** Says why standing approvals do not cover a job. One that waits within their terms may be flagged. */
+	#missed({ jobId }: WaitingJob, context: CallContext): string[] {
+		const { jobs, approvals } = this.#parts;
+		const claim = approves(context) ? jobs.claimOf({ job: jobId }) : undefined;
+		return claim === undefined ? [] : approvals.explain(claim);
+	}
+
+	#trialOf({ jobId, spec, awaitsAgreement }: WaitingJob, context: CallContext) {
+		return approves(context) && isExactStudy(spec) && !awaitsAgreement
 			? this.#parts.jobs.trialOf({ job: jobId })
 			: undefined;
 	}
@@ -128,4 +141,9 @@ export class Inbox implements InboxService {
 		const organizations = this.#parts.federation.organizations();
 		return (peer) => organizations.get(peer) ?? peer;
 	}
+}
+
+/** An auditor reads the inbox too, but sees nothing that depends on the records. */
+function approves({ caller: { role } }: CallContext): boolean {
+	return role === "privacy_officer" || role === "admin";
 }

@@ -48,6 +48,15 @@ export class AllJobs implements JobService {
 		return this.#each((jobs) => jobs.waitingForPerson());
 	}
 
+	/** See {@link Jobs.reconsider}. */
+	async reconsider(): Promise<void> {
+		await this.#federated()?.reconsider();
+	}
+
+	claimOf(params: { job: string }): ReturnType<Jobs["claimOf"]> {
+		return this.#with(params).claimOf(params);
+	}
+
 	/** Returns the ids of matching completed jobs, newest first. */
 	completed(isWanted: (spec: ResolvedSpecification) => boolean): string[] {
 		return this.#each((jobs) => jobs.completed())

@@ -1,7 +1,9 @@
-/** Answers job proposals for this organization, either by policy or by a person's decision. */
+/** Answers job proposals for this organization, by policy, under a standing approval or by a person's decision. */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { memberOf } from "../../protocols/federation/index.ts";
+import type { Share, StandingUse } from "../../src/audit/entryTypes/approvals.ts";
 import { keysQueriedOf } from "../../src/catalog/keysQueried.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../src/jobs/jobPlan.ts";
@@ -29,6 +31,7 @@ import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
 import { refusalByExactResults } from "./admission/policyChecks.ts";
 import { refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
+import { type Claim, type Standing, shareOf } from "./admission/standing.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
 import type { StudyTrials } from "./admission/studyTrials.ts";
 import type { TravelingCode } from "./admission/travelingCode.ts";
@@ -43,6 +46,7 @@ interface JobDecisionsOptions {
 	/** The charter in force, which may be later than a job's. */
 	readonly charter: () => JobRuntime["charter"];
 	readonly holdsJobs?: () => boolean;
+	readonly approvals?: Pick<Standing, "covering">;
 	readonly limits: { readonly messageBytes: number };
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
@@ -80,7 +84,9 @@ type Verdict = Acceptance & { readonly dataset?: RegisteredDataset | undefined }
 export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
 	readonly #parts: DecisionParts;
-	readonly #beingJudged = new WeakSet<JobRuntime>();
+	readonly #beingJudged = new WeakMap<JobRuntime, Promise<unknown>>();
+	/** What each job that has passed the checks would take of a standing approval. */
+	readonly #shares = new WeakMap<JobRuntime, Share>();
 
 	constructor(options: JobDecisionsOptions, parts: DecisionParts) {
 		this.#options = options;
@@ -91,8 +97,9 @@ export class JobDecisions {
 	async decide(job: JobRuntime): Promise<void> {
 		if (job.paused) return;
 
-		this.#beingJudged.add(job);
-		const needsPerson = await this.#answerByPolicy(job).finally(() => this.#beingJudged.delete(job));
+		const answered = this.#answerByPolicy(job).finally(() => this.#beingJudged.delete(job));
+		this.#beingJudged.set(job, answered);
+		const needsPerson = await answered;
 
 		if (needsPerson) {
 			const { name } = job.spec;
@@ -108,16 +115,57 @@ export class JobDecisions {
 		const verdict = this.#recounted(job, judged);
 		// A person decided, or the node began to stop, while the job was being planned.
 		if (job.agreement.ownResponse !== undefined || job.paused) return false;
-		if (verdict.decision === "accept")
-			await this.#accept(job, verdict, "within our policy", { by: "policy" });
-		else if (verdict.decision === "refuse")
+		if (verdict.decision === "refuse")
 			await this.#refuse(job, verdict.reason, { by: "policy", code: verdict.code });
-		else return job.agreement.isOpen;
+		else if (!(await this.#acceptIfAllowed(job, verdict))) return job.agreement.isOpen;
 		return false;
 	}
 
+	/** Accepts a waiting job if a standing approval now covers it. Any other verdict leaves it to a person. */
+	async reconsider(job: JobRuntime): Promise<void> {
+		await this.#beingJudged.get(job);
+		const isWaiting = () => this.isLeftToPerson(job) && !job.paused && !job.needsRestart;
+		if (!isWaiting() || this.#parts.trials.isFlagged(job) || this.#coverOf(job) === undefined) return;
+
+		const judged = await this.#applyPolicy(job).catch((error: unknown) => this.#refusalFor(job, error));
+		if (isWaiting()) await this.#acceptIfAllowed(job, this.#recounted(job, judged));
+	}
+
+	/** @returns whether it has accepted the job. It answers before it awaits anything, so that no two jobs get one share */
+	async #acceptIfAllowed(job: JobRuntime, verdict: Acceptance): Promise<boolean> {
+		const standingApproval = verdict.decision === "accept" ? this.#coverOf(job) : undefined;
+		if (verdict.decision !== "accept" || (verdict.isRoutine && standingApproval === undefined)) return false;
+
+		// Other members are not told whether there is an approval.
+		await this.#accept(job, verdict, "within our policy", { by: "policy", standingApproval });
+		return true;
+	}
+
+	/** Returns a job as a standing approval sees it. Undefined if it has not passed the checks. */
+	claimOf(job: JobRuntime): Claim | undefined {
+		const { jobId, spec, proposal } = job;
+		const { submitter, federationId } = proposal;
+		const share = this.#shares.get(job);
+		const isFromMember = memberOf(this.#options.charter(), submitter) !== undefined;
+		return share && { jobId, spec, federationId, submitter, isFromMember, share };
+	}
+
+	#coverOf(job: JobRuntime): StandingUse | undefined {
+		const claim = this.claimOf(job);
+		return claim && this.#options.approvals?.covering(claim);
+	}
+
+	/** Lets a job that a standing approval covers go through the same further checks as one that the policy accepts. */
+	#withStanding(job: JobRuntime, verdict: Verdict): Verdict {
+		const { approvals, self, budgets } = this.#options;
+		if (approvals === undefined || verdict.decision === "refuse") return verdict;
+
+		this.#shares.set(job, shareOf(job.spec, self.peer, verdict.planned, budgets.ledger));
+		return verdict.isRoutine && this.#coverOf(job) ? { ...verdict, decision: "accept" } : verdict;
+	}
+
 	async #applyPolicy(job: JobRuntime): Promise<Verdict> {
-		const found = await this.#parts.code.verdictOn(job, await this.judge(job));
+		const found = await this.#parts.code.verdictOn(job, this.#withStanding(job, await this.judge(job)));
 		await this.#pin(job, found);
 
 		const judged = await this.#withinKeyQuota(job, found);

@@ -33,6 +33,7 @@ import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
 import { requireCohortSize } from "./admission/minimumCohort.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
+import { type Claim, hasStartedWith } from "./admission/standing.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
 import { StudyTrials } from "./admission/studyTrials.ts";
 import { TravelingCode } from "./admission/travelingCode.ts";
@@ -81,6 +82,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #jobs = new Map<string, JobRuntime>();
 	readonly #resuming = new Map<JobRuntime, Promise<void>>();
 	#dropped: Promise<unknown> = Promise.resolve();
+	#settling: Promise<unknown> = Promise.resolve();
 	readonly #states: JobStates;
 	readonly #history: RoundHistory;
 	readonly #answers: MemberAnswers;
@@ -257,6 +259,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		);
 		const slotCheck = setInterval(() => {
 			void this.checkStalled();
+			this.#settleShares();
 			this.#admitNext();
 			if ([...this.#jobs.keys()].every((jobId) => this.#states.hasEnded(jobId))) this.#clock.stop();
 			else this.#clock.start();
@@ -316,7 +319,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.trials.stop();
 		await Promise.all([...this.#jobs.values()].map((job) => job.stop()));
 		await this.#progress.settled();
-		await this.#dropped;
+		await Promise.all([this.#dropped, this.#settling]);
 	}
 
 	/** Applies the rules and the membership of a new charter version to the jobs under way. */
@@ -501,6 +504,36 @@ export class Jobs implements Omit<JobService, "check"> {
 			(job) =>
 				!this.#states.hasEnded(job.jobId) && (job.awaitsAgreement || this.#decisions.isLeftToPerson(job)),
 		);
+	}
+
+	/** Accepts the waiting jobs that a standing approval now covers, in the order of their arrival. Never rejects. */
+	async reconsider(): Promise<void> {
+		const undecided = [...this.#jobs.values()].filter(({ agreement }) => agreement.ownResponse === undefined);
+		for (const job of undecided)
+			if (!this.#stopping && !this.#states.hasEnded(job.jobId))
+				await job.guard(() => this.#decisions.reconsider(job));
+	}
+
+	/** Returns a job that awaits approval as a standing approval sees it. */
+	claimOf(params: { job: string }): Claim | undefined {
+		const job = this.find(params.job);
+		return this.#decisions.isLeftToPerson(job) ? this.#decisions.claimOf(job) : undefined;
+	}
+
+	/** Settles the shares of standing approvals whose jobs can no longer run. A failed job can still be resumed. */
+	#settleShares(): void {
+		const { approvals } = this.#options;
+		if (approvals === undefined || this.#stopping) return;
+
+		for (const job of approvals.unsettled().flatMap((jobId) => this.#jobs.get(jobId) ?? [])) {
+			const hasStarted = hasStartedWith(job.self, job.agreement) || this.#isCompleted(job);
+			const isFinal = this.#states.hasEnded(job.jobId) && this.#states.of(job.jobId) !== "failed";
+			if (!isFinal && (hasStarted || job.agreement.isOpen)) continue;
+
+			const settled = job.guard(() => approvals.settle(job, hasStarted));
+			this.#settling = Promise.all([this.#settling, settled]);
+			if (!hasStarted) void settled.then(() => this.reconsider());
+		}
 	}
 
 	completed(): JobRuntime[] {
@@ -891,6 +924,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	/** Gives the job's slot to the next job, and prunes its submitter's ended proposals. */
 	#onEnded({ proposal: { submitter } }: JobRuntime): void {
 		this.#admitNext();
+		this.#settleShares();
 		if (submitter !== this.#options.self.peer)
 			for (const id of outdated(this.#unstartedOf(submitter))) this.#drop(id);
 	}

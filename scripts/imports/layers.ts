@@ -41,7 +41,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
 		["analysis", "schedules"],
-		["compliance", "integrations", "inbox", "monitoring", "backup"],
+		["compliance", "integrations", "inbox", "approvals", "monitoring", "backup"],
 		["rpc", "cli", "daemon", "index.ts"],
 	],
 };
@@ -52,6 +52,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"node/network/diagnosis/failureText.ts",
 	"node/rpc/eventStreamReader.ts",
 	"src/audit/actor.ts",
+	"src/audit/approvalBook.ts",
 	"src/audit/memberNames.ts",
 	"src/charts/colors.ts",
 	"src/charts/svgTree.ts",

@@ -49,6 +49,7 @@ export const CORE = {
 		"node/analysis/{privacy/**,queries/**,trainAccounts}",
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",
 		"node/{federation/largeFederation,federation/namedBudgets,network/versions}",
+		"node/approvals/*",
 		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/workers/ending",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
@@ -155,8 +156,8 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "analyses",
 		minutes: 5,
-		tests: ["daemon/{persons,psi,query,study*,trees,twoMembers,vertical,wideSums}"],
-		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting"],
+		tests: ["daemon/{persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}"],
+		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting", "node/approvals"],
 		needs: ["python"],
 	},
 	{

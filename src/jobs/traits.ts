@@ -81,6 +81,8 @@ export interface JobTraits {
 	readonly samplesAligned?: boolean;
 	/** Whether the result is exact, so that two jobs whose inputs differ in one record reveal that record. */
 	readonly isExact?: boolean;
+	/** The number of analyses that the job bundles. The default is 1. */
+	readonly analyses?: number;
 	/** Present in an exact study: the fewest records or persons that its guards allow in a cell. */
 	readonly smallestCell?: number;
 	/** Whether the job compares codes derived from the records' keys, however well it hides them. */

@@ -4,6 +4,7 @@ import type { ComponentType } from "preact";
 import type { Route } from "../route.ts";
 import type { MethodName } from "../rpc/types.ts";
 import { Alerts } from "./alerts/Alerts.tsx";
+import { Approvals } from "./approvals/Approvals.tsx";
 import { AuditLog } from "./audit/AuditLog.tsx";
 import { Budgets } from "./budgets/Budgets.tsx";
 import { Compare } from "./compare/Compare.tsx";
@@ -32,6 +33,7 @@ const home: PageEntry[] = [{ path: "", title: "Overview", needs: "node.status", 
 
 const privacy: PageEntry[] = [
 	{ path: "requests", title: "Requests", needs: "inbox.list", view: Requests },
+	{ path: "approvals", title: "Standing approvals", needs: "approval.list", view: Approvals },
 	{ path: "budgets", title: "Budgets", needs: "budget.tree", view: Budgets },
 	{ path: "compliance", title: "Compliance", needs: "compliance.status", view: Compliance },
 	{ path: "registers", title: "Registers", needs: "request.list", view: Registers },

@@ -11,6 +11,7 @@ import {
 	parseInteger,
 	parseNonNegative,
 	parsePositive,
+	purposeOption,
 	repeated,
 	sitesPerPersonOption,
 } from "../common/arguments.ts";
@@ -83,6 +84,7 @@ export function registerFit(program: Command, bind: Bind): void {
 			)
 			.addOption(sitesPerPersonOption())
 			.option("--name <name>", "name of the job", "fit")
+			.addOption(purposeOption())
 			.option("--check", "show what the fit would reveal and cost, without submitting it")
 			.option("--force", "submit a private fit even if its intervals will probably be withheld")
 			.addOption(new Option("--no-wait", "submit the job and exit").conflicts(["timeout", "check"]))

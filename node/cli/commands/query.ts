@@ -1,6 +1,7 @@
 /** `althing query`: runs differentially private queries on one dataset or across the federation. */
 
 import { Argument, type Command } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
 import type { PersonBounds } from "../../../src/jobs/keys/privacyUnit.ts";
 import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { roundedExact, roundedSpread } from "../../../src/jobs/results/digits.ts";
@@ -8,7 +9,13 @@ import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
 import { queryResult } from "../../../src/techniques/queries/presentation.ts";
 import type { LocalAnswer } from "../../api/data/queries.ts";
-import { parseInteger, parsePositive, repeated, sitesPerPersonOption } from "../common/arguments.ts";
+import {
+	parseInteger,
+	parsePositive,
+	purposeOption,
+	repeated,
+	sitesPerPersonOption,
+} from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { table } from "../common/text.ts";
@@ -68,6 +75,7 @@ interface AskOptions extends QueryOptions {
 	readonly by?: readonly string[];
 	readonly derive?: readonly string[];
 	readonly federation?: boolean;
+	readonly purpose?: string;
 	readonly timeout?: number;
 }
 
@@ -83,6 +91,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.addArgument(new Argument("<kind>", "kind of query").choices(KINDS))
 			.requiredOption("--data <set>", "dataset to query")
 			.option("--federation", "query all participating organizations with secure aggregation")
+			.addOption(purposeOption())
 			.option("--column <name>", "column for sum, mean, variance or quantiles")
 			.option("--bounds <least,largest>", "public bounds to which values are clamped")
 			.option(
@@ -194,6 +203,11 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		schema?.person !== undefined,
 	);
 	if (options.federation !== true) {
+		if (options.purpose !== undefined)
+			throw new AlthingError(
+				"usage.invalid",
+				"--purpose needs --federation, because nobody approves a local query.",
+			);
 		const asked = client.call(
 			"query.ask",
 			{ dataset: options.data, query, ...keys },
@@ -210,6 +224,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 	}
 	const spec = {
 		name: `query-${kind.toLowerCase()}`,
+		...(options.purpose !== undefined && { description: options.purpose }),
 		technique: "query",
 		data: { set: options.data, ...keys },
 		query,

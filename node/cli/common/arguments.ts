@@ -60,6 +60,13 @@ export function headerLineOption(): Option {
 }
 
 /** Returns the `--sites-per-person` option, shared by queries, evaluations and planning. */
+export function purposeOption(): Option {
+	return new Option(
+		"--purpose <text>",
+		"purpose of the job, which approvers see and a standing approval can cover",
+	);
+}
+
 export function sitesPerPersonOption(): Option {
 	return new Option(
 		"--sites-per-person <count>",

@@ -43,6 +43,7 @@ const byCode: Readonly<Record<string, ExitCode>> = {
 	"compliance.bad_expiry": exitCodes.usage,
 	"compliance.bad_period": exitCodes.usage,
 	"compliance.wrong_role": exitCodes.usage,
+	"approval.invalid": exitCodes.usage,
 	"audit.ambiguous": exitCodes.usage,
 	"federation.ambiguous_member": exitCodes.usage,
 	"audit.bad_policy": exitCodes.usage,

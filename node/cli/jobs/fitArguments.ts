@@ -9,6 +9,7 @@ import { type BoundOptions, unitKeysOf } from "./queryArguments.ts";
 export interface FitOptions extends CohortOptions, BoundOptions {
 	readonly data: string;
 	readonly name: string;
+	readonly purpose?: string;
 	readonly family?: string;
 	readonly weights?: string;
 	readonly errors?: string;
@@ -26,6 +27,7 @@ export interface FitOptions extends CohortOptions, BoundOptions {
 export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boolean): JsonObject {
 	return {
 		name: options.name,
+		...(options.purpose !== undefined && { description: options.purpose }),
 		technique: "study",
 		data: { set: options.data, ...cohortKeysOf(options) },
 		privacy: privacyOf(options, hasPerson),

@@ -65,24 +65,30 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	} catch (error) {
 		return refuse("budget.no_account", refusalBy(error).reason);
 	}
-	return { decision: needsApproval(input) ? "ask" : "accept", planned };
+	if (!needsApproval(input)) return { decision: "accept", planned };
+	return { decision: "ask", planned, ...(!isUnforeseeable(input) && { isRoutine: true }) };
 }
 
 /** Whether a privacy officer must decide on a job that passed every check. */
-function needsApproval({ spec, charter, currentCharter, policy, self, submitter }: Judgement): boolean {
+function needsApproval(input: Judgement): boolean {
+	const { spec, charter, currentCharter, policy, self, submitter } = input;
 	// Submitting a job is not an approval, so this rule also applies to the organization's own jobs.
 	const rules = [charter.rules.privacyFloor, currentCharter?.rules.privacyFloor, policy].map(
 		(one) => one?.exactDisclosures,
 	);
 	if (rules.includes("require_approval") && exactDisclosureOf(spec) !== undefined) return true;
-	if (submitter === self) return false;
+	return submitter !== self && (!policy.autoApproveJobs || isUnforeseeable(input));
+}
+
+/** Whether a job does something that nobody can approve in advance. */
+function isUnforeseeable({ spec, self }: Judgement): boolean {
 	const { start } = traitsOf(spec);
 	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
 	// Without noise, a policy cannot distinguish such a model from an honest one.
 	const isCrafted = start !== undefined && !start.noised;
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
-	return !policy.autoApproveJobs || isCrafted || testsPersons;
+	return isCrafted || testsPersons;
 }
 
 function refusalByData({

@@ -83,7 +83,12 @@ export interface Judgement {
 }
 
 export type Acceptance =
-	| { readonly decision: "accept" | "ask"; readonly planned?: PlannedJob | undefined }
+	| {
+			readonly decision: "accept" | "ask";
+			readonly planned?: PlannedJob | undefined;
+			/** The job needs an approval, and a standing one is enough. */
+			readonly isRoutine?: true;
+	  }
 	| { readonly decision: "refuse"; readonly reason: string; readonly code: string };
 
 export type Refusal = Extract<Acceptance, { decision: "refuse" }>;

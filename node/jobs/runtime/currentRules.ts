@@ -1,6 +1,6 @@
 /**
- * The privacy floor and the rule for exact disclosures. They may have changed since a job was accepted, so they are
- * applied again whenever it starts or resumes, and after an amendment.
+ * The privacy floor, the rule for exact disclosures and standing approvals. They may have changed since a job was
+ * accepted, so they are applied again whenever it starts or resumes, and after an amendment.
  */
 
 import { AlthingError } from "../../../crypto/error.ts";
@@ -10,6 +10,7 @@ import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { refusalByAmendment } from "../admission/amendedRules.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
+import type { Standing } from "../admission/standing.ts";
 import { hasExactResult } from "./jobDisclosure.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 
@@ -18,6 +19,7 @@ export interface CurrentRulesOptions {
 	/** The charter in force, which may be later than the job's. */
 	readonly charter: () => Charter;
 	readonly budgets: Pick<Budgets, "rollback">;
+	readonly approvals?: Standing;
 	readonly store: { readonly audit: AuditLog };
 }
 
@@ -28,6 +30,7 @@ export async function refusalByCurrentRules(
 ): Promise<AlthingError | undefined> {
 	return (
 		options.budgets.rollback ??
+		(await options.approvals?.refusalOf(job)) ??
 		(await refusalByExactRule(job, options)) ??
 		refusalByAmendment(job, options.charter())
 	);
@@ -51,7 +54,7 @@ async function refusalByExactRule(
 	if (isRefused)
 		return refusal("refuses (exactDisclosures). Propose a job with differential privacy instead.");
 	const [accepted] = await store.audit.latest(1, { types: ["job.accepted"], job: job.jobId });
-	if (accepted?.facts.by === "person") return undefined;
+	if (accepted?.facts.by === "person" || accepted?.facts.standingApproval !== undefined) return undefined;
 	return refusal(
 		"allows only with manual approval (exactDisclosures). This job was approved automatically, so submit it again.",
 	);

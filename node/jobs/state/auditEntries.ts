@@ -7,6 +7,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { memberOf } from "../../../protocols/federation/index.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
+import type { StandingUse } from "../../../src/audit/entryTypes/approvals.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import { specificationHash } from "../../../src/catalog/specification.ts";
 import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
@@ -16,6 +17,7 @@ import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { pinnedIfPresent } from "../admission/deliveries.ts";
+import type { Standing } from "../admission/standing.ts";
 import type { FinishedRound, Recovered, RunEvent } from "../runs/run.ts";
 import type { JobsOf } from "../runs/runs.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
@@ -25,6 +27,7 @@ interface JobEntriesOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly store: { readonly audit: AuditLog };
 	readonly datasets: Pick<Datasets, "get">;
+	readonly approvals?: Pick<Standing, "noteDecision">;
 	readonly of: JobsOf;
 }
 
@@ -33,6 +36,7 @@ export interface Decision {
 	readonly caller?: Caller | undefined;
 	/** The code of the rule that refused the job. */
 	readonly code?: string;
+	readonly standingApproval?: StandingUse | undefined;
 }
 
 /** Each method resolves when its entry is durable. */
@@ -72,12 +76,15 @@ export class JobEntries {
 		});
 	}
 
-	async decided(job: JobRuntime, accepts: boolean, { by, caller, code }: Decision): Promise<void> {
+	async decided(job: JobRuntime, accepts: boolean, { caller, ...decision }: Decision): Promise<void> {
 		// Like the agreement protocol, ignore an answer that comes too late.
 		if (job.agreement.ownResponse !== undefined || !job.agreement.isOpen) return;
-		const facts = { specificationHash: toHex(specificationHash(job.spec)), by, role: caller?.role, code };
+
+		const facts = { specificationHash: toHex(specificationHash(job.spec)), role: caller?.role, ...decision };
 		const type = accepts ? "job.accepted" : "job.refused";
-		await this.#log.append({ type, actor: actorOf(caller), ...subjectOf(job), facts });
+		const entry = { type, actor: actorOf(caller), ...subjectOf(job), facts } as const;
+		this.#options.approvals?.noteDecision(entry);
+		await this.#log.append(entry);
 	}
 
 	/** Writes one entry per set of participants, although each restart reports the start again. */

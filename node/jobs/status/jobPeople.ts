@@ -21,9 +21,11 @@ export class JobPeople {
 		const entries = await this.#audit.latest(2, { types, job: job.jobId });
 		const submitter = entries.find(({ type }) => type === "job.proposed")?.actor;
 		const decision = entries.find(({ type }) => type !== "job.proposed");
+		const standing = decision?.type === "job.accepted" ? decision.facts.standingApproval : undefined;
 		const people = {
 			...(submitter !== undefined && submitter !== job.proposal.submitter && { submittedBy: submitter }),
 			...(decision?.actor !== undefined && { decidedBy: decision.actor }),
+			...(standing && { decidedBy: `standing approval ${standing.id}, granted by ${standing.grantedBy}` }),
 		};
 		if (decision !== undefined) this.#settled.set(job, people);
 		return people;

@@ -3,6 +3,7 @@
 import type { z } from "zod";
 import type { Method } from "../registry.ts";
 import { alertMethods } from "./alerts.ts";
+import { approvalMethods } from "./approvals.ts";
 import { auditLogMethods } from "./auditLog.ts";
 import { auditProofMethods } from "./auditProofs.ts";
 import { budgetMethods } from "./budgets.ts";
@@ -43,6 +44,7 @@ const definitions = [
 	...trainerMethods,
 	...openingMethods,
 	...inboxMethods,
+	...approvalMethods,
 	...queryMethods,
 	...trainMethods,
 	...budgetMethods,

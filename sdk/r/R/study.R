@@ -27,6 +27,7 @@
 #' @param labels How tables and figures name columns, such as `list(age = "Age", sex = list(levels = list(f = "Female")))`.
 #' @param levels The levels of numeric columns, such as `list(dose = c(0.5, 1, 2))`.
 #' @param smallest_cell The fewest records or persons in a cell of an exact study. The default is the charter's.
+#' @param purpose The purpose of the job, which approvers see and a standing approval can cover.
 #' @param job A study's id. It may have been submitted from anywhere.
 #' @return A list of class `althing_study`, with [one result][study_fit] for each analysis. An analysis without a name is
 #'   named by its kind. `as.data.frame` and `glance` give a row for each analysis, and `tidy` the coefficients of all fits.
@@ -47,12 +48,13 @@
 #' @export
 althing_study <- function(node, analyses, data, where = NULL, epsilon = getOption("althing.epsilon"), delta = NULL,
                           rows_per_person = NULL, sites_per_person = NULL, name = "r-study", check = FALSE,
-                          force = FALSE, wait = TRUE, labels = NULL, levels = NULL, smallest_cell = NULL) {
+                          force = FALSE, wait = TRUE, labels = NULL, levels = NULL, smallest_cell = NULL,
+                          purpose = NULL) {
   if (!is_text(data)) stop(invalid("`data` must be the name of a registered dataset, such as \"admissions\"."))
   if (!is.null(where) && !is_text(where)) stop(invalid("`where` must be one text, such as \"age >= 18\"."))
   bounds <- given(delta = delta, rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person)
   spec <- structure(class = c("althing_study_job", "list"), given(
-    name = name, technique = "study", data = given(set = data, where = where),
+    name = name, description = purpose, technique = "study", data = given(set = data, where = where),
     privacy = study_privacy(node, data, epsilon, bounds), analyses = named_analyses(analyses),
     labels = if (length(labels) > 0) as.list(labels), levels = if (length(levels) > 0) lapply(levels, as.list),
     smallestCell = smallest_cell

@@ -20,7 +20,8 @@ althing_study(
   wait = TRUE,
   labels = NULL,
   levels = NULL,
-  smallest_cell = NULL
+  smallest_cell = NULL,
+  purpose = NULL
 )
 
 study_result(node, job)
@@ -59,6 +60,8 @@ any other raises an error of class \code{job.not_submitted}.}
 \item{levels}{The levels of numeric columns, such as \code{list(dose = c(0.5, 1, 2))}.}
 
 \item{smallest_cell}{The fewest records or persons in a cell of an exact study. The default is the charter's.}
+
+\item{purpose}{The purpose of the job, which approvers see and a standing approval can cover.}
 
 \item{job}{A study's id. It may have been submitted from anywhere.}
 }

@@ -5,6 +5,7 @@
  * an exact record count or a statistic without noise. A released type may only gain optional fields.
  */
 import { accessEntries } from "./access.ts";
+import { approvalEntries } from "./approvals.ts";
 import { budgetEntries } from "./budgets.ts";
 import { checkpointEntries } from "./checkpoints.ts";
 import { controlEntries } from "./controls.ts";
@@ -19,6 +20,7 @@ import { registerEntries } from "./registers.ts";
 
 export const ENTRY_TYPES = {
 	...accessEntries,
+	...approvalEntries,
 	...budgetEntries,
 	...checkpointEntries,
 	...controlEntries,

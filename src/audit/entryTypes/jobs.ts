@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { SAFEGUARDS } from "../safeguards.ts";
 import { statedDisclosureSchema } from "../statedDisclosureSchema.ts";
+import { standingUse } from "./approvals.ts";
 import { count, derivation, digest, label } from "./facts.ts";
 
 const organization = z.object({ peer: label, organization: label });
@@ -64,8 +65,11 @@ export const jobEntries = {
 		})
 		.describe("This node learned of a job proposal."),
 	"job.accepted": z
-		.object(decision)
-		.describe("This organization accepted a job, by policy or by a person's decision."),
+		/** Under a standing approval, `by` is `policy`, because nobody reviewed this job. */
+		.object({ ...decision, standingApproval: standingUse.optional() })
+		.describe(
+			"This organization accepted a job: by policy, under a standing approval or by a person's decision.",
+		),
 	"job.refused": z
 		.object({ ...decision, code: label.optional() })
 		.describe("This organization refused a job."),

@@ -12,7 +12,7 @@ import { hidesInputsIn } from "../evidence/safeguards.ts";
 import { minuteText, sentence } from "../sentences.ts";
 import { reworded, textIn, WORDING } from "../wordings.ts";
 import { type Case, type Check, judged, unknown } from "./check.ts";
-import { eachJob, NO_JOB } from "./jobs.ts";
+import { eachJob, NO_JOB, standingText } from "./jobs.ts";
 
 const NO_JOINT_JOB = "No job with others ran in scope.";
 const UNSTATED_MATCH = "matched records by their keys, and the log does not say what that revealed";
@@ -32,11 +32,14 @@ function isUnstatedMatch({ facts }: Entry<"job.proposed">): boolean {
 
 /** Submitting a job is not an approval, and neither is a decision that came late or for another specification. */
 function approvalOf({ accepted, isAcceptedBeforehand }: Activity): Entry<"job.accepted"> | undefined {
-	return isAcceptedBeforehand && accepted?.facts.by === "person" ? accepted : undefined;
+	const isApproved = accepted?.facts.by === "person" || accepted?.facts.standingApproval !== undefined;
+	return isAcceptedBeforehand && isApproved ? accepted : undefined;
 }
 
 function withDecision(predicate: string, job: Activity): string {
 	const approval = approvalOf(job);
+	const standing = approval?.facts.standingApproval;
+	if (standing !== undefined) return `${predicate}. It was accepted under ${standingText(standing)}`;
 	if (approval !== undefined) {
 		const approver = approval.actor === undefined ? "a person" : actorText(approval.actor);
 		return `${predicate}. It was approved by ${approver} on ${minuteText(approval.time)}`;
@@ -63,7 +66,8 @@ export function exactJobsOf(activities: readonly Activity[]): ExactJob[] {
 		const exact = job.proposed && exactness(job.proposed);
 		if (exact === undefined) return [];
 		const approval = approvalOf(job);
-		const approvedBy = approval === undefined ? null : (approval.actor ?? "");
+		const approvedBy =
+			approval === undefined ? null : (approval.facts.standingApproval?.grantedBy ?? approval.actor ?? "");
 		return { job: job.id, approvedBy, text: decisionText(exact, job) };
 	});
 }

@@ -1,9 +1,11 @@
 /** Job checks: approval, privacy guarantees, releases and their budget charges. */
 
 import type { Entry } from "../../audit/entry.ts";
+import type { StandingUse } from "../../audit/entryTypes/approvals.ts";
+import { actorText } from "../actorText.ts";
 import type { Activity, RoundRule } from "../evidence/activity.ts";
-import { counted, quoted } from "../sentences.ts";
-import { reworded } from "../wordings.ts";
+import { counted, quoted, sentence } from "../sentences.ts";
+import { reworded, textIn, WORDING } from "../wordings.ts";
 import { type Case, type Check, type Examined, judged, named, unknown } from "./check.ts";
 
 export const NO_JOB = "No job ran in scope.";
@@ -86,6 +88,11 @@ function audits(attacker: "sums" | "model"): Check["cases"] {
 		});
 }
 
+/** Words a standing approval, so that nobody takes it for a review of the job itself. */
+export function standingText({ id, grantedBy }: StandingUse): string {
+	return `standing approval ${id}, which ${actorText(grantedBy)} granted in advance`;
+}
+
 export const jobChecks = {
 	"jobs.accepted": {
 		evidence: "log.job",
@@ -106,17 +113,20 @@ export const jobChecks = {
 		text: "Each job that another organization proposed was accepted by a person, not by policy alone.",
 		none: "No job of another organization ran in scope.",
 		holds: (jobs) => `A person approved ${jobs}.`,
-		cases: eachJob(({ name, accepted }, proposed, { log }) =>
-			log.all("node.started").some(({ facts }) => facts.peer === proposed.facts.submitter.peer)
-				? []
-				: judged(
-						name,
-						accepted?.facts.by !== "person" &&
-							reworded("was not approved by a person", "no person accepted it"),
-						proposed,
-						accepted,
-					),
-		),
+		cases: eachJob(({ name, accepted }, proposed, { log }) => {
+			if (log.all("node.started").some(({ facts }) => facts.peer === proposed.facts.submitter.peer))
+				return [];
+
+			const standing = accepted?.facts.standingApproval;
+			const isApproved = accepted?.facts.by === "person" || standing !== undefined;
+			const problem = reworded("was not approved by a person", "no person accepted it");
+			return {
+				...judged(name, !isApproved && problem, proposed, accepted),
+				...(standing && {
+					remark: sentence(`${textIn(WORDING, name)} was accepted under ${standingText(standing)}`),
+				}),
+			};
+		}),
 	},
 	"releases.paid": {
 		evidence: "log.release",

@@ -2,6 +2,7 @@
  * Collects the history of datasets, jobs and requests in one pass over the audit log. All registers are
  * derived from it.
  */
+import { ApprovalBook } from "../../audit/approvalBook.ts";
 import type { Entry, EntryType } from "../../audit/entry.ts";
 import type { EntryRange, Scope } from "../assessment.ts";
 
@@ -86,6 +87,7 @@ export class History {
 	readonly datasets = new Map<string, DatasetHistory>();
 	readonly jobs = new Map<string, JobHistory>();
 	readonly requests = new Map<string, RequestHistory>();
+	readonly approvals = new ApprovalBook();
 	readonly erasures: Entry<"erasure.ordered">[] = [];
 	/** Jobs by the hash of their model after any round. Without noise, several jobs may share a hash. */
 	readonly makers = new Map<string, Set<string>>();
@@ -105,6 +107,7 @@ export class History {
 		const { to } = this.scope;
 		if (to !== undefined && Date.parse(entry.time) >= Date.parse(to)) return;
 		this.#addOfNode(entry);
+		this.approvals.add(entry);
 		if (entry.dataset !== undefined) this.#addOfDataset(entry.dataset, entry);
 		if (entry.job !== undefined) this.#addOfJob(entry.job, entry);
 	}

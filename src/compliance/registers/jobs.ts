@@ -17,7 +17,7 @@ export interface JobRecord {
 	readonly dataset: string | null;
 	/** The organization or, for a query or tuning run, the access token. */
 	readonly proposedBy: string | null;
-	/** `policy`, or the access token of a person. */
+	/** `policy`, `standing approval ID`, or the access token of a person. */
 	readonly decidedBy: string | null;
 	/** Whether `decidedBy` is a person. Absent in earlier wordings, and if nobody decided. */
 	readonly isDecidedByPerson?: boolean | undefined;
@@ -46,6 +46,8 @@ export function jobRecords(history: History, wording: Wording): JobRecord[] {
 		const { proposed, decided, use } = job;
 		const { first, last } = job.active!;
 		const promise = proposed?.facts.privacy;
+		const standing = decided?.type === "job.accepted" ? decided.facts.standingApproval : undefined;
+		const rule = standing === undefined ? decided?.facts.by : `standing approval ${standing.id}`;
 		return {
 			job: job.id,
 			name: nameOf(job),
@@ -55,7 +57,7 @@ export function jobRecords(history: History, wording: Wording): JobRecord[] {
 			proposedBy:
 				proposed?.facts.submitter.organization ??
 				(wording === WORDING && use?.facts.use === "job" ? null : (use?.actor ?? null)),
-			decidedBy: (decided?.facts.by === "person" ? decided.actor : decided?.facts.by) ?? null,
+			decidedBy: (decided?.facts.by === "person" ? decided.actor : rule) ?? null,
 			...(wording === WORDING && decided && { isDecidedByPerson: decided.facts.by === "person" }),
 			state: stateOf(job),
 			firstAt: first.time,

@@ -2,6 +2,7 @@
 
 import type { Law } from "../../audit/declarations/laws.ts";
 import { WORDING, type Wording } from "../wordings.ts";
+import { type ApprovalRecord, approvalRecords } from "./approvals.ts";
 import { type Disclosure, disclosures, type ModelExport, modelExports } from "./disclosures.ts";
 import { type ErasureRecord, erasureRecords } from "./erasure.ts";
 import type { History } from "./history.ts";
@@ -12,6 +13,8 @@ import { type RequestRecord, requestRecords } from "./requests.ts";
 
 export interface Registers {
 	readonly jobs: readonly JobRecord[];
+	/** Absent if there are none, because reports of older logs must keep their bytes to verify. */
+	readonly approvals?: readonly ApprovalRecord[];
 	readonly processing: readonly ProcessingRecord[];
 	readonly impact: readonly ImpactDraft[];
 	readonly disclosures: readonly Disclosure[];
@@ -30,8 +33,10 @@ export function registersOf(
 	const jobs = jobRecords(history, wording);
 	const processing = processingRecords(history, jobs, laws, asOf);
 	const exports = modelExports(history);
+	const approvals = approvalRecords(history, jobs, asOf);
 	return {
 		jobs,
+		...(approvals.length > 0 && { approvals }),
 		processing,
 		impact: impactDrafts(processing, jobs, exports, wording),
 		disclosures: disclosures(history, jobs),

@@ -96,6 +96,7 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 		rounds: maxRounds(study),
 		finishesEarly: true,
 		fixedSet: true,
+		analyses: analyses.length,
 		...(privacy.mechanism === "none"
 			? { isExact: true, promise: undefined, smallestCell: study.setting.smallestCell }
 			: { isQuery: true, promise: guaranteeOf(privacy, boundsOf(spec)) }),

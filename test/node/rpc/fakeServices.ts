@@ -482,6 +482,13 @@ export function fakeServices(): Fakes {
 			show: () => Promise.reject(new AlthingError("schedule.not_found", "no such schedule")),
 			remove: () => Promise.reject(new AlthingError("schedule.not_found", "no such schedule")),
 		},
+		approvals: {
+			grant: () => Promise.reject(new AlthingError("approval.invalid", "no limit")),
+			list: () => [],
+			show: () => Promise.reject(new AlthingError("approval.not_found", "no such approval")),
+			revoke: () => Promise.reject(new AlthingError("approval.not_found", "no such approval")),
+			choices: async () => ({ members: [], datasets: [], techniques: [] }),
+		},
 		inbox: {
 			list: async () => [inboxOpening(openingRequest)],
 			show: async () => inboxOpening(openingRequest),

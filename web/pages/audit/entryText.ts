@@ -1,5 +1,6 @@
 /** One-line summaries of audit entries. */
 
+import { shareText } from "../../../src/audit/approvalBook.ts";
 import type { Entry, EntryType, FactsOf } from "../../../src/audit/entry.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { counted, EXACT_TEXT, formatBytes, formatNumber, formatWords } from "../../format.ts";
@@ -14,7 +15,13 @@ const times = (calls: number) => (calls === 1 ? "" : `, ${counted(calls, "time")
 const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf: NameOf) => string } = {
 	"job.proposed": ({ submitter, technique, disclosure }) =>
 		`${submitter.organization} proposes ${words(technique)}${disclosure?.items[0]?.protection === "exact" ? ", with exact disclosures" : ""}`,
-	"job.accepted": ({ by }) => `Approved by ${by === "person" ? "a person" : by}`,
+	"job.accepted": ({ by, standingApproval }) =>
+		standingApproval === undefined
+			? `Approved by ${by === "person" ? "a person" : by}`
+			: `Accepted under standing approval ${standingApproval.id}`,
+	"approval.granted": ({ purpose, limits, until }) => `${purpose}: ${shareText(limits)}, until ${until}`,
+	"approval.revoked": ({ id }) => `Standing approval ${id}`,
+	"approval.settled": ({ id, share }) => `The job took ${shareText(share)} of standing approval ${id}`,
 	"code.approved": ({ trainer, hash }) => `Version ${hash.slice(0, 12)} of trainer ${trainer}`,
 	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
 	"job.restarted": ({ participant, afterInputs }) =>

@@ -9,7 +9,7 @@ type AreaOf<Type> = Type extends `${infer Area}.${string}` ? Area : never;
 export type Kinds = Readonly<Record<string, readonly (EntryType | AreaOf<EntryType>)[]>>;
 
 const EVENTS = {
-	Jobs: ["job", "code", "schedule", "release", "model"],
+	Jobs: ["job", "approval", "code", "schedule", "release", "model"],
 	"Budgets and data": ["budget", "data"],
 	Federation: ["charter", "key", "peer", "messages"],
 	Access: ["token", "session", "auth", "rpc.refused"],

@@ -78,6 +78,11 @@ export function Decision({ request }: { readonly request: Request }) {
 	}
 	return (
 		<>
+			{request.kind === "job" && refusal === undefined && (
+				<a class="button" href={href(["approvals", "new"], { job: id })}>
+					Approve the project
+				</a>
+			)}
 			<Confirm
 				label="Refuse"
 				kind="danger"

@@ -20,6 +20,7 @@ import { counted } from "../../sentences.ts";
 import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
 import { noneRecorded, revised, spelled, worded } from "../wording.ts";
+import { approvalBlocks } from "./approvals.ts";
 import { gap, NOT_STATED } from "./marks.ts";
 import { shownStatement } from "./statements.ts";
 import { exactParagraph } from "./summary.ts";
@@ -35,7 +36,11 @@ export function jobText({ name, job }: Pick<JobRecord, "name" | "job">): string 
 	return `${name}\n${job.slice(0, 12)}`;
 }
 
-export function jobsSection({ recipe, assessment, registers: { jobs, exports } }: Report): Section {
+export function jobsSection({
+	recipe,
+	assessment,
+	registers: { jobs, exports, approvals = [] },
+}: Report): Section {
 	const { exactJobs = [] } = assessment;
 	return {
 		title: "Jobs",
@@ -62,6 +67,7 @@ export function jobsSection({ recipe, assessment, registers: { jobs, exports } }
 			...(exactJobs.length === 0
 				? []
 				: [heading("Jobs with exact results"), ...exactJobs.map(exactParagraph)]),
+			...approvals.flatMap(approvalBlocks),
 			heading("Exported models"),
 			table(
 				[
@@ -83,6 +89,7 @@ function originText({ technique, proposedBy, decidedBy, isDecidedByPerson, state
 	const proposer = proposedBy === null ? "–" : technique === null ? actorText(proposedBy) : proposedBy;
 	if (isDecidedByPerson === undefined) return proposer;
 	const isRefused = state === REFUSED_HERE;
+	if (!isDecidedByPerson && decidedBy !== "policy") return `${proposer}\naccepted under ${decidedBy}`;
 	if (!isDecidedByPerson) return `${proposer}\n${isRefused ? "refused" : "accepted"} automatically`;
 	return `${proposer}\n${isRefused ? "refused" : "approved"} by ${decidedBy === null ? "a person" : actorText(decidedBy)}`;
 }

@@ -39,6 +39,7 @@ class StudyOptions(TypedDict, total=False):
         sites_per_person: the most organizations that hold rows of one person. The default is 1.
         force: submits a private study even if `job.check` warns that the noise will hide its results.
         name: the job's name.
+        purpose: the job's description, which approvers see and a standing approval can cover.
         timeout: how long to wait, in seconds. The job continues afterward. By default, there is no limit.
     """
 
@@ -53,6 +54,7 @@ class StudyOptions(TypedDict, total=False):
     sites_per_person: int | None
     force: bool | None
     name: str | None
+    purpose: str | None
     timeout: float | None
 
 
@@ -162,6 +164,7 @@ class StudyCalls(ABC):
             raise TypeError("`data` must be the name of a registered dataset. The records stay at their organizations.")
         spec = {
             "name": options.get("name") or "study",
+            **_given(description=options.get("purpose")),
             "technique": "study",
             "data": _given(set=data, where=options.get("where"), derive=options.get("derive")),
             "privacy": self._privacy(data, options),

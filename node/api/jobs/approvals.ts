@@ -1,0 +1,104 @@
+/** Standing approvals, under which the jobs of one project start without a further decision. */
+
+import { z } from "zod";
+import { APPROVAL_STATES } from "../../../src/audit/approvalBook.ts";
+import type { CallContext } from "../call.ts";
+import { count, peerId, time } from "../common.ts";
+import { jobSummary } from "./jobs.ts";
+
+/** Enough for 100 jobs at the default of `policy.maximumDelta`. */
+const DEFAULT_DELTA = 1e-4;
+
+const names = z.array(z.string().min(1).max(256)).min(1).max(1000);
+/** A count reads no column, so the list can be empty. */
+const columns = z.union([z.literal("all"), z.array(z.string().min(1).max(256)).max(1000)]);
+const share = z.object({ epsilon: z.number(), delta: z.number(), exactAnalyses: count });
+const member = z.object({ peer: peerId, organization: z.string() });
+
+export const approvalRequest = z.strictObject({
+	purpose: z
+		.string()
+		.trim()
+		.min(1)
+		.max(200)
+		.regex(/^[^\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]*$/u, "must be one line of printable text")
+		.describe(
+			"A job claims the approval with a `description` that is this text, or this text, a colon and more",
+		),
+	members: names.describe("The members that may submit, by name or peer ID"),
+	dataset: z.string().min(1).max(256),
+	columns: columns.describe("The registered columns that jobs may read, or `all`"),
+	techniques: names,
+	epsilon: z.number().min(0).default(0).describe("The limit on the sum of the jobs' epsilons"),
+	delta: z.number().min(0).lt(1).default(DEFAULT_DELTA).describe("The limit on the sum of their deltas"),
+	exactAnalyses: count.default(0).describe("The limit on analyses with results that have no noise"),
+	until: z.iso.date("give a date, such as 2027-12-31").describe("The last day, in UTC"),
+});
+
+export const approvalView = z.object({
+	id: z.string(),
+	purpose: z.string(),
+	state: z.enum(APPROVAL_STATES),
+	members: z.array(member),
+	dataset: z.string(),
+	columns,
+	techniques: z.array(z.string()),
+	until: z.string(),
+	limits: share,
+	used: share.describe("The sum of its jobs' shares, including jobs that have yet to run"),
+	left: share,
+	grantedBy: z.string(),
+	grantedAt: time,
+	revokedBy: z.string().optional(),
+	revokedAt: time.optional(),
+});
+
+export const approvalDetail = approvalView.extend({
+	jobs: z.array(
+		z.object({
+			id: z.string(),
+			/** The name, submitter and state are absent if the node no longer lists the job. */
+			name: z.string().optional(),
+			submitter: z.string().optional(),
+			state: jobSummary.shape.state.optional(),
+			share: share.describe("Zero if the job ended before it started here"),
+		}),
+	),
+	notices: z.array(z.string()),
+});
+
+export const approvalChoices = z.object({
+	members: z.array(member),
+	datasets: z.array(
+		z.object({
+			name: z.string(),
+			columns: z.array(z.string()).describe("Empty if only `all` can be granted"),
+		}),
+	),
+	techniques: z.array(z.string()),
+	draft: z
+		.object({
+			purpose: z.string().describe("Empty if the job has no description, so that no approval can cover it"),
+			members: z.array(peerId),
+			dataset: z.string(),
+			columns,
+			techniques: z.array(z.string()),
+			share,
+		})
+		.optional()
+		.describe("The narrowest terms that cover the given job"),
+});
+
+export type ApprovalRequest = z.infer<typeof approvalRequest>;
+export type ApprovalView = z.infer<typeof approvalView>;
+export type ApprovalDetail = z.infer<typeof approvalDetail>;
+export type ApprovalChoices = z.infer<typeof approvalChoices>;
+
+/** `approval` is an ID, or its start. */
+export interface ApprovalService {
+	grant(request: ApprovalRequest, context: CallContext): Promise<ApprovalDetail>;
+	list(): ApprovalView[];
+	show(params: { approval: string }): Promise<ApprovalDetail>;
+	revoke(params: { approval: string }, context: CallContext): Promise<ApprovalDetail>;
+	choices(params: { job?: string | undefined }): Promise<ApprovalChoices>;
+}

@@ -1,0 +1,53 @@
+/** The `approval.*` methods. Only the roles that approve a job can grant or revoke a standing approval. */
+import { z } from "zod";
+import { approvalChoices, approvalDetail, approvalRequest, approvalView } from "../../api/jobs/approvals.ts";
+import { defineMethod } from "../registry.ts";
+
+const one = z.strictObject({ approval: z.string().min(4).max(64) });
+
+export const approvalMethods = [
+	defineMethod({
+		name: "approval.grant",
+		summary: "Approve a project's jobs in advance, and accept those of them that are waiting",
+		roles: ["privacy_officer"],
+		params: approvalRequest,
+		result: approvalDetail,
+		errors: ["approval.invalid", "data.not_found", "federation.not_member", "federation.ambiguous_member"],
+		handler: (context, params) => context.services.approvals.grant(params, context),
+	}),
+	defineMethod({
+		name: "approval.list",
+		summary: "List standing approvals, with what each has used and has left",
+		roles: ["privacy_officer", "auditor"],
+		params: z.strictObject({}),
+		result: z.object({ approvals: z.array(approvalView) }),
+		handler: async (context) => ({ approvals: context.services.approvals.list() }),
+	}),
+	defineMethod({
+		name: "approval.show",
+		summary: "Show a standing approval and the jobs that were accepted under it",
+		roles: ["privacy_officer", "auditor"],
+		params: one,
+		result: approvalDetail,
+		errors: ["approval.not_found"],
+		handler: (context, params) => context.services.approvals.show(params),
+	}),
+	defineMethod({
+		name: "approval.revoke",
+		summary: "Revoke a standing approval, and withdraw from its unfinished jobs",
+		roles: ["privacy_officer"],
+		params: one,
+		result: approvalDetail,
+		errors: ["approval.not_found"],
+		handler: (context, params) => context.services.approvals.revoke(params, context),
+	}),
+	defineMethod({
+		name: "approval.choices",
+		summary: "List what a standing approval can name, and draft one that covers a waiting job",
+		roles: ["privacy_officer"],
+		params: z.strictObject({ job: z.string().min(4).max(128).optional() }),
+		result: approvalChoices,
+		errors: ["approval.invalid", "job.not_found", "federation.not_member"],
+		handler: (context, params) => context.services.approvals.choices(params),
+	}),
+] as const;

@@ -1,0 +1,189 @@
+/** Standing approvals on three nodes. The university submits, and officers decide at both hospitals. */
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import type { JsonObject } from "../../node/api/common.ts";
+import { runCli } from "../node/cli/cli.ts";
+import { schemaOf, TABLES } from "../src/techniques/study/trial/trying.ts";
+import { Fleet, type FleetNode } from "./fleet.ts";
+
+vi.setConfig({ testTimeout: 300_000, hookTimeout: 240_000 });
+
+const NAMES = ["University", "Lakeside Clinic", "City Hospital"];
+const PURPOSE = "Recurrence study (IRB 2027-014)";
+const UNTIL = `${new Date().getUTCFullYear() + 1}-12-31`;
+const COLUMNS = ["death", "age", "nodes", "hormon", "chemo", "pgr"];
+const table = Object.fromEntries(COLUMNS.map((name) => [name, TABLES.rotterdam![name]!]));
+const PREDICTORS = ["age", "nodes", "hormon", "chemo"];
+/** Each predictor, and each pair. */
+const MODELS = PREDICTORS.flatMap((one, at) => [
+	one,
+	...PREDICTORS.slice(at + 1).map((other) => `${one} + ${other}`),
+]);
+let fleet: Fleet;
+let university: FleetNode;
+let clinic: FleetNode;
+let hospital: FleetNode;
+
+beforeAll(async () => {
+	const policy = { autoApproveJobs: false, exactDisclosures: "require_approval" };
+	fleet = await Fleet.start(3, (index) => ({ organization: NAMES[index]!, ...(index > 0 && { policy }) }));
+	[university, clinic, hospital] = [fleet.node(0), fleet.node(1), fleet.node(2)];
+	await fleet.found({ privacyFloor: { allowExactResults: true } });
+
+	const lines = table.age!.map((_, row) => COLUMNS.map((name) => table[name]![row]).join());
+	for (const [index, node] of fleet.nodes.entries()) {
+		const path = join(node.directory, "patients.csv");
+		await writeFile(path, [COLUMNS.join(), ...lines.filter((_, row) => row % 3 === index)].join("\n"));
+		await node.call("data.add", {
+			name: "patients",
+			path,
+			description: schemaOf(table) as never,
+			accept: true,
+		});
+	}
+});
+
+afterAll(() => fleet?.end());
+
+async function althing({ directory }: FleetNode, ...args: string[]): Promise<string> {
+	const { code, stdout, stderr } = await runCli(["--data-dir", directory, ...args]);
+	expect(code, stderr).toBe(0);
+	return stdout + stderr;
+}
+
+async function submit(name: string, formula: string, keys: JsonObject = {}): Promise<string> {
+	const spec = {
+		name,
+		description: `${PURPOSE}: ${name}`,
+		technique: "study",
+		data: { set: "patients" },
+		privacy: { mechanism: "none" },
+		analyses: [{ kind: "glm", formula }],
+		...keys,
+	};
+	return (await university.call("job.submit", { spec })).id;
+}
+
+function grant(node: FleetNode, purpose: string, limits: { epsilon?: number; exactAnalyses?: number }) {
+	const terms = { members: ["University"], dataset: "patients", columns: ["death", ...PREDICTORS] };
+	return node.call("approval.grant", { purpose, ...terms, techniques: ["study"], until: UNTIL, ...limits });
+}
+
+const asked = (node: FleetNode, id: string) =>
+	node.untilEvent("job.approval_wanted", ({ job }) => job === id);
+const accepted = (id: string) => clinic.untilJob(id, ({ decision }) => decision === "accepted");
+const warningsOf = async (request: string) => (await clinic.call("inbox.show", { request })).warnings;
+const approvalFor = async (wanted: string) =>
+	(await clinic.call("approval.list", {})).approvals.find(({ purpose }) => purpose === wanted)!;
+let eleventh: string;
+
+it("starts ten fits at once, and leaves an eleventh to a person", async () => {
+	await althing(
+		clinic,
+		...["approval", "grant", "--purpose", PURPOSE, "--member", "University", "--dataset", "patients"],
+		...["--columns", "death,age,nodes,hormon,chemo", "--technique", "study"],
+		...["--exact-analyses", "10", "--until", UNTIL],
+	);
+	await grant(hospital, PURPOSE, { exactAnalyses: 10 });
+
+	const runFit = (name: string, formula: string, ...more: string[]) =>
+		althing(
+			university,
+			"fit",
+			formula,
+			"--data",
+			"patients",
+			"--name",
+			name,
+			"--purpose",
+			`${PURPOSE}: ${name}`,
+			...more,
+		);
+	expect(await runFit("fit-1", `death ~ ${MODELS[0]}`, "--timeout", "40")).toContain("age");
+	for (const [at, model] of MODELS.slice(1).entries())
+		await clinic.untilCompleted(await submit(`fit-${at + 2}`, `death ~ ${model}`));
+	expect([clinic, hospital].flatMap((node) => node.eventsOf("job.approval_wanted"))).toEqual([]);
+
+	eleventh = await submit("fit-11", "death ~ age + pgr");
+	await Promise.all([asked(clinic, eleventh), asked(hospital, eleventh)]);
+	const { id } = await approvalFor(PURPOSE);
+	const shown = await althing(clinic, "approval", "show", id);
+	expect(shown).toContain("10 of 10 used");
+	expect(shown.match(/University +completed +1 exact analysis/g)).toHaveLength(10);
+	expect(await althing(clinic, "inbox", eleventh)).toContain(`outside standing approval ${id}`);
+	expect((await warningsOf(eleventh))[0]).toMatch(
+		/also reads pgr; it needs 1 exact analysis, and the approval has 0 left/,
+	);
+	expect(await althing(clinic, "job", "show", "fit-1")).toContain(`standing approval ${id}, granted by`);
+});
+
+it("keeps the count through a crash, and accepts a waiting job when a grant covers it", async () => {
+	await clinic.kill();
+	await clinic.start();
+	await vi.waitUntil(async () => (await clinic.call("inbox.list", {})).requests.length === 1, {
+		timeout: 60_000,
+	});
+	expect((await approvalFor(PURPOSE)).left.exactAnalyses).toBe(0);
+
+	const like = ["--like", eleventh, "--exact-analyses", "1", "--until", UNTIL];
+	expect(await althing(clinic, "approval", "grant", ...like)).toMatch(
+		/columns: +death, age, pgr\n[\s\S]*fit-11/,
+	);
+	await hospital.call("job.approve", { job: eleventh });
+	await clinic.untilCompleted(eleventh);
+});
+
+it("holds a flagged study within the terms, and takes no share for it", async () => {
+	await grant(clinic, "Outliers", { exactAnalyses: 5 });
+	const own = table.age!.findIndex((_, row) => row % 3 === 1);
+	const others = ["age", "nodes", "chemo"].map((name) => `${name} <> ${table[name]![own]}`).join(" OR ");
+	const job = await submit("without-few", "death ~ age", {
+		description: "Outliers",
+		data: { set: "patients", where: others },
+	});
+
+	await asked(clinic, job);
+	const request = await clinic.call("inbox.show", { request: job });
+	expect(request.trial?.state).toBe("flagged");
+	expect(request.warnings[0]).toContain("within the terms of standing approval");
+	expect((await grant(clinic, "Outliers", { exactAnalyses: 5 })).jobs).toEqual([]);
+	await clinic.call("job.reject", { job });
+});
+
+it("gives the last share to one of two jobs, passes it on, and withdraws on revocation", async () => {
+	const { id: approval } = await grant(clinic, "Pilot", { epsilon: 1 });
+	const keys = { description: "pilot", privacy: { mechanism: "distributed_gaussian", epsilon: 0.6 } };
+	const jobs = await Promise.all(["a", "b"].map((name) => submit(name, "death ~ hormon", keys)));
+	const { job: second } = await clinic.untilEvent("job.approval_wanted", ({ job }) => jobs.includes(job!));
+	const first = jobs.find((job) => job !== second)!;
+	await accepted(first);
+	expect((await warningsOf(second!))[0]).toContain("needs epsilon 0.6, and the approval has 0.4 left");
+
+	// The hospital has approved neither, so nothing has started.
+	await university.call("job.abort", { job: first });
+	await accepted(second!);
+	expect((await approvalFor("Pilot")).used.epsilon).toBe(0.6);
+
+	const revoked = await clinic.call("approval.revoke", { approval });
+	expect(revoked).toMatchObject({ state: "revoked", used: { epsilon: 0 } });
+	expect(revoked.jobs.map(({ state }) => state)).toEqual(["aborted", "aborted"]);
+	const late = await submit("late", "death ~ hormon", keys);
+	await asked(clinic, late);
+	expect((await warningsOf(late))[0]).toContain("the approval was revoked");
+});
+
+it("shows what ran under each approval in a report that verifies", async () => {
+	const [report, bundle] = [join(fleet.base, "report.html"), join(fleet.base, "log.jsonl")];
+	await althing(clinic, "compliance", "report", "--law", "gdpr", "--output", report);
+	await althing(clinic, "audit", "export", "--output", bundle);
+	const policy = join(fleet.base, "policy");
+	await writeFile(policy, (await clinic.call("audit.policy", {})).policy);
+	await althing(clinic, "compliance", "verify", report, bundle, "--policy", policy);
+
+	const text = await readFile(report, "utf8");
+	const { id } = (await clinic.call("approval.list", {})).approvals.at(-1)!;
+	expect(text).toContain(`Standing approval ${id}`);
+	expect(text).toContain(`It was accepted under standing approval ${id}`);
+	expect(text).not.toContain("accepted it automatically");
+});
