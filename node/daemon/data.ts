@@ -1,6 +1,7 @@
 /** Opens the parts that work on the organization's own data: worker threads, budgets, datasets, models and trainers. */
 
 import { join, resolve } from "node:path";
+import { hasCode } from "../../crypto/error.ts";
 import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
@@ -204,6 +205,12 @@ function createModels(
 		own: (jobId) => localStates.latest(jobId),
 		held: (hash) => later.jobs?.state(hash),
 		signature: async (jobId) => later.keyUses?.signatureOf({ kind: "model", jobId }),
+		members: async (job) =>
+			later.jobs?.show({ job }).catch((error: unknown) => {
+				// A model outlives its federation.
+				if (hasCode(error, "job.not_found") || hasCode(error, "federation.not_member")) return undefined;
+				throw error;
+			}),
 		attached: (hash) => later.trainers?.startWith(hash),
 		largestStartBytes: config.network.limits.maximumPayloadMiB * MiB,
 		predict: async (spec, parameters, features, form = "predict") =>

@@ -90,7 +90,9 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 	]);
 	expect(trained).toMatchObject({ model: { kind: "additive" }, participants: { length: 3 } });
 	expect(trained.accuracy).toBeGreaterThan(0.6);
-	expect(await readFile(join(output, "model-card.md"), "utf8")).toContain("patients");
+	const card = await readFile(join(output, "model-card.md"), "utf8");
+	expect(card).toMatch(/patients.*Covers all 3 organizations/s);
+	expect(card).not.toContain("at most f");
 	for (const node of fleet.nodes) {
 		const [account] = (await node.call("budget.show", { dataset: "patients" })).budgets;
 		expect(account!.epsilonSpent).toBeGreaterThan(1.5);
