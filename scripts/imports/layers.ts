@@ -62,14 +62,19 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/compliance/registers/agreements.ts",
 	"src/compliance/registers/deadlines.ts",
 	"src/compliance/registers/wording.ts",
+	"src/data/derivation/effectiveSchema.ts",
 	"src/jobs/codeLines.ts",
 	"src/jobs/results/reportFormats.ts",
 	"src/jobs/results/presentation.ts",
 	"src/jobs/results/digits.ts",
 	"src/privacy/budget/unitText.ts",
+	"src/techniques/study/formula/columns.ts",
+	"src/techniques/study/formula/syntax.ts",
+	"src/techniques/study/survival/cumulativeIncidence.ts",
 	"src/techniques/training/evaluation/metricText.ts",
 	"src/techniques/training/evaluation/qualityText.ts",
 	"src/techniques/training/evaluation/smoothing.ts",
+	"src/techniques/training/job/additiveChoice.ts",
 ];
 export const WEB_PACKAGES = /^(?:preact(?:\/hooks)?|@preact\/signals|uplot)$/;
 
