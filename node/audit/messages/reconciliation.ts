@@ -10,6 +10,7 @@ import {
 	type Answer,
 	decodeAnswer,
 	decodeQuestion,
+	MAX_HASHES,
 	type Question,
 } from "../../../protocols/audit/reconciliation/messages.ts";
 import { type Finding, Receiver } from "../../../protocols/audit/reconciliation/receiver.ts";
@@ -27,6 +28,8 @@ interface ReconciliationOptions {
 	readonly cosigned: (peer: PeerId) => TreeHead | undefined;
 	/** Whether the job exists. Messages of jobs that a member invents are not logged. */
 	readonly isJob: (jobId: string) => boolean;
+	/** Whether all started jobs are waiting, so that their messages are only repetitions. Defaults to never. */
+	readonly isStalled?: () => boolean;
 	readonly log: Pick<Logger, "debug" | "error">;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
 	readonly onError: (error: unknown) => void;
@@ -38,10 +41,16 @@ interface Member {
 	exchange?: Promise<void> | undefined;
 	/** The number of requests that the member has made in this interval. */
 	questions: number;
+	/** The messages in both directions since the last comparison. */
+	uncompared: number;
 }
 
 const METHOD = "audit/messages";
 const INTERVAL_MS = 15_000;
+/** A job may wait for days, and each comparison adds entries. After a minute of waiting, they happen once an hour. */
+const STALLED_INTERVALS = { first: 4, every: 240 };
+/** They happen sooner if this many messages went to or came from one member, because the backlog is limited. */
+const MAX_UNCOMPARED = MAX_HASHES / 2;
 /** A rate limit, because each answer costs log entries and proofs. */
 const QUESTIONS_PER_INTERVAL = 4;
 /** How long a stopping node waits for the last answers. */
@@ -54,6 +63,7 @@ export class Reconciliation {
 	readonly #members = new Map<PeerId, Member>();
 	readonly #stopped = new AbortController();
 	readonly #unsubscribe: readonly (() => void)[];
+	#stalledIntervals = 0;
 
 	constructor(options: ReconciliationOptions) {
 		const { network, onError } = options;
@@ -62,10 +72,10 @@ export class Reconciliation {
 			self: network.self,
 			versions: network.versions,
 			send: (to, channel, packet, how) =>
-				this.#member(to).outgoing.send(channel, packet, () => network.send(to, channel, packet, how)),
+				this.#countMessage(to).outgoing.send(channel, packet, () => network.send(to, channel, packet, how)),
 			onMessage: (prefix, handler) =>
 				network.onMessage(prefix, (from, channel, packet) => {
-					this.#member(from).receiver.received(packetHash(channel, packet));
+					this.#countMessage(from).receiver.received(packetHash(channel, packet));
 					return handler(from, channel, packet);
 				}),
 			request: (...args) => network.request(...args),
@@ -75,19 +85,31 @@ export class Reconciliation {
 			peers: () => network.peers(),
 			onPeerChange: (...args) => network.onPeerChange(...args),
 		};
-		const timer = setInterval(() => this.compare().catch(onError), INTERVAL_MS).unref();
+		const timer = setInterval(() => this.endInterval().catch(onError), INTERVAL_MS).unref();
 		this.#unsubscribe = [
 			() => clearInterval(timer),
 			network.onRequest(METHOD, (from, { body }) => this.#answer(from, body)),
 		];
 	}
 
-	/** Ends an interval, and queries each member that has unreconciled messages. */
+	/** Compares the messages of an interval, unless the jobs are stalled. A timer calls it. */
+	async endInterval(): Promise<void> {
+		this.#stalledIntervals = this.#options.isStalled?.() ? this.#stalledIntervals + 1 : 0;
+		const { first, every } = STALLED_INTERVALS;
+		const isDue = this.#stalledIntervals <= first || this.#stalledIntervals % every === 0;
+		const members = [...this.#members.values()];
+		if (isDue || members.some(({ uncompared }) => uncompared >= MAX_UNCOMPARED)) return this.compare();
+
+		for (const member of members) member.questions = 0;
+	}
+
+	/** Queries each member that has unreconciled messages. */
 	async compare(): Promise<void> {
 		const work = [...this.#members].flatMap(([peer, member]) => {
 			// Messages are logged even if the member never asks about them.
 			const entering = member.questions === 0 ? member.outgoing.enter() : undefined;
 			member.questions = 0;
+			member.uncompared = 0;
 			return [entering, this.#exchange(peer, member)];
 		});
 		await Promise.all(work);
@@ -110,6 +132,12 @@ export class Reconciliation {
 		for (const unsubscribe of this.#unsubscribe) unsubscribe();
 	}
 
+	#countMessage(peer: PeerId): Member {
+		const member = this.#member(peer);
+		member.uncompared++;
+		return member;
+	}
+
 	#member(peer: PeerId): Member {
 		const known = this.#members.get(peer);
 		if (known !== undefined) return known;
@@ -118,6 +146,7 @@ export class Reconciliation {
 			outgoing: new Outgoing(peer, audit),
 			receiver: new Receiver(network.self, peer),
 			questions: 0,
+			uncompared: 0,
 		};
 		this.#members.set(peer, member);
 		// The first exchange cannot dispute anything, so run it immediately.

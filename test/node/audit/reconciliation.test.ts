@@ -26,6 +26,7 @@ class Member {
 	forge = (entry: Entry) => entry;
 	/** Whether its hello announces something that the other lacks. */
 	isNewer = false;
+	isStalled = false;
 
 	found(type: EntryType): object[] {
 		return this.entries.filter((entry) => entry.type === type).map(({ facts }) => facts);
@@ -102,6 +103,7 @@ class Pair {
 			cosigned: () =>
 				other.entries.length === 0 ? undefined : { size: other.entries.length, root: other.root() },
 			isJob: (job) => JOB.startsWith(job),
+			isStalled: () => own.isStalled,
 			log: { debug() {}, error() {} },
 			publish: ({ data }) => own.alarms.push(data),
 			onError: (error) => own.alarms.push({ error }),
@@ -294,5 +296,35 @@ describe("comparing what was sent with what was received", () => {
 			expect(pair.b.alarms).toMatchObject([{ omitted: 1, invented: 0 }]);
 		});
 		await fc.assert(property, { numRuns: 100 });
+	});
+});
+
+describe("while the jobs are stalled", () => {
+	async function entriesOver(pair: Pair, intervals: number, messagesEach = 1): Promise<number> {
+		const before = pair.a.entries.length;
+		for (let interval = 0; interval < intervals; interval++) {
+			for (let message = 0; message < messagesEach; message++) pair.send(1);
+			await pair.drain();
+			await Promise.all([pair.a.reconciliation.endInterval(), pair.drain()]);
+		}
+		return pair.a.entries.length - before;
+	}
+
+	it("messages are logged once an hour, and at once when a job runs again", async () => {
+		const pair = await Pair.acquainted();
+		pair.a.isStalled = true;
+		expect(await entriesOver(pair, 4)).toBeGreaterThanOrEqual(3);
+		expect(await entriesOver(pair, 235)).toBe(0);
+		expect(await entriesOver(pair, 2)).toBe(1);
+		pair.a.isStalled = false;
+		expect(await entriesOver(pair, 1)).toBe(1);
+	});
+
+	it("messages are logged before their backlog overflows", async () => {
+		const pair = await Pair.acquainted();
+		pair.a.isStalled = true;
+		await entriesOver(pair, 4);
+		expect(await entriesOver(pair, 1, MAX_HASHES / 2 - 1)).toBe(0);
+		expect(await entriesOver(pair, 1)).toBeGreaterThan(0);
 	});
 });
