@@ -5,7 +5,7 @@ import { CharterChain } from "./charter/chain.ts";
 import { type ChangeRequest, requestIdOf } from "./charter/changeRequest.ts";
 import { memberOf } from "./charter/charter.ts";
 import { peersOf } from "./charter/ticket.ts";
-import { RETRIES_PER_PIECE } from "./constants.ts";
+import { CANDIDATE_RETRY_MS, EAGER_RETRIES, GOSSIP_MS, RETRIES_PER_PIECE } from "./constants.ts";
 import type { FederationMessage } from "./messages.ts";
 
 export type CandidateAnswer =
@@ -33,11 +33,17 @@ export class Candidate {
 		this.#self = self;
 	}
 
+	/** The time until the next retry. */
+	get retryMs(): number {
+		return this.#retries < EAGER_RETRIES ? CANDIDATE_RETRY_MS : GOSSIP_MS;
+	}
+
 	/** Returns what to send to {@link peers} at a retry. */
 	retry(): FederationMessage[] {
 		const request = { kind: "request", request: this.request } as const;
+		this.#retries++;
 		if (this.#chain === undefined) return [request];
-		if (++this.#retries % RETRIES_PER_PIECE !== 0) return [];
+		if (this.#retries % RETRIES_PER_PIECE !== 0) return [];
 		return [request, { kind: "chain_request", fromVersion: this.#chain.head.version + 1 }];
 	}
 

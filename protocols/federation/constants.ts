@@ -35,6 +35,8 @@ export const GREETED_LINKS = 4;
 export const GOSSIP_MS = 5_000;
 /** The interval at which a candidate resends its request. It learns of its admission only by asking. */
 export const CANDIDATE_RETRY_MS = 1_000;
+/** After this many retries, a candidate is waiting for people, and asks only once per {@link GOSSIP_MS}. */
+export const EAGER_RETRIES = 120;
 /** The retries that a candidate omits while the next piece of the chain may be on its way. */
 export const RETRIES_PER_PIECE = 10;
 /** Approved requests are batched into one version until none has arrived for this long. */

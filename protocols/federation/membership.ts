@@ -21,7 +21,7 @@ import type { Declaration } from "./charter/declaration.ts";
 import { isLarge, type Rules } from "./charter/rules.ts";
 import { formatTicket, issueTicket, requireUsable, type Ticket } from "./charter/ticket.ts";
 import { CharterDecision } from "./charterDecision.ts";
-import { CANDIDATE_RETRY_MS, DECISION_TICK_MS, GOSSIP_MS } from "./constants.ts";
+import { DECISION_TICK_MS, GOSSIP_MS } from "./constants.ts";
 import { blame, forkFaults, messageOf } from "./faults.ts";
 import { Links } from "./links.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
@@ -528,7 +528,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			for (const peer of this.#pace.turn(() => this.#links.draw(chain), version))
 				this.#sendStatus(out, peer, true);
 		}
-		out.timer(GOSSIP, this.#chain === undefined ? CANDIDATE_RETRY_MS : GOSSIP_MS);
+		out.timer(GOSSIP, (chain === undefined && this.#candidate?.retryMs) || GOSSIP_MS);
 	}
 
 	#sendStatus(out: Out, to: PeerId, asks: boolean): void {
