@@ -38,6 +38,12 @@ privacyFloor:
 dataRequirements:
   # Minimum number of records per participant.
   minimumRecords: 100
+# What a job gets unless it states its own waitFor and expires. Once one is set, release 0.3 cannot join.
+jobDefaults:
+  # all or quorum.
+  waitFor: default
+  # A time span such as 14d.
+  expires: default
 # Up to 1024. Above 256, there is no threshold key (docs/explanation/large-federations.md).
 maximumMembers: 256
 # The federation's threshold key (docs/explanation/threshold-cryptography.md).

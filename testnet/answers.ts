@@ -121,7 +121,7 @@ export function sayEnd(problems: readonly string[], reporter: Reporter): boolean
 	return held;
 }
 
-const ENDS = new Set<JobDetail["state"]>(["completed", "failed", "aborted", "rejected"]);
+const ENDS = new Set<JobDetail["state"]>(["completed", "failed", "aborted", "rejected", "expired", "missed"]);
 
 /** Waits for the job to end on a node and returns its details. Each round gets the whole timeout. */
 async function ended(

@@ -64,7 +64,7 @@ import { MessageReader } from "./messageReader.ts";
 import { findRequest, pendingView } from "./pendingView.ts";
 import { namesIn, peerNamed } from "./roster.ts";
 import { draftedRules, requireChange, requireCurrent, requireWorkable } from "./rules/draft.ts";
-import { requireUpgradedMembers } from "./rules/enlargement.ts";
+import { requireUpgradedMembers, unreadableRuleText } from "./rules/enlargement.ts";
 import { reviewAmendment } from "./rules/review.ts";
 import { foundingRules, rulesFileOf } from "./rules/rulesFile.ts";
 
@@ -685,7 +685,30 @@ export class Federation implements FederationService {
 	#receive(from: PeerId, body: Uint8Array): void {
 		const message = this.#reader.read(from, body, this);
 		const machine = this.#machine;
-		if (message && machine) this.#driver?.step((nowMs) => machine.receive(from, message, nowMs));
+		if (!message || !machine) return;
+
+		const refusal = this.#refusalOfOutdated(from, message);
+		this.#driver?.step((nowMs) =>
+			refusal ? { send: [{ to: from, message: refusal }] } : machine.receive(from, message, nowMs),
+		);
+	}
+
+	/** A candidate that cannot read the charter would be admitted, and never learn of it. */
+	#refusalOfOutdated(from: PeerId, message: FederationMessage): FederationMessage | undefined {
+		if (message.kind !== "request" || this.#chain === undefined) return undefined;
+		const { change, author } = message.request;
+		const release = this.#network?.versions?.of(from);
+		if (change.kind !== "join" || author !== from || release?.capabilities === undefined) return undefined;
+		if (change.ticket.federationId !== this.#chain.federationId) return undefined;
+
+		const reason = unreadableRuleText(this.#chain, release);
+		if (reason === undefined) return undefined;
+		return {
+			kind: "refusal",
+			requestId: requestIdOf(message.request),
+			code: "federation.upgrade_needed",
+			reason,
+		};
 	}
 
 	async #onOutput(output: FederationOutput): Promise<void> {

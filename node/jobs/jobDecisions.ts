@@ -469,7 +469,13 @@ function requireAllowed({ jobId }: JobRuntime, verdict: Acceptance): void {
 	});
 }
 
-function requireUndecided({ jobId, agreement, needsRestart }: JobRuntime): void {
+function requireUndecided({ jobId, agreement, needsRestart, hasExpired }: JobRuntime): void {
+	if (hasExpired && agreement.ownResponse === undefined)
+		throw new AlthingError(
+			"job.ended",
+			`the proposal of job ${jobId} has expired. Ask its submitter to submit it again`,
+			{ job: jobId },
+		);
 	if (agreement.ownResponse !== undefined || !agreement.isOpen)
 		throw new AlthingError(
 			"job.decided",

@@ -12,6 +12,7 @@ import { foreseen } from "./admission/foresight.ts";
 import { requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
 import { requireEnoughUpgraded } from "./admission/upgrades.ts";
+import { requireWaitable } from "./admission/waiting.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -48,6 +49,7 @@ export class JobDrafts {
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
 		const first = await this.#parts.work.plan(asked, who, self.peer);
 		const resolved = widened(asked, first, sizes.own) ?? asked;
+		requireWaitable(resolved, charter, network);
 		notices.push(...requireEnoughUpgraded(resolved, charter, network));
 		const plan = resolved === asked ? first : await this.#parts.work.plan(resolved, who, self.peer);
 		const { code } = traitsOf(asked);

@@ -9,6 +9,7 @@ import { metricsText } from "../../src/techniques/training/evaluation/metricText
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import { JOB_EVALUATED_EVENT } from "../api/eventTypes.ts";
+import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobState, RoundView } from "../api/jobs/jobs.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Logger } from "../logging/logger.ts";
@@ -25,7 +26,7 @@ import type { JobEvent, JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
 import type { Withdrawals } from "./runtime/withdrawals.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
-import { isEnd, type JobStates } from "./state/jobStates.ts";
+import { type JobStates, MISSED } from "./state/jobStates.ts";
 import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RecordKeeping } from "./state/recordKeeping.ts";
 import type { RoundHistory } from "./state/roundHistory.ts";
@@ -76,8 +77,6 @@ export const ROUNDS_TOPIC = "rounds";
  * lagging node needs them.
  */
 const ANNOUNCEMENT_PAUSE_MS = 2000;
-/** Stored as a reason and compared after a restart, so the wording must not change. */
-const MISSED = "the others started it without this organization";
 const JOINABLE = "the job has started without this organization; approve it to join from a later round";
 
 export class JobProgress {
@@ -237,7 +236,8 @@ export class JobProgress {
 			ends && entries.ended(job, { state, code: cause.code }, cause.caller),
 			states.set(job, state, reason),
 		]);
-		if (state === "completed") job.endAgreement();
+		// An expired job stays closed if the clock is set back.
+		if (state === "completed" || state === "expired") job.endAgreement();
 		if (states.hasEnded(job.jobId)) {
 			// A run that is still stopping would take its resources again.
 			if (job.paused && state === "aborted") await job.pause();
@@ -251,9 +251,21 @@ export class JobProgress {
 		this.#publish(job, { type: "job.state", data });
 	}
 
-	/** Whether the stored state says that the job started without this organization's answer. */
-	wasMissed({ jobId, agreement }: JobRuntime): boolean {
-		return agreement.ownResponse === undefined && this.#parts.states.reasonOf(jobId) === MISSED;
+	/** Ends a proposal whose time has run out. A job that has started goes on, without further joiners. */
+	async applyExpiry(job: JobRuntime): Promise<void> {
+		const { expiryMs = 0, agreement } = job;
+		if (!job.hasExpired || this.#parts.states.of(job.jobId) !== "proposed") return;
+		if (agreement.started !== undefined) {
+			// The agreement learns of a start before the runtime does.
+			const isParticipant = agreement.started.start.participants.some(
+				({ response }) => response.peer === job.self,
+			);
+			if (!isParticipant) await this.setState(job, "missed", MISSED);
+			return;
+		}
+
+		const reason = `the proposal expired at ${new Date(expiryMs).toISOString()}. To run the job, submit it again`;
+		await Promise.all([job.pause(), this.setState(job, "expired", reason)]);
 	}
 
 	/** Ends a started job that the rules in force refuse. A job that has not started is checked when it does. */
@@ -337,17 +349,16 @@ export class JobProgress {
 				await this.#onStarted(job, output.generation);
 				return;
 			case "missed":
-				if (this.#parts.states.of(job.jobId) === "proposed") await this.setState(job, "proposed", MISSED);
+				if (this.#parts.states.of(job.jobId) === "proposed") await this.setState(job, "missed", MISSED);
 				return;
 			case "refused": {
 				const { acceptancesNeeded, ownResponse } = job.agreement;
 				const isOwnQuery = "query" in job.spec && job.proposal.submitter === job.self;
 				const canAskAlone = isOwnQuery && ownResponse?.accept !== false;
-				await this.setState(
-					job,
-					"rejected",
-					withCohortRule(output.reason, job.charter, acceptancesNeeded, canAskAlone),
-				);
+				const reason = output.isByNamed
+					? output.reason
+					: withCohortRule(output.reason, job.charter, acceptancesNeeded, canAskAlone);
+				await this.setState(job, "rejected", reason);
 				return;
 			}
 			case "aborted": {
@@ -361,20 +372,21 @@ export class JobProgress {
 
 	async #onStarted(job: JobRuntime, generation: number): Promise<void> {
 		const { states, slots, entries } = this.#parts;
-		if (job.participates && !states.hasEnded(job.jobId)) await entries.started(job);
+		const mayRun = !states.hasEnded(job.jobId) || states.of(job.jobId) === "missed";
+		if (job.participates && mayRun) await entries.started(job);
 		const state = states.of(job.jobId);
 		// This organization withdrew between its approval and the start, and the others would wait for it.
 		if (state === "aborted" && traitsOf(job.spec).fixedSet) job.abort("it withdrew before the start");
 		// A later generation: more members have joined.
-		if (generation > 0 && state !== "proposed") return;
+		if (generation > 0 && state !== "proposed" && state !== "missed") return;
 		if (job.participates) {
 			if (!job.paused && state !== "completed")
 				await this.setState(job, slots.enter(job, this.#options.nowMs()) ? "running" : "queued");
 			return;
 		}
-		const missed = job.agreement.isOpen ? JOINABLE : MISSED;
-		if (state === "proposed" && states.reasonOf(job.jobId) !== missed)
-			await this.setState(job, state, missed);
+		if (state !== "proposed") return;
+		if (!job.agreement.isOpen) await this.setState(job, "missed", MISSED);
+		else if (states.reasonOf(job.jobId) !== JOINABLE) await this.setState(job, state, JOINABLE);
 	}
 
 	async #onRound(job: JobRuntime, finished: FinishedRound): Promise<void> {

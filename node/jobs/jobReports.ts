@@ -11,6 +11,7 @@ import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { jobErrorOf } from "./runs/failures.ts";
+import { organizationOf } from "./runs/jobEvents.ts";
 import type { AttendedClock } from "./runtime/attendedClock.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
@@ -19,7 +20,7 @@ import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RoundHistory } from "./state/roundHistory.ts";
 import { earlierCharterNotices } from "./status/charterNotices.ts";
 import type { CoordinatorWaits } from "./status/coordinatorWaits.ts";
-import { jobNow } from "./status/jobNow.ts";
+import { awaitedDecisions, jobNow } from "./status/jobNow.ts";
 import { JobPeople } from "./status/jobPeople.ts";
 import { detailOf, detailWithResult, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
 
@@ -161,7 +162,15 @@ export class JobReports {
 
 	async summary(job: JobRuntime): Promise<JobSummary> {
 		const roundsOver = job.run === undefined ? await this.#parts.history.roundsOver(job.jobId) : 0;
-		return summaryOf(job, this.#parts.states, roundsOver);
+		const answers = this.#parts.states.of(job.jobId) === "proposed" && (await this.#parts.answers.of(job));
+		const summary = summaryOf(job, this.#parts.states, roundsOver);
+		if (!answers || summary.state !== "proposed") return summary;
+
+		return {
+			...summary,
+			awaited: awaitedDecisions(job, answers).map((peer) => organizationOf(job.charter, peer)),
+			...(job.expiryMs !== undefined && { expiresAt: new Date(job.expiryMs).toISOString() }),
+		};
 	}
 
 	#charterNotices(job: JobRuntime): string[] {

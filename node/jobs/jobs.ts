@@ -21,7 +21,7 @@ import { type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
-import type { JobDetail, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
+import type { JobDetail, JobState, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
 import { RESTART_COMMANDS } from "../api/restartText.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
@@ -75,6 +75,10 @@ import { LocalWork } from "./tasks/localWork.ts";
 
 const SLOT_PATIENCE = { firstRoundMs: 5_000, anyRoundMs: 120_000 };
 const SLOT_CHECK_MS = 5_000;
+/** How long a node that has just started listens before it lets proposals expire. They may have started in time. */
+const CATCH_UP_MS = 20_000;
+/** A job in these states cannot be resumed or aborted. A `missed` one may still run, and its submitter can abort it. */
+const FINAL: readonly JobState[] = ["completed", "aborted", "rejected", "expired"];
 const roundAnnouncementSchema = z.strictObject({ jobId: z.string().max(64), round: z.int().min(0) });
 
 export class Jobs implements Omit<JobService, "check"> {
@@ -111,11 +115,13 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #unread: UnreadJobs;
 	readonly #setAside: SetAsideJobs;
 	readonly #clock = new AttendedClock();
+	readonly #openedMs: number;
 	#stopping = false;
 	#inFlight: RoundsInFlight | undefined;
 
 	private constructor(options: JobsOptions, states: JobStates, history: RoundHistory) {
 		this.#options = options;
+		this.#openedMs = options.nowMs();
 		this.#states = states;
 		this.#history = history;
 		this.#unread = new UnreadJobs(options.log);
@@ -261,25 +267,32 @@ export class Jobs implements Omit<JobService, "check"> {
 			void this.checkStalled();
 			this.#settleShares();
 			this.#admitNext();
-			if ([...this.#jobs.keys()].every((jobId) => this.#states.hasEnded(jobId))) this.#clock.stop();
-			else this.#clock.start();
+			if ([...this.#jobs.values()].some((job) => this.#needsClock(job))) this.#clock.start();
+			else this.#clock.stop();
 		}, SLOT_CHECK_MS);
 		this.#unsubscribe.push(() => clearInterval(slotCheck));
 	}
 
+	/** A proposal that waits for people has no timeouts. */
+	#needsClock({ jobId, agreement }: JobRuntime): boolean {
+		return this.#states.of(jobId) === "proposed" ? agreement.isDeciding : !this.#states.hasEnded(jobId);
+	}
+
 	/**
-	 * Finds out what stalled jobs lack, resumes those that have their budget again, and ends those that cannot recover.
-	 * A timer calls it. Never rejects.
+	 * Finds out what stalled jobs lack, resumes those that have their budget again, and ends those that cannot recover
+	 * or have expired. A timer calls it. Never rejects.
 	 */
 	async checkStalled(): Promise<void> {
 		const open = [...this.#jobs.values()].filter(({ jobId }) => !this.#states.hasEnded(jobId));
 		await this.#absences.poll(open.filter(({ jobId }) => this.#states.isRunning(jobId)));
 		if (this.#stopping) return;
 
+		const hasCaughtUp = this.#nowMs - this.#openedMs >= CATCH_UP_MS;
 		const checks = open.map((job) =>
-			job.guard(() => {
+			job.guard(async () => {
 				this.#progress.endHopeless(job);
-				return this.#progress.applyDepartures(job);
+				await this.#progress.applyDepartures(job);
+				if (hasCaughtUp) await this.#progress.applyExpiry(job);
 			}),
 		);
 		await Promise.all(checks);
@@ -294,10 +307,13 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	#ownAbsence(jobId: string, asker: PeerId): Absence | undefined {
-		const participants = this.#jobs.get(jobId)?.participants ?? this.#setAside.participantsOf(jobId);
-		if (!participants?.includes(asker)) return undefined;
-
+		const job = this.#jobs.get(jobId);
 		const state = this.#states.of(jobId);
+		// Members with slower clocks may have started the job, unknown to this one.
+		if (state === "expired") return job && memberOf(job.charter, asker) && "aborted";
+
+		const participants = job?.participants ?? this.#setAside.participantsOf(jobId);
+		if (!participants?.includes(asker)) return undefined;
 		if (state === "aborted" || state === "failed") return state;
 		return this.#withdrawals.has(jobId) ? "withdrawn" : undefined;
 	}
@@ -326,7 +342,10 @@ export class Jobs implements Omit<JobService, "check"> {
 	charterChanged(): void {
 		if (this.#stopping) return;
 		this.applyRules();
-		for (const job of this.#jobs.values()) void job.guard(() => this.#progress.applyDepartures(job));
+		for (const job of this.#jobs.values()) {
+			job.charterChanged();
+			void job.guard(() => this.#progress.applyDepartures(job));
+		}
 	}
 
 	/** Fails the jobs under way that may no longer use this organization's records. */
@@ -342,6 +361,12 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	get running(): number {
 		return [...this.#jobs.keys()].filter((jobId) => this.#states.isRunning(jobId)).length;
+	}
+
+	/** Whether some job is in the state `waiting`, and no other is running. */
+	get isStalled(): boolean {
+		const states = new Set([...this.#jobs.keys()].map((jobId) => this.#states.of(jobId)));
+		return states.has("waiting") && !states.has("running");
 	}
 
 	/** Returns each job's use of the worker threads, and the queued jobs. */
@@ -705,8 +730,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	#requireResumable({ jobId, agreement, needsRestart }: JobRuntime): void {
 		const state = this.#states.of(jobId);
 		const facts = { job: jobId, state };
-		const isFinal = state === "completed" || state === "rejected" || state === "aborted";
-		if (isFinal || agreement.aborted !== undefined || agreement.ownResponse?.accept === false)
+		if (FINAL.includes(state) || agreement.aborted !== undefined || agreement.ownResponse?.accept === false)
 			throw new AlthingError(
 				"job.ended",
 				`job ${jobId} is ${state} and cannot be resumed. Submit a new job instead`,
@@ -760,7 +784,7 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	#requireOpen(job: Pick<JobRuntime, "jobId">): void {
 		const state = this.#states.of(job.jobId);
-		if (state === "completed" || state === "aborted" || state === "rejected") {
+		if (FINAL.includes(state)) {
 			throw new AlthingError("job.ended", `job ${job.jobId} is already ${state}`, { job: job.jobId, state });
 		}
 	}
@@ -813,6 +837,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				isOver: (runtime) => this.#isOver(runtime),
 				runs: this.#runs,
 				onEvent: (runtime, event) => {
+					if (this.#needsClock(runtime) && !this.#stopping) this.#clock.start();
 					this.#inFlight?.check(runtime);
 					return this.#progress.onEvent(runtime, event);
 				},
@@ -825,7 +850,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			{ paused: this.#states.isStopped(jobId) },
 		);
 		this.#jobs.set(jobId, job);
-		if (this.#isCompleted(job) || this.#progress.wasMissed(job)) job.agreement.end();
+		if (["completed", "expired", "missed"].includes(this.#states.of(jobId))) job.agreement.end();
 		// Not awaited: the proposal is journaled after this entry, and before any message about the job is sent.
 		if (agreementRecords.length === 0) void job.guard(() => this.#entries.proposed(job, caller));
 		job.open();
@@ -892,9 +917,9 @@ export class Jobs implements Omit<JobService, "check"> {
 			.filter(
 				({ proposal, agreement }) => proposal.submitter === submitter && agreement.started === undefined,
 			)
-			.map(({ jobId }) => {
-				const ended = this.#states.hasEnded(jobId);
-				return { jobId, ...(ended ? { ended: { atMs: this.#states.endedMs(jobId) } } : {}) };
+			.map(({ jobId, arrivedMs }) => {
+				const atMs = this.#states.of(jobId) === "expired" ? arrivedMs : this.#states.endedMs(jobId);
+				return { jobId, ...(this.#states.hasEnded(jobId) ? { ended: { atMs } } : {}) };
 			});
 	}
 

@@ -6,6 +6,7 @@ import { checkAnyJob } from "../../src/catalog/specification.ts";
 import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
 import { supportAmong } from "./admission/upgrades.ts";
+import { withJobDefaults } from "./admission/waiting.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 
 /**
@@ -24,5 +25,6 @@ export function proposedJob(
 	const checked = checkAnyJob(job, (notice) => notices.push(notice), descriptionOf);
 	const floor = charter.rules.privacyFloor;
 	const chosen = withChosenPrivacy(checked, job, descriptionOf(checked.data.set), floor);
-	return { spec: asProposed(chosen, supportAmong(charter, network), floor.smallestCell), notices };
+	const spec = asProposed(chosen, supportAmong(charter, network), floor.smallestCell);
+	return { spec: withJobDefaults(spec, charter), notices };
 }

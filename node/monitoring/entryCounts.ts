@@ -14,7 +14,7 @@ export class EntryCounts {
 		"peer.blamed": 0,
 		"store.damaged": 0,
 	};
-	readonly endedJobs = { completed: 0, failed: 0, aborted: 0, rejected: 0 };
+	readonly endedJobs = { completed: 0, failed: 0, aborted: 0, rejected: 0, expired: 0, missed: 0 };
 	readonly #log: AuditLog;
 	#from: number | undefined;
 

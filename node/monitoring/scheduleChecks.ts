@@ -7,7 +7,7 @@ export function scheduleChecks(schedules: readonly ScheduleView[]): DoctorReport
 	return schedules.map(({ name: schedule, problem, runs, nextAt }) => {
 		const name = `schedule ${schedule}`;
 		const last = runs.length === 0 ? undefined : (runs.at(-1)?.state ?? "unknown");
-		const isLost = last === "failed" || last === "rejected" || last === "unknown";
+		const isLost = ["failed", "rejected", "expired", "missed", "unknown"].includes(last ?? "");
 		const detail = problem?.message ?? (isLost ? `the state of its last job is ${last}` : undefined);
 		if (detail === undefined) return { name, state: "ok", detail: `the next job is due at ${nextAt}` };
 		return { name, state: "warning", detail, remedy: `see \`althing schedule show ${schedule}\`` };

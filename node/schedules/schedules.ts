@@ -4,6 +4,7 @@
  */
 import { AlthingError } from "../../crypto/error.ts";
 import { actorOf, type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
+import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobState } from "../api/jobs/jobs.ts";
 import type { AddedSchedule, ScheduleRequest, ScheduleService, ScheduleView } from "../api/jobs/schedules.ts";
@@ -26,7 +27,6 @@ export const MAX_SCHEDULES = 100;
 const CHECK_MS = 60_000;
 /** Each attempt plans the job, which can take seconds. */
 export const RETRY_MS = 600_000;
-const ENDED: readonly JobState[] = ["completed", "failed", "aborted", "rejected"];
 
 interface Parts {
 	readonly store: Pick<Store, "collection" | "audit">;
@@ -200,7 +200,7 @@ export class Schedules implements ScheduleService {
 
 	async #requireEnded(job: string | undefined): Promise<void> {
 		const state = await this.#stateOf(job);
-		if (state === undefined || ENDED.includes(state)) return;
+		if (state === undefined || isEnd(state)) return;
 		const message = `The previous job, ${job}, is still ${state}. Wait for it to end, or abort it.`;
 		throw new AlthingError("schedule.busy", message, { job });
 	}

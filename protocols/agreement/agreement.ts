@@ -36,6 +36,7 @@ import {
 	acceptancesNeeded,
 	isCertifiedStart,
 	isValidStart,
+	namedMembers,
 	opensCommitment,
 	type StartRules,
 } from "./validity.ts";
@@ -47,9 +48,10 @@ export type AgreementOutput =
 	| { readonly kind: "response"; readonly response: JobResponse }
 	/** Generation 0 starts the job. Each later generation keeps the participants and adds more. */
 	| ({ readonly kind: "started" } & CertifiedStart)
-	/** The job ended before this member answered. */
+	/** The job has closed without this member. */
 	| { readonly kind: "missed" }
-	| { readonly kind: "refused"; readonly reason: string }
+	/** Too many members refused, or with `isByNamed` one that the job names. */
+	| { readonly kind: "refused"; readonly reason: string; readonly isByNamed?: true }
 	| { readonly kind: "aborted"; readonly by: PeerId; readonly reason: string };
 
 type Collector = EffectCollector<AgreementMessage, never, AgreementOutput, Uint8Array>;
@@ -61,9 +63,9 @@ export interface JobAgreementOptions extends StartRules {
 	readonly characteristics?: Characteristics | undefined;
 	/** How long the leader waits for members that have not answered, once enough have accepted. */
 	readonly gatherMs: number;
-	/** Whether `gatherMs` begins only once no member is {@link JobAgreement.awaited}. Defaults to false. */
-	readonly awaitsConnected?: boolean | undefined;
-	/** Whether a member's build cannot read the job. Such a member never answers, so it is not awaited. */
+	/** Whether the proposal has expired by this member's clock. The member then neither answers nor votes. */
+	readonly hasExpired?: (() => boolean) | undefined;
+	/** Whether a member's build cannot read the job. Only a job that states `waitFor` awaits such a member. */
 	readonly isOutdated?: ((peer: PeerId) => boolean) | undefined;
 	/** Names a member in the reason for a job's refusal. Defaults to its peer id. */
 	readonly nameOf?: (peer: PeerId) => string;
@@ -132,7 +134,8 @@ export class JobAgreement {
 				this.#nonce = promise.nonce;
 				this.#responses.set(options.self.peer, promise.response);
 				this.#acceptances = promise.response.accept ? 1 : 0;
-			} else if (promise.kind === "start") {
+			} else if (promise.kind === "refusal") this.#responses.set(promise.response.peer, promise.response);
+			else if (promise.kind === "start") {
 				const { generation, start, certificate } = promise;
 				this.#starts[generation] = { generation, start, certificate };
 			} else if (promise.kind === "abort") this.#abort = promise.abort;
@@ -256,7 +259,7 @@ export class JobAgreement {
 	end(): Step {
 		const out = this.#collector();
 		const undecided = [...this.#others].filter(
-			(peer) => this.#isUnheard(peer) && !this.#participants.has(peer),
+			(peer) => this.#isUndecided(peer) && !this.#participants.has(peer),
 		);
 		if (this.isOpen) out.sendAll(undecided, { kind: "over" });
 		this.#over = true;
@@ -274,13 +277,28 @@ export class JobAgreement {
 	connectivity(peer: PeerId, connected: boolean): Step {
 		const out = this.#collector();
 		if (!this.#others.has(peer)) return {};
+		this.#resending.connectivity(peer, connected);
 		if (connected) {
 			this.#alive.add(peer);
 			this.#seen.add(peer);
 			this.#introduce(out, peer);
-			if (!this.#responses.has(peer)) this.#resending.hurry();
 			this.#keepTime(out);
 		} else this.#alive.delete(peer);
+		return out.effects();
+	}
+
+	/** Notes that a message did not reach a connected member. */
+	undelivered(peer: PeerId): Step {
+		const out = this.#collector();
+		this.#resending.owe(peer);
+		this.#keepTime(out);
+		return out.effects();
+	}
+
+	/** Call when {@link JobAgreementOptions.hasLeft} has changed. */
+	reconsider(nowMs: number): Step {
+		const out = this.#collector();
+		this.#advance(out, nowMs);
 		return out.effects();
 	}
 
@@ -297,6 +315,7 @@ export class JobAgreement {
 		}
 		this.#alive.add(from);
 		this.#seen.add(from);
+		this.#resending.heardFrom(from);
 		if (message.kind === "abort") this.#receiveAbort(out, from, message);
 		else if (this.#abort !== undefined) out.send(from, this.#abortMessage(this.#abort));
 		else {
@@ -343,7 +362,9 @@ export class JobAgreement {
 				this.#saidOver.add(from);
 				// At least one of f + 1 senders is honest.
 				if (this.#saidOver.size <= this.#options.electorate.corruption) break;
-				if (this.isOpen && this.ownResponse === undefined) out.output({ kind: "missed" });
+				// A member that accepted and knows no start may yet find itself in it.
+				if (!this.#over && (this.#isCandidate ? this.#generation > 0 : this.ownResponse === undefined))
+					out.output({ kind: "missed" });
 				this.#over = true;
 				break;
 		}
@@ -351,18 +372,26 @@ export class JobAgreement {
 
 	expired(_timerId: string, nowMs: number): Step {
 		const out = this.#collector();
-		this.#ticking = false;
-		if (this.#isWaiting) {
-			const isSettled = this.#isSettled;
-			const receivers = this.#resending.due(nowMs, (peer) => !isSettled || this.#isUnheard(peer));
-			for (const [peer, everybodys] of receivers) this.#tell(out, peer, everybodys);
-		}
+		const isUrgent = this.isDeciding;
+		const isSettled = this.#isSettled;
+		const isWanted = (peer: PeerId) =>
+			(!isSettled || this.#isUndecided(peer)) &&
+			(isUrgent || (this.#resending.mayLack(peer) && !this.#options.isOutdated?.(peer)));
+		if (this.isOpen)
+			for (const [peer, everybodys] of this.#resending.due(nowMs, isUrgent, isWanted))
+				this.#tell(out, peer, everybodys);
+
 		const holder = this.#fetch.next(nowMs, this.#options.random);
 		if (holder !== undefined) this.#requestStart(out, holder);
-		if (this.#fetch.isPending) this.#keepTime(out);
-		if (this.isOpen && (this.#enoughSinceMs !== undefined || this.#decision.isUnderWay))
-			this.#decision.tick(out, nowMs);
+		if (isUrgent) this.#decision.tick(out, nowMs);
+		// The timer is chosen below.
+		this.#ticking = true;
 		this.#advance(out, nowMs);
+
+		this.#ticking = false;
+		if (isUrgent || this.isDeciding || this.#fetch.isPending) this.#keepTime(out);
+		else if (this.isOpen && [...this.#others].some(isWanted))
+			out.timer("tick", Math.max(TICK_MS, this.#resending.pauseMs(nowMs)));
 		return out.effects();
 	}
 
@@ -376,49 +405,66 @@ export class JobAgreement {
 		return this.#abort === undefined && !this.#refused && !this.#isClosed;
 	}
 
-	/** Whether the set of participants is final. */
+	/** Whether this member helps to decide no further start. One that others have decided still counts. */
 	get #isClosed(): boolean {
-		return this.#over || (this.#starts.length > 0 && this.#options.joinable === false);
+		const { joinable, hasExpired } = this.#options;
+		return this.#over || (this.#starts.length > 0 && joinable === false) || hasExpired?.() === true;
 	}
 
-	/** Whether a timer is needed, because a start is pending or a member has not heard of the job. */
-	get #isWaiting(): boolean {
-		if (!this.isOpen) return false;
-		if (!this.#isSettled) return true;
-		const haveAllAnswered = this.#responses.size > this.#others.size;
-		return !haveAllAnswered && [...this.#others].some((peer) => this.#isUnheard(peer));
+	/** Whether a start can be decided now. Otherwise the job waits for people, and needs no clock. */
+	get isDeciding(): boolean {
+		return this.isOpen && this.#hasBegunDeciding && this.#reachesQuorum;
+	}
+
+	get #hasBegunDeciding(): boolean {
+		return this.#enoughSinceMs !== undefined || this.#decision.isUnderWay;
+	}
+
+	get #reachesQuorum(): boolean {
+		return this.#alive.size >= quorum(this.#options.electorate);
 	}
 
 	/** Whether the job is running with no known late joiner. */
 	get #isSettled(): boolean {
-		const isDeciding = this.#enoughSinceMs !== undefined || this.#decision.isUnderWay;
-		return this.#generation > 0 && !this.#isCandidate && !isDeciding;
+		return this.#generation > 0 && !this.#isCandidate && !this.#hasBegunDeciding;
 	}
 
-	/** Whether a reachable member has not answered, and may have missed the proposal. */
-	#isUnheard(peer: PeerId): boolean {
+	/** Whether a reachable member has not answered. */
+	#isUndecided(peer: PeerId): boolean {
 		return this.#alive.has(peer) && !this.#responses.has(peer);
 	}
 
 	/**
-	 * With `awaitsConnected`, the members that the start waits for, even through a restart: those that have been
-	 * connected and not answered, and those that accepted and have not revealed their nonce.
+	 * The members that the first start waits for under `waitFor`: those that have not answered, and those that accepted
+	 * and have not revealed their nonce. With `connected`, a member stays awaited through its restart.
 	 */
 	get awaited(): readonly PeerId[] {
 		return [...this.#awaited()];
 	}
 
 	*#awaited(): Generator<PeerId, undefined> {
-		const { awaitsConnected, electorate, self, isOutdated, hasLeft } = this.#options;
-		if (awaitsConnected !== true) return;
-		for (const peer of electorate.members) {
+		const { waitFor, electorate, self, isOutdated, hasLeft } = this.#options;
+		if (this.#generation > 0) return;
+		const mayAnswer = (peer: PeerId) =>
+			waitFor !== "connected" || peer === self.peer || (this.#seen.has(peer) && !isOutdated?.(peer));
+		for (const peer of waitFor === "connected" ? electorate.members : this.#required) {
 			const response = this.#responses.get(peer);
-			const isDue =
-				response === undefined
-					? peer === self.peer || (this.#seen.has(peer) && !isOutdated?.(peer))
-					: response.accept && !this.#reveals.has(peer);
+			const isDue = response === undefined ? mayAnswer(peer) : response.accept && !this.#reveals.has(peer);
 			if (isDue && !hasLeft?.(peer)) yield peer;
 		}
+	}
+
+	/** The members whose answers the signed job requires. */
+	get #required(): readonly PeerId[] {
+		return this.#options.waitFor === "all" ? this.#options.electorate.members : namedMembers(this.#options);
+	}
+
+	/** A voter must hold the signed refusal of each required member that a start leaves out, or know that it has left. */
+	#omitsRequired({ participants }: JobStart): boolean {
+		const present = new Set(participants.map(({ response }) => response.peer));
+		const isExcused = (peer: PeerId) =>
+			this.#responses.get(peer)?.accept === false || this.#options.hasLeft?.(peer) === true;
+		return this.#required.some((peer) => !present.has(peer) && !isExcused(peer));
 	}
 
 	/** Whether this member has accepted but is not yet a participant. */
@@ -427,7 +473,7 @@ export class JobAgreement {
 	}
 
 	#nextDecision(promises: readonly AgreementWriteAhead[] = []): StartDecision {
-		const { self, electorate, gatherMs, leaderTimeoutMs } = this.#options;
+		const { self, gatherMs, leaderTimeoutMs } = this.#options;
 		const generation = this.#generation;
 		this.#participants = new Set(this.started?.start.participants.map(({ response }) => response.peer));
 		const old = promises.findLast((promise) => promise.kind === "ballot" && promise.start !== undefined);
@@ -439,7 +485,8 @@ export class JobAgreement {
 			beaconKey: this.#options.beaconKey,
 			isLarge: this.#options.isLarge,
 			patienceMs: gatherMs + leaderTimeoutMs,
-			reachesQuorum: () => this.#alive.size >= quorum(electorate),
+			reachesQuorum: () => this.#reachesQuorum,
+			omitsAwaited: (start) => generation === 0 && this.#omitsRequired(start),
 			promises: promises.flatMap((promise) =>
 				promise.kind === "decision" && promise.generation === generation ? [promise] : [],
 			),
@@ -474,12 +521,12 @@ export class JobAgreement {
 		if (this.#options.isLarge && generation !== this.#generation) {
 			if (generation > this.#generation) this.#fetchFrom(out, peer);
 			else this.#stateGeneration(out, peer);
-			if (this.#over) out.send(peer, { kind: "over" });
+			if (this.#over && this.#generation > 0) out.send(peer, { kind: "over" });
 			return;
 		}
 		for (const started of this.#starts.slice(generation)) out.send(peer, { kind: "start", ...started });
 		if (generation > this.#generation) this.#stateGeneration(out, peer);
-		else if (this.#isClosed) out.send(peer, { kind: "over" });
+		else if (this.#isClosed && this.#generation > 0) out.send(peer, { kind: "over" });
 	}
 
 	/** Tells a member how many starts this one has, so that whichever of the two is behind catches up. */
@@ -530,6 +577,8 @@ export class JobAgreement {
 	#addResponse(out: Collector, response: JobResponse): void {
 		if (!this.#others.has(response.peer) && response.peer !== this.#options.self.peer) return;
 		if (response.accept) this.#acceptances++;
+		else if (this.#others.has(response.peer) && this.#required.includes(response.peer))
+			out.persist(encodeWriteAhead({ kind: "refusal", response }));
 		this.#responses.set(response.peer, response);
 		this.#resending.hurry();
 		out.output({ kind: "response", response });
@@ -557,7 +606,7 @@ export class JobAgreement {
 		const isCommitted = this.#generation > 0 || this.#acceptances >= acceptancesNeeded(this.#options);
 		if (isCommitted) this.#reveal(out);
 		if (!this.#awaited().next().done) this.#enoughSinceMs = undefined;
-		else if (this.#generation === 0 ? isCommitted : !this.#ready().next().done) this.#enoughSinceMs ??= nowMs;
+		else if (this.#enoughSinceMs === undefined && this.#hasEnoughReady) this.#enoughSinceMs = nowMs;
 		if (this.#enoughSinceMs !== undefined && this.#decision.wantsProposal) {
 			const start = this.#nextStart(nowMs - this.#enoughSinceMs);
 			if (start !== undefined) this.#decision.propose(start, out);
@@ -566,8 +615,14 @@ export class JobAgreement {
 		this.#keepTime(out);
 	}
 
+	get #hasEnoughReady(): boolean {
+		const needed = this.#generation === 0 ? acceptancesNeeded(this.#options) : 1;
+		return this.#reveals.size >= needed && [...this.#ready()].length >= needed;
+	}
+
+	/** Asks for a tick soon. That tick decides whether more are needed. */
 	#keepTime(out: Collector): void {
-		if (this.#ticking || !(this.#isWaiting || this.#fetch.isPending)) return;
+		if (this.#ticking || !(this.isOpen || this.#fetch.isPending)) return;
 		this.#ticking = true;
 		out.timer("tick", TICK_MS);
 	}
@@ -577,21 +632,39 @@ export class JobAgreement {
 		if (outcome !== undefined && this.#abort === undefined) this.#begin(out, outcome);
 	}
 
-	/** Whether too many members have refused. A start that is decided anyway takes precedence. */
+	/** Whether the job can no longer start. A start that is decided anyway takes precedence. */
 	#isHopeless(out: Collector): boolean {
+		const refusal = this.#refusalByNamed() ?? this.#refusalByCount();
+		if (refusal === undefined) return false;
+		this.#refused = true;
+		out.output(refusal);
+		return true;
+	}
+
+	#refusalByNamed(): AgreementOutput | undefined {
+		const { nameOf = (peer) => peer, hasLeft, self } = this.#options;
+		for (const peer of namedMembers(this.#options)) {
+			const response = this.#responses.get(peer);
+			const isGone = hasLeft?.(peer) || (peer !== self.peer && !this.#others.has(peer));
+			if (!isGone && response?.accept !== false) continue;
+			const why = isGone ? "is not a member of the federation" : `refused: ${response?.reason}`;
+			return { kind: "refused", reason: `the job needs ${nameOf(peer)}, which ${why}`, isByNamed: true };
+		}
+		return undefined;
+	}
+
+	#refusalByCount(): AgreementOutput | undefined {
 		const needed = acceptancesNeeded(this.#options);
 		const refusals = this.#responses.size - this.#acceptances;
-		if (this.#options.electorate.members.length - refusals >= needed) return false;
-		this.#refused = true;
+		if (this.#options.electorate.members.length - refusals >= needed) return undefined;
 		const { nameOf = (peer) => peer } = this.#options;
 		const reasons = this.responses.flatMap(({ peer, accept, reason }) =>
 			accept ? [] : `${nameOf(peer)}: ${reason}`,
 		);
-		out.output({
+		return {
 			kind: "refused",
 			reason: `${refusals} ${refusals === 1 ? "member" : "members"} refused, ${needed} must accept: ${reasons.join("; ")}`,
-		});
-		return true;
+		};
 	}
 
 	/** Opens this member's commitment if it has accepted but is not yet a participant. */

@@ -1,10 +1,17 @@
-/** When a member repeats the messages that precede a start, and to whom. */
+/**
+ * When a member repeats the messages that precede a start, and to whom. Every message ends up in the audit log, so the
+ * repetitions stop while the job waits for people.
+ */
 import type { PeerId } from "../contract.ts";
 import { Rotation } from "../peerChoice.ts";
 
 const RESEND_MS = 1000;
-/** The maximum resend interval. Nothing changes for hours while a person's approval is pending. */
+/** The maximum interval while a start is being decided. */
 const MAX_RESEND_MS = 30_000;
+/** The maximum interval otherwise. It only concerns members that stay silent, or that messages do not reach. */
+const MAX_RESTING_MS = 86_400_000;
+/** How often a change is repeated while the job waits for people. One of these also forwards. */
+const REPEATS_OF_CHANGE = 5;
 /** The most members that one retransmission reaches. */
 export const RESEND_FANOUT = 32;
 /**
@@ -22,6 +29,12 @@ export class Resending {
 	#lastMs = Number.NEGATIVE_INFINITY;
 	#intervalMs = RESEND_MS;
 	#count = 0;
+	/** The {@link #count} up to which retransmissions go to every member. */
+	#toAllUntil = REPEATS_OF_CHANGE;
+	readonly #owed = new Set<PeerId>();
+	/** The members that have shown since they connected that they have the job. */
+	readonly #heard = new Set<PeerId>();
+	readonly #disconnected = new Set<PeerId>();
 
 	/** @param members sorted */
 	constructor(members: readonly PeerId[], self: PeerId) {
@@ -37,6 +50,39 @@ export class Resending {
 	/** Returns to the shortest interval, because something has changed. */
 	hurry(): void {
 		this.#intervalMs = RESEND_MS;
+		this.#toAllUntil = this.#count + REPEATS_OF_CHANGE;
+	}
+
+	connectivity(peer: PeerId, connected: boolean): void {
+		if (connected) {
+			this.#disconnected.delete(peer);
+			this.#intervalMs = RESEND_MS;
+		} else this.#disconnected.add(peer);
+		this.#heard.delete(peer);
+	}
+
+	/** Notes a member's message. It may have dropped whatever arrived before its first one. */
+	heardFrom(peer: PeerId): void {
+		if (this.#heard.has(peer)) return;
+		this.connectivity(peer, true);
+		this.#heard.add(peer);
+		this.owe(peer);
+	}
+
+	/** Grants a member one more retransmission. */
+	owe(peer: PeerId): void {
+		this.#owed.add(peer);
+	}
+
+	/** Whether a member that can be reached may have missed something. */
+	mayLack(peer: PeerId): boolean {
+		const isOwed = this.#count < this.#toAllUntil || this.#owed.has(peer);
+		return !this.#disconnected.has(peer) && (isOwed || !this.#heard.has(peer));
+	}
+
+	/** Returns the time until the next retransmission of a job that waits for people. */
+	pauseMs(nowMs: number): number {
+		return this.#lastMs + this.#intervalMs - nowMs;
 	}
 
 	/** Whether this member is one of those that forward everything to a peer when it connects. */
@@ -46,15 +92,20 @@ export class Resending {
 
 	/**
 	 * Returns the receivers of a retransmission, none if it is not due. Every wanted member has its turn.
+	 * @param isUrgent whether a start is being decided
 	 * @returns for each receiver, whether it also gets other members' messages
 	 */
-	due(nowMs: number, isWanted: (peer: PeerId) => boolean): Map<PeerId, boolean> {
-		if (nowMs - this.#lastMs < this.#intervalMs) return new Map();
+	due(nowMs: number, isUrgent: boolean, isWanted: (peer: PeerId) => boolean): Map<PeerId, boolean> {
+		if (isUrgent) this.#intervalMs = Math.min(this.#intervalMs, MAX_RESEND_MS);
+		if (this.pauseMs(nowMs) > 0) return new Map();
 		this.#lastMs = nowMs;
-		this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_RESEND_MS);
+		this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_RESTING_MS);
+
 		const receivers = new Map(this.#own.take(RESEND_FANOUT, isWanted).map((peer) => [peer, false]));
-		if (++this.#count % FORWARD_EVERY === 0)
+		if ((this.#count + 1) % FORWARD_EVERY === 0)
 			for (const peer of this.#forwarded.take(this.#forwardFanout, isWanted)) receivers.set(peer, true);
+		this.#count++;
+		for (const peer of receivers.keys()) this.#owed.delete(peer);
 		return receivers;
 	}
 }

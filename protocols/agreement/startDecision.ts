@@ -29,6 +29,8 @@ export interface StartDecisionOptions {
 	readonly before: JobStart | undefined;
 	/** Identifies the key that provides the job's beacon, or returns undefined if none is known. */
 	readonly beaconKey?: (() => Uint8Array | undefined) | undefined;
+	/** Whether a start leaves out a member that it must wait for. */
+	readonly omitsAwaited: (start: JobStart) => boolean;
 	/** Whether proposals travel as outlines. */
 	readonly isLarge?: boolean | undefined;
 	/** How long the first leader may take. */
@@ -135,7 +137,7 @@ export class StartDecision {
 
 	/** Call about four times a second while there is something to decide. */
 	tick(out: Collector, nowMs: number): void {
-		// This member may have learned the key that a start names in the meantime.
+		// This member may have learned the key that a start names, or a refusal, in the meantime.
 		this.#decision.reconsider(this.#sink(out));
 		if (this.#isOwnStartOutdated) this.#decision.skip(this.#sink(out));
 		this.#pace.tick(this.#decision, this.#sink(out), nowMs);
@@ -166,7 +168,7 @@ export class StartDecision {
 		const isBound = this.#oldVote !== undefined && this.#decision.iteration < OLD_VOTE_ITERATIONS;
 		const start = this.#contents.get(value);
 		if (start === undefined || (isBound && value !== this.#oldVote)) return false;
-		return value === this.#oldVote || this.#hasRightKey(start);
+		return value === this.#oldVote || (this.#hasRightKey(start) && !this.#options.omitsAwaited(start));
 	}
 
 	/** Without the key, a leader could drop participants until the nonce hash suits it. */

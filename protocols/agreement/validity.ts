@@ -5,6 +5,7 @@
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { WaitFor } from "../../src/jobs/keys/waitingKeys.ts";
 import {
 	type Electorate,
 	isCertified,
@@ -32,6 +33,16 @@ export interface StartRules {
 	readonly electorate: Electorate;
 	/** The minimum number of participants that the charter requires to start a job. */
 	readonly minimumCohort: number;
+	/**
+	 * Whom the first start waits for, as the signed job states it. `connected` stands for a job that states nothing,
+	 * and does not bind voters, whose connections differ. Defaults to `quorum`.
+	 */
+	readonly waitFor?: WaitFor | "connected" | undefined;
+}
+
+/** Returns the members without which the job cannot start. */
+export function namedMembers({ waitFor }: StartRules): readonly PeerId[] {
+	return Array.isArray(waitFor) ? waitFor : [];
 }
 
 /** Returns the number of acceptances that a start requires. */
@@ -56,8 +67,8 @@ const isSame = (a: Participant, b: Participant) =>
 	equalBytes(encodeCanonical(a as never), encodeCanonical(b as never));
 
 /**
- * Whether enough distinct members accepted this proposal and opened their commitments. A later generation
- * must also keep all earlier participants unchanged and add at least one.
+ * Whether enough distinct members, including all named ones, accepted this proposal and opened their commitments. A
+ * later generation must also keep all earlier participants unchanged and add at least one.
  * @param before the previous generation's start; undefined for the first
  */
 export function isValidStart(
@@ -77,7 +88,7 @@ export function isValidStart(
 		equalBytes(start.charterHash, proposal.charterHash) &&
 		peers.length >= acceptancesNeeded(rules) &&
 		peers.length > earlier.size &&
-		[...earlier.keys()].every((peer) => present.has(peer)) &&
+		[...earlier.keys(), ...namedMembers(rules)].every((peer) => present.has(peer)) &&
 		peers.every((peer, index) => members.has(peer) && (index === 0 || (peers[index - 1] as PeerId) < peer)) &&
 		start.participants.every((one) => {
 			const { response, reveal } = one;

@@ -23,6 +23,8 @@ const promiseSchema = z.discriminatedUnion("kind", [
 		response: responseSchema.extend({ reason: z.string() }),
 		nonce: bytes(32),
 	}),
+	/** Another member's refusal of a job that waits for it. That member need not come back to repeat it. */
+	z.strictObject({ kind: z.literal("refusal"), response: responseSchema }),
 	/**
 	 * Part of the decision on a generation's start. This member's vote for a start is stored with the start's
 	 * content.

@@ -29,6 +29,10 @@ export const jobState = z.enum([
 	"failed",
 	"aborted",
 	"rejected",
+	/** The proposal's time ran out before the job started. */
+	"expired",
+	/** The others ran the job without this organization, which can no longer join. */
+	"missed",
 ]);
 
 export const jobSummary = z.object({
@@ -50,6 +54,11 @@ export const jobSummary = z.object({
 	decision: z.enum(["pending", "accepted", "rejected"]),
 	proposer: peerId,
 	createdAt: time,
+	expiresAt: time.optional().describe("While the job is proposed: when the proposal expires, if it does."),
+	awaited: z
+		.array(z.string())
+		.optional()
+		.describe("While the job is proposed: the organizations whose decision it waits for."),
 	/** The number of rounds agreed so far, and the number planned. */
 	round: count,
 	rounds: count,

@@ -26,6 +26,7 @@ import { DERIVE_OPTION } from "../jobs/derivationArguments.ts";
 import type { FitOptions } from "../jobs/fitArguments.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { resultText } from "../jobs/resultText.ts";
+import { type WaitForFlag, waitForKey, waitForOption } from "../jobs/waitForOption.ts";
 
 const EXAMPLES = `
 The default family is cox for Surv(time, event), binomial for an outcome with two values or a column with the
@@ -38,7 +39,7 @@ Examples:
   althing fit "Surv(months, died) ~ arm + age" --data admissions --where "age >= 18" --reference arm=control
   althing fit "visits ~ age + offset(log(years))" --data admissions --family poisson --epsilon 2 --check`;
 
-interface Options extends FitOptions {
+interface Options extends FitOptions, WaitForFlag {
 	readonly check?: boolean;
 	readonly force?: boolean;
 	readonly wait: boolean;
@@ -85,6 +86,7 @@ export function registerFit(program: Command, bind: Bind): void {
 			.addOption(sitesPerPersonOption())
 			.option("--name <name>", "name of the job", "fit")
 			.addOption(purposeOption())
+			.addOption(waitForOption())
 			.option("--check", "show what the fit would reveal and cost, without submitting it")
 			.option("--force", "submit a private fit even if its intervals will probably be withheld")
 			.addOption(new Option("--no-wait", "submit the job and exit").conflicts(["timeout", "check"]))
@@ -99,7 +101,7 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 	const client = await session.client();
 	const { fitSpecOf } = await import("../jobs/fitArguments.ts");
 	const schema = await registeredSchema(client, options.data);
-	const spec = fitSpecOf(formula, options, schema?.person !== undefined);
+	const spec = { ...fitSpecOf(formula, options, schema?.person !== undefined), ...waitForKey(options) };
 	const found = await client.call("job.check", { file: JSON.stringify(spec) });
 	const check = withWarnings(found, out);
 	if (options.check) {

@@ -17,7 +17,7 @@ import { schemaProblems } from "../data/offerText.ts";
 import { passesOf, passText } from "../data/passProgress.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
-import { jobLine, jobStatusText, jobText } from "../jobs/jobText.ts";
+import { jobLine, jobStatusText, jobText, waitsText } from "../jobs/jobText.ts";
 import { registerJobReport } from "../jobs/reportFile.ts";
 import { reviewJob, reviewTrial } from "./inbox.ts";
 
@@ -27,7 +27,7 @@ const TRIAL_SECONDS = 5;
 export function registerJob(program: Command, bind: Bind): void {
 	const job = program.command("job").description("submit, approve and monitor jobs");
 
-	bind<{ acceptKeys?: boolean; code?: string }>(
+	bind<{ acceptKeys?: boolean; code?: string; wait?: boolean }>(
 		job
 			.command("submit <file>")
 			.description(
@@ -37,8 +37,9 @@ export function registerJob(program: Command, bind: Bind): void {
 				"--code <folder>",
 				"send the trainer's code with the job; each organization approves a new version",
 			)
+			.option("--wait", "then follow the job to its end, and say whom it waits for")
 			.option(...ACCEPT_KEYS),
-		async (session, [file = ""], { acceptKeys, code }) => {
+		async (session, [file = ""], { acceptKeys, code, wait }) => {
 			const { client, out } = session;
 			const { jobFileWarning, readOpenJobFile } = await import("../jobs/jobFile.ts");
 			const spec = await readOpenJobFile(file, client);
@@ -52,7 +53,11 @@ export function registerJob(program: Command, bind: Bind): void {
 			out.result(submitted, (job) =>
 				[jobLine({ ...job, ...held }), ...disclosureBlocks(job.disclosure, out)].join("\n\n"),
 			);
-			if (submitted.cannotRun === undefined) return exitCodes.ok;
+			if (submitted.cannotRun === undefined) {
+				if (!wait) return exitCodes.ok;
+				const { watchToAnswer } = await import("../jobs/answeredJob.ts");
+				return watchToAnswer(session, submitted.id, { notesWaits: true });
+			}
 
 			out.note(
 				"error: The job cannot run without this organization. Remove the cause of its refusal, and submit the job again.",
@@ -138,19 +143,22 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind(job.command("ls").description("list jobs"), async ({ client, out }) => {
 		const answer = await (await client()).call("job.list", {});
 		out.result(answer, ({ jobs }) =>
-			table(
-				["JOB", "NAME", "STATE", "HERE", "ROUND", "CREATED"],
-				jobs.map((one) => [
-					shortId(one.id),
-					one.name,
-					one.state,
-					one.decision,
-					one.finishesEarly ? `${one.round}` : `${one.round}/${one.rounds}`,
-					timeText(one.createdAt),
-				]),
-				"No jobs.",
-				out.colors.bold,
-			),
+			[
+				table(
+					["JOB", "NAME", "STATE", "HERE", "ROUND", "CREATED"],
+					jobs.map((one) => [
+						shortId(one.id),
+						one.name,
+						one.state,
+						one.decision,
+						one.finishesEarly ? `${one.round}` : `${one.round}/${one.rounds}`,
+						timeText(one.createdAt),
+					]),
+					"No jobs.",
+					out.colors.bold,
+				),
+				...waitsText(jobs),
+			].join("\n\n"),
 		);
 	});
 
@@ -187,7 +195,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive),
 		async (session, [id = ""], { timeout }) => {
 			const { watchToAnswer } = await import("../jobs/answeredJob.ts");
-			return watchToAnswer(session, id, timeout);
+			return watchToAnswer(session, id, { timeoutSeconds: timeout });
 		},
 	);
 

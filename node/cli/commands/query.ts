@@ -36,6 +36,7 @@ import {
 	unitKeysOf,
 } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText, warningBlocks } from "../jobs/resultText.ts";
+import { type WaitForFlag, waitForKey, waitForOption } from "../jobs/waitForOption.ts";
 
 const KINDS = [
 	"count",
@@ -70,7 +71,7 @@ Examples:
   althing query contingencyTable --data breast-cancer --by diagnosis=benign,malignant --by radius_mean:0,10,15,20,40 \\
     --federation --epsilon 1 --delta 1e-6`;
 
-interface AskOptions extends QueryOptions {
+interface AskOptions extends QueryOptions, WaitForFlag {
 	readonly data: string;
 	readonly by?: readonly string[];
 	readonly derive?: readonly string[];
@@ -92,6 +93,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.requiredOption("--data <set>", "dataset to query")
 			.option("--federation", "query all participating organizations with secure aggregation")
 			.addOption(purposeOption())
+			.addOption(waitForOption())
 			.option("--column <name>", "column for sum, mean, variance or quantiles")
 			.option("--bounds <least,largest>", "public bounds to which values are clamped")
 			.option(
@@ -191,6 +193,9 @@ export function registerQuery(program: Command, bind: Bind): void {
 }
 
 async function ask(session: Session, kind: string, options: AskOptions): Promise<Outcome> {
+	if (options.waitFor !== undefined && !options.federation)
+		throw new AlthingError("usage.invalid", "--wait-for needs --federation.");
+
 	const { out } = session;
 	const client = await session.client();
 	const schema = await registeredSchema(client, options.data);
@@ -226,6 +231,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		name: `query-${kind.toLowerCase()}`,
 		...(options.purpose !== undefined && { description: options.purpose }),
 		technique: "query",
+		...waitForKey(options),
 		data: { set: options.data, ...keys },
 		query,
 	};

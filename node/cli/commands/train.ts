@@ -10,6 +10,7 @@ import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.
 import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../jobs/derivationArguments.ts";
+import { waitForOption } from "../jobs/waitForOption.ts";
 import { isTreeKind, MODEL_KINDS, statedModel } from "../train/models.ts";
 import type { DatasetOptions, TrainOptions } from "../train/options.ts";
 
@@ -38,6 +39,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				new Option("--data <name>", "registered dataset to train on, instead of a file").conflicts(OF_A_FILE),
 			)
 			.option("--federation", "with --data, train together with the other members")
+			.addOption(waitForOption())
 			.option("--label <column>", "column to predict, from the records or --derive; required for a file")
 			.requiredOption(
 				"--epsilon <number>",
@@ -131,6 +133,7 @@ function requireOneForm(file: string | undefined, flags: Omit<Options, "force">)
 		);
 	if ((file === undefined) === (data === undefined)) throw misuse("Give either a file or --data NAME.");
 	if (sitesPerPerson !== undefined && !federation) throw misuse("--sites-per-person needs --federation.");
+	if (flags.waitFor !== undefined && !federation) throw misuse("--wait-for needs --federation.");
 	if (hidden !== undefined && model !== "multilayer_perceptron")
 		throw misuse(`--hidden cannot be used with --model ${model}.`);
 }

@@ -1,6 +1,8 @@
 /** Resolves the names that people give in place of the ids of jobs and requests. */
+
 import type { Command } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "./output.ts";
@@ -95,7 +97,7 @@ const APPLIES: Readonly<Record<Exclude<Use, "read">, (named: Named) => boolean>>
 };
 
 function hasEnded({ job }: Named): boolean {
-	return job !== undefined && ["completed", "failed", "aborted", "rejected"].includes(job.state);
+	return job !== undefined && isEnd(job.state);
 }
 
 function newestOf(named: readonly Named[]): Named {

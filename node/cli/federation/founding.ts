@@ -72,7 +72,8 @@ async function chosenRules({
 			"private-training refuses the exact results that clinical-studies allows. Choose one: clinical-studies allows private training too.",
 		);
 	const read = rules === undefined ? {} : await readObjectFile(rules);
-	const file = twoMembers ? { ...read, ...PRESETS["two-partners"].rules } : read;
+	const { jobDefaults, ...ofTwo } = PRESETS["two-partners"].rules;
+	const file = twoMembers ? { jobDefaults, ...read, ...ofTwo } : read;
 	if (preset.length === 0) return file;
 	return [...preset.map((name) => PRESETS[name].rules), file].reduce(amendedRules, foundingRules({}));
 }

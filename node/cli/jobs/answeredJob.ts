@@ -43,17 +43,23 @@ export async function answeredJob(
 	return detail;
 }
 
-/** `althing job watch`. @throws AlthingError `job.watch_timeout` */
+/**
+ * `althing job watch`.
+ * @param notesWaits by default only on a terminal, because scripts may treat any output on stderr as a failure
+ * @throws AlthingError `job.watch_timeout`
+ */
 export async function watchToAnswer(
 	session: Session,
 	job: string,
-	timeoutSeconds?: number,
+	{
+		timeoutSeconds,
+		notesWaits = process.stderr.isTTY,
+	}: { timeoutSeconds?: number | undefined; notesWaits?: boolean } = {},
 ): Promise<ExitCode> {
 	const { out } = session;
 	const client = await session.client();
 	const { watchJob } = await import("./watch.ts");
-	// Scripts may treat any output on stderr as a failure.
-	const stopNoting = process.stderr.isTTY ? noteWaits(client, job, out) : undefined;
+	const stopNoting = notesWaits ? noteWaits(client, job, out) : undefined;
 	const code = await watchJob(session, job, timeoutSeconds).finally(stopNoting);
 	if (code !== exitCodes.ok || out.json) return code;
 

@@ -2,6 +2,7 @@
 
 import { distinctName } from "../../../src/audit/memberNames.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import { inWords } from "../../../src/jobs/results/presentation.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
@@ -9,7 +10,7 @@ import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
 import type { Output } from "../common/output.ts";
-import { type Cell, fields, figure, shortPeer, table, timeText } from "../common/text.ts";
+import { type Cell, fields, figure, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
 import { costText, disclosureBlocks, revealsExactly } from "./disclosureText.ts";
 import { checkedForecastText } from "./forecastText.ts";
 import { fieldsOf, jobResultText } from "./resultText.ts";
@@ -31,6 +32,17 @@ export function jobLine(job: JobStatus & Pick<JobDetail, "submittedBy" | "decide
 			: ([["reason", job.reason]] as const)),
 		...(job.now === undefined ? [] : ([["now", job.now.message]] as const)),
 	]);
+}
+
+/** Returns the paragraph under a list of jobs that says whom the proposed ones wait for, if any do. */
+export function waitsText(jobs: readonly JobStatus[]): string[] {
+	const lines = jobs.flatMap(({ id, awaited = [], expiresAt }) => {
+		const until = expiresAt === undefined ? "" : `, until ${timeText(expiresAt)}`;
+		return awaited.length === 0 ? [] : printable(`${shortId(id)} waits for ${awaitedText(awaited)}${until}.`);
+	});
+	return lines.length === 0
+		? []
+		: [[...lines, "See what you can do with: althing job status JOB"].join("\n")];
 }
 
 export function jobStatusText(job: JobStatus, out: Output): string {

@@ -38,6 +38,8 @@ const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
 	failed: exitCodes.failed,
 	aborted: exitCodes.failed,
 	rejected: exitCodes.refused,
+	expired: exitCodes.failed,
+	missed: exitCodes.failed,
 };
 /** These repeat for as long as a job waits, and would push its reason off the screen. */
 const ATTEMPT_EVENTS = new Set(["job.retry", "job.coordinator", "job.withdrawn"]);

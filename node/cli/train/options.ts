@@ -5,6 +5,7 @@ import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { Grounds } from "../data/statement/flags.ts";
 import type { CohortOptions } from "../jobs/derivationArguments.ts";
+import type { WaitForFlag } from "../jobs/waitForOption.ts";
 import type { ModelFlags } from "./models.ts";
 
 export interface ExportOptions {
@@ -25,7 +26,7 @@ interface CommonOptions extends CohortOptions, ModelFlags, ExportOptions {
 }
 
 /** The options for a registered dataset. */
-export interface DatasetOptions extends CommonOptions {
+export interface DatasetOptions extends CommonOptions, WaitForFlag {
 	/** The dataset's name. */
 	readonly data: string;
 	/** Train with the other members. */

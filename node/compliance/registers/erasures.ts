@@ -7,10 +7,10 @@ import type { History } from "../../../src/compliance/registers/history.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Erased, ErasureView, Retraining } from "../../api/compliance/registers.ts";
+import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
-import { isEnd } from "../../jobs/state/jobStates.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { Trainers } from "../../trainers/trainers.ts";
@@ -146,7 +146,9 @@ export class Erasures {
 				: (retraining.start ?? replacementOf(before, history, affected));
 		requireUnaffected(start, history, affected);
 		await authorize?.({ job: id, dataset, start });
-		const job = await jobs.submit({ spec: start === before ? spec : startingFrom(spec, start) }, context);
+		// The first proposal's date may have passed.
+		const { expires: _, ...again } = start === before ? spec : startingFrom(spec, start);
+		const job = await jobs.submit({ spec: again }, context);
 		await store.audit.append({
 			type: "erasure.retraining",
 			actor: actorOf(context.caller),

@@ -1,11 +1,29 @@
-/** Keeps a rule out of the charter while a member could not read it. */
+/** Keeps a rule out of the charter while a member could not read it, and keeps out a candidate that could not. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type Charter, enlarges } from "../../../protocols/federation/index.ts";
+import { type Charter, type CharterChain, isLarge } from "../../../protocols/federation/index.ts";
 import { type Capability, lackedBy } from "../../../protocols/version.ts";
-import type { Versions } from "../../network/port.ts";
+import type { PeerRelease, Versions } from "../../network/port.ts";
 
 const MAX_NAMES = 5;
+
+/** A rule that earlier releases refuse. */
+interface NewerRule {
+	readonly key: string;
+	readonly capability: Capability;
+	readonly isIn: (rules: Charter["rules"]) => boolean;
+}
+
+const NEWER_RULES: readonly NewerRule[] = [
+	{
+		key: "privacyFloor.smallestCell",
+		capability: "disclosure-control",
+		isIn: ({ privacyFloor }) => privacyFloor.smallestCell !== undefined,
+	},
+	{ key: "sumsOfTwo", capability: "small-federations", isIn: ({ sumsOfTwo }) => sumsOfTwo === true },
+	{ key: "maximumMembers", capability: "large-charters", isIn: isLarge },
+	{ key: "jobDefaults", capability: "waiting", isIn: ({ jobDefaults }) => jobDefaults !== undefined },
+];
 
 /**
  * Checks an amendment before this member approves it. A member that has sent no hello counts as outdated.
@@ -17,8 +35,16 @@ export function requireUpgradedMembers(
 	self: PeerId,
 	versions: Pick<Versions, "of"> | undefined,
 ): void {
-	const added = newRuleOf(head.rules, rules);
-	if (added === undefined) return;
+	for (const added of NEWER_RULES.filter(({ isIn }) => isIn(rules) && !isIn(head.rules)))
+		requireReadable(added, head, self, versions);
+}
+
+function requireReadable(
+	added: NewerRule,
+	head: Charter,
+	self: PeerId,
+	versions: Pick<Versions, "of"> | undefined,
+): void {
 	const outdated = head.members.filter(
 		({ peer }) =>
 			peer !== self && lackedBy<Capability>(versions?.of(peer) ?? {}, [added.capability]).length > 0,
@@ -33,13 +59,14 @@ export function requireUpgradedMembers(
 	);
 }
 
-/** Returns a rule that an amendment adds and that earlier releases refuse. */
-function newRuleOf(before: Charter["rules"], after: Charter["rules"]) {
-	if (after.privacyFloor.smallestCell !== undefined && before.privacyFloor.smallestCell === undefined)
-		return { key: "privacyFloor.smallestCell", capability: "disclosure-control" } as const;
-	if (after.sumsOfTwo && !before.sumsOfTwo)
-		return { key: "sumsOfTwo", capability: "small-federations" } as const;
-	return enlarges(before, after)
-		? ({ key: "maximumMembers", capability: "large-charters" } as const)
-		: undefined;
+/** Returns why a candidate's release could not read the charter's versions, if it could not. */
+export function unreadableRuleText({ links }: CharterChain, release: PeerRelease): string | undefined {
+	const unreadable = NEWER_RULES.find(
+		({ capability, isIn }) =>
+			lackedBy(release, [capability]).length > 0 && links.some(({ charter }) => isIn(charter.rules)),
+	);
+	return (
+		unreadable &&
+		`this node's release cannot read the federation's rule ${unreadable.key}. Upgrade the node, then join again`
+	);
 }

@@ -56,10 +56,10 @@ function differenceIn(key: string, before: Charter, after: Charter): RuleChange 
 
 /** The threshold also depends on f, so its row shows the number in effect. Lists are sets. */
 function shownValue(key: string, charter: Charter): { value: RuleValue; text: string } {
-	const value = valueInForce(charter.rules, key);
-	if (value === undefined || (key === THRESHOLD && value !== thresholdOf(charter))) {
+	const value = valueInForce(charter.rules, key) ?? "default";
+	if (key === THRESHOLD && value !== thresholdOf(charter)) {
 		const inEffect = thresholdOf(charter);
-		return { value: inEffect, text: `${value ?? "default"} (${inEffect} in effect)` };
+		return { value: inEffect, text: `${value} (${inEffect} in effect)` };
 	}
 	const text = typeof value === "object" ? `[${[...new Set(value)].sort().join(", ")}]` : String(value);
 	return { value, text };

@@ -69,6 +69,8 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 			unstated: false,
 			risk: ifLooser([false, true], "Two members can run jobs in which each learns the other's totals."),
 		},
+		"jobDefaults.waitFor": { risk: () => undefined },
+		"jobDefaults.expires": { risk: () => undefined },
 		"thresholdKey.threshold": { risk: ifLower("Fewer members can sign and decrypt for the federation.") },
 		"thresholdKey.refreshDays": {
 			unstated: DEFAULT_REFRESH_DAYS,
@@ -87,7 +89,7 @@ export function statedValue(rules: Rules, key: string): RuleValue | undefined {
 		| undefined;
 }
 
-/** Returns the value in force. It is undefined only for a threshold that follows the number of members. */
+/** Returns the value in force. It is undefined for a threshold that follows the number of members, and for an unset job default. */
 export function valueInForce(rules: Rules, key: string): RuleValue | undefined {
 	return statedValue(rules, key) ?? RULES.get(key)?.unstated;
 }

@@ -44,6 +44,8 @@ export const RUN_STATUS: Readonly<Record<JobState, RunStatus>> = {
 	failed: "FAILED",
 	aborted: "KILLED",
 	rejected: "KILLED",
+	expired: "KILLED",
+	missed: "KILLED",
 };
 const ROUNDS_TAG = "althing.rounds";
 const EVALUATED_TAG = "althing.evaluated";

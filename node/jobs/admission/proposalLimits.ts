@@ -9,7 +9,7 @@ export interface UnstartedJob {
 	readonly jobId: string;
 	/**
 	 * When the job was refused or aborted; `atMs` is undefined if that was before this process started. Absent
-	 * while the job is undecided.
+	 * while the job is undecided. An expired job counts from its arrival, since its wait already slowed the submitter.
 	 */
 	readonly ended?: { readonly atMs: number | undefined };
 }

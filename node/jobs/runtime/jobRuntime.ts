@@ -23,6 +23,7 @@ import {
 } from "../../../src/catalog/specification.ts";
 import { capabilitiesOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Characteristics } from "../../../src/jobs/keys/selectionChoice.ts";
+import { expiryMsOf } from "../../../src/jobs/keys/waitingKeys.ts";
 import type { Participation } from "../../../src/jobs/participation.ts";
 import { defineRecordKind, type RecordKind, subkindOf } from "../../api/restoreRules.ts";
 import { MachineDriver } from "../../machineDriver.ts";
@@ -34,6 +35,7 @@ import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
 import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
 import { knownToLack } from "../admission/upgrades.ts";
+import { waitForOf } from "../admission/waiting.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import { channelOf, type Generation, type Run, type RunEvent, type RunSurroundings } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
@@ -96,6 +98,10 @@ export class JobRuntime {
 	readonly proposal: JobProposal;
 	readonly spec: ResolvedSpecification;
 	readonly agreement: JobAgreement;
+	/** The Unix time in ms at which the proposal expires, if it does. */
+	readonly expiryMs: number | undefined;
+	/** When the proposal arrived, on the monotonic clock. Undefined if that was before this process started. */
+	readonly arrivedMs: number | undefined;
 	readonly #around: JobSurroundings;
 	readonly #agreementDriver: MachineDriver<AgreementMessage, never, never, AgreementOutput, Uint8Array>;
 	#run: Run | undefined;
@@ -126,6 +132,8 @@ export class JobRuntime {
 		this.#paused = options.paused;
 		this.proposal = proposal;
 		this.spec = specOf(proposal);
+		this.expiryMs = expiryMsOf(this.spec.expires, proposal.createdAt);
+		this.arrivedMs = records.agreement.length === 0 ? around.nowMs() : undefined;
 		this.#around = around;
 		this.#records = records.run;
 		this.agreement = new JobAgreement({
@@ -136,8 +144,8 @@ export class JobRuntime {
 			minimumCohort: minParticipantsOf(this.spec, around.charter),
 			gatherMs: around.gatherMs,
 			needsAll: traitsOf(this.spec).fixedSet,
-			// An organization that is still deciding could never join later.
-			awaitsConnected: traitsOf(this.spec).fixedSet,
+			waitFor: waitForOf(this.spec),
+			hasExpired: () => this.hasExpired,
 			isOutdated: (peer) => this.#isOutdated(peer),
 			hasLeft: (peer) => this.departed.includes(peer),
 			nameOf: (peer) => organizationOf(around.charter, peer),
@@ -160,14 +168,18 @@ export class JobRuntime {
 			onOutput: (output) => this.guard(() => this.#agreementOutput(output)),
 			onFault: (fault) => this.#reportFault(fault),
 			onError: (error) => void this.failUntilRestart(error),
-			onUndelivered: (to, error) =>
-				around.log.debug({ peer: to, err: error }, "agreement message not delivered"),
+			onUndelivered: (to, error) => this.#noteUndelivered(to, error),
 			nowMs: around.attendedMs,
 		});
 	}
 
 	get charter(): Charter {
 		return this.#around.charter;
+	}
+
+	/** Whether the time to accept and start the job is over, by this node's clock. */
+	get hasExpired(): boolean {
+		return this.expiryMs !== undefined && Date.now() >= this.expiryMs;
 	}
 
 	/** The members of the job's charter version that have since left or were expelled. */
@@ -248,6 +260,11 @@ export class JobRuntime {
 	endAgreement(): void {
 		const told = this.agreement.end();
 		this.#agreementDriver.step(() => told);
+	}
+
+	/** Stops waiting for members that have left the federation. */
+	charterChanged(): void {
+		this.#agreementDriver.step((nowMs) => this.agreement.reconsider(nowMs));
 	}
 
 	receiveAgreement(from: PeerId, packet: Packet): void {
@@ -377,6 +394,17 @@ export class JobRuntime {
 			to,
 			agreementKind(this.jobId),
 			packetOf(encodeAgreementMessage(message), network.versions?.of(to)),
+		);
+	}
+
+	/** A member that is not connected gets everything again when it returns. */
+	#noteUndelivered(to: PeerId, error: unknown): void {
+		const { log, network } = this.#around;
+		log.debug({ peer: to, err: error }, "agreement message not delivered");
+
+		const isConnected = network.peers().some(({ peer, connected }) => peer === to && connected);
+		this.#agreementDriver.step(() =>
+			isConnected ? this.agreement.undelivered(to) : this.agreement.connectivity(to, false),
 		);
 	}
 

@@ -1,11 +1,12 @@
 /** Stores each job's state at this node across restarts. */
 import { z } from "zod";
-import type { JobState } from "../../api/jobs/jobs.ts";
+import { isEnd } from "../../api/jobs/jobEnds.ts";
+import { type JobState, jobState } from "../../api/jobs/jobs.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
 const storedSchema = z.strictObject({
-	state: z.enum(["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]),
+	state: jobState,
 	reason: z.string().optional(),
 	/**
 	 * When this node first stored the job's state, by its own clock. In release 0.1, the time of the proposal.
@@ -18,13 +19,9 @@ type Stored = z.infer<typeof storedSchema>;
 const JOB_STATES = defineCollection("job-standing", storedSchema, "discard");
 
 /** A restart does not resume a job in these states. */
-const STOPPED: readonly JobState[] = ["aborted", "failed"];
-/** A job in these states computes nothing unless it is resumed. */
-const ENDED = ["completed", "failed", "aborted", "rejected"] as const;
-
-export function isEnd(state: JobState): state is (typeof ENDED)[number] {
-	return ENDED.some((end) => end === state);
-}
+const STOPPED: readonly JobState[] = ["aborted", "failed", "expired"];
+/** The reason of a `missed` job. Earlier releases stored it with the state `proposed`, so the wording must not change. */
+export const MISSED = "the others started it without this organization";
 
 export class JobStates {
 	readonly #known = new Map<string, Stored>();
@@ -43,7 +40,7 @@ export class JobStates {
 		const states = new JobStates(store, nowMs);
 		for await (const [id, known] of states.#stored.entries()) {
 			if (known.forgotten) states.#forgotten.add(id);
-			else states.#known.set(id, known);
+			else states.#known.set(id, known.reason === MISSED ? { ...known, state: "missed" } : known);
 		}
 		return states;
 	}
@@ -64,7 +61,7 @@ export class JobStates {
 		return this.#known.get(jobId)?.reason;
 	}
 
-	/** Whether the job was aborted or failed. It then stays stopped across restarts. */
+	/** Whether the job was aborted, failed or expired. It then stays stopped across restarts. */
 	isStopped(jobId: string): boolean {
 		return STOPPED.includes(this.of(jobId));
 	}
@@ -90,13 +87,13 @@ export class JobStates {
 	}
 
 	/**
-	 * Whether a job may enter a state. Completion and an abort are final, and a late report from a run does not revive a
-	 * failed job.
+	 * Whether a job may enter a state. Completion, an abort and expiry are final, and a late report from a run does not
+	 * revive a failed job.
 	 */
 	allows(jobId: string, next: JobState): boolean {
 		const state = this.of(jobId);
-		if (state === "completed" || state === "aborted") return next === state;
-		if (state === "rejected") return next !== "failed";
+		if (state === "completed" || state === "aborted" || state === "expired") return next === state;
+		if (state === "rejected" || state === "missed") return next !== "failed";
 		return !(state === "failed" && next === "waiting");
 	}
 

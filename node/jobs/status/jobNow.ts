@@ -2,6 +2,7 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -26,10 +27,12 @@ interface Known {
 
 type Finding = Pick<JobNow, "step" | "message"> & Pick<Wait, "awaited">;
 
-const MAX_NAMES = 5;
 /** Every role reads this, so it does not say why. */
 const HELD_HERE =
 	"This organization has yet to decide. Its privacy officer or admin finds the job with `althing inbox`.";
+
+const START_NOW =
+	"To start with those that have approved, abort the job and submit it with `waitFor: quorum`.";
 
 /** Completes the sentence "Waiting for NAME to ...". */
 const OWED: Readonly<Record<Step, string>> = {
@@ -81,7 +84,38 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 
 	const found = beforeStart(job, known);
 	const isHeldHere = known.isLeftToPerson && found.awaited.includes(known.self);
-	return isHeldHere ? { ...found, message: `${found.message} ${HELD_HERE}` } : found;
+	const advice = [
+		...(isHeldHere ? [HELD_HERE] : []),
+		...(found.step === "approval" ? waysOut(job, known) : []),
+	];
+	return { ...found, message: [found.message, ...advice].join(" ") };
+}
+
+/** Says what ends the wait for approvals, besides the approvals. */
+function waysOut({ expiryMs, proposal, agreement }: JobRuntime, { self, answers }: Known): string[] {
+	const accepted = [...answers.values()].filter(({ accept }) => accept).length;
+	const couldStart = accepted >= agreement.acceptancesNeeded && agreement.started === undefined;
+	return [
+		...(expiryMs === undefined ? [] : [`The proposal expires at ${new Date(expiryMs).toISOString()}.`]),
+		...(couldStart && proposal.submitter === self ? [START_NOW] : []),
+	];
+}
+
+/** Returns the members whose decision a proposed job waits for. */
+export function awaitedDecisions(job: JobRuntime, answers: Known["answers"]): readonly PeerId[] {
+	const { departed, agreement, self } = job;
+	if (agreement.started !== undefined) return answers.has(self) ? [] : [self];
+
+	const members = job.charter.members.map(({ peer }) => peer).filter((peer) => !departed.includes(peer));
+	const accepted = members.filter((peer) => answers.get(peer)?.accept);
+	return accepted.length < agreement.acceptancesNeeded
+		? members.filter((peer) => !answers.has(peer))
+		: agreement.awaited;
+}
+
+function whyAwaited({ spec: { waitFor } }: JobRuntime): string {
+	if (waitFor === undefined) return "no organization can join this job later";
+	return waitFor === "all" ? "the job waits for every member" : "the job cannot start without them";
 }
 
 function beforeStart(job: JobRuntime, known: Known): Finding {
@@ -101,19 +135,16 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 		};
 	const accepted = members.filter((peer) => answers.get(peer)?.accept);
 	const needed = job.agreement.acceptancesNeeded;
-	if (accepted.length < needed) {
-		const undecided = members.filter((peer) => !answers.has(peer));
+	const awaited = awaitedDecisions(job, answers);
+	if (accepted.length < needed)
 		return waiting(
 			"approval",
-			undecided,
+			awaited,
 			`decide: ${accepted.length} of ${needed} needed approvals`,
 			job,
 			known,
 		);
-	}
-	const { awaited } = job.agreement;
-	if (awaited.length > 0)
-		return waiting("approval", awaited, "answer: no organization can join this job later", job, known);
+	if (awaited.length > 0) return waiting("approval", awaited, `answer: ${whyAwaited(job)}`, job, known);
 	const away = accepted.filter((peer) => !connected.has(peer));
 	return accepted.length - away.length < needed
 		? waiting("quorum", away, `reconnect: the job needs ${needed} approving members to start`, job, known)
@@ -150,11 +181,10 @@ function waiting(
 	{ connected }: Known,
 ): Finding {
 	const awaited = owing.filter((peer) => !departed.includes(peer));
-	const names = awaited
-		.slice(0, MAX_NAMES)
-		.map((peer) => `${organizationOf(charter, peer)}${connected.has(peer) ? "" : " (not connected)"}`);
-	const more = awaited.length > MAX_NAMES ? ` and ${awaited.length - MAX_NAMES} more` : "";
-	return { step, awaited, message: `Waiting for ${names.join(", ") || "the others"}${more} to ${owed}.` };
+	const names = awaited.map(
+		(peer) => `${organizationOf(charter, peer)}${connected.has(peer) ? "" : " (not connected)"}`,
+	);
+	return { step, awaited, message: `Waiting for ${awaitedText(names) || "the others"} to ${owed}.` };
 }
 
 function partsIn(

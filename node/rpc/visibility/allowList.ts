@@ -39,7 +39,7 @@ const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerP
 const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier noiseToSignal";
 
 const JOB = `id name technique techniqueTitle tracked singleOrganization dataset state decision proposer createdAt
-	round rounds finishesEarly reason`;
+	expiresAt awaited round rounds finishesEarly reason`;
 const DISCLOSURE = `disclosure{ summary status statusReason
 	items{ id what details to protection protectionText assumes } keysQueried keysQueriedText }`;
 const BUDGET = "budget{ epsilonBefore epsilonAfter epsilonLimit unit delta }";

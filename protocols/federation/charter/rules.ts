@@ -2,6 +2,7 @@
 
 import { z } from "zod";
 import { MAX_SITES_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
+import { lifetime } from "../../../src/jobs/keys/waitingKeys.ts";
 import { MAX_ELECTORATE } from "../../decision/index.ts";
 
 /** The maximum number of members in a charter. Every version lists all of them. */
@@ -102,6 +103,20 @@ export const rulesSchema = z.strictObject({
 	// No schema defaults here: they would change the hash of existing charters.
 	maximumMembers: z.int().gt(DEFAULT_MAX_MEMBERS).max(MAX_MEMBERS).optional(),
 	sumsOfTwo: z.literal(true).optional(),
+	jobDefaults: z
+		.strictObject({
+			waitFor: z
+				.enum(["all", "quorum"])
+				.optional()
+				.describe("Whom a job's start waits for, unless the job has its own `waitFor`."),
+			expires: lifetime
+				.optional()
+				.describe("How long a proposal stays open, such as `14d`, unless the job has its own `expires`."),
+		})
+		.optional()
+		.describe(
+			"What the submitting node writes into a new job. Release 0.3 cannot read a charter that has, or ever had, this rule.",
+		),
 	thresholdKey: z
 		.strictObject({
 			threshold: z

@@ -1,5 +1,5 @@
 # A failed or waiting job may resume; the others never do.
-ENDED <- c("completed", "aborted", "rejected", "failed")
+ENDED <- c("completed", "aborted", "rejected", "failed", "expired", "missed")
 CURVES <- c(evaluationLoss = "loss", accuracy = "accuracy", meanError = "off by", epsilonSpent = "epsilon")
 
 #' Follow a job to its end

@@ -87,7 +87,10 @@ export const jobEntries = {
 		})
 		.describe("An MPC attempt was abandoned because a participant restarted."),
 	"job.ended": z
-		.object({ state: z.enum(["completed", "aborted", "rejected", "failed"]), code: label.optional() })
+		.object({
+			state: z.enum(["completed", "aborted", "rejected", "failed", "expired", "missed"]),
+			code: label.optional(),
+		})
 		.describe("A job ended on this node."),
 	"release.made": z
 		.object({

@@ -4,6 +4,8 @@ import { isPeerId } from "../../../crypto/primitives/identity.ts";
 
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 const DURATION = /^([1-9]\d{0,4})([smhd])$/;
+/** The RPC's times have years of four digits. */
+const LATEST_MS = Date.parse("9999-12-31T23:59:59Z");
 const MAX_NAMED = 256;
 
 /** A time span such as `14d`. */
@@ -45,7 +47,9 @@ export function expiryMsOf(expires: string | undefined, proposedAt: string): num
 	if (expires === undefined) return undefined;
 
 	const [, count, unit] = DURATION.exec(expires) ?? [];
-	if (unit !== undefined)
-		return Date.parse(proposedAt) + Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
-	return Date.parse(expires) + (expires.includes("T") ? 0 : UNIT_MS.d);
+	const expiryMs =
+		unit === undefined
+			? Date.parse(expires) + (expires.includes("T") ? 0 : UNIT_MS.d)
+			: Date.parse(proposedAt) + Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+	return Math.min(Math.max(expiryMs, 0), LATEST_MS);
 }

@@ -31,7 +31,7 @@ const OTHER = 5;
 const ODD = 2;
 const LATE_MS = 4000;
 
-type Script = "refusal" | "late-member" | "closed" | "abort" | "other-charter";
+type Script = "refusal" | "late-member" | "awaited-member" | "closed" | "abort" | "other-charter";
 
 /** The messages with which the same members started the same job under another version of the charter. */
 const UNDER_OTHER_CHARTER = (() => {
@@ -52,12 +52,13 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 		seed: SEED,
 		answers: Array.from({ length: MEMBERS }, (_, index) => answerOf(index)),
 		joinable: script !== "closed",
+		...(script === "awaited-member" && { waitFor: "all" }),
 		isLarge,
 		beaconKey: () => KEY,
 	});
 	const { simulation, peers, proposal } = job;
 	const honest = [...peers.keys()].filter((index) => !cheaters.includes(index));
-	if (script === "late-member") simulation.at(LATE_MS, () => job.respond(ODD));
+	if (script === "late-member" || script === "awaited-member") simulation.at(LATE_MS, () => job.respond(ODD));
 	if (script === "closed") {
 		// A member that was away asks for the start, and learns that nobody joins.
 		simulation.at(1, () => simulation.crash(job.peer(ODD)));
@@ -131,6 +132,7 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 			const isThisJob =
 				equalBytes(charterHash, proposal.charterHash) &&
 				participants.every(({ response }) => response.jobId === job.agreement(SUBMITTER).jobId);
+			if (script === "awaited-member" && !honest.every((index) => indices.includes(index))) return false;
 			return hasKey && isThisJob && new Set(indices).size >= QUORUM && indices.every(hasAccepted);
 		},
 	};
@@ -153,6 +155,13 @@ export const target: Target<AgreementMessage> = {
 			coalitions: [[SUBMITTER], [ODD]],
 			guarantees: "result",
 			start: (cheaters) => start("late-member", cheaters),
+		},
+		{
+			name: "awaited-member",
+			coalitions: [[SUBMITTER], [OTHER]],
+			// A cheater that never answers is awaited too.
+			guarantees: "safety",
+			start: (cheaters) => start("awaited-member", cheaters),
 		},
 		{
 			name: "closed",

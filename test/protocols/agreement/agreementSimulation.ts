@@ -33,6 +33,7 @@ export class AgreementSimulation {
 	readonly answers: Answer[];
 	readonly #options: Omit<JobAgreementOptions, "self" | "promises">;
 	readonly #beaconKey: (index: number) => Uint8Array | undefined;
+	readonly #expiresMs: (index: number) => number;
 	readonly #random: (length: number) => Uint8Array;
 
 	constructor(
@@ -45,7 +46,11 @@ export class AgreementSimulation {
 			readonly absent?: (leader: number) => readonly number[];
 			readonly answers?: readonly Answer[];
 			readonly joinable?: boolean;
-			readonly awaitsConnected?: boolean;
+			/** A list holds the members' indices. */
+			readonly waitFor?: "all" | "connected" | readonly number[];
+			/** When the proposal expires by a member's clock, in simulated time. */
+			readonly expiresMs?: (index: number) => number;
+			readonly hasLeft?: (index: number) => boolean;
 			readonly isLarge?: boolean;
 			readonly needsAll?: boolean;
 			/** The member whose build cannot read the job. */
@@ -55,7 +60,8 @@ export class AgreementSimulation {
 		} = {},
 	) {
 		this.#random = seededRandomForTests(String(settings.seed ?? 1));
-		const members = settings.members ?? 5;
+		const { members = 5, waitFor } = settings;
+		this.#expiresMs = settings.expiresMs ?? (() => Number.POSITIVE_INFINITY);
 		this.#beaconKey = settings.beaconKey ?? (() => undefined);
 		this.keys = keysForTests(members);
 		this.peers = this.keys.map(({ peer }) => peer);
@@ -74,7 +80,8 @@ export class AgreementSimulation {
 			gatherMs: 2000,
 			leaderTimeoutMs: 3000,
 			joinable: settings.joinable ?? true,
-			awaitsConnected: settings.awaitsConnected,
+			waitFor: typeof waitFor === "object" ? waitFor.map((index) => this.peer(index)) : waitFor,
+			hasLeft: (peer) => settings.hasLeft?.(this.peers.indexOf(peer)) ?? false,
 			isLarge: settings.isLarge,
 			needsAll: settings.needsAll,
 			isOutdated: (peer) => this.peers.indexOf(peer) === settings.outdated,
@@ -204,6 +211,7 @@ export class AgreementSimulation {
 		const agreement = new JobAgreement({
 			...this.#options,
 			beaconKey: () => this.#beaconKey(index),
+			hasExpired: () => this.simulation.nowMs >= this.#expiresMs(index),
 			proposal: proposalAmong(promises) ?? this.proposal,
 			self: this.keys[index] as SigningKey,
 			promises,

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { signAbort } from "../../../protocols/agreement/messages.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
-const SETTINGS = { members: 4, joinable: false, awaitsConnected: true };
+const SETTINGS = { members: 4, joinable: false, waitFor: "connected" } as const;
 
 test.each([
 	[true, [0, 1, 2, 3]],

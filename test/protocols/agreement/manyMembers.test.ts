@@ -104,7 +104,7 @@ test.each([
 ])("among %i members, a retransmission forwards to %i, and everybody has its turn", (size, fanout) => {
 	const members = Array.from({ length: size }, (_, i) => String(i).padStart(4, "0"));
 	const resending = new Resending(members, "0007");
-	const turns = Array.from({ length: 4 * size }, (_, i) => [...resending.due(i * 30_000, () => true)]);
+	const turns = Array.from({ length: 4 * size }, (_, i) => [...resending.due(i * 30_000, true, () => true)]);
 	const forwarded = turns.map((turn) => turn.filter(([, everybodys]) => everybodys));
 	expect(turns[0]).toHaveLength(Math.min(RESEND_FANOUT, size - 1));
 	expect(Math.max(...forwarded.map(({ length }) => length))).toBe(fanout);

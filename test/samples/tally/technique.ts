@@ -12,6 +12,7 @@ import {
 	minimumSurvivors,
 	phaseTimeoutMs,
 } from "../../../src/jobs/keys/commonKeys.ts";
+import { waitingKeys } from "../../../src/jobs/keys/waitingKeys.ts";
 import { type SumPlan, sumBytes } from "../../../src/jobs/sumRounds.ts";
 import type { Technique } from "../../../src/jobs/technique.ts";
 import { PLAIN_ROUNDS } from "../../../src/jobs/traits.ts";
@@ -20,6 +21,7 @@ import { presentTally } from "./presentation.ts";
 const schema = z.strictObject({
 	name: jobName,
 	technique: z.literal("tally"),
+	...waitingKeys,
 	data: z.strictObject({ set: jobName.describe("The dataset whose records are counted.") }),
 	aggregation: z.strictObject({ assumedCorrupt, minimumSurvivors, phaseTimeoutMs }).prefault({}),
 });

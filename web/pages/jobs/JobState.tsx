@@ -12,6 +12,8 @@ const TONES: Readonly<Record<Job["state"], Tone>> = {
 	failed: "bad",
 	aborted: "neutral",
 	rejected: "bad",
+	expired: "neutral",
+	missed: "neutral",
 };
 
 export function techniqueName({

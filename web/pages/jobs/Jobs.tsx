@@ -1,4 +1,5 @@
 /** The Jobs page. `#/jobs/ID` shows one job. */
+import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import { type Column, Loaded, Page, Table, Tabs, Time } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
@@ -45,7 +46,16 @@ export function useJobColumns(): Column<Summary>[] {
 			value: (job) => `${job.name} ${job.id}`,
 			cell: (job) => <a href={href(["jobs", job.id])}>{job.name}</a>,
 		},
-		{ title: "State", value: (job) => job.state, cell: (job) => <JobState state={job.state} /> },
+		{
+			title: "State",
+			value: (job) => job.state,
+			cell: (job) => (
+				<>
+					<JobState state={job.state} />
+					{!!job.awaited?.length && <div class="muted">waits for {awaitedText(job.awaited)}</div>}
+				</>
+			),
+		},
 		{ title: "Rounds", value: (job) => job.round, cell: (job) => <JobProgress job={job} /> },
 		{ title: "Technique", value: (job) => techniqueName(job), secondary: true },
 		{ title: "Dataset", value: (job) => job.dataset, secondary: true },

@@ -9,6 +9,7 @@ import { coveredMembers } from "../../../../src/jobs/results/coverage.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import type { Session } from "../../common/session.ts";
 import { printable, quoted, shortId } from "../../common/text.ts";
+import { waitForKey } from "../../jobs/waitForOption.ts";
 import { qualityWarnings } from "../baseline.ts";
 import { firstAccepted } from "../chosenModel.ts";
 import { omittedLabelWarnings, trainedSchema } from "../cohort.ts";
@@ -103,7 +104,7 @@ async function trainedJob(run: DatasetRun, chosen: Chosen): Promise<string> {
 	process.once("SIGINT", interrupt);
 	try {
 		const { id: job, notices = [] } = await charging(run, "training", options.epsilon, () =>
-			client.call("job.submit", { spec: chosen.job }, READING),
+			client.call("job.submit", { spec: { ...chosen.job, ...waitForKey(options) } }, READING),
 		);
 		for (const notice of notices) out.note(`warning: ${printable(notice)}`);
 		out.note(`Submitted job ${shortId(job)}. \`althing job show ${shortId(job)}\` shows what it reveals.`);

@@ -1,6 +1,7 @@
 /** Follows the job of `althing train` to its end, and reports whom it waits for. */
 import { setTimeout } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { isEnd } from "../../../api/jobs/jobEnds.ts";
 import type { JobStatus } from "../../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
@@ -58,8 +59,7 @@ export async function completed(
 			reported = round;
 		}
 		if (state === "completed") return;
-		if (["failed", "aborted", "rejected"].includes(state) || (state === "waiting" && !isShared))
-			throw await failure(run, job, status, before);
+		if (isEnd(state) || (state === "waiting" && !isShared)) throw await failure(run, job, status, before);
 		say(waitOf(status));
 	}
 }
@@ -93,7 +93,8 @@ async function failure(
 }
 
 function summaryOf({ state, reason = "see the node's log", round, rounds }: JobStatus): string {
-	const verb = state === "failed" ? state : `${state === "waiting" ? "is" : "was"} ${state}`;
+	const verb =
+		state === "failed" || state === "expired" ? state : `${state === "waiting" ? "is" : "was"} ${state}`;
 	const when = round > 0 ? ` after ${round} of ${rounds} rounds` : "";
 	const why = reason.replace(/\.$/, "");
 	// Such as "aborted by its operator".

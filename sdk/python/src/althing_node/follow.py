@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from .methods import JobDetail
 
 # A failed or waiting job may go on; the others never do.
-ENDED = ("completed", "aborted", "rejected", "failed")
+ENDED = ("completed", "aborted", "rejected", "failed", "expired", "missed")
 CURVES = {"evaluationLoss": "loss", "accuracy": "accuracy", "meanError": "off by", "epsilonSpent": "epsilon"}
 # Only a final evaluation has these.
 SKILLS = {"auc": "AUC", "r2": "R squared"}

@@ -62,7 +62,12 @@ describe("presets", () => {
 
 	it("combine, and a rules file overrides them", async () => {
 		const rules = saved("rules.yaml", "dataRequirements: { minimumRecords: 50 }");
-		expect(await rulesFor({ preset: ["private-training"] })).toEqual(PRIVATE);
+		expect(await rulesFor({ preset: ["private-training"] })).toEqual({
+			...PRIVATE,
+			jobDefaults: { waitFor: "all", expires: "14d" },
+		});
+		const unset = saved("unset.yaml", "jobDefaults: { waitFor: default, expires: default }");
+		expect(await rulesFor({ preset: ["private-training"], rules: unset })).toEqual(PRIVATE);
 		expect(await rulesFor({ preset: ["two-partners"] })).toEqual(await rulesFor({ twoMembers: true }));
 		expect(await rulesFor({ preset: ["two-partners", "clinical-studies"], rules })).toEqual({
 			...CLINICAL,

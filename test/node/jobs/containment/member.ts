@@ -4,6 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
+import type { JsonObject } from "../../../../node/api/common.ts";
 import type { JobState, JobSummary } from "../../../../node/api/jobs/jobs.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
@@ -62,12 +63,13 @@ export class Member {
 		this.jobs = await Jobs.open({ ...this.options, records, ...changes });
 	}
 
-	async submit(name = "job"): Promise<string> {
+	async submit(name = "job", keys: JsonObject = {}): Promise<string> {
 		const spec = {
 			name,
 			technique: "tally",
 			data: { set: "patients" },
 			aggregation: { phaseTimeoutMs: 1000 },
+			...keys,
 		};
 		return (await this.jobs.submit({ spec })).id;
 	}
