@@ -239,9 +239,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 	const detail = await answeredJob(session, id, options.timeout);
 	if (detail === undefined) return exitCodes.interrupted;
 	const survivors = detail.history.at(-1)?.survivors.length ?? 0;
-	out.result({ job: id, survivors, answer: detail.answer }, () =>
-		[jobResultText(detail, out), `Answered by ${survivors} organizations together.`].join("\n\n"),
-	);
+	out.result({ job: id, survivors, answer: detail.answer }, () => jobResultText(detail, out));
 	return exitCodes.ok;
 }
 
