@@ -5,7 +5,7 @@
 import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { WaitFor } from "../../src/jobs/keys/waitingKeys.ts";
+import type { WaitFor } from "../../src/jobs/specification.ts";
 import {
 	type Electorate,
 	isCertified,

@@ -5,7 +5,9 @@ import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { checkValue } from "../yaml/issues.ts";
 import { readYaml } from "../yaml/read.ts";
-import type { WaitFor } from "./keys/waitingKeys.ts";
+
+/** Whom a job's start waits for. A list holds peer ids. */
+export type WaitFor = "all" | "quorum" | string[];
 
 /** A job of any technique. */
 export interface Specification {

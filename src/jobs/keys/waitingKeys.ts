@@ -19,7 +19,6 @@ const waitFor = z.union([
 		.max(MAX_NAMED)
 		.refine((peers) => new Set(peers).size === peers.length, "must list each member only once"),
 ]);
-export type WaitFor = z.infer<typeof waitFor>;
 
 // No schema defaults: they would change the hash of signed jobs.
 export const waitingKeys = {
