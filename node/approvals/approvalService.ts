@@ -5,6 +5,7 @@ import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { type Approval, endOf } from "../../src/audit/approvalBook.ts";
+import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { caseless } from "../../src/data/features/text.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type {
@@ -124,13 +125,13 @@ export class Approvals implements ApprovalService {
 
 	/** @throws AlthingError `federation.not_member`, `job.not_found`, `approval.invalid` */
 	async choices({ job }: { job?: string | undefined }): Promise<ApprovalChoices> {
-		const { datasets, policy } = this.#parts;
+		const { datasets } = this.#parts;
 		const members = this.#chain().head.members.map(({ peer, organization }) => ({ peer, organization }));
 		const registered = await datasets.list();
 		return {
 			members,
 			datasets: registered.map(({ name }) => ({ name, columns: namedColumnsOf(datasets.require(name)) })),
-			techniques: [...policy.techniques],
+			techniques: this.#techniques(),
 			...(job !== undefined && { draft: this.#draftFor(job) }),
 		};
 	}
@@ -174,11 +175,19 @@ export class Approvals implements ApprovalService {
 		return roster.flatMap(({ peer, organization }) => (peers.includes(peer) ? { peer, organization } : []));
 	}
 
+	/** The policy's techniques, without those that run outside the federation. */
+	#techniques(): string[] {
+		const isJoint = (wanted: string) => ALL_TECHNIQUES.some(({ name, alone }) => name === wanted && !alone);
+		return this.#parts.policy.techniques.filter(isJoint);
+	}
+
 	#allowed(techniques: readonly string[]): string[] {
-		const allowed = this.#parts.policy.techniques;
+		const allowed = this.#techniques();
 		const other = techniques.find((name) => !allowed.includes(name));
 		if (other === undefined) return [...new Set(techniques)];
-		throw invalid(`The policy does not allow a technique "${other}". It allows ${allowed.join(", ")}.`);
+		throw invalid(
+			`The policy does not allow a technique "${other}" in the federation. It allows ${allowed.join(", ")}.`,
+		);
 	}
 
 	#find(prefix: string): Approval {

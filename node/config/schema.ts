@@ -220,7 +220,7 @@ const policy = z
 			.enum(EXACT_DISCLOSURE_RULES)
 			.default("allow")
 			.describe(
-				"How to handle jobs whose disclosure statement includes an exact item, meaning one without differential privacy. `require_approval` waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs. The stricter of this rule and the charter's applies.",
+				"How to handle jobs whose disclosure statement includes an exact item, meaning one without differential privacy. `require_approval` waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs, unless a standing approval covers the job. The stricter of this rule and the charter's applies.",
 			),
 		...unitRuleKeys,
 		maximumQueryEpsilon: epsilon

@@ -68,7 +68,8 @@ export class ApprovalBook {
 	}
 
 	/** Adds an entry about a job, which need not be durable yet. */
-	addOfJob({ job, ...entry }: NewEntry): void {
+	addOfJob(entry: NewEntry): void {
+		const { job } = entry;
 		if (job === undefined) return;
 
 		if (entry.type === "approval.settled") {

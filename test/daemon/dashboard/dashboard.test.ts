@@ -1,6 +1,7 @@
 /** The dashboard in Chromium, on a federation of three daemons. Each group of cases also runs alone: `-t "the frame"`. */
 
 import { afterAll, afterEach, beforeAll, describe, expect } from "vitest";
+import { approvalCases } from "./approvalCases.ts";
 import { CHROMIUM } from "./browser.ts";
 import { datasetCases } from "./datasetCases.ts";
 import { frameCases } from "./frameCases.ts";
@@ -23,5 +24,6 @@ describe.skipIf(CHROMIUM === undefined)("the dashboard", () => {
 	describe("the operator", () => operatorCases(stage));
 	describe("the datasets", () => datasetCases(stage));
 	describe("the rules", () => rulesCases(stage));
+	describe("standing approvals", () => approvalCases(stage));
 	describe("the sign-in", () => signInCases(stage));
 });

@@ -1,0 +1,91 @@
+/** How admission uses a standing approval that covers every job, as long as it has room. */
+import { expect, it, vi } from "vitest";
+import { JobDecisions } from "../../../node/jobs/jobDecisions.ts";
+import type { JobRuntime } from "../../../node/jobs/runtime/jobRuntime.ts";
+import type { Decision } from "../../../node/jobs/state/auditEntries.ts";
+import { planJob } from "../../src/catalog/jobPlan.ts";
+import { charter, keys, spec } from "../jobs/judging.ts";
+
+const rules = charter({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
+const exact = (model: object = {}) => ({ ...spec({ model }), privacy: { mechanism: "none" } });
+
+function jobOf(ownSpec: object = exact()): JobRuntime {
+	const agreement: { ownResponse?: object; isOpen: boolean } = { isOpen: true };
+	const respond = (accept: boolean) => Object.assign(agreement, { ownResponse: { accept } });
+	const proposal = { submitter: keys[1]!.peer };
+	return { jobId: "job", spec: ownSpec, charter: rules, proposal, agreement, respond } as never;
+}
+
+function nodeWith(changed: { options?: object; parts?: object; policy?: object } = {}) {
+	const approval = { room: 1 };
+	const limits = { maximumParameters: 1e6, maximumMemoryMiB: 4096, exactResultsPerYear: 100 };
+	const records = { trainingRows: 300, heldOutRows: 75, description: spec().data.description };
+	const options = {
+		self: keys[0],
+		policy: { techniques: ["federated_learning"], dataSets: "all", ...limits, ...changed.policy },
+		approvals: { covering: () => (approval.room > 0 ? { id: "a" } : undefined) },
+		charter: () => rules,
+		limits: { messageBytes: 2 ** 26 },
+		budgets: { ledger: { account: () => ({}), tokenOf() {} }, commitments: { besides: () => [] } },
+		datasets: { get: () => undefined, forAdmission: () => records },
+		publish: vi.fn(),
+		...changed.options,
+	};
+	const parts = {
+		work: { plan: async (planned: never, who: never) => planJob(planned, who) },
+		starting: { of: async () => undefined },
+		code: { refusal() {}, verdictOn: async (_: unknown, verdict: unknown) => verdict },
+		keyChecks: { holds: async () => false },
+		trials: { isFlagged: () => false },
+		progress: { setState: async () => {} },
+		entries: {
+			async decided(_job: unknown, _accepts: boolean, { standingApproval }: Decision) {
+				if (standingApproval !== undefined) approval.room--;
+			},
+		},
+		exactResults: () => 0,
+		...changed.parts,
+	};
+	return { approval, decisions: new JobDecisions(options as never, parts as never) };
+}
+
+it("accepts one of two jobs that are judged at once and fit only alone", async () => {
+	const { decisions } = nodeWith();
+	const jobs = [jobOf(), jobOf()];
+	await Promise.all(jobs.map((job) => decisions.decide(job)));
+	expect(jobs.map(({ agreement }) => agreement.ownResponse)).toEqual([{ accept: true }, undefined]);
+});
+
+it.each([
+	["crafted starting parameters", {}, exact({ start: "ab".repeat(32) })],
+	["new code", { parts: { code: { refusal() {}, verdictOn: async () => ({ decision: "ask" }) } } }, exact()],
+	["records that hold it", { parts: { keyChecks: { holds: async () => true } } }, exact()],
+	["an unconfirmed charter", { options: { holdsJobs: () => true } }, exact()],
+])("leaves a job with %s to a person", async (_, changed, ownSpec) => {
+	const { decisions, approval } = nodeWith(changed);
+	const job = jobOf(ownSpec);
+	await decisions.decide(job);
+	await decisions.reconsider(job);
+	expect([decisions.isLeftToPerson(job), approval.room]).toEqual([true, 1]);
+});
+
+it("does not override a refusal by the policy", async () => {
+	const { decisions, approval } = nodeWith({ policy: { exactDisclosures: "refuse" } });
+	const job = jobOf();
+	await decisions.decide(job);
+	expect([job.agreement.ownResponse, approval.room]).toEqual([{ accept: false }, 1]);
+});
+
+it("accepts a job that was being judged when the approval was granted", async () => {
+	const granted = Promise.withResolvers<void>();
+	const verdictOn = async (_: unknown, verdict: unknown) => {
+		approval.room = 1;
+		granted.resolve();
+		return verdict;
+	};
+	const { decisions, approval } = nodeWith({ parts: { code: { refusal() {}, verdictOn } } });
+	approval.room = 0;
+	const job = jobOf();
+	await Promise.all([decisions.decide(job), granted.promise.then(() => decisions.reconsider(job))]);
+	expect(job.agreement.ownResponse).toEqual({ accept: true });
+});
