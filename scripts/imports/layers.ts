@@ -63,6 +63,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/compliance/registers/deadlines.ts",
 	"src/compliance/registers/wording.ts",
 	"src/data/derivation/effectiveSchema.ts",
+	"src/jobs/awaitedText.ts",
 	"src/jobs/codeLines.ts",
 	"src/jobs/results/reportFormats.ts",
 	"src/jobs/results/presentation.ts",
