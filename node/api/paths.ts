@@ -1,15 +1,23 @@
 /** File names in the data directory that both the daemon and the CLI use. */
 import { AlthingError } from "../../crypto/error.ts";
+import { defineDataFile } from "./restoreRules.ts";
 
 /** `sun_path` has 108 bytes on Linux, including the terminating zero. */
 const MAX_SOCKET_PATH_BYTES = 107;
 
+export const CONFIG_FILE = defineDataFile("node.yaml", "keep");
+/** The output of a node that runs in the background. */
+export const LOG_FILE = defineDataFile("node.log", "discard");
 /** The default name of the admin socket. */
-export const SOCKET_NAME = "rpc.sock";
+export const SOCKET_NAME = defineDataFile("rpc.sock", "discard");
 /** The access token of the data directory's owner. */
-export const ADMIN_TOKEN_FILE = "admin.token";
+export const ADMIN_TOKEN_FILE = defineDataFile("admin.token", "discard");
 /** The hashes of all access tokens. */
-export const TOKENS_FILE = "rpc-tokens.json";
+export const TOKENS_FILE = defineDataFile("rpc-tokens.json", {
+	subject: "Tokens",
+	advice:
+		"None is valid, because any may have been revoked since. Run `althing token create` with the same names, which keep their limits.",
+});
 
 /** @throws AlthingError `rpc.socket_path_too_long` if the path exceeds the system's limit for Unix sockets */
 export function checkSocketPath(path: string): void {

@@ -12,7 +12,7 @@
 
 /** A difference that users notice after a restore, and that `restore` therefore prints. */
 export interface Loss {
-	/** A short heading. Losses with the same subject are printed once. */
+	/** A short heading. */
 	readonly subject: string;
 	/** What is different, and what to do about it, in sentences. */
 	readonly advice: string;
@@ -57,6 +57,12 @@ export function ruleOfRecordKind(kind: string): RestoreRule | undefined {
 export function defineDataFile<Name extends string>(name: Name, rule: RestoreRule): Name {
 	dataFiles.set(name, rule);
 	return name;
+}
+
+/** The rule of an entry that is not kept also covers its name with suffixes, such as `node.log.1`. */
+export function ruleOfDataFile(name: string): RestoreRule | undefined {
+	const extended = [...dataFiles].find(([base, rule]) => rule !== "keep" && name.startsWith(`${base}.`));
+	return dataFiles.get(name) ?? extended?.[1];
 }
 
 export const DATA_FILES: ReadonlyMap<string, RestoreRule> = dataFiles;

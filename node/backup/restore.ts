@@ -5,52 +5,44 @@
  * take its place. It gets a new identity and must join the federation again. Its budget accounts show the
  * spending up to the backup and stay frozen until an operator has confirmed what remains.
  */
-import { copyFile, mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
-import { z } from "zod";
+import { readdir, readFile, stat, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
 import { chargesReleased } from "../../src/privacy/budget/settlement.ts";
+import type { JobSummary } from "../api/jobs/jobs.ts";
+import { CONFIG_FILE } from "../api/paths.ts";
+import { type Loss, ruleOfDataFile } from "../api/restoreRules.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { readExecuted } from "../budget/executed.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { keepProofs } from "../budget/restoredProofs.ts";
+import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
-import { createKeystore, openKeystore } from "../keystore/keystore.ts";
-import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
-import { ENTRY_KIND, MARK_KIND } from "../store/auditLog/tiles.ts";
-import { openStore, rewriteStore, type Store } from "../store/index.ts";
-import { copyEmbeddingsAndEncoders, SEALED } from "./backup.ts";
+import { createKeystore, KEYSTORE_FILE, type Keystore, unsealKeystore } from "../keystore/keystore.ts";
+import {
+	claimDataDirectory,
+	hasRunBefore,
+	LOST_AND_FOUND,
+	RESTORING_FILE,
+} from "../lifecycle/dataDirectory.ts";
+import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
+import { acquireInstanceLock, LOCK_FILE } from "../lifecycle/instanceLock.ts";
+import { syncDirectory } from "../store/directorySync.ts";
+import { removeDurably, replaceFile, settleTree } from "../store/durableFiles.ts";
+import { openStore, STORE_FOLDER, type Store } from "../store/index.ts";
+import { SEALED } from "./backup.ts";
+import { copyIfThere, exists, keptEntries } from "./copying.ts";
+import { type FormerNode, readFormerNode } from "./formerNode.ts";
+import { type Manifest, readManifest } from "./manifest.ts";
+import { applyRules, lostFilesAmong } from "./rules.ts";
 
-/**
- * Collections that belong to the organization rather than its membership: datasets, models and privacy
- * spending.
- */
-const KEPT_COLLECTIONS: ReadonlySet<string> = new Set([
-	"budgets",
-	"datasets",
-	"confirmed-files",
-	"deliveries",
-	"job-deliveries",
-	"jobs",
-	"mechanism-executions",
-	"model-jobs",
-	"models",
-	"queried-keys",
-	"record-sketch-key",
-	"record-sketches",
-	"site-states",
-	"starting-models",
-	"withdrawn-records",
-]);
-const KEPT_KINDS: ReadonlySet<string> = new Set([BUDGET_KIND, ENTRY_KIND, MARK_KIND]);
-
-const manifestSchema = z.object({
-	format: z.literal("althing-backup"),
-	version: z.literal(1),
-	takenAt: z.iso.datetime(),
-});
+/** They are kept in the audit log, where the entry of a restore ends them. */
+const STANDING_APPROVALS: Loss = {
+	subject: "Standing approvals",
+	advice: "All have ended, because any may have been revoked or used up since. Grant them again.",
+};
 
 export interface Restored {
 	readonly dataDirectory: string;
@@ -60,108 +52,222 @@ export interface Restored {
 	readonly formerPeer: string;
 	/** The frozen top-level accounts. The freeze also applies to their descendants. */
 	readonly frozen: readonly string[];
+	/** Everything in which the node differs from the backed-up one, ordered by subject. */
+	readonly losses: readonly Loss[];
 }
 
 /**
- * Atomically creates a data directory from a backup. Its keystore uses the backup's passphrase.
- * @throws AlthingError `backup.none`, `backup.not_empty`, `keystore.*`, `store.*`
+ * Creates a node from a backup in an empty or new directory. Its keystore uses the backup's passphrase. No node starts
+ * there until the restore is complete and durable, and an interrupted restore can be repeated.
+ * @throws AlthingError `backup.none`, `backup.not_empty`, `lifecycle.*`, `keystore.*`, `store.*`
  */
 export async function restore(options: {
 	backup: string;
 	dataDirectory: string;
 	passphrase: string;
 }): Promise<Restored> {
-	const backup = resolve(options.backup);
-	const dataDirectory = resolve(options.dataDirectory);
-	const { takenAt } = await readManifest(backup);
-	if ((await namesIn(dataDirectory)).length > 0) {
-		throw new AlthingError(
-			"backup.not_empty",
-			`${dataDirectory} is not empty and will not be overwritten. Specify a new directory with --data-dir, or move this one aside.`,
-			{ directory: dataDirectory },
-		);
-	}
 	const { passphrase } = options;
-	const former = await openKeystore({ directory: join(backup, SEALED), passphrase });
-	const making = join(dirname(dataDirectory), `.${basename(dataDirectory)}.restoring`);
-	await rm(making, { recursive: true, force: true });
-	const store = join(making, "store");
-	await mkdir(join(store, "blobs"), { recursive: true, mode: 0o700 });
+	const backup = resolve(options.backup);
+	const manifest = await readManifest(backup);
+	await requireEmpty(resolve(options.dataDirectory));
+	const former = await unsealKeystore(join(backup, SEALED, KEYSTORE_FILE), passphrase);
+
+	const dataDirectory = await claimDataDirectory(options.dataDirectory);
 	try {
-		for (const entry of await readdir(join(backup, SEALED), { recursive: true, withFileTypes: true })) {
-			if (!entry.isFile() || entry.name === "keystore") continue;
-			const from = join(entry.parentPath, entry.name);
-			const to = join(store, from.slice(join(backup, SEALED).length));
-			await mkdir(dirname(to), { recursive: true, mode: 0o700 });
-			await copyFile(from, to);
-		}
-		await copyEmbeddingsAndEncoders(backup, making);
-		const key = former.storeKey;
-		const executed = await executedIn(store, key, former.peer);
-		await rewriteStore(
-			{ directory: store, key },
-			{
-				record: (record) => (KEPT_KINDS.has(record.kind) ? record : undefined),
-				value: ({ collection, value }) => (KEPT_COLLECTIONS.has(collection) ? value : undefined),
-			},
-		);
-		const frozen = await freezeAll(store, key, takenAt, former.peer, executed);
-		if ((await namesIn(backup)).includes("node.yaml"))
-			await copyFile(join(backup, "node.yaml"), join(making, "node.yaml"));
-		const { peer } = await createKeystore({ directory: making, passphrase, storeKey: key });
-		await rename(making, dataDirectory);
-		return { dataDirectory, takenAt, peer, formerPeer: former.peer, frozen };
+		return await inPlace(dataDirectory, async () => {
+			const { frozen, losses } = await restoreStore(backup, manifest, dataDirectory, former);
+			for (const name of keptEntries())
+				if (name !== CONFIG_FILE) await copyIfThere(join(backup, name), join(dataDirectory, name));
+			const { peer } = await createKeystore({
+				directory: dataDirectory,
+				passphrase,
+				storeKey: former.storeKey,
+			});
+			losses.push(...(await restoreConfiguration(backup, dataDirectory)));
+			return {
+				dataDirectory,
+				takenAt: manifest.takenAt,
+				peer,
+				formerPeer: former.peer,
+				frozen,
+				losses: listed(losses),
+			};
+		});
 	} catch (error) {
-		await rm(making, { recursive: true, force: true });
-		throw error;
+		throw explainDiskFailure(error, dataDirectory);
 	}
+}
+
+/** Fills the directory itself, because it may be a mount point, and its parent may not be writable. */
+async function inPlace<Result>(directory: string, fill: () => Promise<Result>): Promise<Result> {
+	const marker = join(directory, RESTORING_FILE);
+	const lock = await acquireInstanceLock(directory);
+	try {
+		// Another process may have used the directory since the first look.
+		await requireEmpty(directory);
+		await writeFile(marker, "", { mode: 0o600 });
+		await syncDirectory(directory);
+		await clear(directory);
+
+		const result = await fill().catch(async (error: unknown) => {
+			await clear(directory);
+			await removeDurably(marker);
+			throw error;
+		});
+
+		const owner = await stat(directory);
+		for (const name of await contentsOf(directory)) await settleTree(join(directory, name), owner);
+		await syncDirectory(directory);
+		await removeDurably(marker);
+		return result;
+	} finally {
+		await lock.release();
+	}
+}
+
+/** Accepts what an interrupted restore has left, but nothing that somebody has added since. */
+async function requireEmpty(directory: string): Promise<void> {
+	const names = (await exists(directory)) ? await contentsOf(directory) : [];
+	const isLeftOver = (await exists(join(directory, RESTORING_FILE))) && !(await hasRunBefore(directory));
+	const found = names.find(
+		(name) => !isLeftOver || (ruleOfDataFile(name) === undefined && !name.endsWith(".next")),
+	);
+	if (found === undefined) return;
+
+	throw new AlthingError(
+		"backup.not_empty",
+		`${directory} is not empty and will not be overwritten: it holds ${found}. Move its contents aside, or specify another directory with --data-dir.`,
+		{ directory },
+	);
+}
+
+/** Returns the entries other than the marker, the lock, the file system's own and the configuration. */
+async function contentsOf(directory: string): Promise<string[]> {
+	const names = await readdir(directory);
+	const apart: string[] = [RESTORING_FILE, LOST_AND_FOUND, CONFIG_FILE];
+	return names.filter((name) => !apart.includes(name) && !name.startsWith(LOCK_FILE));
+}
+
+async function clear(directory: string): Promise<void> {
+	for (const name of await contentsOf(directory)) await removeDurably(join(directory, name));
+}
+
+async function restoreStore(
+	backup: string,
+	{ takenAt, entries }: Manifest,
+	dataDirectory: string,
+	former: Keystore,
+): Promise<{ frozen: string[]; losses: Loss[] }> {
+	const location = { directory: join(dataDirectory, STORE_FOLDER), key: former.storeKey, mustExist: true };
+	const copyStore = () =>
+		copyIfThere(join(backup, SEALED), location.directory, (name) => name !== KEYSTORE_FILE);
+	const withStore = async <Result>(use: (store: Store) => Promise<Result>) => {
+		const store = await openStore(location);
+		return use(store).finally(() => store.close());
+	};
+
+	await copyStore();
+	const { executed, node } = await withStore(async (store) => ({
+		executed: await executedIn(store, former.peer),
+		node: await readFormerNode(dataDirectory, store, former),
+	}));
+	await clear(dataDirectory);
+
+	await copyStore();
+	const losses = [...(await applyRules(location)), ...lostFilesAmong(entries), ...lostJobsOf(node)];
+	const frozen = await withStore(async (store) => {
+		await keepFormerJobs(store, node.jobs, node.names);
+		if (executed !== undefined) await keepProofs(store.journal, executed);
+		await store.audit.append({ type: "backup.restored", facts: { takenAt, formerPeer: former.peer } });
+		for (const { id: job, dataset } of node.unfinished)
+			await store.audit.append({
+				type: "job.ended",
+				job,
+				dataset,
+				facts: { state: "failed", code: "job.restored" },
+			});
+		if ((await store.audit.latest(1, { types: ["approval.granted"] })).length > 0)
+			losses.push(STANDING_APPROVALS);
+		const budgets = await settledBudgets(store, executed);
+		losses.push(...earlierFreezesOf(budgets));
+		return budgets.freezeAll(
+			`restored from a backup of ${takenAt}: what was spent later is not known here`,
+			"restore",
+		);
+	});
+	return { frozen, losses };
+}
+
+/** A configuration that is already there may be newer than the backup's, or be a link that a Helm chart manages. */
+async function restoreConfiguration(backup: string, directory: string): Promise<Loss[]> {
+	const [from, to] = [join(backup, CONFIG_FILE), join(directory, CONFIG_FILE)];
+	if ((await readdir(directory)).includes(CONFIG_FILE))
+		return [
+			{ subject: "Configuration", advice: `${to} was already there, and is used in place of the backup's.` },
+		];
+	if (!(await exists(from)))
+		return [
+			{ subject: "Configuration", advice: `The backup has no ${CONFIG_FILE}. Start the node with --config.` },
+		];
+
+	await replaceFile(to, await readFile(from));
+	return [];
+}
+
+function listed(losses: readonly Loss[]): Loss[] {
+	return losses
+		.map(({ subject, advice }) => ({ subject, advice }))
+		.sort((a, b) => a.subject.localeCompare(b.subject, "en"));
+}
+
+function lostJobsOf({ jobs, unfinished }: FormerNode): Loss[] {
+	const unreadable = jobs.flatMap(({ summary, isDamaged }) => (isDamaged ? summary : []));
+	const loss = (subject: string, lost: readonly JobSummary[], advice: string) => {
+		const titles = lost.map(({ id, name }) => `${name} (${id.slice(0, 12)})`);
+		return lost.length === 0 ? [] : [{ subject, advice: `${advice}: ${titles.join(", ")}.` }];
+	};
+	return [
+		...loss("Unfinished jobs", unfinished, "These are now failed here, and may have spent their whole cost"),
+		...loss("Unreadable jobs", unreadable, "The backup does not hold all the records of these"),
+	];
 }
 
 /**
  * Reads the evidence of past releases from the old node's protocol records before they are dropped.
  * @returns undefined if a record cannot be decoded; the restore continues, and `budget audit` reports the gap
  */
-async function executedIn(
-	directory: string,
-	key: Uint8Array,
-	formerPeer: PeerId,
-): Promise<Executed | undefined> {
-	const store = await openStore({ directory, key });
+async function executedIn(store: Store, formerPeer: PeerId): Promise<Executed | undefined> {
 	try {
 		return await readExecuted(store, formerPeer);
 	} catch (error) {
 		if (error instanceof AlthingError) return undefined;
 		throw error;
-	} finally {
-		await store.close();
 	}
 }
 
-async function freezeAll(
-	directory: string,
-	key: Uint8Array,
-	takenAt: string,
-	formerPeer: string,
-	executed: Executed | undefined,
-): Promise<string[]> {
-	const store = await openStore({ directory, key });
-	try {
-		if (executed !== undefined) await keepProofs(store.journal, executed);
-		await store.audit.append({ type: "backup.restored", facts: { takenAt, formerPeer } });
-		const { condensed, records } = await store.journal.state(BUDGET_KIND);
-		const budgets = new Budgets({
-			journal: store.journal,
-			audit: store.audit,
-			condensed: condensed.get(BUDGET_KIND),
-			records: records.get(BUDGET_KIND) ?? [],
-			defaults: { epsilon: 0, delta: 0 },
-		});
-		if (executed !== undefined) await settleLastRounds(store, budgets, executed);
-		const reason = `restored from a backup of ${takenAt}: what was spent later is not known here`;
-		return await budgets.freezeAll(reason, "restore");
-	} finally {
-		await store.close();
-	}
+async function settledBudgets(store: Store, executed: Executed | undefined): Promise<Budgets> {
+	const { condensed, records } = await store.journal.state(BUDGET_KIND);
+	const budgets = new Budgets({
+		journal: store.journal,
+		audit: store.audit,
+		condensed: condensed.get(BUDGET_KIND),
+		records: records.get(BUDGET_KIND) ?? [],
+		defaults: { epsilon: 0, delta: 0 },
+	});
+	if (executed !== undefined) await settleLastRounds(store, budgets, executed);
+	return budgets;
+}
+
+/** The restore's freeze replaces another on the same account, so lifting it would lift both. */
+function earlierFreezesOf({ ledger }: Budgets): Loss[] {
+	return ledger.accounts().flatMap(({ id, parent, frozen }) =>
+		parent === undefined && frozen !== undefined
+			? {
+					subject: "Earlier freeze",
+					advice: `Unfreezing ${id} also lifts the freeze that it already had (${frozen || "no reason given"}).`,
+				}
+			: [],
+	);
 }
 
 /**
@@ -176,27 +282,5 @@ async function settleLastRounds(store: Store, budgets: Budgets, { rounds }: Exec
 		const charged = () => budgets.ledger.chargesOf(jobId, round);
 		for (const { chargeId } of chargesReleased(charged(), attempt)) await budgets.finalise(chargeId);
 		await keeping.recover({ charges: charged().filter(({ state }) => state === "released"), rounds: [] });
-	}
-}
-
-async function readManifest(backup: string): Promise<z.infer<typeof manifestSchema>> {
-	try {
-		return manifestSchema.parse(JSON.parse(await readFile(join(backup, BACKUP_FILE), "utf8")));
-	} catch (cause) {
-		throw new AlthingError(
-			"backup.none",
-			`${backup} is not a backup that this release can read: it has no valid ${BACKUP_FILE} from \`althing backup\`.`,
-			{ directory: backup },
-			{ cause },
-		);
-	}
-}
-
-async function namesIn(directory: string): Promise<string[]> {
-	try {
-		return await readdir(directory);
-	} catch (cause) {
-		if ((cause as NodeJS.ErrnoException).code === "ENOENT") return [];
-		throw cause;
 	}
 }

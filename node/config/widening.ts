@@ -1,9 +1,10 @@
 /** Adds techniques to the policy in node.yaml, for `althing start --allow-technique`. */
-import { chmod, readFile, realpath, rename, stat, writeFile } from "node:fs/promises";
+import { readFile, realpath, stat } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { isMap, isScalar, parseDocument } from "yaml";
 import { AlthingError } from "../../crypto/error.ts";
 import { decodedText } from "../../src/data/textEncoding.ts";
+import { replaceFile } from "../store/durableFiles.ts";
 import { parseConfig } from "./loadConfig.ts";
 import type { NodeConfig } from "./schema.ts";
 
@@ -49,9 +50,7 @@ export async function widenedPolicy(
 
 	async function replace(): Promise<void> {
 		const path = await realpath(file);
-		await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
-		await chmod(`${path}.new`, (await stat(path)).mode);
-		await rename(`${path}.new`, path);
+		await replaceFile(path, text, (await stat(path)).mode);
 	}
 	return { config, added, save: () => replace().catch((cause) => Promise.reject(unwritable(cause))) };
 }

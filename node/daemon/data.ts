@@ -6,6 +6,7 @@ import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
 import { Tunings } from "../analysis/tuning/tunings.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 import { StandingApprovals } from "../approvals/standingApprovals.ts";
 import type { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { Budgets } from "../budget/budgets.ts";
@@ -18,6 +19,7 @@ import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
 import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
 import { embeddingsFolderOf } from "../data/sources/embeddingFile.ts";
 import { encodersFolderOf } from "../encoders/installed.ts";
+import { FormerJobs } from "../jobs/formerJobs.ts";
 import { LocalStates } from "../jobs/tasks/localStates.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import { emptyFolder } from "../lifecycle/dataDirectory.ts";
@@ -28,6 +30,8 @@ import { Trainers } from "../trainers/trainers.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { NodeEntries } from "./auditEntries.ts";
 import { MiB, type NodeContext } from "./context.ts";
+
+const COPIES_FOLDER = defineDataFile("copies", "discard");
 
 type Pool = WorkerPool<WorkerTask, WorkerResult>;
 
@@ -42,6 +46,7 @@ interface DataParts extends Part {
 	readonly tuning: Tunings;
 	readonly localStates: LocalStates;
 	readonly models: Models;
+	readonly formerJobs: FormerJobs;
 	readonly forecastThread: ForecastThread;
 }
 
@@ -122,6 +127,7 @@ export async function openData(
 		tuning,
 		localStates,
 		models: createModels(node, { store, pool, datasets, localStates }),
+		formerJobs: await FormerJobs.open(store),
 		forecastThread,
 		async stop() {
 			await Promise.all([datasets.streams.stop(), cluster?.stop()]);
@@ -181,7 +187,7 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 				...node.config.data.streaming.remote,
 				authorities: node.connector.authorities,
 			},
-			copiesFolder: await emptyFolder(join(node.directory, "copies")),
+			copiesFolder: await emptyFolder(join(node.directory, COPIES_FOLDER)),
 			encodersFolder: encodersFolderOf(node.directory),
 			embeddingsFolder: embeddingsFolderOf(node.directory),
 		},

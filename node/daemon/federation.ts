@@ -4,6 +4,7 @@
  */
 
 import { join } from "node:path";
+import { defineDataFile } from "../api/restoreRules.ts";
 import { Reconciliation } from "../audit/messages/reconciliation.ts";
 import { Offers } from "../data/offers/offers.ts";
 import { Publications } from "../data/offers/publications.ts";
@@ -18,6 +19,11 @@ import { SOFTWARE } from "../version.ts";
 import { MiB, type NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 import { openJobs } from "./jobs.ts";
+
+const KEYS_FOLDER = defineDataFile("keys", {
+	subject: "Key share",
+	advice: "The node gets a new share of the federation's key when the members reshare it.",
+});
 
 export interface Membership extends Part {
 	readonly federation: Federation;
@@ -175,7 +181,7 @@ function createThresholdKey(
 		{
 			...shared,
 			onFatal: node.fail,
-			directory: join(node.directory, "keys"),
+			directory: join(node.directory, KEYS_FOLDER),
 			storeKey: node.secrets.storeKey,
 			journal: store.journal,
 			audit: store.audit,
@@ -191,6 +197,7 @@ function createThresholdKey(
 		...shared,
 		onError: node.report,
 		key: () => keys.current(),
+		formerNames: data.formerJobs.names,
 		autoApproveOpenings: node.config.policy.autoApproveOpenings,
 		isDue: (occasion) => jobs.current?.isDue(occasion) === true,
 		released: (jobId) => data.models.released(jobId),

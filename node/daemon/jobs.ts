@@ -7,6 +7,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import { networkJobOf } from "../../src/techniques/training/plan/opaque.ts";
 import { treeJobOf } from "../../src/techniques/trees/job/opaque.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs } from "../jobs/jobs.ts";
@@ -15,6 +16,11 @@ import { nobodyElse, ownCharter, ownFederationId } from "../jobs/singleOrganizat
 import type { Part } from "../lifecycle/lifecycle.ts";
 import { MiB, type NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
+
+const RESULTS_FOLDER = defineDataFile("results", {
+	subject: "PSI files",
+	advice: "Jobs keep their counts, but backups omit the files of matching keys, which are not encrypted.",
+});
 
 /** How long a job waits for the remaining members' responses after enough members have accepted. */
 const GATHER_MS = 5_000;
@@ -39,19 +45,22 @@ export async function openOwnJobs(
 	local: LocalParts,
 	federatedJobs: () => Jobs | undefined,
 ): Promise<Part & { jobs: AllJobs }> {
-	const { peer } = node.self;
-	const charter = ownCharter(peer, node.config.organization.name);
-	const own = await openJobs(node, local, {
+	const own = await openJobs(node, local, ownScope(node));
+	const jobs = new AllJobs(own, federatedJobs, local.data.formerJobs);
+	node.later.jobs = jobs;
+	return { jobs, stop: () => own.stop() };
+}
+
+export function ownScope({ self: { peer }, config }: NodeContext): JobScope {
+	const charter = ownCharter(peer, config.organization.name);
+	return {
 		of: "organization",
 		network: nobodyElse(peer),
 		federationId: ownFederationId(peer),
 		charter: () => charter,
 		// Ignores the hash, which changes when the organization is renamed.
 		charterByHash: () => charter,
-	});
-	const jobs = new AllJobs(own, federatedJobs);
-	node.later.jobs = jobs;
-	return { jobs, stop: () => own.stop() };
+	};
 }
 
 export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope): Promise<Jobs> {
@@ -68,13 +77,14 @@ export function openJobs(node: NodeContext, local: LocalParts, scope: JobScope):
 		siteStates: localStates,
 		startingModels: models.starting,
 		evaluatedModels: models.evaluated,
+		former: local.data.formerJobs,
 		policy: config.policy,
 		characteristics: config.organization.characteristics,
 		backend: config.training.backend,
 		limits: { ...config.jobs, messageBytes: config.network.limits.maximumPayloadMiB * MiB },
 		timing: DEFAULT_TIMING,
 		gatherMs: GATHER_MS,
-		resultsDirectory: join(node.directory, "results"),
+		resultsDirectory: join(node.directory, RESULTS_FOLDER),
 		records,
 		startup: { isAfterCrash: local.entries.isAfterCrash, haltsJobs: node.haltsJobs === true },
 		log: node.log.child({ component: "jobs" }),

@@ -111,7 +111,7 @@ export function servicesOf(
 		budgets: new NamedBudgets(
 			{ budgets, store, key: self, jobs },
 			{
-				organizations: () => federation.organizations(),
+				organizations: () => new Map([...parts.data.formerJobs.names, ...federation.organizations()]),
 				roster: () => (federation.chain === undefined ? [] : rosterOf(federation.chain.head)),
 				tokens: () => tokens.list().map(({ name }) => name),
 			},

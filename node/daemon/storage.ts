@@ -5,14 +5,14 @@ import { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { summariseInThread } from "../budget/summaries.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
-import { openStore, type Store } from "../store/index.ts";
+import { openStore, STORE_FOLDER, type Store } from "../store/index.ts";
 import { NodeEntries } from "./auditEntries.ts";
 import type { NodeContext } from "./context.ts";
 
 export async function openNodeStore(node: NodeContext): Promise<Part & { store: Store }> {
 	const { directory, log, fail } = node;
 	const store = await openStore({
-		directory: join(directory, "store"),
+		directory: join(directory, STORE_FOLDER),
 		key: node.secrets.storeKey,
 		mustExist: await hasRunBefore(directory),
 		summarise: summariseInThread((error) => log.warn({ err: error }, "could not write the journal summary")),

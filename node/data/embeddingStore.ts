@@ -1,7 +1,8 @@
 /** Computes and erases the embeddings of a node's datasets. Each dataset has a subfolder, with files for each delivery. */
-import { readdir, rm } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { embeddedColumnsOf } from "../../src/data/features/featureColumns.ts";
+import { removeDurably } from "../store/durableFiles.ts";
 import { locationOf, type RegisteredDataset } from "./registered.ts";
 import { MAX_CELLS } from "./sources/embeddingFile.ts";
 import type { StreamedLocation, StreamSettings } from "./sources/location.ts";
@@ -67,9 +68,8 @@ export class EmbeddingStore {
 		if (embeddingsFolder === undefined) return;
 		const folder = join(embeddingsFolder, name);
 		const kept = new Set(this.#storedFor(name).map(({ file }) => basename(file)));
-		if (kept.size === 0) return rm(folder, { recursive: true, force: true });
-		for (const file of await entriesOf(folder))
-			if (!kept.has(file)) await rm(join(folder, file), { force: true });
+		if (kept.size === 0) return removeDurably(folder);
+		for (const file of await entriesOf(folder)) if (!kept.has(file)) await removeDurably(join(folder, file));
 	}
 
 	/** Erases what a killed process has left behind. */

@@ -1,8 +1,11 @@
 /** The encoders that the operator has added: one folder each, named by the hash that schemas pin. */
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { EmbeddedColumn, PinnedEncoder } from "../../src/data/features/embeddedColumns.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
+import { syncDirectory } from "../store/directorySync.ts";
+import { createFolder, removeDurably, settleTree } from "../store/durableFiles.ts";
 import {
 	type EncoderFiles,
 	RECIPE_FILE,
@@ -12,6 +15,8 @@ import {
 	sha256Hex,
 } from "./recipe.ts";
 
+const FOLDER = defineDataFile("encoders", "keep");
+
 const NAME_FILE = "name";
 
 export interface InstalledEncoder extends PinnedEncoder {
@@ -19,7 +24,7 @@ export interface InstalledEncoder extends PinnedEncoder {
 }
 
 export function encodersFolderOf(dataDirectory: string): string {
-	return join(dataDirectory, "encoders");
+	return join(dataDirectory, FOLDER);
 }
 
 /** Returns the encoders in the order of their names. @throws AlthingError `encoder.damaged` */
@@ -68,15 +73,17 @@ export async function storeEncoder(
 ): Promise<InstalledEncoder> {
 	const bytes = recipeBytes(recipe);
 	const sha256 = sha256Hex(bytes);
-	await mkdir(folder, { recursive: true, mode: 0o700 });
+	await createFolder(folder);
 	const unfinished = await mkdtemp(join(folder, "unfinished-"));
 	try {
 		for (const file of Object.keys(recipe.files)) await writeFile(join(unfinished, file), files.get(file)!);
 		await writeFile(join(unfinished, RECIPE_FILE), bytes);
 		await writeFile(join(unfinished, NAME_FILE), name);
 
+		await settleTree(unfinished);
 		await removeEncoder(folder, { sha256 });
 		await rename(unfinished, join(folder, sha256));
+		await syncDirectory(folder);
 	} finally {
 		await rm(unfinished, { recursive: true, force: true });
 	}
@@ -84,7 +91,7 @@ export async function storeEncoder(
 }
 
 export function removeEncoder(folder: string, { sha256 }: Pick<PinnedEncoder, "sha256">): Promise<void> {
-	return rm(join(folder, sha256), { recursive: true, force: true });
+	return removeDurably(join(folder, sha256));
 }
 
 /** Returns the entry of a schema's column that uses an encoder. */

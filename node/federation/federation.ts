@@ -9,7 +9,6 @@ import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import {
-	type ChainLink,
 	type Charter,
 	CharterChain,
 	charterHashText,
@@ -45,6 +44,7 @@ import type {
 	ProposedAmendment,
 	RulesFile,
 } from "../api/federation/membership.ts";
+import { defineRecordKind } from "../api/restoreRules.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
 import {
@@ -67,15 +67,15 @@ import { draftedRules, requireChange, requireCurrent, requireWorkable } from "./
 import { requireUpgradedMembers, unreadableRuleText } from "./rules/enlargement.ts";
 import { reviewAmendment } from "./rules/review.ts";
 import { foundingRules, rulesFileOf } from "./rules/rulesFile.ts";
+import { charterWithHash, LINKS, storedChain } from "./storedChain.ts";
 
 /** Journal kinds. */
-const WRITE_AHEAD_KIND = "federation";
-const LINKS = "charter-link";
-const TICKETS = "ticket";
+const WRITE_AHEAD_KIND = defineRecordKind("federation", "discard");
+const TICKETS = defineRecordKind("ticket", "discard");
 /** Whether the charter is confirmed. The last record counts, and a node without one needs no confirmation. */
-const CONFIRMED = "charter-confirmed";
+const CONFIRMED = defineRecordKind("charter-confirmed", "discard");
 /** Whether jobs wait for that confirmation, as the last request to join asked. */
-const HOLDS_JOBS = "charter-holds-jobs";
+const HOLDS_JOBS = defineRecordKind("charter-holds-jobs", "discard");
 
 /** How long a departing node waits for its last messages to be delivered. */
 const LAST_WORDS_MS = 3_000;
@@ -150,15 +150,15 @@ export class Federation implements FederationService {
 	static async open(options: FederationOptions): Promise<Federation> {
 		const federation = new Federation(options);
 		const { records } = options;
-		const links = records.get(LINKS) ?? [];
+		const chain = storedChain(records);
 		const tickets = (records.get(TICKETS) ?? []).map(
 			(body) => decodeCanonical(body) as { issued: boolean; text: string; delivered?: boolean },
 		);
 		for (const { issued, text } of tickets) if (issued) federation.#view.addInvitation(parseTicket(text));
 		const used = tickets.findLast(({ issued }) => !issued);
-		if (links.length > 0) {
-			federation.#setChain(storedChain(links));
-			const { federationId, head } = federation.#requireChain();
+		if (chain !== undefined) {
+			federation.#setChain(chain);
+			const { federationId, head } = chain;
 			const ticket = used && parseTicket(used.text);
 			// A former member keeps the chain as a record and stays off the network.
 			if (memberOf(head, options.self.peer) !== undefined)
@@ -211,8 +211,7 @@ export class Federation implements FederationService {
 
 	/** The charter version with this hash, if the chain has it. */
 	charterByHash(hash: Uint8Array): Charter | undefined {
-		const text = toHex(hash);
-		return this.#chain?.links.findLast(({ charter }) => charterHashText(charter) === text)?.charter;
+		return this.#chain && charterWithHash(this.#chain, hash);
 	}
 
 	/** Returns each current or former member's latest name by peer id. Always includes this node. */
@@ -850,11 +849,4 @@ export class Federation implements FederationService {
 		}
 		return this.#machine;
 	}
-}
-
-/** Rebuilds the chain from the journal. If a version was written twice, the later record wins. */
-function storedChain(records: readonly Uint8Array[]): CharterChain {
-	const links = records.map((record) => decodeCanonical(record) as unknown as Partial<ChainLink>);
-	const versions = new Map(links.map((link) => [link.charter?.version, link]));
-	return CharterChain.verify([...versions.values()]);
 }

@@ -1,4 +1,4 @@
-/** All jobs of a node: those of its federation, while it is a member, and its single-organization jobs. */
+/** All jobs of a node: those of its federation, while it is a member, its single-organization jobs, and those from before a restore. */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
@@ -10,6 +10,7 @@ import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
 import type { LocalTrial } from "../api/operations/inbox.ts";
 import { textWithPeerIds } from "../federation/namesInJobFiles.ts";
+import { type FormerJobs, noSuchJob } from "./formerJobs.ts";
 import type { Jobs } from "./jobs.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
@@ -17,8 +18,10 @@ import type { JobUse } from "./tasks/jobUse.ts";
 export class AllJobs implements JobService {
 	readonly #own: Jobs;
 	readonly #federated: () => Jobs | undefined;
+	readonly #former: FormerJobs;
 
-	constructor(own: Jobs, federated: () => Jobs | undefined) {
+	constructor(own: Jobs, federated: () => Jobs | undefined, former: FormerJobs) {
+		this.#former = former;
 		this.#own = own;
 		this.#federated = federated;
 	}
@@ -59,7 +62,7 @@ export class AllJobs implements JobService {
 
 	/** Returns the ids of matching completed jobs, newest first. */
 	completed(isWanted: (spec: ResolvedSpecification) => boolean): string[] {
-		return this.#each((jobs) => jobs.completed())
+		return [...this.#each((jobs) => jobs.completed()), ...this.#former.completed()]
 			.filter(({ spec }) => isWanted(spec))
 			.sort((a, b) => (a.proposal.createdAt < b.proposal.createdAt ? 1 : -1))
 			.map(({ jobId }) => jobId);
@@ -67,14 +70,14 @@ export class AllJobs implements JobService {
 
 	/** @throws AlthingError `federation.not_member` if the node has neither a federation nor jobs of its own */
 	async list(): Promise<JobSummary[]> {
-		const own = await this.#own.list();
+		const own = [...(await this.#own.list()), ...this.#former.list()];
 		const federated = own.length === 0 ? this.#member() : this.#federated();
 		const jobs = [...own, ...((await federated?.list()) ?? [])];
 		return jobs.sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1));
 	}
 
 	async show(params: { job: string }, context?: CallContext): Promise<JobDetail> {
-		return this.#with(params).show(params, context);
+		return this.#showing(params).show(params, context);
 	}
 
 	async code(params: { job: string }): ReturnType<Jobs["code"]> {
@@ -89,15 +92,15 @@ export class AllJobs implements JobService {
 	}
 
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {
-		return this.#with(params).status(params, context);
+		return this.#showing(params).status(params, context);
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {
-		return this.#with(params).rounds(params);
+		return this.#showing(params).rounds(params);
 	}
 
 	async showsMetrics(params: { job: string }, context: Pick<CallContext, "caller">): Promise<boolean> {
-		return this.#with(params).showsMetrics(params, context);
+		return this.#showing(params).showsMetrics(params, context);
 	}
 
 	async approve(params: { job: string }, context?: CallContext): Promise<JobSummary> {
@@ -153,12 +156,15 @@ export class AllJobs implements JobService {
 
 	/** Returns the ids of the jobs that used a dataset. */
 	using(dataset: string): string[] {
-		return this.#each((jobs) => jobs.using(dataset));
+		return [...this.#former.using(dataset), ...this.#each((jobs) => jobs.using(dataset))];
 	}
 
 	/** See {@link Jobs.datasetsWithExactResults}. */
 	datasetsWithExactResults(): string[] {
-		return this.#each((jobs) => jobs.datasetsWithExactResults());
+		return [
+			...this.#former.datasetsWithExactResults(),
+			...this.#each((jobs) => jobs.datasetsWithExactResults()),
+		];
 	}
 
 	#each<T>(read: (jobs: Jobs) => readonly T[]): T[] {
@@ -173,7 +179,16 @@ export class AllJobs implements JobService {
 
 	/** Returns the service that has this job. */
 	#with({ job }: { readonly job: string }): Jobs {
-		return this.#own.has(job) ? this.#own : this.#member();
+		if (this.#own.has(job)) return this.#own;
+		if (!this.#federated()?.has(job)) this.#former.refuse(job);
+		return this.#member();
+	}
+
+	/** Returns what can show this job. */
+	#showing({ job }: { readonly job: string }): Pick<Jobs, "show" | "status" | "rounds" | "showsMetrics"> {
+		if (!this.#former.has(job)) return this.#with({ job });
+		if (!this.#own.has(job) && !this.#federated()?.has(job)) return this.#former;
+		throw noSuchJob(job, "several");
 	}
 
 	#member(): Jobs {

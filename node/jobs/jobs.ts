@@ -14,8 +14,7 @@ import {
 } from "../../protocols/agreement/index.ts";
 import { type Charter, charterHash, memberOf } from "../../protocols/federation/index.ts";
 import type { NamedMember } from "../../src/audit/memberNames.ts";
-import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
-import { mayDisclose } from "../../src/jobs/disclose.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import { type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -37,6 +36,7 @@ import { type Claim, hasStartedWith } from "./admission/standing.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
 import { StudyTrials } from "./admission/studyTrials.ts";
 import { TravelingCode } from "./admission/travelingCode.ts";
+import { noSuchJob } from "./formerJobs.ts";
 import { JobDecisions } from "./jobDecisions.ts";
 import { JobDrafts } from "./jobDrafts.ts";
 import { JobProgress, ROUNDS_TOPIC } from "./jobProgress.ts";
@@ -68,6 +68,7 @@ import { SetAsideJobs } from "./state/setAsideJobs.ts";
 import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { type Draft, judgeDraft, ownRefusal } from "./status/jobCheck.ts";
+import { showsMetrics } from "./status/jobViews.ts";
 import { lostFilesOf } from "./status/lostFiles.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
@@ -432,13 +433,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			this.#setAside.refuse(prefix);
 			this.#unread.refuse(prefix);
 		}
-		if (only === undefined || found.length > 1) {
-			const why =
-				found.length > 1
-					? `"${prefix}" matches ${found.length} jobs, so use a longer id`
-					: `there is no job ${prefix}`;
-			throw new AlthingError("job.not_found", `${why}. List jobs with \`althing job ls\``, { job: prefix });
-		}
+		if (only === undefined || found.length > 1) throw noSuchJob(prefix, found.length);
 		return only;
 	}
 
@@ -501,13 +496,14 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	#exactJobs() {
+		const { budgets, former } = this.#options;
+		const { jobs = [], unreadable = [] } = former?.withExactResults() ?? {};
 		const known = {
-			self: this.#options.self.peer,
-			ledger: this.#options.budgets.ledger,
-			setAside: this.#setAside.withExactResults(),
-			knownSince: (jobId: string) => this.#states.knownSince(jobId),
+			ledger: budgets.ledger,
+			setAside: [...unreadable, ...this.#setAside.withExactResults()],
+			knownSince: (jobId: string) => this.#states.knownSince(jobId) ?? former?.knownSince(jobId),
 		};
-		return [[...this.#jobs.values()], known] as const;
+		return [[...jobs, ...this.#jobs.values()], known] as const;
 	}
 
 	async plan({ spec, ...given }: Parameters<JobService["plan"]>[0]): ReturnType<JobService["plan"]> {
@@ -602,8 +598,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	async showsMetrics(params: { job: string }, { caller }: Pick<CallContext, "caller">): Promise<boolean> {
-		const { spec } = this.find(params.job);
-		return !traitsOf(spec).localMetrics || mayDisclose(disclosureOf(spec), "local_metrics", caller.role);
+		return showsMetrics(this.find(params.job).spec, caller.role);
 	}
 
 	/** Answers by policy, or with the refusal that an abort could not send while the job was set aside or had failed. */
@@ -877,7 +872,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				return;
 			}
 			const jobId = jobIdOf(proposal);
-			if (this.has(jobId) || this.#states.isForgotten(jobId)) return;
+			if (this.has(jobId) || this.#states.isForgotten(jobId) || this.#options.former?.has(jobId)) return;
 			const charter = this.#options.charterByHash(proposal.charterHash);
 			if (charter !== undefined && charter.version < this.#options.charter().version - 1) {
 				log.warn({ peer: from }, "dropped a job proposal under a superseded charter");

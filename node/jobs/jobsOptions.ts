@@ -14,6 +14,7 @@ import type { Store } from "../store/index.ts";
 import type { JobBeacons } from "../threshold/requests/jobBeacons.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 import type { JobPolicy } from "./admission/judgement.ts";
+import type { FormerJobs } from "./formerJobs.ts";
 import type { JobProgressOptions } from "./jobProgress.ts";
 import type { JobsOf } from "./runs/runs.ts";
 import type { LocalStates } from "./tasks/localStates.ts";
@@ -29,6 +30,7 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly evaluatedModels: EvaluatedModels;
 	readonly siteStates: LocalStates;
 	readonly startingModels: StartingModels;
+	readonly former?: Pick<FormerJobs, "has" | "withExactResults" | "knownSince">;
 	readonly policy: JobPolicy;
 	/** The characteristics that this organization declares for participant selection. */
 	readonly characteristics: Characteristics;

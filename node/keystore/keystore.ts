@@ -4,10 +4,10 @@
  *     const keystore = await createKeystore({ directory, passphrase });
  *     keystore.identitySeed, keystore.storeKey, keystore.peer
  */
-import { chmod, mkdir, open, readFile, rename, stat, unlink } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { generateIdentitySeed, type PeerId, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import {
@@ -17,8 +17,9 @@ import {
 	sealWithPassphrase,
 } from "../../crypto/primitives/passphraseEncryption.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
-import { syncDirectory } from "../store/directorySync.ts";
+import { createFolder, replaceFile } from "../store/durableFiles.ts";
 import { refuseOpenToOthers } from "./permissions.ts";
 
 export interface Keystore {
@@ -30,7 +31,11 @@ export interface Keystore {
 	readonly peer: PeerId;
 }
 
-export const KEYSTORE_FILE = "keystore";
+export const KEYSTORE_FILE = defineDataFile("keystore", {
+	subject: "Identity",
+	advice:
+		"The node has a new peer id. Limits that you or other members set for the former one with `althing budget limit` must be set again.",
+});
 
 const secret32 = z.instanceof(Uint8Array).refine((bytes) => bytes.length === 32, "32 bytes");
 const contentSchema = z.strictObject({
@@ -52,7 +57,7 @@ export async function createKeystore(options: {
 	cost?: PassphraseCost;
 }): Promise<Keystore> {
 	const path = join(options.directory, KEYSTORE_FILE);
-	await mkdir(options.directory, { recursive: true, mode: 0o700 });
+	await createFolder(options.directory);
 	await refuseOpenToOthers(options.directory);
 	if (await exists(path)) {
 		throw new AlthingError(
@@ -93,7 +98,20 @@ export async function openKeystore(options: { directory: string; passphrase: str
 	}
 	await refuseOpenToOthers(options.directory);
 	await refuseOpenToOthers(path);
-	const content = await openWithPassphrase(options.passphrase, sealed);
+	return unsealed(path, sealed, options.passphrase);
+}
+
+/**
+ * Opens the keystore of a backup, whose owner and modes depend on the medium and on who copied it.
+ * @throws AlthingError `keystore.unreadable`, `keystore.wrong_passphrase`, `keystore.corrupt`
+ */
+export async function unsealKeystore(path: string, passphrase: string): Promise<Keystore> {
+	const sealed = await readFile(path).catch((cause: unknown) => Promise.reject(unreadable(path, cause)));
+	return unsealed(path, sealed, passphrase);
+}
+
+async function unsealed(path: string, sealed: Uint8Array, passphrase: string): Promise<Keystore> {
+	const content = await openWithPassphrase(passphrase, sealed);
 	try {
 		const parsed = contentSchema.safeParse(decodeCanonical(content));
 		if (!parsed.success) throw new Error("unknown content");
@@ -112,7 +130,8 @@ export async function openKeystore(options: { directory: string; passphrase: str
 }
 
 /**
- * Atomically re-encrypts the keystore under a new passphrase. Throws the same errors as {@link openKeystore}.
+ * Atomically re-encrypts the keystore under a new passphrase. The keys stay the same, so a running node is unaffected.
+ * @throws AlthingError `keystore.same_passphrase`, `keystore.write_failed`, or as {@link openKeystore}
  */
 export async function changePassphrase(options: {
 	directory: string;
@@ -121,6 +140,12 @@ export async function changePassphrase(options: {
 	cost?: PassphraseCost;
 }): Promise<void> {
 	const { identitySeed, storeKey } = await openKeystore(options);
+	if (options.newPassphrase === options.passphrase)
+		throw new AlthingError(
+			"keystore.same_passphrase",
+			"The new passphrase is the current one. Nothing was changed.",
+		);
+
 	const content = encodeCanonical({ version: 1, identitySeed, storeKey });
 	await writeWhole(
 		options.directory,
@@ -130,21 +155,9 @@ export async function changePassphrase(options: {
 }
 
 async function writeWhole(directory: string, sealed: Uint8Array): Promise<void> {
-	const temporary = join(directory, `.${KEYSTORE_FILE}-${toHex(randomBytes(8))}`);
 	try {
-		const file = await open(temporary, "wx", 0o600);
-		try {
-			await file.writeFile(sealed);
-			await file.sync();
-		} finally {
-			await file.close();
-		}
-		// Set the mode explicitly, because the umask may have cleared owner bits.
-		await chmod(temporary, 0o600);
-		await rename(temporary, join(directory, KEYSTORE_FILE));
-		await syncDirectory(directory);
+		await replaceFile(join(directory, KEYSTORE_FILE), sealed);
 	} catch (cause) {
-		await unlink(temporary).catch(() => undefined);
 		throw new AlthingError(
 			"keystore.write_failed",
 			`Writing the keystore in ${directory} failed: ${cause instanceof Error ? cause.message : cause}. The existing files are unchanged.`,

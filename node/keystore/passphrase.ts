@@ -8,7 +8,11 @@ import type { ReadStream } from "node:tty";
 import { AlthingError } from "../../crypto/error.ts";
 import { refuseOpenToOthers } from "./permissions.ts";
 
-const PASSPHRASE_VARIABLE = "ALTHING_PASSPHRASE";
+/** The sources of the current passphrase, and of the one that replaces it. */
+const SOURCES = {
+	current: { variable: "ALTHING_PASSPHRASE", flag: "--passphrase-file", prompt: "Passphrase: " },
+	new: { variable: "ALTHING_NEW_PASSPHRASE", flag: "--new-passphrase-file", prompt: "New passphrase: " },
+};
 
 /** A terminal for prompting without echo. */
 export interface Terminal {
@@ -30,23 +34,25 @@ export async function readPassphrase(
 	options: {
 		file?: string | undefined;
 		confirm?: boolean;
+		which?: keyof typeof SOURCES;
 		environment?: NodeJS.ProcessEnv;
 		terminal?: Terminal;
 	} = {},
 ): Promise<string> {
+	const { variable, flag, prompt } = SOURCES[options.which ?? "current"];
 	const environment = options.environment ?? process.env;
-	const fromEnvironment = environment[PASSPHRASE_VARIABLE];
-	delete environment[PASSPHRASE_VARIABLE];
+	const fromEnvironment = environment[variable];
+	delete environment[variable];
 	if (options.file !== undefined) return fromFile(options.file, environment.CREDENTIALS_DIRECTORY);
-	if (fromEnvironment !== undefined) return notEmpty(fromEnvironment, `The variable ${PASSPHRASE_VARIABLE}`);
+	if (fromEnvironment !== undefined) return notEmpty(fromEnvironment, `The variable ${variable}`);
 	const terminal = options.terminal ?? processTerminal;
 	if (!terminal.input.isTTY) {
 		throw new AlthingError(
 			"keystore.no_passphrase",
-			`No passphrase: pass --passphrase-file FILE, set ${PASSPHRASE_VARIABLE}, or run in a terminal.`,
+			`No passphrase: pass ${flag} FILE, set ${variable}, or run in a terminal.`,
 		);
 	}
-	const first = notEmpty(await ask("Passphrase: ", terminal), "The passphrase");
+	const first = notEmpty(await ask(prompt, terminal), "The passphrase");
 	if (options.confirm && (await ask("Again: ", terminal)) !== first) {
 		throw new AlthingError(
 			"keystore.passphrase_mismatch",

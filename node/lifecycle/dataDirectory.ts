@@ -3,17 +3,43 @@ import { access, chmod, constants, mkdir, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
+import { createFolder } from "../store/durableFiles.ts";
 import { explainDiskFailure } from "./diskFailure.ts";
 
 /** The file that distinguishes a backup (node/backup) from a data directory. */
 export const BACKUP_FILE = "backup.json";
+
+/** Exists from before a restore writes anything until all of it is durable. */
+export const RESTORING_FILE = defineDataFile("restore-unfinished", "discard");
+/** A file system has this folder at its top, so a mount point is never quite empty. */
+export const LOST_AND_FOUND = defineDataFile("lost+found", "discard");
+
+/**
+ * Like {@link claimDataDirectory}, but refuses what an interrupted restore has left.
+ * @throws AlthingError `lifecycle.data_directory`
+ */
+export async function prepareDataDirectory(path: string): Promise<string> {
+	await refuseUnfinishedRestore(resolve(path));
+	return claimDataDirectory(path);
+}
+
+/** @throws AlthingError `lifecycle.data_directory` */
+export async function refuseUnfinishedRestore(directory: string): Promise<void> {
+	if (!(await exists(join(directory, RESTORING_FILE)))) return;
+	throw new AlthingError(
+		"lifecycle.data_directory",
+		`A restore into ${directory} has not finished. If it was interrupted, run \`althing restore\` again.`,
+		{ directory },
+	);
+}
 
 /**
  * Creates the data directory if needed, checks its owner, and restricts its mode to 0700.
  * @returns the absolute path
  * @throws AlthingError `lifecycle.data_directory`
  */
-export async function prepareDataDirectory(path: string): Promise<string> {
+export async function claimDataDirectory(path: string): Promise<string> {
 	const directory = resolve(path);
 	if (await exists(join(directory, BACKUP_FILE))) {
 		throw new AlthingError(
@@ -52,7 +78,7 @@ export async function emptyFolder(path: string): Promise<string> {
 
 async function makeDirectory(directory: string): Promise<void> {
 	try {
-		await mkdir(directory, { recursive: true, mode: 0o700 });
+		await createFolder(directory);
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
 		// On a read-only file system, Node.js reports ENOENT. The nearest existing parent gives the real error.

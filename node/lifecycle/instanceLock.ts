@@ -11,6 +11,7 @@ import { z } from "zod";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 
 export interface InstanceLock {
 	readonly path: string;
@@ -27,7 +28,7 @@ const ownerSchema = z.object({
 });
 type Owner = z.infer<typeof ownerSchema>;
 
-export const LOCK_FILE = "daemon.lock";
+export const LOCK_FILE = defineDataFile("daemon.lock", "discard");
 /** An attempt fails only when it races with another process, so a few attempts normally suffice. */
 const MAX_TRIES = 50;
 
@@ -35,7 +36,7 @@ const MAX_TRIES = 50;
 export async function acquireInstanceLock(directory: string): Promise<InstanceLock> {
 	const path = join(directory, LOCK_FILE);
 	const own: Owner = { pid: process.pid, started: startOf(process.pid), token: toHex(randomBytes(8)) };
-	const prepared = join(directory, `.${LOCK_FILE}-${own.token}`);
+	const prepared = join(directory, `${LOCK_FILE}.${own.token}`);
 	let tookOver = false;
 	try {
 		await writeFile(prepared, JSON.stringify(own), { mode: 0o600, flag: "wx" });

@@ -5,7 +5,7 @@
  * plain hash suffices because a random token cannot be guessed. The only plaintext token is `admin.token`
  * (mode 0600), created for the CLI at first start. Anyone who can read that file already controls the node.
  */
-import { open, readFile, rename } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
@@ -19,6 +19,7 @@ import type { Clock } from "../api/clock.ts";
 import type { Role } from "../api/common.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
+import { replaceFile } from "../store/durableFiles.ts";
 import { tokenEntries } from "./auditEntries.ts";
 
 const TOKEN_PREFIX = "althing_";
@@ -83,7 +84,7 @@ export async function openTokenStore(options: {
 		const done = writing.then(async () => {
 			const { next, result } = step(records);
 			await Promise.all(tokenEntries(records, next).map((entry) => audit?.append(entry)));
-			await writeFile600(path, `${JSON.stringify({ version: 1, tokens: next }, null, "\t")}\n`);
+			await replaceFile(path, `${JSON.stringify({ version: 1, tokens: next }, null, "\t")}\n`);
 			records = next;
 			return result;
 		});
@@ -164,7 +165,7 @@ export async function openTokenStore(options: {
 		if (made.view.name !== OWNER_TOKEN_NAME) return made;
 		// After a crash here, the file holds a revoked token, and the next start replaces it.
 		const file = join(directory, ADMIN_TOKEN_FILE);
-		await writeFile600(file, `${made.token}\n`);
+		await replaceFile(file, `${made.token}\n`);
 		return { file, view: made.view };
 	}
 
@@ -193,7 +194,7 @@ export async function openTokenStore(options: {
 			if (old.name === OWNER_TOKEN_NAME && stateOf(old) === "live") await revoke(old.id);
 		}
 		const { token } = await issue(OWNER_TOKEN_NAME, "admin", null);
-		await writeFile600(adminPath, `${token}\n`);
+		await replaceFile(adminPath, `${token}\n`);
 	}
 	await ensureAdminToken();
 
@@ -245,18 +246,4 @@ async function readRecords(path: string): Promise<TokenRecord[]> {
 			{ cause },
 		);
 	}
-}
-
-/** Writes a file atomically. It is never readable by other users. */
-async function writeFile600(path: string, text: string): Promise<void> {
-	const temporary = `${path}.new`;
-	const file = await open(temporary, "w", 0o600);
-	try {
-		await file.chmod(0o600);
-		await file.writeFile(text);
-		await file.sync();
-	} finally {
-		await file.close();
-	}
-	await rename(temporary, path);
 }

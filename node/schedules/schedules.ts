@@ -11,6 +11,7 @@ import type { AddedSchedule, ScheduleRequest, ScheduleService, ScheduleView } fr
 import type { BudgetTime } from "../budget/budgetClock.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Collection } from "../store/collection.ts";
+import { defineCollection } from "../store/collection.ts";
 import type { Store } from "../store/store.ts";
 import { periodAt } from "./calendar.ts";
 import {
@@ -22,6 +23,11 @@ import {
 	yearlyLimitOf,
 	yearOf,
 } from "./schedule.ts";
+
+const SCHEDULES = defineCollection("schedules", scheduleSchema, {
+	subject: "Schedules",
+	advice: "Add them again with `althing schedule add`.",
+});
 
 export const MAX_SCHEDULES = 100;
 const CHECK_MS = 60_000;
@@ -49,7 +55,7 @@ export class Schedules implements ScheduleService {
 	/** The first check comes after a minute, by when a restarted node has found its peers and trainers. */
 	constructor(parts: Parts) {
 		this.#parts = parts;
-		this.#stored = parts.store.collection("schedules", scheduleSchema);
+		this.#stored = parts.store.collection(SCHEDULES);
 		const failed = (err: unknown) => parts.log.error({ err }, "could not submit a scheduled job");
 		this.#timer = setInterval(() => void this.submitDue().catch(failed), CHECK_MS).unref();
 	}

@@ -15,6 +15,7 @@ import { Opening, sealInPieces } from "../../crypto/primitives/aeadInPieces.ts";
 import { hashOf, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { syncDirectory } from "./directorySync.ts";
+import { createFolder } from "./durableFiles.ts";
 import { openDurable, writeDurably } from "./fileBytes.ts";
 import { StoreFailure } from "./storeFailure.ts";
 
@@ -55,7 +56,7 @@ export async function openBlobs(
 	key: Uint8Array,
 	onDamaged: (hash: string) => void = () => undefined,
 ): Promise<Blobs> {
-	await mkdir(directory, { recursive: true, mode: 0o700 });
+	await createFolder(directory);
 	for (const name of await readdir(directory)) {
 		if (name.startsWith(TEMPORARY)) await unlink(join(directory, name));
 	}

@@ -9,7 +9,8 @@ import { parseValue, type Versioned } from "./encryptedValue.ts";
 
 /**
  * Where a collection is stored. `journal` values are durable before `put` resolves and survive the loss of
- * the index. `index` values do not, and suit data that can be observed or computed again.
+ * the index. `index` values do not, and suit data that can be observed or computed again. A deletion is always
+ * durable.
  */
 export type Durability = "journal" | "index";
 

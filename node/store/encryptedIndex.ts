@@ -54,6 +54,8 @@ export class SealedIndex {
 	#next: { readonly operations: Operation[]; readonly written: Promise<void> } | undefined;
 	#written: Promise<void> = Promise.resolve();
 	#writtenHead: number | undefined;
+	/** Whether the next batch must be on the disk before it resolves. */
+	#needsSync = false;
 
 	private constructor(directory: string, database: Level<string, Bytes>, key: Uint8Array) {
 		this.#directory = directory;
@@ -118,7 +120,9 @@ export class SealedIndex {
 		await this.#write(puts, Math.max(0, ...values.map(({ stored }) => stored.sequence)));
 	}
 
+	/** @param sequence 0 if the journal does not have the deletion. It is then synced, because it may be an erasure. */
 	async delete(collection: string, name: string, sequence: number): Promise<void> {
+		this.#needsSync ||= sequence === 0;
 		await this.#write([{ type: "del", key: utf8(levelKey(collection, name)) }], sequence);
 	}
 
@@ -218,6 +222,8 @@ export class SealedIndex {
 		// Wait for the callbacks of promises that have already settled, so that their changes join this batch.
 		await new Promise((resolve) => process.nextTick(resolve));
 		this.#next = undefined;
+		const sync = this.#needsSync;
+		this.#needsSync = false;
 		const head = this.#head;
 		if (head !== this.#writtenHead) {
 			const sealedHead = sealValue(this.#key, "", SEALED_HEAD, { sequence: head, value: null });
@@ -227,7 +233,7 @@ export class SealedIndex {
 			);
 		}
 		try {
-			await this.#database.batch<Bytes, Bytes>(operations, { keyEncoding: "view" });
+			await this.#database.batch<Bytes, Bytes>(operations, { keyEncoding: "view", sync });
 			this.#writtenHead = head;
 		} catch (cause) {
 			throw new StoreFailure(

@@ -13,5 +13,12 @@ export type { ArchivePosition } from "./journalArchive.ts";
 export type { Choose, Condense, JournalState } from "./journalSummary.ts";
 export { CHANGE_KIND, decodeChange } from "./reconcile.ts";
 export * from "./records.ts";
-export { openStore, rewriteStore, type Store, type StoreOptions, type StoreRecovery } from "./store.ts";
+export {
+	openStore,
+	rewriteStore,
+	STORE_FOLDER,
+	type Store,
+	type StoreOptions,
+	type StoreRecovery,
+} from "./store.ts";
 export { isStoreFailure } from "./storeFailure.ts";

@@ -10,13 +10,14 @@
  * A single flipped bit in LevelDB's own log can silently lose synced records. At every start, changes that no
  * summary covers are therefore compared with the journal and repaired from it.
  */
-import { mkdir, readdir, rename, stat } from "node:fs/promises";
+import { readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { z } from "zod";
 import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import type { RecordKind } from "../api/restoreRules.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 import { JournalLog } from "./auditLog/journalLog.ts";
 import { ENTRY_KIND } from "./auditLog/tiles.ts";
 import { type Blobs, openBlobs } from "./blobs.ts";
@@ -29,6 +30,7 @@ import {
 	StoredCollection,
 } from "./collection.ts";
 import { corruptStore } from "./corruption.ts";
+import { createFolder } from "./durableFiles.ts";
 import { SealedIndex } from "./encryptedIndex.ts";
 import { type Journal, type JournalLocation, openJournal } from "./journal.ts";
 import type { ArchivePosition } from "./journalArchive.ts";
@@ -58,12 +60,19 @@ import {
 	versionIn,
 } from "./storeVersion.ts";
 
+export const STORE_FOLDER = defineDataFile("store", "keep");
+
 const JOBS = defineCollection("jobs", trainingJobSchema, "keep");
 const BUDGETS = defineCollection("budgets", privacyBudgetSchema, "keep");
 const MECHANISM_EXECUTIONS = defineCollection("mechanism-executions", mechanismExecutionSchema, "keep");
 const MODELS = defineCollection("models", modelSchema, "keep");
-const PARTICIPANTS = defineCollection("participants", participantSchema, "discard", "index");
-const SESSIONS = defineCollection("sessions", secureSessionSchema, "discard", "index");
+const JOB_RECORDS = {
+	subject: "Participation",
+	advice:
+		"`althing compliance records` omits the participants and sessions of earlier jobs. The audit log has them.",
+};
+const PARTICIPANTS = defineCollection("participants", participantSchema, JOB_RECORDS, "index");
+const SESSIONS = defineCollection("sessions", secureSessionSchema, JOB_RECORDS, "index");
 
 /** What opening the store found and repaired, for the log. */
 export interface StoreRecovery {
@@ -84,7 +93,7 @@ export interface StoreRecovery {
 export interface Store {
 	readonly directory: string;
 	readonly recovery: StoreRecovery;
-	readonly journal: Journal;
+	readonly journal: Journal<RecordKind>;
 	/** The audit log, whose entries are journal records. */
 	readonly audit: AuditLog;
 	readonly blobs: Blobs;
@@ -99,8 +108,6 @@ export interface Store {
 	 * different schema or durability throws `store.collection_exists`.
 	 */
 	collection<T extends Encodable | object>(definition: CollectionDefinition<T>): Collection<T>;
-	/** @deprecated A restore drops such a collection. Use {@link defineCollection}. */
-	collection<T extends Encodable | object>(name: string, schema: z.ZodType<T>): Collection<T>;
 	close(): Promise<void>;
 }
 
@@ -132,7 +139,7 @@ const SUMMARISED_RECORDS = 4096;
 export async function openStore(options: StoreOptions): Promise<Store> {
 	const { directory, key, migrations = MIGRATIONS } = options;
 	const present = 1 + migrations.length;
-	await mkdir(directory, { recursive: true, mode: 0o700 });
+	await createFolder(directory);
 	const stated = await statedVersion(directory);
 	refuseNewer(directory, stated ?? 1, present);
 	await finishMigration(directory);
@@ -298,12 +305,11 @@ class JournaledStore implements Store {
 		this.sessions = this.collection(SESSIONS);
 	}
 
-	collection<T extends Encodable | object>(
-		given: CollectionDefinition<T> | string,
-		shape?: z.ZodType<T>,
-	): Collection<T> {
-		const { name, schema, durability } =
-			typeof given === "string" ? defineCollection(given, shape!, "discard") : given;
+	collection<T extends Encodable | object>({
+		name,
+		schema,
+		durability,
+	}: CollectionDefinition<T>): Collection<T> {
 		const known = this.#collections.get(name);
 		if (known) {
 			if (known.schema !== schema || known.durability !== durability) {

@@ -3,13 +3,13 @@
  * atomic and a copied or missing file cannot misstate it. A journal without this record has version 1.
  * `version.json` repeats the number in plaintext for releases that cannot read the journal.
  */
-import { open, readFile, rename } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { defineRecordKind } from "../api/restoreRules.ts";
-import { syncDirectory } from "./directorySync.ts";
+import { replaceFile } from "./durableFiles.ts";
 import type { Journal } from "./journal.ts";
 
 /** The journal kind of the record that holds the store's version. */
@@ -41,17 +41,10 @@ export async function statedVersion(directory: string): Promise<number | undefin
 }
 
 export async function stateVersion(directory: string, of: number): Promise<void> {
-	const path = join(directory, VERSION_FILE);
-	const temporary = `${path}.writing`;
-	const file = await open(temporary, "w", 0o600);
-	try {
-		await file.writeFile(`${JSON.stringify({ format: "althing-store", version: of })}\n`);
-		await file.sync();
-	} finally {
-		await file.close();
-	}
-	await rename(temporary, path);
-	await syncDirectory(dirname(path));
+	await replaceFile(
+		join(directory, VERSION_FILE),
+		`${JSON.stringify({ format: "althing-store", version: of })}\n`,
+	);
 }
 
 /** @throws AlthingError `store.newer_version`, before anything is changed */

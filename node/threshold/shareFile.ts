@@ -8,13 +8,14 @@
  * crash leaves both, the next start keeps the newer one and zeroes the other. Copy-on-write file systems and
  * SSDs may retain overwritten data, which can be decrypted only with the node's store key.
  */
-import { type FileHandle, mkdir, open, readFile, rm } from "node:fs/promises";
+import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { open as openSealed, seal } from "../../crypto/primitives/aead.ts";
 import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { syncDirectory } from "../store/directorySync.ts";
+import { createFolder } from "../store/durableFiles.ts";
 
 const NAMES = ["share-a", "share-b"] as const;
 const SEQUENCE_BYTES = 8;
@@ -48,7 +49,7 @@ export class ShareFile {
 		directory: string,
 		storeKey: Uint8Array,
 	): Promise<{ file: ShareFile; content: Uint8Array | undefined; isDamaged: boolean }> {
-		await mkdir(directory, { recursive: true, mode: 0o700 });
+		await createFolder(directory);
 		const key = deriveKey(storeKey, new Uint8Array(0), "althing/key-shares/v1", 32);
 		const file = new ShareFile(directory, key);
 		const read = await Promise.all(NAMES.map((name) => file.#read(name)));

@@ -2,20 +2,22 @@
  * The trainer code that the operator has added from a folder, and the tokens that authenticate its processes. A job
  * refers to it by hash. For code that comes with a job, see bundles.ts.
  */
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 import type { Logger } from "../logging/logger.ts";
 import { defineCollection } from "../store/collection.ts";
+import { createFolder, removeDurably, replaceFile } from "../store/durableFiles.ts";
 import type { Collection, Store } from "../store/index.ts";
 import { hashCode, removeCompiled } from "./codeFolder.ts";
 
 /** The folder in the data directory for tokens and the logs of managed processes. */
-export const TRAINERS_FOLDER = "trainers";
+export const TRAINERS_FOLDER = defineDataFile("trainers", "discard");
 const TOKEN = /^[0-9a-f]{64}$/;
 
 const approvedSchema = z.strictObject({
@@ -28,7 +30,7 @@ const approvedSchema = z.strictObject({
 	start: z.strictObject({ command: z.array(z.string()).min(1), directory: z.string() }).optional(),
 });
 export type ApprovedTrainer = z.infer<typeof approvedSchema>;
-const TRAINERS = defineCollection("trainers", approvedSchema, {
+export const TRAINERS = defineCollection("trainers", approvedSchema, {
 	subject: "Custom trainers",
 	advice: "Add them again with `althing trainer add`.",
 });
@@ -111,7 +113,7 @@ export class Approvals {
 	async remove(name: string): Promise<void> {
 		this.require(name);
 		await this.#collection.delete(name);
-		await rm(this.#tokenPath(name), { force: true });
+		await removeDurably(this.#tokenPath(name));
 		this.#known.delete(name);
 		this.#tokens.delete(name);
 	}
@@ -159,8 +161,8 @@ export class Approvals {
 
 	async #newToken(name: string): Promise<string> {
 		const token = toHex(randomBytes(32));
-		await mkdir(join(this.#options.directory, TRAINERS_FOLDER), { recursive: true, mode: 0o700 });
-		await writeFile(this.#tokenPath(name), `${token}\n`, { mode: 0o600 });
+		await createFolder(join(this.#options.directory, TRAINERS_FOLDER));
+		await replaceFile(this.#tokenPath(name), `${token}\n`);
 		return token;
 	}
 

@@ -11,6 +11,7 @@ import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 import { TRAINERS_FOLDER } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import { Attachments } from "./attachments.ts";
@@ -29,7 +30,7 @@ import { MAX_HEADER_BYTES } from "./trainerMessage.ts";
 import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
 
 /** The folder in the data directory with one folder for each process. */
-export const SANDBOXES_FOLDER = "sandboxes";
+export const SANDBOXES_FOLDER = defineDataFile("sandboxes", "discard");
 /** How long the code may take to load its libraries and records. */
 const START_MS = 90_000;
 /** The wait before a restart doubles from the first to the longest, and starts over after a run of that length. */

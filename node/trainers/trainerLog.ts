@@ -1,9 +1,10 @@
 /** The output of a trainer's isolated processes. It may reveal records, so only the operator reads it. */
 import { createReadStream } from "node:fs";
-import { appendFile, rename, rm, stat } from "node:fs/promises";
+import { appendFile, rename, stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { removeDurably } from "../store/durableFiles.ts";
 import { visibleText } from "./bundle.ts";
 
 /** A full log replaces the one before it, so about twice this is kept. */
@@ -36,7 +37,7 @@ export class TrainerLog {
 
 	erase(): Promise<void> {
 		return this.#inTurn(async () => {
-			for (const path of [`${this.#path}.1`, this.#path]) await rm(path, { force: true });
+			for (const path of [`${this.#path}.1`, this.#path]) await removeDurably(path);
 		});
 	}
 

@@ -10,11 +10,12 @@ import type { TrainerMessage } from "../../src/techniques/training/local/trainer
 import { problemReply } from "../api/http/problems.ts";
 import { sendReply } from "../api/http/reply.ts";
 import { checkSocketPath } from "../api/paths.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
 import type { Question } from "./attachment.ts";
 import { packMessage, unpackMessage } from "./trainerMessage.ts";
 
 /** The socket's name in the data directory. */
-export const TRAINER_SOCKET = "trainer.sock";
+export const TRAINER_SOCKET = defineDataFile("trainer.sock", "discard");
 /** The long poll timeout. */
 const WAIT_MS = 25_000;
 

@@ -41,8 +41,8 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["data", "budget", "federation", "threshold", "models", "trainers"],
 		["jobs"],
 		["analysis", "schedules"],
-		["compliance", "integrations", "inbox", "approvals", "monitoring", "backup"],
-		["rpc", "cli", "daemon", "index.ts"],
+		["compliance", "integrations", "inbox", "approvals", "monitoring"],
+		["rpc", "cli", "daemon", "backup", "index.ts"],
 	],
 };
 

@@ -32,13 +32,13 @@ export class ReleasedOrganizations {
 		this.slugs = slugs;
 	}
 
-	/** Unpacks a fresh copy of `test/released/<commit>/organizations.tar.gz`. */
-	static async unpack(commit: string): Promise<ReleasedOrganizations> {
+	/** Unpacks a fresh copy of `test/released/<commit>/organizations.tar.gz`, to run `slugs` or all of it. */
+	static async unpack(commit: string, slugs?: readonly string[]): Promise<ReleasedOrganizations> {
 		const home = await mkdtemp(join(tmpdir(), "althing-released-"));
 		const archive = fileURLToPath(new URL(`./${commit}/organizations.tar.gz`, import.meta.url));
 		await promisify(execFile)("tar", ["-xzf", archive, "-C", home]);
 		// What lies beside them later is no organization.
-		return new ReleasedOrganizations(home, await readdir(home));
+		return new ReleasedOrganizations(home, slugs ?? (await readdir(home)));
 	}
 
 	path(slug: string, ...rest: string[]): string {

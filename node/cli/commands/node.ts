@@ -1,7 +1,6 @@
-/** Node-level commands: `init`, `start`, `stop`, `backup`, `restore`, `status`, `doctor` and `peers`. */
+/** Node-level commands: `init`, `start`, `stop`, `status`, `doctor` and `peers`. */
 import { type Command, Option } from "commander";
 import type { NodeStatus } from "../../api/operations/node.ts";
-import type { Restored } from "../../backup/restore.ts";
 import { failureNote, groupFailures } from "../../network/diagnosis/failureText.ts";
 import { capabilityNotes, upgradeNotes } from "../../network/upgrades.ts";
 import { repeated } from "../common/arguments.ts";
@@ -10,6 +9,7 @@ import type { Bind } from "../common/session.ts";
 import { bytesText, fields, figure, printable, shortPeer, table, timeText } from "../common/text.ts";
 import type { StartOptions } from "../operations/start.ts";
 import { loopbackOption } from "../operations/startFlags.ts";
+import { registerRecovery } from "./recovery.ts";
 
 export function registerNode(program: Command, bind: Bind): void {
 	bind<{
@@ -97,41 +97,7 @@ export function registerNode(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind(
-		program
-			.command("backup <directory>")
-			.description(
-				"write an encrypted backup to a new directory; works while the node is running or stopped",
-			),
-		async ({ dataDirectory, out }, [directory = ""]) => {
-			const { backUp } = await import("../../backup/backup.ts");
-			out.result(await backUp(dataDirectory, directory), (made) =>
-				[
-					`${made.directory} holds a backup as of ${timeText(made.takenAt)} (${bytesText(made.sizeBytes)}).`,
-					"The backup does not contain the node's passphrase, which you need to restore it with althing restore.",
-					...(made.isLogged
-						? []
-						: ["The audit log will not record this backup, because the data directory is not writable."]),
-				].join("\n"),
-			);
-		},
-	);
-
-	bind<{ passphraseFile?: string }>(
-		program
-			.command("restore <backup>")
-			.description("create a node from a backup, with a new identity and frozen budgets")
-			.option(
-				"--passphrase-file <file>",
-				"passphrase that unlocks the backup (default: ALTHING_PASSPHRASE or a prompt)",
-			),
-		async ({ dataDirectory, out }, [backup = ""], options) => {
-			const { readPassphrase } = await import("../../keystore/passphrase.ts");
-			const { restore } = await import("../../backup/restore.ts");
-			const passphrase = await readPassphrase({ file: options.passphraseFile });
-			out.result(await restore({ backup, dataDirectory, passphrase }), restoredText);
-		},
-	);
+	registerRecovery(program, bind);
 
 	bind(
 		program.command("status").description("show the node's identity and activity"),
@@ -192,24 +158,6 @@ export function registerNode(program: Command, bind: Bind): void {
 			].join("\n"),
 		);
 	});
-}
-
-function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen }: Restored): string {
-	return [
-		fields([
-			["data directory", dataDirectory],
-			["backup time", timeText(takenAt)],
-			["peer id", peer],
-			["formerly", formerPeer],
-		]),
-		"",
-		"The backup lacks whatever the old node signed or spent after it was taken. This node therefore has a new",
-		`identity, and ${frozen.length === 0 ? "no budgets" : `its budgets are frozen: ${frozen.map(printable).join(", ")} and their descendants`}.`,
-		"Next:",
-		"  1. Run althing start and rejoin with a new ticket. Ask the members to expel the former peer.",
-		"  2. Lower each budget's limit by the amount spent after the backup (althing budget set),",
-		`     then run althing budget unfreeze ${printable(frozen[0] ?? "")}. If that amount is unknown, leave the budget frozen.`,
-	].join("\n");
 }
 
 function statusText(status: NodeStatus): string {

@@ -5,12 +5,10 @@ import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import { ADMIN_TOKEN_FILE, SOCKET_NAME } from "../../api/paths.ts";
+import { ADMIN_TOKEN_FILE, CONFIG_FILE, SOCKET_NAME } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
 import type { Output } from "./output.ts";
-
-export const CONFIG_FILE = "node.yaml";
 
 export interface GlobalOptions {
 	readonly dataDir?: string;

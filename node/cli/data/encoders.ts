@@ -10,6 +10,7 @@ import {
 	HASHED_WORDS_WIDTH,
 } from "../../../src/data/features/embeddedColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
+import { CONFIG_FILE } from "../../api/paths.ts";
 import { loadConfig } from "../../config/loadConfig.ts";
 import {
 	columnWith,
@@ -20,7 +21,7 @@ import {
 } from "../../encoders/installed.ts";
 import { prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
 import { Connector } from "../../outbound/connector.ts";
-import { CONFIG_FILE, type Session } from "../common/session.ts";
+import type { Session } from "../common/session.ts";
 import type { EmbeddingFlags } from "./embeddingFlags.ts";
 
 /** As the value of `--encoder`, it chooses no model for text. */

@@ -5,12 +5,11 @@ import { open } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
+import { CONFIG_FILE, LOG_FILE } from "../../api/paths.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
-import { CONFIG_FILE, runningNode, type Session } from "../common/session.ts";
+import { runningNode, type Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
-
-const LOG_FILE = "node.log";
 
 export interface StartFlags {
 	readonly start?: true;

@@ -3,7 +3,7 @@ import { stat, statfs } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
-import { checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
+import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import { loadConfig } from "../../config/loadConfig.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
@@ -12,7 +12,7 @@ import { hasRunBefore } from "../../lifecycle/dataDirectory.ts";
 import { certificateChecks, proxyChecks } from "../../outbound/checks.ts";
 import { Connector } from "../../outbound/connector.ts";
 import { openServerCertificate } from "../../outbound/serverCertificate.ts";
-import { CONFIG_FILE, type Session } from "../common/session.ts";
+import type { Session } from "../common/session.ts";
 
 type Check = DoctorReport["checks"][number];
 

@@ -4,14 +4,13 @@ import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { PASSPHRASE_COST, type PassphraseCost } from "../../../crypto/primitives/passphraseEncryption.ts";
-import { checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
+import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import { INITIAL_POLICY } from "../../config/initialPolicy.ts";
 import { createKeystore, KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { hasRunBefore, prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
 import { freePort } from "../../network/freePort.ts";
-import { CONFIG_FILE } from "../common/session.ts";
 
 export interface Initialized {
 	readonly dataDirectory: string;

@@ -2,9 +2,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
+import { CONFIG_FILE } from "../../api/paths.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { CONFIG_FILE, runningNode, type Session } from "../common/session.ts";
+import { runningNode, type Session } from "../common/session.ts";
 import { initialize } from "../operations/initialize.ts";
 
 /** The placeholder name of a node outside any federation. The operator can change it in node.yaml. */

@@ -9,6 +9,7 @@ import { costOf } from "../../../crypto/primitives/passphraseEncryption.ts";
 import type { FactsOf } from "../../../src/audit/entry.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../api/paths.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
+import { STORE_FOLDER } from "../../store/index.ts";
 
 const GUARDED = [".", KEYSTORE_FILE, ADMIN_TOKEN_FILE, TOKENS_FILE, "store", "keys"];
 const SEARCHED_BYTES = 2 ** 20;
@@ -27,7 +28,7 @@ export async function observeStorage(
 		argon2id: { memoryKiB, passes },
 		openToOthers: guarded.filter(({ stats }) => (stats.mode & 0o077) !== 0).map(({ name }) => name),
 		inClear: await filesWith(
-			join(directory, "store"),
+			join(directory, STORE_FOLDER),
 			stored.filter(({ length }) => length >= MIN_TEXT_BYTES),
 		),
 	};

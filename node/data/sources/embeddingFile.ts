@@ -4,12 +4,17 @@
  */
 import { hash } from "node:crypto";
 import { closeSync, openSync, readSync } from "node:fs";
-import { type FileHandle, mkdir, open as openFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { type FileHandle, open as openFile } from "node:fs/promises";
+import { join } from "node:path";
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AEAD_TAG_BYTES, open, seal } from "../../../crypto/primitives/aead.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { defineDataFile } from "../../api/restoreRules.ts";
+import { syncDirectory } from "../../store/directorySync.ts";
+import { createFolder } from "../../store/durableFiles.ts";
+
+const FOLDER = defineDataFile("embeddings", "keep");
 
 export const storedEmbeddingsSchema = z.strictObject({
 	/** The column's name in the schema. */
@@ -29,7 +34,7 @@ const DIGEST_BYTES = 32;
 const NO_DATA = new Uint8Array();
 
 export function embeddingsFolderOf(dataDirectory: string): string {
-	return join(dataDirectory, "embeddings");
+	return join(dataDirectory, FOLDER);
 }
 
 function digestOf(cell: string): string {
@@ -84,8 +89,10 @@ export class EmbeddingWriter {
 	/** Creates a file with a random name in the dataset's subfolder. */
 	static async create(folder: string, dataset: string): Promise<EmbeddingWriter> {
 		const file = join(dataset, toHex(randomBytes(16)));
-		await mkdir(dirname(join(folder, file)), { recursive: true, mode: 0o700 });
-		return new EmbeddingWriter(await openFile(join(folder, file), "wx", 0o600), file);
+		await createFolder(join(folder, dataset));
+		const handle = await openFile(join(folder, file), "wx", 0o600);
+		await syncDirectory(join(folder, dataset));
+		return new EmbeddingWriter(handle, file);
 	}
 
 	append({ buffer, byteOffset, byteLength }: Float32Array): Promise<void> {

@@ -33,13 +33,14 @@ const RUNNING: LocalTrial = {
 
 interface Job {
 	readonly jobId: string;
+	/** This organization's peer id in the job. */
+	readonly self: PeerId;
 	readonly spec: ResolvedSpecification;
 	readonly agreement: { readonly isOpen: boolean; readonly ownResponse: object | undefined };
 	readonly proposal: { readonly submitter: PeerId };
 }
 
 export interface StudyTrialsOptions {
-	readonly self: { readonly peer: PeerId };
 	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
 	readonly limits: { readonly taskSeconds: number };
 	readonly log: Pick<Logger, "warn">;
@@ -159,11 +160,10 @@ export class StudyTrials {
 	}
 
 	#described(job: Job, { description }: RegisteredDataset): OtherJob {
-		const { spec, proposal } = job;
+		const { spec, proposal, self: peer } = job;
 		const named = { title: titleOf(job), isAccepted: job.agreement.ownResponse !== undefined };
 		if (isExactStudy(spec)) return { ...named, study: spec };
 
-		const { peer } = this.#options.self;
 		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
 		return { ...named, description: own, columns: traitsOf(spec).columns?.() };
 	}

@@ -7,8 +7,17 @@ import type { JobRuntime } from "./jobRuntime.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
 
+/** What the limits need to know of a job, which may be one of a former identity. */
+export interface ExactJob extends Pick<JobRuntime, "jobId" | "spec" | "self"> {
+	readonly proposal: { readonly submitter: PeerId };
+	readonly agreement: {
+		readonly ownResponse: { readonly accept: boolean } | undefined;
+		readonly started: object | undefined;
+		readonly isOpen: boolean;
+	};
+}
+
 interface Known {
-	readonly self: PeerId;
 	readonly ledger: Pick<BudgetLedger, "account">;
 	/** Uses this node's clock, because a submitter can backdate its proposal. */
 	readonly knownSince: (jobId: string) => string | undefined;
@@ -22,27 +31,31 @@ interface Known {
  */
 export function otherExactJobs(
 	job: Pick<JobRuntime, "spec">,
-	all: readonly JobRuntime[],
-	{ self, ledger, knownSince, setAside = [] }: Known,
-): { readonly jobs: JobRuntime[]; readonly unreadable: string[] } {
+	all: readonly ExactJob[],
+	{ ledger, knownSince, setAside = [] }: Known,
+): { readonly jobs: ExactJob[]; readonly unreadable: string[] } {
 	const accountOf = (dataset: string) => ledger.account(dataset)?.id ?? dataset;
 	const own = accountOf(job.spec.data.set);
 	const since = Date.now() - YEAR_MS;
 	const counts = (jobId: string, dataset: string) =>
 		accountOf(dataset) === own && !(Date.parse(knownSince(jobId) ?? "") < since);
-	const mayHaveResult = ({ agreement: { ownResponse, started, isOpen } }: JobRuntime) =>
-		ownResponse === undefined ? isOpen : ownResponse.accept && (started !== undefined || isOpen);
 
 	return {
 		jobs: all.filter(
-			(other) =>
-				other !== job &&
-				answersExactly(other.spec, self) &&
-				mayHaveResult(other) &&
-				counts(other.jobId, other.spec.data.set),
+			(other) => other !== job && mayHaveExactResult(other) && counts(other.jobId, other.spec.data.set),
 		),
 		unreadable: setAside.flatMap(({ id, dataset }) => (counts(id, dataset) ? id : [])),
 	};
+}
+
+/** Whether a job gives exact results, and was accepted and has started or still may, or awaits an answer. */
+export function mayHaveExactResult({
+	spec,
+	self,
+	agreement: { ownResponse, started, isOpen },
+}: ExactJob): boolean {
+	const mayRun = ownResponse === undefined ? isOpen : ownResponse.accept && (started !== undefined || isOpen);
+	return mayRun && answersExactly(spec, self);
 }
 
 /** Counts the accepted ones among {@link otherExactJobs}. */

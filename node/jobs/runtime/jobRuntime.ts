@@ -82,14 +82,14 @@ export type JobEvent =
 	| { readonly kind: "fault"; readonly fault: Fault }
 	| { readonly kind: "failed"; readonly error: unknown };
 
-const AGREEMENT = defineRecordKind("agreement", "discard");
+export const AGREEMENT = defineRecordKind("agreement", "discard");
 
 function agreementKind(jobId: string): RecordKind {
 	return subkindOf(AGREEMENT, jobId);
 }
 
 /** The resolved specification inside a proposal. @throws AlthingError `job.invalid`, `encoding.*` */
-export function specOf(proposal: JobProposal): ResolvedSpecification {
+export function specOf(proposal: Pick<JobProposal, "spec">): ResolvedSpecification {
 	return resolveSpecification(checkSignedJob(decodeCanonical(proposal.spec)));
 }
 

@@ -1,7 +1,8 @@
 /**
  * Stores the members' responses to proposed jobs. After a restart, the agreement protocol knows only this
- * node's response and the participants', so the index keeps the rest.
+ * node's response and the participants', so the rest is kept here.
  */
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobResponse } from "../../../protocols/agreement/index.ts";
@@ -11,7 +12,7 @@ import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 const answerSchema = z.strictObject({ accept: z.boolean(), reason: z.string() });
 export type MemberAnswer = z.infer<typeof answerSchema>;
-const JOB_ANSWERS = defineCollection("job-answers", answerSchema, "discard", "index");
+const JOB_ANSWERS = defineCollection("job-answers", answerSchema, "discard");
 
 export class MemberAnswers {
 	readonly #stored: Collection<MemberAnswer>;
@@ -21,7 +22,10 @@ export class MemberAnswers {
 	}
 
 	async note({ jobId, peer, accept, reason }: JobResponse): Promise<void> {
-		await this.#stored.put(`${jobId}/${peer}`, { accept, reason });
+		const key = `${jobId}/${peer}`;
+		// Members repeat their responses, which must not grow the journal.
+		if (!isDeepStrictEqual(await this.#stored.get(key), { accept, reason }))
+			await this.#stored.put(key, { accept, reason });
 	}
 
 	/** Returns a job's responses by peer. */

@@ -3,13 +3,14 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { disclosureOf, presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { mayDisclose } from "../../../src/jobs/disclose.ts";
 import { personNotice } from "../../../src/jobs/keyedPersons.ts";
 import { warningsField, warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "../../../src/jobs/results/coverage.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
-import type { JsonObject } from "../../api/common.ts";
+import type { JsonObject, Role } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
 import type { PeerState } from "../../network/port.ts";
@@ -176,6 +177,11 @@ export function splitRounds(
 	const { rounds } = traitsOf(spec);
 	const finalEvaluation = all.find(({ round }) => round === rounds);
 	return { history: all.filter(({ round }) => round < rounds), ...(finalEvaluation && { finalEvaluation }) };
+}
+
+/** Whether a role may see a job's metrics, which some jobs compute from this organization's records alone. */
+export function showsMetrics(spec: ResolvedSpecification, role: Role): boolean {
+	return !traitsOf(spec).localMetrics || mayDisclose(disclosureOf(spec), "local_metrics", role);
 }
 
 /** Returns the notices for an organization that participates with this dataset. */

@@ -20,11 +20,13 @@ import { KeyBeacons } from "./beacons.ts";
 import type { BeaconOccasion, JobBeacons } from "./jobBeacons.ts";
 import { Openings } from "./openings.ts";
 import { RequestDriver } from "./requestDriver.ts";
-import { FederationSignatures, nameOf } from "./signatures.ts";
+import { FederationSignatures, nameOf, storedSignature } from "./signatures.ts";
 import type { ReleasedModel, StatementSubject } from "./statements.ts";
 import { UseLog } from "./useLog.ts";
 
 export interface KeyUsesOptions {
+	/** The members' names from before a restore, by peer id. */
+	readonly formerNames?: ReadonlyMap<PeerId, string>;
 	readonly self: SigningKey;
 	readonly key: () => CurrentKey | undefined;
 	readonly autoApproveOpenings: boolean;
@@ -139,7 +141,7 @@ export class KeyUses implements OpeningService {
 	}
 
 	async signatureOf(subject: StatementSubject): Promise<FederationSignature | undefined> {
-		return await this.#opened?.signatures.of(subject);
+		return await storedSignature(this.#options.store, subject);
 	}
 
 	request(heading: SealedHeadingParameters, { caller }: CallContext): OpeningView {
@@ -165,7 +167,10 @@ export class KeyUses implements OpeningService {
 	/** Lists the logged key uses. This also works after leaving the federation. */
 	async log(): Promise<KeyUseView[]> {
 		const uses = await this.#log.list();
-		return uses.map((use) => ({ ...use, organization: this.#organizationOf(use.asker) }));
+		return uses.map((use) => ({
+			...use,
+			organization: this.#options.formerNames?.get(use.asker) ?? this.#organizationOf(use.asker),
+		}));
 	}
 
 	get #member(): Opened {

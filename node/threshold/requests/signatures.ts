@@ -41,6 +41,14 @@ const SIGNATURES = defineCollection("federation-signatures", signedStatementSche
 
 export type SignedStatement = z.infer<typeof signedStatementSchema>;
 
+/** Also works while this node is not a member. */
+export function storedSignature(
+	store: Pick<Store, "collection">,
+	subject: StatementSubject,
+): Promise<SignedStatement | undefined> {
+	return store.collection(SIGNATURES).get(subjectKey(subject));
+}
+
 export interface SignaturesOptions {
 	readonly self: PeerId;
 	readonly chain: () => CharterChain;
@@ -115,10 +123,6 @@ export class FederationSignatures {
 		this.#want({ kind: "model", jobId });
 	}
 
-	async of(subject: StatementSubject): Promise<SignedStatement | undefined> {
-		return await this.#stored.get(subjectKey(subject));
-	}
-
 	/** Allows a signature only on a statement that this node can reproduce exactly. */
 	async judge({ asker, id, use }: HeldRequest): Promise<Verdict> {
 		if (use.kind !== "signature") return refusal("threshold.unknown_use", "this is not a signature request");
@@ -136,7 +140,7 @@ export class FederationSignatures {
 				"threshold.other_statement",
 				`the statement differs from this node's record of ${nameOf(subject)}`,
 			);
-		const known = await this.of(subject);
+		const known = await this.#stored.get(subjectKey(subject));
 		if (known?.statement === statement) {
 			this.#driver?.tell([asker], use.statement, fromHex(known.signature));
 			if (asker !== this.#options.self) return { kind: "later" };

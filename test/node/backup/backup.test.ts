@@ -56,7 +56,7 @@ async function runningNode(): Promise<{
 	const budgets = await budgetsOf(store);
 	await budgets.openAccount("patients");
 	await budgets.chargeForGood("patients", "answer-1", "alice", [cost]);
-	for (const kind of ["federation", "charter-link", "ticket", "agreement/j", "training/j"])
+	for (const kind of ["federation", "ticket", "threshold-key", "training/j"])
 		await store.journal.append(kind as RecordKind, new Uint8Array([1]));
 	return { store, budgets, peer, storeKey };
 }
@@ -86,7 +86,7 @@ describe("a backup", () => {
 		expect(await restored.blobs.get(hash)).toEqual(new Uint8Array([7, 8, 9]));
 		const kinds = new Set<string>();
 		for await (const { kind } of restored.journal.replay()) kinds.add(kind);
-		expect([...kinds].sort()).toEqual(["audit", "audit-mark", "budget", "store-version"]);
+		expect([...kinds].sort()).toEqual(["audit", "audit-mark", "budget", "collection", "store-version"]);
 		expect(await restored.audit.latest(3)).toMatchObject([
 			{ type: "budget.charged", job: "answer-1" },
 			{ type: "backup.restored", facts: { takenAt, formerPeer: peer } },
@@ -132,7 +132,7 @@ describe("a backup", () => {
 		let isDone = false;
 		const writing = (async () => {
 			for (let i = 0; !isDone; i += 1)
-				await store.journal.append("vote" as RecordKind, new Uint8Array(20_000).fill(i));
+				await store.journal.append("federation" as RecordKind, new Uint8Array(20_000).fill(i));
 		})();
 		for (const name of ["one", "two", "three"]) {
 			await backUp(data, join(base, name));

@@ -2,7 +2,7 @@
  * The working files of a PSI job: this organization's hashed keys, and the lists and secret of one exchange.
  * They let the job resume after a crash, and are deleted when it ends.
  */
-import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
+import { mkdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
@@ -23,6 +23,7 @@ import { NORMALIZATION_VERSION } from "../../../../src/data/keys/fields.ts";
 import { ChunkFile, chunkOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
 import type { TagFiles } from "../../../../src/techniques/psi/workerTasks.ts";
 import { syncDirectory } from "../../../store/directorySync.ts";
+import { replaceFile } from "../../../store/durableFiles.ts";
 
 const list = bytes(16);
 const listedSchema = z.strictObject({
@@ -126,7 +127,7 @@ export class PsiFiles {
 		await rm(this.#listState, { force: true });
 		const listed = await make();
 		const state = { list, normalization: NORMALIZATION_VERSION, ...listed };
-		await writeWhole(this.#listState, encodeCanonical(state as never));
+		await replaceFile(this.#listState, encodeCanonical(state as never));
 		return listed;
 	}
 
@@ -139,7 +140,7 @@ export class PsiFiles {
 			const { directory } = this.tagFiles;
 			await rm(directory, { recursive: true, force: true });
 			await mkdir(directory, { recursive: true, mode: 0o700 });
-			await writeWhole(this.#exchangeState, encodeCanonical({ list, ...secrets }));
+			await replaceFile(this.#exchangeState, encodeCanonical({ list, ...secrets }));
 			return this.#openLists(secrets);
 		})();
 		await this.#exchange;
@@ -148,7 +149,10 @@ export class PsiFiles {
 	/** Stores the other organization's commitment, so that it cannot change after a crash. */
 	async trust(theirs: Commitment): Promise<void> {
 		const { secrets } = await this.exchange;
-		await writeWhole(this.#exchangeState, encodeCanonical({ list: this.#list, ...secrets, theirs } as never));
+		await replaceFile(
+			this.#exchangeState,
+			encodeCanonical({ list: this.#list, ...secrets, theirs } as never),
+		);
 	}
 
 	/** The current exchange. */
@@ -214,18 +218,6 @@ async function readState<T>(path: string, schema: z.ZodType<T>): Promise<T | und
 	} catch {
 		return undefined;
 	}
-}
-
-/** Writes a file atomically and durably, readable only by its owner. */
-async function writeWhole(path: string, content: Uint8Array): Promise<void> {
-	const file = await open(`${path}.part`, "w", 0o600);
-	try {
-		await file.writeFile(content);
-		await file.sync();
-	} finally {
-		await file.close();
-	}
-	await putInPlace(`${path}.part`, path);
 }
 
 /** Durably renames a synced file over another. */

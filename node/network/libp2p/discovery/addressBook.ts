@@ -6,15 +6,18 @@ import { LevelDatastore } from "datastore-level";
 import { Level } from "level";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { RESTART_THE_NODE } from "../../../api/restartText.ts";
+import { defineDataFile } from "../../../api/restoreRules.ts";
 import { levelFailure } from "../../../store/levelFailure.ts";
 import type { NetworkLog } from "../options.ts";
+
+const FOLDER = defineDataFile("peerstore", "discard");
 
 /**
  * Opens or creates the address book. A damaged one is reset, since peers announce their addresses again.
  * @throws AlthingError `network.store_locked`, `network.store_unreadable`
  */
 export async function openAddressBook(dataDirectory: string, log: NetworkLog): Promise<LevelDatastore> {
-	const path = join(dataDirectory, "peerstore");
+	const path = join(dataDirectory, FOLDER);
 	try {
 		return await open(path);
 	} catch (cause) {

@@ -8,7 +8,9 @@ import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
 const description = schemaOf({ age: [20, 30] });
 const spec = jobOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] });
 const jobWith = (jobId: string, agreement: object = { isOpen: true }) =>
-	({ jobId, spec, agreement, proposal: { submitter: "them" } }) as Parameters<StudyTrials["holds"]>[0];
+	({ jobId, spec, agreement, self: "us", proposal: { submitter: "them" } }) as Parameters<
+		StudyTrials["holds"]
+	>[0];
 
 /** @param rowsOf the size of the dataset that a job has pinned */
 function trialsWith(findingsOf: (question: TrialQuestion) => string[], rowsOf = (_job?: string) => 100) {
@@ -27,7 +29,6 @@ function trialsWith(findingsOf: (question: TrialQuestion) => string[], rowsOf = 
 	});
 	const log = { warn: vi.fn() };
 	const options = {
-		self: { peer: "us" },
 		limits: { taskSeconds: 1 },
 		log,
 		datasets: { get, source() {}, streams: { trial } },

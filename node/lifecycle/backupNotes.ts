@@ -6,6 +6,9 @@
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { FactsOf } from "../../src/audit/entry.ts";
+import { defineDataFile } from "../api/restoreRules.ts";
+
+const NAME = defineDataFile("backup-made", "discard");
 
 const NOTE = /^backup-made\.(\d{1,14})\.(\d{1,15})$/;
 
@@ -14,7 +17,7 @@ export function leaveBackupNote(
 	dataDirectory: string,
 	{ takenAt, sizeBytes }: FactsOf<"backup.made">,
 ): Promise<boolean> {
-	const path = join(dataDirectory, `backup-made.${Date.parse(takenAt)}.${sizeBytes}`);
+	const path = join(dataDirectory, `${NAME}.${Date.parse(takenAt)}.${sizeBytes}`);
 	return writeFile(path, "", { flag: "wx", mode: 0o600 }).then(
 		() => true,
 		() => false,

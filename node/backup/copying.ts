@@ -1,0 +1,41 @@
+/** Copies files between a data directory and a backup. */
+import { constants } from "node:fs";
+import { copyFile, mkdir, readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { DATA_FILES } from "../api/restoreRules.ts";
+import { STORE_FOLDER } from "../store/index.ts";
+
+/** The entries that a backup holds under the same name. The store has its own place. */
+export function keptEntries(): string[] {
+	return [...DATA_FILES].flatMap(([name, rule]) => (rule === "keep" && name !== STORE_FOLDER ? name : []));
+}
+
+/**
+ * Copies a file or a folder, and skips what a running node deletes meanwhile. The copy is not durable yet.
+ * @param isWanted selects the files by name
+ */
+export async function copyIfThere(
+	from: string,
+	to: string,
+	isWanted = (_name: string) => true,
+): Promise<void> {
+	try {
+		if (!(await stat(from)).isDirectory()) return await copyFile(from, to, constants.COPYFILE_FICLONE);
+
+		const entries = await readdir(from, { withFileTypes: true });
+		await mkdir(to, { recursive: true, mode: 0o700 });
+		for (const entry of entries)
+			if (entry.isDirectory() || isWanted(entry.name))
+				await copyIfThere(join(from, entry.name), join(to, entry.name), isWanted);
+	} catch (error) {
+		// The same code can mean that the target's disk is gone.
+		if ((error as NodeJS.ErrnoException).code !== "ENOENT" || (await exists(from))) throw error;
+	}
+}
+
+export function exists(path: string): Promise<boolean> {
+	return stat(path).then(
+		() => true,
+		(error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? false : Promise.reject(error)),
+	);
+}

@@ -1,0 +1,157 @@
+/**
+ * Reads the jobs of a backup. A job's result exists only as its protocol's records, which a restored node must not have.
+ * So the node's own job runners open a copy of the store, without a network, and the copy is then thrown away.
+ */
+import { hasCode } from "../../crypto/error.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { JobSummary } from "../api/jobs/jobs.ts";
+import { parseConfig } from "../config/loadConfig.ts";
+import { createContext, type NodeContext } from "../daemon/context.ts";
+import { type LocalParts, openData, openTrainers, startWorkers } from "../daemon/data.ts";
+import { openJobs, ownScope } from "../daemon/jobs.ts";
+import { openCheckpoints, startNodeEntries } from "../daemon/storage.ts";
+import { namesIn } from "../federation/roster.ts";
+import { charterWithHash, storedChain } from "../federation/storedChain.ts";
+import type { FormerJob } from "../jobs/formerJobs.ts";
+import type { Jobs } from "../jobs/jobs.ts";
+import { mayHaveExactResult } from "../jobs/runtime/exactResults.ts";
+import { hasExactResult } from "../jobs/runtime/jobDisclosure.ts";
+import { AGREEMENT } from "../jobs/runtime/jobRuntime.ts";
+import { nobodyElse } from "../jobs/singleOrganization.ts";
+import { JobStates } from "../jobs/state/jobStates.ts";
+import type { Keystore } from "../keystore/keystore.ts";
+import { EXIT } from "../lifecycle/exitCodes.ts";
+import { createLogger } from "../logging/logger.ts";
+import { Connector } from "../outbound/connector.ts";
+import type { Store } from "../store/index.ts";
+import { TRAINERS } from "../trainers/approvals.ts";
+
+const UNFINISHED =
+	"The job had not finished on this node when its backup was taken, and a restored node resumes no job. Ask the other participants for its outcome.";
+
+/** A damaged job has no details, or its result may be incomplete. */
+type ReadJob = FormerJob & { readonly isDamaged: boolean };
+
+export interface FormerNode {
+	readonly jobs: readonly ReadJob[];
+	/** Those among them that had not ended, and are now failed. */
+	readonly unfinished: readonly JobSummary[];
+	/** The federation's current and former members, by peer id. */
+	readonly names: ReadonlyMap<PeerId, string>;
+}
+
+/**
+ * @param directory a data directory that holds only `store`. Discard its contents afterwards.
+ * @throws AlthingError `store.*`
+ */
+export async function readFormerNode(
+	directory: string,
+	store: Store,
+	secrets: Keystore,
+): Promise<FormerNode> {
+	const fatal = Promise.withResolvers<never>();
+	const node = await offlineContext(directory, store, secrets, fatal.reject);
+	const parts = new AsyncDisposableStack();
+	const reading = openLocalParts(node, store, parts).then((local) => readJobs(node, local, parts));
+	return Promise.race([reading, fatal.promise]).finally(() => parts.disposeAsync());
+}
+
+/** Uses the default configuration, because the old one may name files and services that this machine lacks. */
+async function offlineContext(
+	directory: string,
+	store: Store,
+	secrets: Keystore,
+	fail: (error: unknown) => void,
+): Promise<NodeContext> {
+	const [started] = await store.audit.latest(1, { types: ["node.started"] });
+	const organization = { name: started?.facts.organization ?? "This organization" };
+	const config = parseConfig(JSON.stringify({ organization }), "the default configuration");
+	const connector = await Connector.open(directory, config.outbound);
+	const end = async (cause: unknown) => {
+		fail(cause);
+		return EXIT.internalError;
+	};
+	const log = createLogger({ level: "silent" });
+	return createContext(
+		{ directory, config, log, connector, certificate: undefined, secrets, haltsJobs: true },
+		{ fail: end, stop: end },
+	);
+}
+
+async function openLocalParts(
+	node: NodeContext,
+	store: Store,
+	parts: AsyncDisposableStack,
+): Promise<LocalParts> {
+	const started = <Part extends { stop(): Promise<unknown> }>(part: Part) =>
+		parts.adopt(part, async () => void (await part.stop()));
+
+	// A restore must not run the operator's code.
+	const approvals = store.collection(TRAINERS);
+	for (const name of await Array.fromAsync(approvals.keys())) await approvals.delete(name);
+
+	const entries = started(await startNodeEntries(node, store));
+	const auditProofs = started(await openCheckpoints(node, store));
+	const pool = started(startWorkers(node));
+	const data = started(await openData(node, { store, entries, pool, auditProofs }));
+	return { store, entries, auditProofs, pool, data, trainers: started(await openTrainers(node, store)) };
+}
+
+async function readJobs(
+	node: NodeContext,
+	local: LocalParts,
+	parts: AsyncDisposableStack,
+): Promise<FormerNode> {
+	const { records } = local.data;
+	const states = await JobStates.open(local.store, node.clock.nowMs);
+	const unfinished = [...records.keys()]
+		.flatMap((kind) => (kind.startsWith(`${AGREEMENT}/`) ? kind.slice(AGREEMENT.length + 1) : []))
+		.filter((jobId) => !states.hasEnded(jobId) && !states.isForgotten(jobId));
+	await Promise.all(unfinished.map((jobId) => states.set({ jobId }, "failed", UNFINISHED)));
+
+	const chain = storedChain(records);
+	const scopes = [ownScope(node)];
+	if (chain !== undefined)
+		scopes.push({
+			of: "federation",
+			network: nobodyElse(node.self.peer),
+			federationId: chain.federationId,
+			charter: () => chain.head,
+			charterByHash: (hash) => charterWithHash(chain, hash),
+		});
+
+	const jobs: ReadJob[] = [];
+	for (const scope of scopes) {
+		const runner = parts.adopt(await openJobs(node, local, scope), (opened) => opened.stop());
+		for (const listed of await runner.list())
+			jobs.push({
+				...(await readJob(runner, listed)),
+				self: node.self.peer,
+				knownSince: states.knownSince(listed.id),
+			});
+	}
+	return {
+		jobs,
+		unfinished: jobs.map(({ summary }) => summary).filter(({ id }) => unfinished.includes(id)),
+		names: chain === undefined ? new Map([[node.self.peer, node.config.organization.name]]) : namesIn(chain),
+	};
+}
+
+async function readJob(runner: Jobs, listed: JobSummary): Promise<Omit<ReadJob, "self">> {
+	try {
+		const job = runner.find(listed.id);
+		const detail = await runner.show({ job: listed.id });
+		return {
+			summary: await runner.status({ job: listed.id }),
+			detail,
+			isDamaged: job.lastError !== undefined,
+			spec: job.proposal.spec,
+			mayHaveExactResult: mayHaveExactResult(job),
+			hasExactResult: hasExactResult(job),
+		};
+	} catch (error) {
+		if (!hasCode(error, "job.unreadable")) throw error;
+		const mayHave = listed.decision !== "rejected";
+		return { summary: listed, isDamaged: true, mayHaveExactResult: mayHave, hasExactResult: mayHave };
+	}
+}
