@@ -13,6 +13,7 @@ const AREAS: Readonly<Record<string, string>> = {
 	agreement: "The members' agreement to run a job.",
 	alert: "Alerts and notification routes.",
 	analysis: "Forecasts, privacy-utility sweeps and empirical privacy audits.",
+	approval: "Standing approvals.",
 	audit: "The audit log, its bundles and its proofs.",
 	backup: "Backup and restore.",
 	budget: "Privacy budgets and their ledger.",

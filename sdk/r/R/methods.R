@@ -105,6 +105,13 @@ methods_of <- function(call) {
       show = function(request) call("inbox.show", list(request = request)),
       forecast = function(request) call("inbox.forecast", list(request = request))
     ),
+    approval = list(
+      grant = function(purpose, members, dataset, columns, techniques, until, epsilon = NULL, delta = NULL, exactAnalyses = NULL) call("approval.grant", list(purpose = purpose, members = as_array(members), dataset = dataset, columns = columns, techniques = as_array(techniques), until = until, epsilon = epsilon, delta = delta, exactAnalyses = exactAnalyses)),
+      list = function() call("approval.list", list()),
+      show = function(approval) call("approval.show", list(approval = approval)),
+      revoke = function(approval) call("approval.revoke", list(approval = approval)),
+      choices = function(job = NULL) call("approval.choices", list(job = job))
+    ),
     query = list(
       ask = function(dataset, query, where = NULL, derive = NULL) call("query.ask", list(dataset = dataset, query = as_object(query), where = where, derive = derive)),
       release = function(dataset, release, where = NULL, derive = NULL) call("query.release", list(dataset = dataset, release = as_object(release), where = where, derive = derive))
@@ -175,6 +182,7 @@ methods_of <- function(call) {
     ),
     erasure = list(
       list = function(dataset) call("erasure.list", list(dataset = dataset)),
+      show = function(dataset) call("erasure.show", list(dataset = dataset)),
       order = function(dataset, reference = NULL, shared = NULL) call("erasure.order", list(dataset = dataset, reference = reference, shared = shared)),
       retrain = function(job, start = NULL) call("erasure.retrain", list(job = job, start = start))
     ),

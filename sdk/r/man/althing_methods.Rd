@@ -403,6 +403,35 @@ error of the class that is named here.
     Roles: admin, privacy_officer.
     Errors: \code{inbox.not_found}.}
 }}
+\section{approval}{
+\describe{
+  \item{\code{node$approval$grant(purpose, members, dataset, columns, techniques, until, epsilon = NULL, delta = NULL, exactAnalyses = NULL)}}{Approve a project's jobs in advance, and accept those of them that are waiting.
+    \code{purpose}: text.
+    \code{members}: several: text.
+    \code{dataset}: text.
+    \code{columns}: "all" or several: text.
+    \code{techniques}: several: text.
+    \code{until}: text.
+    \code{epsilon}: number.
+    \code{delta}: number.
+    \code{exactAnalyses}: whole number.
+    Roles: admin, privacy_officer.
+    Errors: \code{approval.invalid}, \code{data.not_found}, \code{federation.not_member}, \code{federation.ambiguous_member}.}
+  \item{\code{node$approval$list()}}{List standing approvals, with what each has used and has left.
+    Roles: admin, privacy_officer, auditor.}
+  \item{\code{node$approval$show(approval)}}{Show a standing approval and the jobs that were accepted under it.
+    \code{approval}: text.
+    Roles: admin, privacy_officer, auditor.
+    Errors: \code{approval.not_found}.}
+  \item{\code{node$approval$revoke(approval)}}{Revoke a standing approval, and withdraw from its unfinished jobs.
+    \code{approval}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{approval.not_found}.}
+  \item{\code{node$approval$choices(job = NULL)}}{List what a standing approval can name, and draft one that covers a waiting job.
+    \code{job}: text.
+    Roles: admin, privacy_officer.
+    Errors: \code{approval.invalid}, \code{job.not_found}, \code{federation.not_member}.}
+}}
 \section{query}{
 \describe{
   \item{\code{node$query$ask(dataset, query, where = NULL, derive = NULL)}}{Run a differentially private query on a local dataset, and charge its budget.
@@ -740,6 +769,10 @@ error of the class that is named here.
   \item{\code{node$erasure$list(dataset)}}{List the jobs whose models or results depend on a dataset, including through their starting models.
     \code{dataset}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{data.not_found}.}
+  \item{\code{node$erasure$show(dataset)}}{Show what erasing a dataset would withdraw and stop, and which jobs remain to be retrained.
+    \code{dataset}: text.
+    Roles: admin, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
   \item{\code{node$erasure$order(dataset, reference = NULL, shared = NULL)}}{Withdraw a dataset: unregister it, stop its jobs, and mark dependent models and results for retraining.
     \code{dataset}: text.

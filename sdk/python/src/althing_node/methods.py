@@ -589,10 +589,12 @@ class SubmittedJob(TypedDict):
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
     decision: Literal["pending", "accepted", "rejected"]
     proposer: str
     createdAt: str
+    expiresAt: NotRequired[str]
+    awaited: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -748,10 +750,12 @@ class JobSummary(TypedDict):
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
     decision: Literal["pending", "accepted", "rejected"]
     proposer: str
     createdAt: str
+    expiresAt: NotRequired[str]
+    awaited: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -885,6 +889,23 @@ class JobDetailSecureSum(TypedDict):
     windowSurvivors: NotRequired[int]
 
 
+class JobDetailCoverageMembers(TypedDict):
+    peer: str
+    organization: str
+    extent: Literal["whole", "part", "none", "not_asked"]
+    gap: NotRequired[Literal["undecided", "refused", "accepted_late", "dropped_out", "not_selected", "excluded", "joined_late", "missed_rounds", "missed_evaluation"]]
+    rounds: NotRequired[int]
+
+
+class JobDetailCoverage(TypedDict):
+    summary: str
+    warnings: List[SubmittedJobCannotRun]
+    members: List[JobDetailCoverageMembers]
+    rounds: int
+    isPartlySeen: NotRequired[Literal[True]]
+    fewestContributors: NotRequired[int]
+
+
 class JobDetailPresentationSettingsValue4(TypedDict):
     interval: List[float]
     value: NotRequired[float]
@@ -947,10 +968,12 @@ class JobDetail(TypedDict):
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
     decision: Literal["pending", "accepted", "rejected"]
     proposer: str
     createdAt: str
+    expiresAt: NotRequired[str]
+    awaited: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -965,6 +988,7 @@ class JobDetail(TypedDict):
     participants: List[JobDetailParticipants]
     promise: NotRequired[JobDetailPromise]
     disclosure: NotRequired[SubmittedJobDisclosure]
+    assumedCorrupt: NotRequired[int]
     keysQueried: NotRequired[int]
     parameters: NotRequired[int]
     deliveries: NotRequired[DataExtendReplace]
@@ -976,6 +1000,7 @@ class JobDetail(TypedDict):
     secureSum: NotRequired[JobDetailSecureSum]
     model: NotRequired[str]
     answer: NotRequired[dict[str, Any]]
+    coverage: NotRequired[JobDetailCoverage]
     presentation: NotRequired[JobDetailPresentation]
     localMetrics: NotRequired[Literal[True]]
 
@@ -1023,10 +1048,12 @@ class JobStatusResult(TypedDict):
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
     decision: Literal["pending", "accepted", "rejected"]
     proposer: str
     createdAt: str
+    expiresAt: NotRequired[str]
+    awaited: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -1050,7 +1077,7 @@ class ScheduleAddResultRuns(TypedDict):
     delta: float
     submittedAt: str
     job: NotRequired[str]
-    state: NotRequired[Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]]
+    state: NotRequired[Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]]
 
 
 class ScheduleAddResult(TypedDict):
@@ -1438,6 +1465,12 @@ class InboxListResult(TypedDict):
     requests: List[InboxListResultRequests]
 
 
+class InboxShowResultBrief(TypedDict):
+    name: str
+    text: str
+    isQuoted: NotRequired[Literal[True]]
+
+
 class InboxShowResultFacts(TypedDict):
     name: str
     text: str
@@ -1480,6 +1513,7 @@ class InboxShowResult(TypedDict):
     askedBy: str
     askedAt: NotRequired[str]
     summary: str
+    brief: NotRequired[List[InboxShowResultBrief]]
     facts: List[InboxShowResultFacts]
     stated: List[InboxShowResultFacts]
     warnings: List[str]
@@ -1496,6 +1530,83 @@ class InboxShowResult(TypedDict):
 class InboxForecastResult(TypedDict):
     forecast: NotRequired[JobPlanForecast]
     noForecast: NotRequired[str]
+
+
+class ApprovalGrantResultLimits(TypedDict):
+    epsilon: float
+    delta: float
+    exactAnalyses: int
+
+
+class ApprovalGrantResultJobs(TypedDict):
+    id: str
+    name: NotRequired[str]
+    submitter: NotRequired[str]
+    state: NotRequired[Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]]
+    share: ApprovalGrantResultLimits
+
+
+class ApprovalGrantResult(TypedDict):
+    id: str
+    purpose: str
+    state: Literal["active", "expired", "revoked", "dataset_removed", "node_restored"]
+    members: List[OpeningRequestResultAgreed]
+    dataset: str
+    columns: Literal["all"] | List[str]
+    techniques: List[str]
+    until: str
+    limits: ApprovalGrantResultLimits
+    used: ApprovalGrantResultLimits
+    left: ApprovalGrantResultLimits
+    grantedBy: str
+    grantedAt: str
+    revokedBy: NotRequired[str]
+    revokedAt: NotRequired[str]
+    jobs: List[ApprovalGrantResultJobs]
+    notices: List[str]
+
+
+class ApprovalListResultApprovals(TypedDict):
+    id: str
+    purpose: str
+    state: Literal["active", "expired", "revoked", "dataset_removed", "node_restored"]
+    members: List[OpeningRequestResultAgreed]
+    dataset: str
+    columns: Literal["all"] | List[str]
+    techniques: List[str]
+    until: str
+    limits: ApprovalGrantResultLimits
+    used: ApprovalGrantResultLimits
+    left: ApprovalGrantResultLimits
+    grantedBy: str
+    grantedAt: str
+    revokedBy: NotRequired[str]
+    revokedAt: NotRequired[str]
+
+
+class ApprovalListResult(TypedDict):
+    approvals: List[ApprovalListResultApprovals]
+
+
+class ApprovalChoicesResultDatasets(TypedDict):
+    name: str
+    columns: List[str]
+
+
+class ApprovalChoicesResultDraft(TypedDict):
+    purpose: str
+    members: List[str]
+    dataset: str
+    columns: Literal["all"] | List[str]
+    techniques: List[str]
+    share: ApprovalGrantResultLimits
+
+
+class ApprovalChoicesResult(TypedDict):
+    members: List[OpeningRequestResultAgreed]
+    datasets: List[ApprovalChoicesResultDatasets]
+    techniques: List[str]
+    draft: NotRequired[ApprovalChoicesResultDraft]
 
 
 class LocalAnswerCharged(TypedDict):
@@ -2167,6 +2278,30 @@ class ErasureListResult(TypedDict):
     jobs: List[ErasureListResultJobs]
 
 
+class ErasureShowResultStops(TypedDict):
+    job: str
+    name: str
+
+
+class ErasureShowResultRetrainableRequested(TypedDict):
+    by: str
+    start: str
+
+
+class ErasureShowResultRetrainable(TypedDict):
+    job: str
+    requested: NotRequired[ErasureShowResultRetrainableRequested]
+
+
+class ErasureShowResult(TypedDict):
+    removes: List[str]
+    shared: List[str]
+    stops: List[ErasureShowResultStops]
+    jobs: List[ErasureListResultJobs]
+    retrainable: List[ErasureShowResultRetrainable]
+    needsSecondPerson: bool
+
+
 class ErasureOrderResult(TypedDict):
     removed: List[str]
     stopped: List[str]
@@ -2181,10 +2316,12 @@ class ErasureRetrainResultJob(TypedDict):
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
     dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected"]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
     decision: Literal["pending", "accepted", "rejected"]
     proposer: str
     createdAt: str
+    expiresAt: NotRequired[str]
+    awaited: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -2936,6 +3073,47 @@ class InboxMethods(Group):
         return self._call("inbox.forecast", {"request": request})
 
 
+class ApprovalMethods(Group):
+    def grant(self, *, purpose: str, members: List[str], dataset: str, columns: Literal["all"] | List[str], techniques: List[str], until: str, epsilon: float | None = None, delta: float | None = None, exactAnalyses: int | None = None) -> ApprovalGrantResult:
+        """Approve a project's jobs in advance, and accept those of them that are waiting.
+
+        Roles: admin, privacy_officer.
+        Errors: approval.invalid, data.not_found, federation.not_member, federation.ambiguous_member.
+        """
+        return self._call("approval.grant", {"purpose": purpose, "members": members, "dataset": dataset, "columns": columns, "techniques": techniques, "until": until, "epsilon": epsilon, "delta": delta, "exactAnalyses": exactAnalyses})
+
+    def list(self) -> ApprovalListResult:
+        """List standing approvals, with what each has used and has left.
+
+        Roles: admin, privacy_officer, auditor.
+        """
+        return self._call("approval.list", {})
+
+    def show(self, *, approval: str) -> ApprovalGrantResult:
+        """Show a standing approval and the jobs that were accepted under it.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: approval.not_found.
+        """
+        return self._call("approval.show", {"approval": approval})
+
+    def revoke(self, *, approval: str) -> ApprovalGrantResult:
+        """Revoke a standing approval, and withdraw from its unfinished jobs.
+
+        Roles: admin, privacy_officer.
+        Errors: approval.not_found.
+        """
+        return self._call("approval.revoke", {"approval": approval})
+
+    def choices(self, *, job: str | None = None) -> ApprovalChoicesResult:
+        """List what a standing approval can name, and draft one that covers a waiting job.
+
+        Roles: admin, privacy_officer.
+        Errors: approval.invalid, job.not_found, federation.not_member.
+        """
+        return self._call("approval.choices", {"job": job})
+
+
 class QueryMethods(Group):
     def ask(self, *, dataset: str, query: dict[str, Any], where: str | None = None, derive: dict[str, Any] | List[dict[str, Any]] | None = None) -> LocalAnswer:
         """Run a differentially private query on a local dataset, and charge its budget.
@@ -3366,6 +3544,14 @@ class ErasureMethods(Group):
         """
         return self._call("erasure.list", {"dataset": dataset})
 
+    def show(self, *, dataset: str) -> ErasureShowResult:
+        """Show what erasing a dataset would withdraw and stop, and which jobs remain to be retrained.
+
+        Roles: admin, privacy_officer, auditor.
+        Errors: data.not_found.
+        """
+        return self._call("erasure.show", {"dataset": dataset})
+
     def order(self, *, dataset: str, reference: str | None = None, shared: bool | None = None) -> ErasureOrderResult:
         """Withdraw a dataset: unregister it, stop its jobs, and mark dependent models and results for retraining.
 
@@ -3510,6 +3696,7 @@ class Methods:
         self.trainer = TrainerMethods(call)
         self.opening = OpeningMethods(call)
         self.inbox = InboxMethods(call)
+        self.approval = ApprovalMethods(call)
         self.query = QueryMethods(call)
         self.train = TrainMethods(call)
         self.budget = BudgetMethods(call)
