@@ -4,6 +4,8 @@
  */
 import { hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { PsiJob } from "../../src/techniques/psi/specification.ts";
 import type { JobSummary } from "../api/jobs/jobs.ts";
 import { parseConfig } from "../config/loadConfig.ts";
 import { createContext, type NodeContext } from "../daemon/context.ts";
@@ -16,15 +18,18 @@ import type { FormerJob } from "../jobs/formerJobs.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import { mayHaveExactResult } from "../jobs/runtime/exactResults.ts";
 import { hasExactResult } from "../jobs/runtime/jobDisclosure.ts";
-import { AGREEMENT } from "../jobs/runtime/jobRuntime.ts";
+import { AGREEMENT, type JobRuntime } from "../jobs/runtime/jobRuntime.ts";
 import { nobodyElse } from "../jobs/singleOrganization.ts";
 import { JobStates } from "../jobs/state/jobStates.ts";
+import { RoundHistory } from "../jobs/state/roundHistory.ts";
 import type { Keystore } from "../keystore/keystore.ts";
 import { EXIT } from "../lifecycle/exitCodes.ts";
 import { createLogger } from "../logging/logger.ts";
 import { Connector } from "../outbound/connector.ts";
 import type { Store } from "../store/index.ts";
 import { TRAINERS } from "../trainers/approvals.ts";
+
+const RUNS_OF_ALL: readonly string[] = ["mpc", "encryption", "psi", "psi_of_many"];
 
 const UNFINISHED =
 	"The job had not finished on this node when its backup was taken, and a restored node resumes no job. Ask the other participants for its outcome.";
@@ -123,6 +128,7 @@ async function readJobs(
 	const jobs: ReadJob[] = [];
 	for (const scope of scopes) {
 		const runner = parts.adopt(await openJobs(node, local, scope), (opened) => opened.stop());
+		for (const job of runner.completed()) await completeRounds(job, local);
 		for (const listed of await runner.list())
 			jobs.push({
 				...(await readJob(runner, listed)),
@@ -135,6 +141,30 @@ async function readJobs(
 		unfinished: jobs.map(({ summary }) => summary).filter(({ id }) => unfinished.includes(id)),
 		names: chain === undefined ? new Map([[node.self.peer, node.config.organization.name]]) : namesIn(chain),
 	};
+}
+
+/**
+ * The rounds were rebuilt from the journal. They lack charges without a recorded execution, and name only this node for
+ * the runs that need all their parties.
+ */
+async function completeRounds(
+	{ jobId, spec, participants = [] }: JobRuntime,
+	{ store, data }: LocalParts,
+): Promise<void> {
+	const { run, promise } = traitsOf(spec);
+	const history = new RoundHistory(store, "federation");
+	const rounds = await history.of(jobId);
+
+	const last = rounds.at(-1);
+	if (promise !== undefined && last !== undefined) {
+		last.epsilonSpent = await data.budgets.spentBy(spec.data.set, jobId, promise);
+		await history.put(jobId, last);
+	}
+
+	if (!RUNS_OF_ALL.includes(run)) return;
+	const named: readonly PeerId[] | undefined = run === "psi" ? (spec as PsiJob).data.from : undefined;
+	const parties = [...(named ?? participants)];
+	for (const round of rounds) await history.put(jobId, { ...round, cohort: parties, survivors: parties });
 }
 
 async function readJob(runner: Jobs, listed: JobSummary): Promise<Omit<ReadJob, "self">> {

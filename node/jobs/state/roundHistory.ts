@@ -16,7 +16,7 @@ export const JOB_ROUNDS = defineCollection(
 	roundView,
 	{
 		subject: "Round statistics",
-		advice: "Rounds keep their results, but not their traffic, timing, leader's term and invited members.",
+		advice: "Rounds keep their results, but not their traffic, timing, leader and invited members.",
 	},
 	"index",
 );
