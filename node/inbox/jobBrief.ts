@@ -4,8 +4,13 @@ import type { StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
 import { plainDisclosure } from "../../src/catalog/plainDisclosure.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { derivationOf, disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
+import { caseless } from "../../src/data/features/text.ts";
 import { exactItems } from "../../src/jobs/disclosure.ts";
 import { listText } from "../../src/jobs/results/methods.ts";
+import { capitalized } from "../../src/jobs/results/presentation.ts";
+import type { Specification } from "../../src/jobs/specification.ts";
+import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
+import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
 import { factsOf, words } from "./facts.ts";
 
@@ -19,17 +24,19 @@ export interface BriefSetting extends Pick<InboxDetail, "budget"> {
 	readonly bringsRecords: boolean;
 	/** The columns that the job reads here. Undefined if the dataset is not registered. */
 	readonly columns: string | undefined;
+	/** Their names, as this organization's file spells them. */
+	readonly ownColumns: readonly string[];
 	readonly disclosure: StatedDisclosure;
 }
 
 const MAX_PURPOSE_CHARACTERS = 200;
+const MAX_NAMED_COLUMNS = 4;
 
 const TASKS: Readonly<Record<string, string>> = {
 	federated_learning: "Training a model together",
 	differential_privacy: "Training a model on your records alone",
 	vertical_learning: "Training a model on linked records",
 	query: "A query",
-	study: "A statistical study",
 	secure_mpc: "A joint computation",
 	homomorphic_encryption: "A joint computation",
 	psi: "Finding shared records",
@@ -37,17 +44,18 @@ const TASKS: Readonly<Record<string, string>> = {
 
 /** Only the entries marked `isQuoted` hold text that the submitter can choose freely. */
 export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Brief {
-	const { exact, noised, size, caveats } = plainDisclosure(spec, setting.corruption);
+	const { exact, noised, worst, size, caveats } = plainDisclosure(spec, setting.corruption);
 	return [
 		{ name: "Who asks", text: singleSpaced(setting.submitter), isQuoted: true },
 		purposeOf(spec),
 		...factsOf({
-			What: taskText(spec),
+			What: taskText(spec, setting.ownColumns),
 			"Your data": setting.bringsRecords
 				? `${dataText(spec, setting.columns)} ${size}`.trim()
 				: "None: your organization only computes.",
 			"Shared exactly": `${exact} ${setting.disclosure.keysQueriedText ?? ""}`.trim(),
 			"Shared with noise": noised,
+			"At worst": worst,
 			Cost: costText(spec, setting),
 			Caveats: caveats,
 		}),
@@ -69,7 +77,11 @@ function purposeOf({ description = "" }: ResolvedSpecification): Brief[number] {
 		: { name: "Why", text, isQuoted: true };
 }
 
-function taskText(spec: ResolvedSpecification): string {
+function taskText(spec: ResolvedSpecification, ownColumns: readonly string[]): string {
+	if (spec.technique === "study") {
+		const study = spec as Specification as ResolvedStudyJob;
+		return `${capitalized(plainAnalyses(study, (names) => ownNamesText(names, ownColumns)))}.`;
+	}
 	if (traitsOf(spec).evaluates !== undefined) return "Testing a trained model.";
 	// Keywords of the job file, which the submitter cannot invent.
 	const { model, query, program } = spec as Partial<
@@ -80,6 +92,15 @@ function taskText(spec: ResolvedSpecification): string {
 	return keyword === undefined
 		? `${task}.`
 		: `${task}: ${words(keyword.replace(/[A-Z]/g, " $&").toLowerCase())}.`;
+}
+
+/** Only counts the names that this organization's file lacks, because the submitter can choose those freely. */
+function ownNamesText(names: readonly string[], ownColumns: readonly string[]): string {
+	const own = new Map(ownColumns.map((name) => [caseless(name), name]));
+	const named = names.flatMap((name) => own.get(caseless(name)) ?? []).slice(0, MAX_NAMED_COLUMNS);
+	const more = names.length - named.length;
+	const counted = `${more} ${named.length > 0 ? "more " : ""}${more === 1 ? "column" : "columns"}`;
+	return listText(more === 0 ? named : [...named, counted]);
 }
 
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {

@@ -74,7 +74,7 @@ export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): Inbo
 }
 
 export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDetail {
-	const { detail, statement, self, nameOf } = around;
+	const { detail, statement, self, nameOf, own } = around;
 	const { submitter } = job.proposal;
 	const corruption = detail.assumedCorrupt ?? 0;
 	const disclosure = stateDisclosure(job.spec, { self, submitter, corruption, nameOf });
@@ -86,6 +86,7 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 			corruption,
 			bringsRecords: traitsOf(job.spec).bringsRecords?.(self) ?? true,
 			columns: columnsText(job, around, MAX_BRIEF_COLUMNS),
+			ownColumns: own ? columnsRead(job.spec, own, schemaHere(job, around)) : [],
 			budget: detail.here?.budget,
 			disclosure,
 		}),

@@ -1,6 +1,7 @@
 /**
- * A job's disclosure statement in plain words, for an approver without statistics. Each item counts with the worst that
- * it admits and with its whole audience, so the summary never promises more than the statement.
+ * A job's disclosure statement in plain words, for an approver without statistics. It tells what the job shares from what
+ * others may infer. Each item counts with the worst that it admits and with its whole audience, so the summary never
+ * promises more than the statement.
  */
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Protection } from "../jobs/disclosure.ts";
 import { listText } from "../jobs/results/methods.ts";
@@ -9,18 +10,18 @@ import { disclosureOf, techniqueOf, traitsOf } from "./techniques.ts";
 
 interface Topic {
 	readonly text: string;
-	/** The ids of the items that reveal it, separated by spaces. */
-	readonly items: string;
-	/** Further items, which reveal it only if they have no noise. */
-	readonly ifExact?: string;
+	/** The ids of the items that share it, separated by spaces. */
+	readonly items?: string;
+	/** The items from which it may be inferred, if they have no noise. */
+	readonly atWorst?: string;
 }
 
 /** The gravest first. An item without a topic keeps its own words. */
 const TOPICS: readonly Topic[] = [
 	{
 		text: "the values of some individual records",
-		items: "chosen_cohort few_records submitter_gradients other_gradients table_one_sums model_sums indirect",
-		ifExact: "aggregate result activations common_sum own_contribution",
+		atWorst: `chosen_cohort few_records submitter_gradients other_gradients table_one_sums model_sums indirect
+			aggregate result activations common_sum own_contribution`,
 	},
 	{ text: "every record's time, event and group", items: "kaplan_meier_sums" },
 	{ text: "each record's outcome at the requester", items: "labels errors randomized_labels" },
@@ -28,20 +29,17 @@ const TOPICS: readonly Topic[] = [
 	{
 		text: "which of their records you also hold",
 		items: "intersection submitter_intersection common_keys",
-		ifExact: "common_count common_sum",
+		atWorst: "common_count common_sum",
 	},
 	{ text: "identifying details of your records", items: "agreeing_passes false_matches" },
 	{ text: "whether a named person meets the job's condition", items: "cohort_membership" },
-	{
-		text: "whether your records flag the study (which can test one person's values)",
-		items: "flagged_study",
-	},
+	{ text: "one person's values by probing the checks", atWorst: "flagged_study" },
 	{ text: "your individual contribution", items: "own_contribution update_projections" },
 	{ text: "measurements of your contribution", items: "update_norm update_distances median_digits" },
 	{
 		text: "your organization's own totals",
-		items: "own_totals others_part record_count model_sums indirect convergence",
-		ifExact: "aggregate held_out_metrics",
+		items: "own_totals others_part record_count convergence",
+		atWorst: "model_sums indirect aggregate held_out_metrics",
 	},
 	{ text: "your organization's own model", items: "personal_model" },
 	{ text: "your organization's own test scores", items: "organization_metrics reported_loss" },
@@ -56,7 +54,7 @@ const TOPICS: readonly Topic[] = [
 	{
 		text: "the outcome of data checks",
 		items: `divergence above_cap threshold_reached intersection_threshold cohort_minimum round_count unusable_keys
-			unusable_column own_key_counts column_checks column_variation coarse_steps`,
+			unusable_column own_key_counts column_checks column_variation coarse_steps flagged_study`,
 	},
 ];
 
@@ -86,6 +84,8 @@ const PROTECTED = {
 export interface PlainDisclosure {
 	readonly exact: string;
 	readonly noised: string;
+	/** What may be inferred beyond that. */
+	readonly worst: string;
 	/** Who learns the size of the dataset, which the sentence calls "it". */
 	readonly size: string;
 	/** What the statement assumes, and whether it is experimental. */
@@ -98,10 +98,14 @@ export function plainDisclosure(spec: Specification, corruption: number): PlainD
 	const itemsWith = (kind: Protection["kind"]) => items.filter(({ protection }) => protection.kind === kind);
 	const units = new Set(items.flatMap(({ protection }) => ("unit" in protection ? [protection.unit] : [])));
 	const sizeLearner = techniqueOf(spec).alone ? "Whoever sees the job" : MEMBERS;
+	const shared = (some: readonly DisclosedItem[]) => sharedTopics(spec, some);
 	return {
-		exact: learnedSentences(spec, itemsWith("exact"), "can learn").join(" "),
+		exact: learnedSentences(spec, itemsWith("exact"), "can learn", shared).join(" "),
+		worst: learnedSentences(spec, itemsWith("exact"), "could infer", (some) =>
+			topicsIn(some, "atWorst").filter((topic) => !shared(some).includes(topic)),
+		).join(" "),
 		noised: [
-			...learnedSentences(spec, itemsWith("differential_privacy"), "can see noisy versions of"),
+			...learnedSentences(spec, itemsWith("differential_privacy"), "can see noisy versions of", shared),
 			...[...units].map((unit) => `The noise limits what they learn about ${PROTECTED[unit]}.`),
 		].join(" "),
 		size: itemsWith("public_size").length === 0 ? "" : `${sizeLearner} can learn its rough size.`,
@@ -113,12 +117,17 @@ export function plainDisclosure(spec: Specification, corruption: number): PlainD
 }
 
 /** One sentence for each audience, without what a wider audience learns anyway. */
-function learnedSentences(spec: Specification, items: readonly DisclosedItem[], verb: string): string[] {
+function learnedSentences(
+	spec: Specification,
+	items: readonly DisclosedItem[],
+	verb: string,
+	topicsOf: (items: readonly DisclosedItem[]) => string[],
+): string[] {
 	const { alone } = techniqueOf(spec);
 	const groups = Map.groupBy(items, ({ to }) =>
 		alone ? "Whoever gets the model or sees the job" : AUDIENCES[to.kind],
 	);
-	const topicsFor = (audience: string) => topicsOf(spec, groups.get(audience) ?? []);
+	const topicsFor = (audience: string) => topicsOf(groups.get(audience) ?? []);
 	return [...groups.keys()].flatMap((audience) => {
 		const wider = audience === MEMBERS ? [] : [MEMBERS, PARTICIPANTS].filter((one) => one !== audience);
 		const known = wider.flatMap(topicsFor);
@@ -127,26 +136,37 @@ function learnedSentences(spec: Specification, items: readonly DisclosedItem[], 
 	});
 }
 
-function topicsOf(spec: Specification, items: readonly DisclosedItem[]): string[] {
-	// The sums of a training job give its model.
-	const models = items.flatMap((item) =>
-		item.id === "aggregate" && traitsOf(spec).model !== undefined ? [{ ...item, id: "model" }] : [],
+function sharedTopics(spec: Specification, items: readonly DisclosedItem[]): string[] {
+	const unlisted = items.filter(
+		(item) => [...topicsIn([item], "items"), ...topicsIn([item], "atWorst")].length === 0,
 	);
-	const unlisted = items.filter((item) => !TOPICS.some((topic) => reveals(item, topic)));
-	const listed = TOPICS.filter((topic) => [...items, ...models].some((item) => reveals(item, topic)));
-	return [...unlisted.map(({ what }) => what), ...listed.map(({ text }) => text)];
+	const implied = items.flatMap((item) => impliedBy(spec, item)).map((id) => ({ id }));
+	return [...unlisted.map(({ what }) => what), ...topicsIn([...items, ...implied], "items")];
 }
 
-function reveals({ id, protection }: DisclosedItem, { items, ifExact = "" }: Topic): boolean {
-	return `${items} ${protection.kind === "exact" ? ifExact : ""}`.split(/\s+/).includes(id);
+/** Returns the ids of further items that an item amounts to. */
+function impliedBy(spec: Specification, { id, what }: DisclosedItem): string[] {
+	// Some analyses of a study report on each organization.
+	if (id.endsWith("_sums") && what.includes("each organization")) return ["own_totals"];
+	if (id !== "aggregate") return [];
+	if (traitsOf(spec).model !== undefined) return ["model"];
+	return spec.technique === "study" ? ["result"] : [];
+}
+
+function topicsIn(items: readonly Pick<DisclosedItem, "id">[], how: "items" | "atWorst"): string[] {
+	const isRevealed = (topic: Topic) => items.some(({ id }) => topic[how]?.split(/\s+/).includes(id));
+	return TOPICS.filter(isRevealed).map(({ text }) => text);
 }
 
 function assumptionSentences(items: readonly DisclosedItem[], corruption: number): string[] {
 	const assumed = new Set(items.flatMap(({ assumes }) => assumes));
 	const needsAllHonest = assumed.delete(ASSUMPTIONS.semiHonest);
+	const needsTrueTotals = assumed.delete(ASSUMPTIONS.noFalseTotals);
 	const needsFewCorrupt = assumed.delete(ASSUMPTIONS.fewCorrupt);
+	const tolerated = needsAllHonest ? 0 : corruption;
 	const failures = [
-		...(needsAllHonest || needsFewCorrupt ? [cheatingText(needsAllHonest ? 0 : corruption)] : []),
+		...(needsAllHonest || needsFewCorrupt ? [cheatingText(tolerated)] : []),
+		...(needsTrueTotals && tolerated > 0 ? ["any member falsifies totals"] : []),
 		...(assumed.size === 0 ? [] : ["an assumption in the full statement fails"]),
 	];
 	return failures.length === 0 ? [] : [`More can leak if ${failures.join(", or if ")}.`];

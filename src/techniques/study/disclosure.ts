@@ -6,7 +6,7 @@ import {
 	PUBLIC_SIZE,
 	statementOf,
 } from "../../jobs/commonDisclosures.ts";
-import type { DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
+import { ASSUMPTIONS, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
 import { listText } from "../../jobs/results/methods.ts";
 import type { AnalysisSpec } from "./contract/kind.ts";
 import type { StudySetting } from "./contract/table.ts";
@@ -18,10 +18,6 @@ import { usesSite } from "./kinds/fitDisclosures.ts";
 import { clusterHeadlines } from "./mixed/clusterDisclosures.ts";
 import { formulaOfTerms } from "./mixed/clusterTerm.ts";
 import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
-
-/** Later sums depend on earlier totals, which any participant can shift at will. */
-const NO_FALSE_TOTALS =
-	"no modified node: it can falsify totals to pass the disclosure guards, and aim later sums at single records";
 
 const INDIRECT = [
 	"the pooled counts that the disclosure guards test, however small, even if a guard then refuses the analysis",
@@ -76,7 +72,7 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 						HEADLINES[family](members, setting) + bySite(members),
 						factsOf(members, setting),
 					),
-					NO_FALSE_TOTALS,
+					ASSUMPTIONS.noFalseTotals,
 				),
 			),
 			item(

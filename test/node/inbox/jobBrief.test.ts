@@ -49,6 +49,7 @@ function linesOf(spec: Specification, changes: Partial<BriefSetting> = {}) {
 		corruption: 2,
 		bringsRecords: true,
 		columns: "age, arm",
+		ownColumns: ["age", "Arm", "outcome", "months"],
 		budget: BUDGET,
 		disclosure: stateDisclosure(spec, { self: "a", nameOf: String }),
 		...changes,
@@ -88,7 +89,7 @@ describe("the brief of every job", () => {
 					noised: "Shared with noise" in brief,
 					toMembers: exactText.includes("All members"),
 					conditional: caveats.includes("More can leak"),
-					needsAllHonest: caveats.includes("any member"),
+					needsAllHonest: caveats.includes("any member cheats"),
 					experimental: caveats.includes("experimental"),
 				},
 				spec.name,
@@ -116,7 +117,10 @@ describe("the brief of every job", () => {
 			),
 		);
 		expect(admitting.length).toBeGreaterThan(2);
-		for (const spec of admitting) expect(briefOf(spec)["Shared exactly"], spec.name).toContain(topic);
+		for (const spec of admitting) {
+			const { "Shared exactly": shared, "At worst": worst } = briefOf(spec);
+			expect(`${shared} ${worst}`, spec.name).toContain(topic);
+		}
 	});
 });
 
@@ -132,6 +136,61 @@ describe("a brief", () => {
 			Cost: "23% of the dataset's privacy budget (job epsilon 1), leaving 67% before other jobs.",
 			Caveats: "More can leak if more than 2 members cheat or collude.",
 		});
+	});
+
+	const studyOf = (analysis: object) =>
+		job("study", { data: { set: "simulated-trial" }, analyses: [analysis] });
+
+	it("says what a regression computes and shares, and then what could leak", () => {
+		const brief = briefOf(studyOf({ kind: "glm", formula: "outcome ~ arm + age" }), { corruption: 1 });
+		expect(Object.entries(brief).slice(2)).toEqual([
+			["What", "Logistic regression of outcome on Arm and age."],
+			["Your data", expect.any(String)],
+			[
+				"Shared exactly",
+				"Participants can learn the result and pooled totals. All members can learn the outcome of data checks.",
+			],
+			[
+				"At worst",
+				"Participants could infer the values of some individual records and your organization's own totals. All members could infer one person's values by probing the checks.",
+			],
+			["Cost", expect.any(String)],
+			[
+				"Caveats",
+				"More can leak if more than 1 member cheats or colludes, or if any member falsifies totals. The method is experimental.",
+			],
+		]);
+	});
+
+	it.each([
+		[
+			{ kind: "cox", formula: "Surv(months, outcome) ~ age", where: "arm = 'control'" },
+			"Survival regression of months and outcome on age.",
+		],
+		[{ kind: "glm", formula: "age ~ months + (1 | site)" }, "Linear regression of age on months."],
+		[{ kind: "glm", formula: "outcome ~ 1" }, "Logistic regression of outcome."],
+		[{ kind: "table_one", columns: ["age", "months"] }, "Summary table of age and months."],
+	])("words the analysis %j", (analysis, text) => {
+		expect(briefOf(studyOf(analysis)).What).toBe(text);
+	});
+
+	it("counts several analyses, and columns that this organization has not named", () => {
+		expect(briefOf(job("study")).What).toBe(
+			"4 analyses: summary table, logistic regression, survival curves and survival regression.",
+		);
+		const fit = studyOf({ kind: "glm", formula: "outcome ~ arm + age" });
+		expect(briefOf(fit, { ownColumns: ["age"] }).What).toBe(
+			"Logistic regression of 1 column on age and 1 more column.",
+		);
+	});
+
+	it.each([
+		{ kind: "meta_analysis", formula: "outcome ~ age" },
+		{ kind: "glm", formula: "outcome ~ age + site()" },
+		{ kind: "glm", formula: "age ~ months + (1 | site)" },
+		{ kind: "table_one", columns: ["age"], by: "site()" },
+	])("counts own totals as shared in %j", (analysis) => {
+		expect(briefOf(studyOf(analysis))["Shared exactly"]).toContain("your organization's own totals");
 	});
 
 	it("says if the requester selects rows, and if no record is read", () => {
