@@ -23,7 +23,7 @@ export const MODELS = {
 	convolutional: (): Model => convolutionalNetwork([28, 28, 1], 10),
 } as const;
 export type ModelName = keyof typeof MODELS;
-export type StepKind = "plain" | "private";
+type StepKind = "plain" | "private";
 
 export const CLIPPING_NORM = 1;
 export const NOISE_MULTIPLIER = 1.1;

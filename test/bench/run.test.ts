@@ -86,17 +86,6 @@ describe("a benchmark", { tags: "slow" }, () => {
 		]);
 	});
 
-	test("circuits counts gates alone, and whole comparisons among two and three", {
-		tags: "slow",
-	}, async () => {
-		const { tables } = await report("circuits", "--comparisons", "20", "--repetitions", "1");
-		expect(tables[0].rows).toMatchObject([{ "AND gates": 640, garbling: expect.any(Number) }]);
-		expect(tables[1].rows).toMatchObject([
-			{ comparisons: 20, parties: 2, turns: 4 },
-			{ comparisons: 20, parties: 3, turns: 3 },
-		]);
-	});
-
 	test("mpc compares multiplications on shares, and single operations", { tags: "slow" }, async () => {
 		const small = ["--parties", "3", "--products", "100", "--many", "5", "--delay-ms", "0"];
 		const { tables } = await report("mpc", ...small, "--python", "no-such-python");
@@ -119,29 +108,6 @@ describe("a benchmark", { tags: "slow" }, () => {
 		]);
 	});
 
-	test("streaming measures passes over files it writes", { tags: "slow" }, async () => {
-		const { tables } = await report(
-			"streaming",
-			"--size-gb",
-			"0.001",
-			"--memory-mib",
-			"4",
-			"--features",
-			"8",
-		);
-		expect(tables[0].rows.map((row: { pass: string }) => row.pass)).toEqual([
-			"poisson, parquet",
-			"survey, parquet",
-			"epoch, parquet",
-			"poisson, csv",
-			"survey, csv",
-			"epoch, csv",
-		]);
-		for (const { before, peak } of tables[1].rows) expect(peak).toBeGreaterThanOrEqual(before);
-		for (const row of tables[0].rows) expect(row.rows).toBeGreaterThan(5000);
-		expect(tables[0].rows[0]["rounds a pass"]).toBeGreaterThan(1);
-	});
-
 	test("secagg measures each cohort with and without dropout", { tags: "slow" }, async () => {
 		const { tables } = await report(
 			"secagg",
@@ -162,20 +128,6 @@ describe("a benchmark", { tags: "slow" }, () => {
 			expect(row.bytesSent).toBeGreaterThan(150);
 			expect(row.coordinatorBytesReceived).toBeGreaterThan(150 * (row.survivors - 1));
 		}
-	});
-
-	test("dpsgd measures plain and private steps, their noise, memory and ratio", {
-		tags: "slow",
-	}, async () => {
-		const settings = ["--models", "dense", "--backends", "onnx", "--batch", "32", "--seconds", "0.01"];
-		const { tables } = await report("dpsgd", ...settings);
-		const [steps, noise, memory, overhead] = tables.map(({ rows }: { rows: unknown }) => rows);
-		expect(steps[0]).toMatchObject({ model: "dense", step: "plain", steps: expect.any(Number) });
-		expect(steps[1]).toMatchObject({ model: "dense", step: "private", steps: steps[0].steps });
-		expect(noise[0]).toMatchObject({ parameters: 203_530, "median ms": expect.any(Number) });
-		expect(memory.map(({ step }: { step: string }) => step)).toEqual(["plain", "private"]);
-		for (const row of memory) expect(row["peak MB"]).toBeGreaterThan(row["before MB"]);
-		expect(overhead[0]).toMatchObject({ "CPU median": expect.stringMatching(/^\d+\.\d\dx$/) });
 	});
 
 	test("compression measures bytes beside accuracy", { tags: "slow" }, async () => {

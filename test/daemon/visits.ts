@@ -6,7 +6,7 @@ import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
-export const PATIENTS_PER_HOSPITAL = 2000;
+const PATIENTS_PER_HOSPITAL = 2000;
 const MAX_VISITS = 200;
 const WARDS = ["cardiology", "icu", "surgery"] as const;
 

@@ -1,8 +1,8 @@
 /** A table without ids is not taken for new records while its rows could be those of a table with ids. */
 import { describe, expect, it } from "vitest";
-import { sketchOf, slice } from "../../../../bench/data/overlapCases.ts";
 import { overlapping } from "../../../../node/data/overlap/overlap.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { sketchOf, slice } from "./cases.ts";
 
 const KEY = new Uint8Array(32).fill(5);
 const random = seededRandomForTests(1);

@@ -1,18 +1,11 @@
 /** Sketches recognize edited copies of a table, and do not join tables that share rows by chance. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-	compareTables,
-	EDITS,
-	POPULATIONS,
-	shippedTable,
-	sketchOf,
-	slice,
-} from "../../../../bench/data/overlapCases.ts";
 import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
 import { overlapping } from "../../../../node/data/overlap/overlap.ts";
 import { type Sketch, SketchBuilder } from "../../../../node/data/overlap/sketch.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { compareTables, EDITS, POPULATIONS, shippedTable, sketchOf, slice } from "./cases.ts";
 
 it("keeps the k smallest hashes with their exact counts", () => {
 	const streams = fc.array(fc.nat(60), { maxLength: 300 });
