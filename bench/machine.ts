@@ -41,11 +41,27 @@ export function versionsOf(libraries: readonly string[]): Record<string, string>
  * Returns the measured commit, or null outside a checkout. `changed` is true if tracked files differ from it.
  */
 export function describeCommit(): { readonly id: string; readonly changed: boolean } | null {
-	const git = (...args: string[]) =>
-		execFileSync("git", args, { cwd: ROOT, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
 	try {
-		return { id: git("rev-parse", "HEAD"), changed: git("status", "--porcelain", "-uno") !== "" };
+		return { id: git(ROOT, "rev-parse", "HEAD"), changed: git(ROOT, "status", "--porcelain", "-uno") !== "" };
 	} catch {
 		return null;
 	}
+}
+
+/**
+ * Returns the commit of `origin/main` whose code the checkout holds, or undefined if there is none. A local commit
+ * does not count, because a rebase changes its id. Pages and recorded results may differ.
+ */
+export function publishedCommit(checkout = ROOT): string | undefined {
+	try {
+		const base = git(checkout, "merge-base", "HEAD", "origin/main");
+		const changed = git(checkout, "diff", "--name-only", base, "--", ":!*.md", ":!bench/results/*.json");
+		return changed === "" ? base : undefined;
+	} catch {
+		return undefined;
+	}
+}
+
+function git(cwd: string, ...args: string[]): string {
+	return execFileSync("git", args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
 }

@@ -1,14 +1,23 @@
-/** Generates the tables of docs/reference/benchmarks.md without measuring anything: `npx node bench/page.ts`. */
-import { readFile, writeFile } from "node:fs/promises";
+/** Generates the tables of the benchmark pages without measuring anything: `npx node bench/page.ts`. */
 import { loadAllBenches } from "./benches.ts";
-import { markdownTable, PAGE, readResults, withResults, withSection } from "./results/results.ts";
+import {
+	markdownTable,
+	pagesWith,
+	readPage,
+	readResults,
+	withSection,
+	writePages,
+} from "./results/results.ts";
 
-/** Returns the page with the recorded results and the list of benchmarks. */
-export async function generatePage(): Promise<string> {
+const LIST = "bench/README.md";
+
+/** Returns the pages with the recorded results, and the list of benchmarks, by path. */
+export async function generatePages(): Promise<Record<string, string>> {
 	const benches = (await loadAllBenches()).toSorted((a, b) => a.name.localeCompare(b.name, "en"));
 	const rows = benches.map(({ name, summary }) => ({ Name: `\`${name}\``, Measures: summary }));
-	const page = withResults(await readFile(PAGE, "utf8"), await readResults());
-	return withSection(page, "commands", markdownTable(rows));
+	const list = withSection(await readPage(LIST), "commands", markdownTable(rows));
+
+	return { ...(await pagesWith(await readResults())), [LIST]: list };
 }
 
-if (import.meta.main) await writeFile(PAGE, await generatePage());
+if (import.meta.main) await writePages(await generatePages());

@@ -81,7 +81,7 @@ export const peers: Bench<Options> = {
 			rows.push(...cells);
 			emulation.push(...emulationCells(name, measured));
 			if (isSustained(name)) {
-				const peerVersions = pairsOf(versions, ([key]) => key === "nvflare" || key === "flwr");
+				const peerVersions = pairsOf(versions, ([key]) => key === "nvflare");
 				const setting = [`${rounds} timed rounds`, probed, peerVersions].filter(Boolean).join("; ");
 				if (!isShort) await record(name, { run, setting, rows: cells.map(publishedWithLimit) });
 			} else if (comparison !== federation) {

@@ -1,11 +1,11 @@
-/** Records results in results.json, and generates the tables of docs/reference/benchmarks.md from that file. */
+/** Records results in results.json, and generates the tables of the benchmark pages from that file. */
 import { readFile, writeFile } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import { VERSION } from "../../node/version.ts";
-import { describeCommit, describeMachine, loadAverage, type Machine } from "../machine.ts";
+import { describeMachine, loadAverage, type Machine, publishedCommit } from "../machine.ts";
 
+const ROOT = new URL("../../", import.meta.url);
 const RESULTS = new URL("./results.json", import.meta.url);
-export const PAGE = new URL("../../docs/reference/benchmarks.md", import.meta.url);
 
 /** A table row, keyed by column heading. */
 export type Cells = Readonly<Record<string, string>>;
@@ -13,7 +13,8 @@ export type Cells = Readonly<Record<string, string>>;
 /** The conditions of a measurement. */
 export interface Run {
 	readonly version: string;
-	readonly commit: string;
+	/** Absent if the measured code is not a published commit. */
+	readonly commit?: string | undefined;
 	readonly date: string;
 	readonly machine: Machine;
 	readonly node: string;
@@ -25,10 +26,12 @@ export interface Recording {
 	readonly run: Run;
 	/** The benchmark's parameters, or the versions of the other systems. */
 	readonly setting: string;
+	/** A caveat, added by hand, that holds for this run only. The next recording drops it. */
+	readonly caveat?: string;
 	readonly rows: readonly Cells[];
 }
 
-/** The recordings in each section of the page. */
+/** The recordings in each generated section. */
 const SECTIONS = {
 	defaults: ["defaults"],
 	members: ["members"],
@@ -38,6 +41,13 @@ const SECTIONS = {
 	steady: ["steady"],
 	sustained: ["distant", "validated", "loopback", "transfer"],
 } as const;
+/** The sections of each page, by its path in the repository. */
+const PAGES = {
+	"docs/reference/benchmarks.md": ["sustained", "peers", "defaults", "steady", "clinical"],
+	"docs/reference/benchmarks-at-scale.md": ["members", "folders"],
+} as const satisfies Record<string, readonly (keyof typeof SECTIONS)[]>;
+
+type Page = keyof typeof PAGES;
 export type Sustained = (typeof SECTIONS.sustained)[number];
 type Results = Partial<Record<(typeof SECTIONS)[keyof typeof SECTIONS][number], Recording>>;
 
@@ -48,11 +58,9 @@ export function amount(value: number | undefined, unit = ""): string {
 }
 
 export function describeRun(): Run {
-	const commit = describeCommit();
 	return {
 		version: VERSION,
-		commit:
-			commit === null ? "unknown" : `${commit.id.slice(0, 8)}${commit.changed ? " with local changes" : ""}`,
+		commit: publishedCommit()?.slice(0, 8),
 		date: new Date().toISOString().slice(0, 10),
 		machine: describeMachine(),
 		node: process.versions.node,
@@ -64,19 +72,32 @@ export async function readResults(): Promise<Results> {
 	return JSON.parse(await readFile(RESULTS, "utf8"));
 }
 
-/** Replaces one benchmark's recorded results, and updates the page. */
+/** Replaces one benchmark's recorded results, and updates the pages. */
 export async function record(name: keyof Results, recording: Recording): Promise<void> {
 	const results = { ...(await readResults()), [name]: recording };
 	await writeFile(RESULTS, `${JSON.stringify(results, null, "\t")}\n`);
-	await writeFile(PAGE, withResults(await readFile(PAGE, "utf8"), results));
+	await writePages(await pagesWith(results));
 }
 
-export function withResults(page: string, results: Results): string {
-	return Object.entries(SECTIONS).reduce(
-		(text, [section, names]) =>
-			withSection(text, section, sectionOf(names.flatMap((name) => results[name] ?? []))),
-		page,
-	);
+/** Returns the text of each page with these results in its tables, by path. */
+export async function pagesWith(results: Results): Promise<Record<Page, string>> {
+	const pages = Object.entries(PAGES).map(async ([path, sections]) => {
+		let text = await readPage(path);
+		for (const section of sections) {
+			const recordings = SECTIONS[section].flatMap((name) => results[name] ?? []);
+			text = withSection(text, section, sectionOf(recordings));
+		}
+		return [path, text];
+	});
+	return Object.fromEntries(await Promise.all(pages));
+}
+
+export function readPage(path: string): Promise<string> {
+	return readFile(new URL(path, ROOT), "utf8");
+}
+
+export async function writePages(pages: Readonly<Record<string, string>>): Promise<void> {
+	for (const [path, text] of Object.entries(pages)) await writeFile(new URL(path, ROOT), text);
 }
 
 /** Recordings share a table only if they come from the same run. */
@@ -90,8 +111,14 @@ function sectionOf(recordings: readonly Recording[]): string {
 
 function tableOf(recording: Recording): string {
 	const { version, commit, date, machine, node, load } = recording.run;
+	const build =
+		commit === undefined
+			? `an unpublished development build of **version ${version}**`
+			: `**version ${version}** (commit ${commit})`;
+
 	return [
-		`Measured with **version ${version}** (commit ${commit}) on ${date}: ${recording.setting}.`,
+		`Measured with ${build} on ${date}: ${recording.setting}.`,
+		...(recording.caveat === undefined ? [] : [recording.caveat]),
 		markdownTable(recording.rows),
 		`Machine: ${machine.cpu}, ${machine.cores} cores, ${machine.memoryGiB} GiB, ${machine.system}, Node.js ${node}, load average ${load}.`,
 	].join("\n\n");

@@ -1,35 +1,88 @@
-import { readFile } from "node:fs/promises";
-import { expect, it } from "vitest";
-import { generatePage } from "../../bench/page.ts";
-import { describeRun, PAGE, withResults } from "../../bench/results/results.ts";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { publishedCommit } from "../../bench/machine.ts";
+import { generatePages } from "../../bench/page.ts";
+import { describeRun, pagesWith, type Run, readPage, withSection } from "../../bench/results/results.ts";
 
-const page = await readFile(PAGE, "utf8");
+const run: Run = { ...describeRun(), version: "9.9", commit: "a" };
 
-it("the benchmarks page is up to date (npx node bench/page.ts)", { tags: "slow" }, async () => {
-	expect(page).toBe(await generatePage());
+function recording(Result: string, changes: Partial<Run> = {}) {
+	return { run: { ...run, ...changes }, setting: "3 nodes", rows: [{ Result }] };
+}
+
+async function mainPage(results: Parameters<typeof pagesWith>[0]): Promise<string> {
+	return (await pagesWith(results))["docs/reference/benchmarks.md"];
+}
+
+it("the benchmark pages are up to date (npx node bench/page.ts)", { tags: "slow" }, async () => {
+	for (const [path, text] of Object.entries(await generatePages())) expect(await readPage(path)).toBe(text);
 });
 
-it("replaces a table, and states the version that it was measured with", () => {
-	const run = { ...describeRun(), version: "9.9" };
-	const results = (Result: string) => ({ defaults: { run, setting: "3 nodes", rows: [{ Result }] } });
-	const written = withResults(page, results("2 s"));
-	expect(written).toMatch(/version 9\.9.*3 nodes\.\n\n\| Result \|\n\| --- \|\n\| 2 s \|\n\nMachine: /);
-	expect(withResults(withResults(page, results("1 s")), results("2 s"))).toBe(written);
+it("states the version that a table was measured with", async () => {
+	expect(await mainPage({ defaults: recording("2 s") })).toMatch(
+		/with \*\*version 9\.9\*\* \(commit a\).*3 nodes\.\n\n\| Result \|\n\| --- \|\n\| 2 s \|\n\nMachine: /,
+	);
 });
 
-it("shows recordings in one table only if they come from one run", () => {
-	const run = describeRun();
-	const recording = (Result: string, commit: string) => ({
-		run: { ...run, commit },
-		setting: "",
-		rows: [{ Result }],
-	});
+it("says when the measured build is unpublished", async () => {
+	const page = await mainPage({ defaults: recording("2 s", { commit: undefined }) });
+	expect(page).toContain("an unpublished development build of **version 9.9** on");
+});
+
+it("shows a run's caveat above its table", async () => {
+	const page = await mainPage({ peers: { ...recording("2 s"), caveat: "Outdated." } });
+	expect(page).toContain("Outdated.\n\n| Result |");
+});
+
+it("puts each table on its own page", async () => {
+	const pages = await pagesWith({ members: recording("7 days") });
+	expect(pages["docs/reference/benchmarks-at-scale.md"]).toContain("| 7 days |");
+	expect(pages["docs/reference/benchmarks.md"]).not.toContain("| 7 days |");
+});
+
+it("shows recordings in one table only if they come from one run", async () => {
 	const withLoopbackOf = (commit: string) =>
-		withResults(page, { distant: recording("1 s", "a"), loopback: recording("2 s", commit) });
-	expect(withLoopbackOf("a")).toContain("| 1 s |\n| 2 s |");
-	expect(withLoopbackOf("b")).toMatch(/\| 1 s \|\n\n.*commit b.*\| 2 s \|/s);
+		mainPage({ distant: recording("1 s"), loopback: recording("2 s", { commit }) });
+	expect(await withLoopbackOf("a")).toContain("| 1 s |\n| 2 s |");
+	expect(await withLoopbackOf("b")).toMatch(/\| 1 s \|\n\n.*commit b.*\| 2 s \|/s);
+});
+
+it("replaces a section's text", async () => {
+	const page = await readPage("bench/README.md");
+	const written = withSection(page, "commands", "new");
+	expect(withSection(withSection(page, "commands", "old"), "commands", "new")).toBe(written);
 });
 
 it("refuses a page without markers", () => {
-	expect(() => withResults("# Benchmarks", {})).toThrow("no markers");
+	expect(() => withSection("# Benchmarks", "defaults", "")).toThrow("no markers");
+});
+
+it("names a commit only if it is published and holds the measured code", () => {
+	const checkout = mkdtempSync(join(tmpdir(), "althing-bench-"));
+	onTestFinished(() => rmSync(checkout, { recursive: true }));
+	const identity = ["-c", "user.name=Test", "-c", "user.email=test@example.org"];
+	const git = (...args: string[]) =>
+		execFileSync("git", [...identity, ...args], { cwd: checkout, encoding: "utf8" }).trim();
+	const commit = (text: string, ...paths: string[]) => {
+		for (const path of paths) writeFileSync(join(checkout, path), text);
+		git("add", ".");
+		git("commit", "--quiet", "--message", text);
+	};
+	mkdirSync(join(checkout, "bench/results"), { recursive: true });
+	git("init", "--quiet");
+	commit("first", "code.ts");
+	expect(publishedCommit(checkout)).toBeUndefined();
+
+	const published = git("rev-parse", "HEAD");
+	git("update-ref", "refs/remotes/origin/main", published);
+	commit("recorded", "bench/README.md", "bench/results/results.json");
+	expect(publishedCommit(checkout)).toBe(published);
+
+	writeFileSync(join(checkout, "code.ts"), "edited");
+	expect(publishedCommit(checkout)).toBeUndefined();
+	commit("edited", "code.ts");
+	expect(publishedCommit(checkout)).toBeUndefined();
 });

@@ -15,23 +15,20 @@ export const LINKS: Links = { sites: SITES, roundTripMs: 80, megabitsPerSecond: 
 const DATA = "digits-8x8";
 /** The round trips of a secure round in which all members are present. */
 const ROUND_TRIPS = { plain: 2, validated: 3 };
-/** Flower's rounds are long and each starts new processes, so more of them would not warm anything up. */
-const FLOWER: Schedule = { warmUp: 0, timed: 1, stretched: 0 };
 const TIMEOUT_MS = 900_000;
 
 export const distant: Comparison = {
-	needs: ["flare", "flower"],
+	needs: ["flare"],
 	links: LINKS,
 	async measure(conditions) {
 		const { runner } = conditions;
 		const schedule = scheduleOf(conditions, LINKS);
 		const setting = { ...(await smallJob(schedule)), countsMessages: true };
 		const ours = await measureOurs(runner, "distant", setting, schedule, LINKS);
-		const flare = await measurePeer(runner, "distant", "FLARE", schedule, LINKS);
-		const flower = await measurePeer(runner, "distant", "Flower", FLOWER, LINKS);
+		const flare = await measureFlare(runner, "distant", schedule, LINKS);
 		const [seconds, roundTrips] = delayRows("Round at 80 ms", ours, ROUND_TRIPS.plain);
 		return [
-			{ ...seconds, peers: [flare, flower] },
+			{ ...seconds, peers: [flare] },
 			{ ...roundTrips, peers: [flare] },
 			// Every participant but the coordinator must send one message and receive one.
 			{ work: "Messages per round", unit: "", figure: "messages", ours, peers: [], limit: 2 * (SITES - 1) },
@@ -56,7 +53,7 @@ export const loopback: Comparison = {
 		const { runner, machine } = conditions;
 		const schedule = scheduleOf(conditions);
 		const ours = await measureOurs(runner, "loopback", await smallJob(schedule), schedule);
-		const peers = [await measurePeer(runner, "loopback", "FLARE", schedule)];
+		const peers = [await measureFlare(runner, "loopback", schedule)];
 		const { job } = await shareJob(DATA, roundsOf(schedule), runner.folder);
 		const limit = roundLimit(machine, SITES, job).seconds;
 		return [{ work: "Round on loopback", unit: "s", figure: "seconds", ours, peers, limit }];
@@ -97,23 +94,16 @@ export function measureOurs(
 	return follow(runner, work, ALTHING, { ...runner.node("training", setting), links }, schedule);
 }
 
-async function measurePeer(
+async function measureFlare(
 	runner: Runner,
 	work: string,
-	system: "FLARE" | "Flower",
 	schedule: Schedule,
 	links?: Links,
 ): Promise<Outcome> {
-	const peer = system === "FLARE" ? "flare" : "flower";
 	const { job } = await shareJob(DATA, roundsOf(schedule), runner.folder);
 	const setting = { sites: SITES, jobs: [job], pollSeconds: FLARE_POLL_SECONDS.deployed };
-	return follow(
-		runner,
-		work,
-		system,
-		{ ...runner.python(peer, `${peer}_deployment`, setting), links },
-		schedule,
-	);
+	const program = { ...runner.python("flare", "flare_deployment", setting), links };
+	return follow(runner, work, "FLARE", program, schedule);
 }
 
 function follow(runner: Runner, work: string, system: string, program: Program, schedule: Schedule) {
