@@ -46,8 +46,8 @@ export const dataMethods = [
 			/** The decimal mark for all columns. */
 			decimal: statedFormatsSchema.shape.decimal,
 			/**
-			 * A public upper bound on the number of records. Defaults to the size, rounded up to two significant
-			 * digits.
+			 * A public upper bound on the number of records. Defaults to the sum of the training and test sizes,
+			 * each rounded up to two significant digits.
 			 */
 			capacity: z.int().min(1).optional(),
 			/**
