@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { AlthingError } from "../crypto/error.ts";
 import { shortName } from "../node/api/common.ts";
+import { SYNONYMS } from "../node/cli/common/synonyms.ts";
 import type { FormatFlags } from "../node/cli/data/formatOptions.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { normalText } from "../src/data/features/text.ts";
@@ -249,28 +250,37 @@ function jobOf(data: string): string {
 	return fileURLToPath(new URL(`../configs/jobs/${data}.yaml`, import.meta.url));
 }
 
+const FLAGS = {
+	nodes: { type: "string" },
+	rounds: { type: "string" },
+	data: { type: "string", multiple: true },
+	job: { type: "string" },
+	epsilon: { type: "string" },
+	drop: { type: "string" },
+	attack: { type: "string" },
+	attackers: { type: "string" },
+	keep: { type: "boolean" },
+	json: { type: "boolean" },
+	directory: { type: "string" },
+	trainer: { type: "string" },
+	label: { type: "string" },
+	help: { type: "boolean" },
+	"stop-with-input": { type: "boolean" },
+	...OWN_DATA_FLAGS,
+} as const;
+
+/** Replaces `--dataset` and `--output` by the spellings in {@link FLAGS}. What follows `--` is a trainer's command. */
+function respell(args: readonly string[]): string[] {
+	const end = args.includes("--") ? args.indexOf("--") : args.length;
+	const declared = (flag: string) => (flag.slice("--".length) in FLAGS ? flag : (SYNONYMS.get(flag) ?? flag));
+	return args.map((word, index) => (index < end ? word.replace(/^--[a-z-]+/, declared) : word));
+}
+
 function readArguments(args: readonly string[]) {
 	try {
 		return parseArgs({
-			args: [...args],
-			options: {
-				nodes: { type: "string" },
-				rounds: { type: "string" },
-				data: { type: "string", multiple: true },
-				job: { type: "string" },
-				epsilon: { type: "string" },
-				drop: { type: "string" },
-				attack: { type: "string" },
-				attackers: { type: "string" },
-				keep: { type: "boolean" },
-				json: { type: "boolean" },
-				directory: { type: "string" },
-				trainer: { type: "string" },
-				label: { type: "string" },
-				help: { type: "boolean" },
-				"stop-with-input": { type: "boolean" },
-				...OWN_DATA_FLAGS,
-			},
+			args: respell(args),
+			options: FLAGS,
 			allowPositionals: true,
 		});
 	} catch (cause) {

@@ -1,8 +1,8 @@
 /**
  * The `althing` command line, a client of the admin RPC.
  *
- * Commands are declared in `commands/*.ts`. Modules that are slow to load (YAML, keystore, daemon) are
- * imported only by the commands that need them.
+ * Commands are declared in `commands/*.ts`, and their groups and examples in `help/`. Modules that are slow to
+ * load (YAML, keystore, daemon) are imported only by the commands that need them.
  */
 
 import { Command, CommanderError } from "commander";
@@ -41,10 +41,14 @@ import { registerTrain } from "./commands/train.ts";
 import { registerTrainer } from "./commands/trainer.ts";
 import { registerTune } from "./commands/tune.ts";
 import { registerVertical } from "./commands/vertical.ts";
+import { everyCommand } from "./common/commandTree.ts";
 import { exitCodeOf, exitCodes } from "./common/exitCodes.ts";
 import { namedModels, takingJobNames } from "./common/names.ts";
 import { createOutput } from "./common/output.ts";
 import { type Bind, createSession, type GlobalOptions } from "./common/session.ts";
+import { acceptSynonyms } from "./common/synonyms.ts";
+import { addExamples } from "./help/examples.ts";
+import { arrangeOverview, publicCommands } from "./help/overview.ts";
 import type { LaunchTestnet } from "./jobs/mockRun.ts";
 
 /** The testnet is not part of the node, so the caller of `main` supplies it. */
@@ -58,17 +62,13 @@ const noTestnet: LaunchTestnet = async () => {
 /** Builds the command tree. `bind` connects a command to its handler. */
 export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Command {
 	const program = new Command("althing")
-		.description("Peer-to-peer federated learning with one node per organization and no central server")
+		.description("Peer-to-peer federated learning: one node per organization, no central server")
 		.version(VERSION)
-		.option("--data-dir <directory>", "the node's data directory (ALTHING_DATA_DIR; default: ~/.althing)")
-		.option("--socket <path>", "the node's admin socket (ALTHING_SOCKET; default: in the data directory)")
-		.option("--url <url>", "connect over HTTPS, or over HTTP on this machine (ALTHING_URL)")
-		.option("--token-file <file>", "access token file (ALTHING_TOKEN_FILE; default: in the data directory)")
-		.option("--json", "print JSON, with errors as problem documents on stdout")
-		.addHelpText(
-			"after",
-			"\nExit codes: 0 done, 1 failed, 2 usage, 3 not running, 4 not permitted, 5 not found,\n6 refused by policy or budget, 7 timed out, 130 interrupted.",
-		);
+		.option("--data-dir <directory>", "data directory (ALTHING_DATA_DIR, or ~/.althing)")
+		.option("--socket <path>", "the node's admin socket (ALTHING_SOCKET)")
+		.option("--url <url>", "connect over HTTPS, or local HTTP (ALTHING_URL)")
+		.option("--token-file <file>", "access token file (ALTHING_TOKEN_FILE)")
+		.option("--json", "print JSON on stdout, errors too");
 	const forJobs = takingJobNames(bind);
 	const forModels = takingJobNames(bind, { list: namedModels });
 	registerNode(program, bind);
@@ -105,6 +105,10 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 	registerTestnet(program, bind, testnet);
 	registerMapWorker(program, bind);
 	registerCompletion(program, bind);
+
+	acceptSynonyms(program);
+	addExamples(program);
+	arrangeOverview(program);
 	return program;
 }
 
@@ -152,12 +156,9 @@ function usageError(error: CommanderError, program: Command, args: readonly stri
 	const isTyped = (command: Command) =>
 		[command.name(), ...command.aliases()].some((name) => args.includes(name));
 	const group = program.commands.find(isTyped) ?? program;
-	const names = group.commands.map((command) => command.name()).join(", ");
+	const names = publicCommands(group)
+		.map((command) => command.name())
+		.join(", ");
 	const typed = group === program ? "althing" : `althing ${group.name()}`;
 	return new AlthingError("usage.incomplete", `${typed} needs a command: ${names}. See ${typed} --help.`, {});
-}
-
-function* everyCommand(command: Command): Generator<Command> {
-	yield command;
-	for (const child of command.commands) yield* everyCommand(child);
 }

@@ -1,12 +1,8 @@
-/** The command reference, from the command line's own tree. Hidden commands and options are omitted, as in `--help`. */
-import { type Argument, type Command, Help, type Option } from "commander";
+/** The command reference, from the command line's own tree. Unlike `--help`, it has the internal commands too. */
+import type { Argument, Command, Option } from "commander";
+import { exampleLines } from "../../node/cli/help/examples.ts";
 import { buildProgram } from "../../node/cli/main.ts";
 import { code, codes, paragraphs, sentence, table } from "./format.ts";
-
-const help = new Help();
-
-const subcommands = (command: Command) =>
-	help.visibleCommands(command).filter((child) => command.commands.includes(child));
 
 const options = (command: Command) => command.options.filter(({ hidden }) => !hidden);
 
@@ -39,15 +35,16 @@ function inputTable(command: Command): string {
 
 function section(command: Command, parents: readonly string[]): string {
 	const path = [...parents, command.name()];
-	const children = subcommands(command);
+	const examples = exampleLines(command);
 	const usage = [...path, ...command.registeredArguments.map(placeholder)].join(" ");
 	const aliases = command.aliases();
 	return paragraphs([
 		`${"#".repeat(path.length)} ${path.join(" ")}`,
 		command.registeredArguments.length === 0 ? "" : code(usage),
 		`${sentence(command.description())}${aliases.length === 0 ? "" : ` Alias: ${codes(aliases)}.`}`,
+		examples.length === 0 ? "" : ["```sh", ...examples, "```"].join("\n"),
 		inputTable(command),
-		...children.map((child) => section(child, path)),
+		...command.commands.map((child) => section(child, path)),
 	]);
 }
 
@@ -57,5 +54,5 @@ export function globalOptions(): string {
 
 export function commandSections(): string {
 	const program = buildProgram(() => undefined);
-	return paragraphs(subcommands(program).map((command) => section(command, [program.name()])));
+	return paragraphs(program.commands.map((command) => section(command, [program.name()])));
 }

@@ -15,12 +15,6 @@ import { answeredJob } from "../jobs/answeredJob.ts";
 import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText } from "../jobs/resultText.ts";
 
-const EXAMPLES = `
-Examples:
-  althing model evaluate JOB --by sex
-  althing model evaluate JOB --by age:18,40,65,100 --against JOB_WITHOUT_PRIVACY
-  althing model evaluate JOB --federation --sites --epsilon 1 --delta 1e-6`;
-
 /** Matches the node's own timeout for this method. */
 const LONGEST_PASS_MS = 3_600_000;
 
@@ -74,8 +68,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				"--timeout <seconds>",
 				"stop waiting for the federation after this long, with exit code 7",
 				parsePositive,
-			)
-			.addHelpText("after", EXAMPLES),
+			),
 		(session, [job = ""], options) => (options.federation ? acrossFederation : here)(session, job, options),
 	);
 }

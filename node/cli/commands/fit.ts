@@ -28,16 +28,11 @@ import { jobCheckText } from "../jobs/jobCheckText.ts";
 import { resultText } from "../jobs/resultText.ts";
 import { type WaitForFlag, waitForKey, waitForOption } from "../jobs/waitForOption.ts";
 
-const EXAMPLES = `
+const NOTES = `
 The default family is cox for Surv(time, event), binomial for an outcome with two values or a column with the
 bounds 0 and 1, and otherwise gaussian. Without --epsilon, the fit is exact and has no differential privacy.
 If the check warns that the noise will hide the intervals, nothing is submitted or spent without --force.
-The exit code is 6 if a policy, a member or a disclosure guard refuses the fit, or if it has no estimate.
-
-Examples:
-  althing fit "died ~ age + sex" --data admissions
-  althing fit "Surv(months, died) ~ arm + age" --data admissions --where "age >= 18" --reference arm=control
-  althing fit "visits ~ age + offset(log(years))" --data admissions --family poisson --epsilon 2 --check`;
+The exit code is 6 if a policy, a member or a disclosure guard refuses the fit, or if it has no estimate.`;
 
 interface Options extends FitOptions, WaitForFlag {
 	readonly check?: boolean;
@@ -91,7 +86,7 @@ export function registerFit(program: Command, bind: Bind): void {
 			.option("--force", "submit a private fit even if its intervals will probably be withheld")
 			.addOption(new Option("--no-wait", "submit the job and exit").conflicts(["timeout", "check"]))
 			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive)
-			.addHelpText("after", EXAMPLES),
+			.addHelpText("after", NOTES),
 		(session, [formula = ""], options) => runFit(session, formula, options),
 	);
 }

@@ -6,7 +6,7 @@ import type { Bind } from "../common/session.ts";
 export function registerMapWorker(program: Command, bind: Bind): void {
 	bind(
 		program
-			.command("map-worker")
+			.command("map-worker", { hidden: true })
 			.description("read files for a node, on a Ray worker; Ray starts this command")
 			.addHelpText("after", "\nALTHING_CLUSTER_KEY_FILE names the worker's copy of the cluster's key."),
 		async () => {

@@ -11,19 +11,9 @@ import { ACCEPT_KEYS, keyReportText, reviewKeys } from "../data/keyReport.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { jobResultText } from "../jobs/resultText.ts";
 
-const EXAMPLES = `
+const NOTES = `
 Each organization must first register its records under the same dataset name, with a key column.
-For multi-field keys or multi-pass matching, use a job file: althing job submit configs/jobs/psi.yaml
-
-Examples:
-  althing psi --data patients
-  althing psi --data patients --check
-  althing psi --data patients --with "Harbor Hospital" --tell us
-  althing psi --data patients --with "Harbor Hospital" "North Clinic"
-  althing psi --data patients --with "Harbor Hospital" "North Clinic" --at-least 2
-  althing psi --data patients --where "age > 50"
-  althing psi --data patients --count --epsilon 1
-  althing psi --data patients --sum visits --largest 20`;
+For multi-field keys or multi-pass matching, use a job file: althing job submit configs/jobs/psi.yaml`;
 
 const PROTOCOLS = ["x25519", "oblivious_transfer", "ristretto255", "multi_party", "shares_of_zero"] as const;
 
@@ -115,7 +105,7 @@ export function registerPsi(program: Command, bind: Bind): void {
 			.option("--check", "show how local keys are parsed, without submitting a job")
 			.option(...ACCEPT_KEYS)
 			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive)
-			.addHelpText("after", EXAMPLES),
+			.addHelpText("after", NOTES),
 		(session, _, options) => intersect(session, options),
 	);
 }

@@ -51,25 +51,14 @@ const KINDS = [
 	"rowsPerPerson",
 ];
 
-const EXAMPLES = `
+const NOTES = `
 Every query requires --data and --epsilon. Some kinds require more:
   sum, mean, variance, quantiles   --column and --bounds
   histogram                        --by
   topK                             --by (categories) and --top
   contingencyTable                 --by, twice
 
-If the schema names a person, the person is the unit of privacy, and one row of each counts by default.
-
-Examples:
-  althing query count --data letter-recognition --where lettr=A --epsilon 0.5
-  althing query mean --data simulated-trial --where "age > 50 and arm = 'control'" \\
-    --derive "years:0..5=months / 12" --column years --bounds 0,5 --epsilon 1
-  althing query mean --data breast-cancer --column radius_mean --bounds 5,30 --epsilon 1
-  althing query quantiles --data breast-cancer --column radius_mean --bounds 0,40 --fractions 0.1,0.5,0.9 --epsilon 1
-  althing query rowsPerPerson --data admissions --fractions 0.5,0.9 --epsilon 0.5
-  althing query count --data admissions --rows-per-person 8 --epsilon 1
-  althing query contingencyTable --data breast-cancer --by diagnosis=benign,malignant --by radius_mean:0,10,15,20,40 \\
-    --federation --epsilon 1 --delta 1e-6`;
+If the schema names a person, the person is the unit of privacy, and one row of each counts by default.`;
 
 interface AskOptions extends QueryOptions, WaitForFlag {
 	readonly data: string;
@@ -138,7 +127,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 				"stop waiting for the federation after this long, with exit code 7",
 				parsePositive,
 			)
-			.addHelpText("after", EXAMPLES),
+			.addHelpText("after", NOTES),
 		(session, [kind = ""], options) => ask(session, kind, options),
 	);
 

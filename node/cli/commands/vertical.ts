@@ -6,18 +6,14 @@ import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
 import { type InputFlags, withInputOptions } from "../data/formatOptions.ts";
 
-const EXAMPLES = `
-Each organization scores its own columns. Anyone who receives all the scores can then predict.
-
-Examples:
-  althing vertical score 3f2a new-patients.csv --part 2 > laboratory.json
-  althing vertical predict 3f2a insurer.json laboratory.json hospital.json`;
+const NOTES = `
+Each organization scores its own columns. Anyone who receives all the scores can then predict.`;
 
 export function registerVertical(program: Command, bind: Bind): void {
 	const vertical = program
 		.command("vertical")
 		.description("predict with boosted trees from vertical federated learning")
-		.addHelpText("after", EXAMPLES);
+		.addHelpText("after", NOTES);
 
 	bind<InputFlags & { part: number; sheet?: string }>(
 		withInputOptions(

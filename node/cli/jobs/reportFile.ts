@@ -14,7 +14,6 @@ import { printable } from "../common/text.ts";
 export interface ReportOptions {
 	readonly format?: JobReportFormat;
 	readonly out?: string;
-	readonly output?: string;
 	readonly force?: true;
 	readonly font?: readonly string[];
 }
@@ -30,11 +29,10 @@ export function registerJobReport(job: Command, bind: Bind): void {
 				),
 			)
 			.option("--out <file>", "output file (default: named after the job, in the current directory)")
-			.addOption(new Option("--output <file>", "the same as --out").conflicts("out"))
 			.option("--font <file>", "a font for the characters that a PDF's own lacks; repeatable", repeated)
 			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [id = ""], options) => {
-			const path = options.out ?? options.output;
+			const path = options.out;
 			const format = options.format ?? formatOf(path);
 			if (options.font !== undefined && format !== "pdf")
 				throw new AlthingError(

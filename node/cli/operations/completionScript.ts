@@ -1,5 +1,6 @@
 /** Shell completion scripts, generated from the command tree so that they stay current. */
 import type { Command } from "commander";
+import { publicCommands } from "../help/overview.ts";
 
 interface Node {
 	/** Command words after `althing`, joined by a space; empty for the root. */
@@ -44,7 +45,7 @@ function* walk(command: Command, words: string): Generator<Node> {
 			name: option.long ?? option.flags,
 			description: option.description,
 		}));
-	const children = command.commands.map((child) => ({
+	const children = publicCommands(command).map((child) => ({
 		name: child.name(),
 		description: child.description(),
 	}));
