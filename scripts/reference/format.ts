@@ -23,3 +23,10 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
 
 /** Joins blocks with blank lines, and skips empty ones. */
 export const paragraphs = (blocks: readonly string[]) => blocks.filter((block) => block !== "").join("\n\n");
+
+/** The generators of one page, by the name in their markers. */
+export type Parts = Readonly<Record<string, () => string>>;
+
+/** Returns the comments that enclose a generated part. */
+export const markers = (name: string) =>
+	[`<!-- generated: ${name} (npm run docs) -->`, `<!-- end: ${name} -->`] as const;

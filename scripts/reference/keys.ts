@@ -33,6 +33,16 @@ export interface KeyRow {
 	/** The default, "required", or empty for an optional key without a default. */
 	readonly fallback: string;
 	readonly description: string;
+	/** The choices under which the key exists, outermost first. */
+	readonly conditions: readonly Condition[];
+	/** The row is for one value of a key that selects its siblings, such as `model.kind`. */
+	readonly isChoice?: true;
+}
+
+interface Condition {
+	readonly key: string;
+	/** Each as in {@link KeyRow.values}. */
+	readonly values: readonly string[];
 }
 
 export function jsonSchemaOf(schema: z.ZodType): JsonSchema {
@@ -90,7 +100,7 @@ function rowsOfKey(schema: JsonSchema, key: string, isRequired: boolean): KeyRow
 	const isShown = schema.default !== undefined && (below.length === 0 || typeof schema.default !== "object");
 	const fallback = isRequired ? "required" : isShown ? code(JSON.stringify(schema.default)) : "";
 	const description = sentence(schema.description ?? "");
-	return [{ key, values, fallback, description }, ...below];
+	return [{ key, values, fallback, description, conditions: [] }, ...below];
 }
 
 function rowsOfAlternative(schema: JsonSchema, path: string): KeyRow[] {
@@ -122,22 +132,53 @@ export function keyRows(schema: JsonSchema, path = ""): KeyRow[] {
 	);
 	return [...Map.groupBy(occurrences, ({ row }) => JSON.stringify(row)).values()].map((alike) => {
 		const { row } = alike[0]!;
-		if (discriminator === undefined || row.key === childKey(path, discriminator)) return row;
-		if (alike.length === variants.length) return row;
-		const kinds = new Set(alike.map(({ variant }) => allowedValues(variant.properties![discriminator]!)));
-		const condition = `*If ${code(childKey(path, discriminator))} is ${[...kinds].join(", ")}.*`;
-		return { ...row, description: `${condition} ${row.description}`.trim() };
+		const having = alike.map(({ variant }) => variant);
+		if (discriminator === undefined) return withRivals(row, path, having, variants);
+
+		const key = childKey(path, discriminator);
+		if (row.key === key) return { ...row, isChoice: true };
+		if (having.length === variants.length) return row;
+		const values = new Set(having.map(({ properties }) => allowedValues(properties![discriminator]!)));
+		return { ...row, conditions: [{ key, values: [...values] }, ...row.conditions] };
 	});
 }
 
-export function keyTable(rows: readonly KeyRow[]): string {
-	return table(
-		["Key", "Values", "Default", "Description"],
-		rows.map(({ key, values, fallback, description }) => [code(key), values, fallback, description]),
-	);
+/** Where no key selects the alternative, the key that one requires can be replaced by that of another. */
+function withRivals(row: KeyRow, path: string, having: JsonSchema[], variants: JsonSchema[]): KeyRow {
+	const own = having.flatMap(({ required = [] }) => required);
+	const rivals = variants
+		.filter((variant) => !having.includes(variant))
+		.flatMap(({ required = [] }) => required.find((name) => !own.includes(name)) ?? []);
+	const isOwn = row.fallback === "required" && own.some((name) => childKey(path, name) === row.key);
+	if (!isOwn || rivals.length === 0) return row;
+	return { ...row, fallback: `required unless ${[...new Set(rivals)].map(code).join(" or ")} is set` };
 }
+
+/** Splits a union by the value of the key that selects its alternative. Any other schema stays whole, without a name. */
+export function variantsOf(schema: JsonSchema): (readonly [name: string | undefined, JsonSchema])[] {
+	const variants = alternatives(schema);
+	const discriminator = discriminatorOf(variants);
+	if (discriminator === undefined) return [[undefined, schema]];
+	return variants.map((variant) => {
+		const choice = variant.properties![discriminator]!;
+		return [String(choice.const ?? choice.enum![0]), variant];
+	});
+}
+
+export const KEY_COLUMNS = ["Key", "Values", "Default", "Description"];
+
+export function keyCells({ key, values, fallback, description, conditions }: KeyRow): string[] {
+	const ifs = conditions.map((one) => `*If ${code(one.key)} is ${one.values.join(", ")}.*`);
+	return [code(key), values, fallback, [...ifs, description].join(" ").trim()];
+}
+
+export function keyTable(rows: readonly KeyRow[]): string {
+	return table(KEY_COLUMNS, rows.map(keyCells));
+}
+
+export const topLevelKey = (key: string) => key.split(/[.[]/)[0]!;
 
 /** Groups rows by the first part of their keys. */
 export function byTopLevelKey(rows: readonly KeyRow[]): Map<string, KeyRow[]> {
-	return Map.groupBy(rows, ({ key }) => key.split(/[.[]/)[0]!);
+	return Map.groupBy(rows, ({ key }) => topLevelKey(key));
 }

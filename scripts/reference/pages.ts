@@ -1,5 +1,7 @@
 /** The generated parts of docs/reference/. Each page has a hand-written introduction, and markers around each part. */
 
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { z } from "zod";
 import { nodeConfigJsonSchema } from "../../node/config/schema.ts";
 import { rulesFileSchema } from "../../node/federation/rules/rulesFile.ts";
@@ -16,14 +18,14 @@ import { itemRows, jobRows } from "../disclosureTables.ts";
 import { commandSections, globalOptions } from "./commands.ts";
 import { errorSections } from "./errorCodes.ts";
 import { experimentalTable, stableTable, withStatusCells } from "./featureStatus.ts";
-import { code, codes, paragraphs, sentence, table } from "./format.ts";
-import { techniqueSections } from "./jobKeys.ts";
+import { code, codes, markers, type Parts, paragraphs, sentence, table } from "./format.ts";
+import { jobReference } from "./jobs/pages.ts";
 import { byTopLevelKey, type JsonSchema, jsonSchemaOf, keyRows, keyTable } from "./keys.ts";
 import { alertTable, metricTable, prometheusRuleTable } from "./monitoring.ts";
 import { trustedTable } from "./trustedCode.ts";
 
-/** The generators of one page, by the name in their markers. */
-export type Parts = Readonly<Record<string, () => string>>;
+const ROOT = join(import.meta.dirname, "../..");
+const jobs = jobReference(ROOT, ALL_TECHNIQUES);
 
 const keysOf = (schema: z.ZodType) => () => keyTable(keyRows(jsonSchemaOf(schema)));
 
@@ -77,10 +79,15 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 		release: keysOf(queryReleaseSchema),
 		tuning: keysOf(tuningSchema),
 	},
-	"docs/reference/job-keys.md": { keys: () => techniqueSections(ALL_TECHNIQUES) },
 	"docs/reference/metrics.md": { metrics: metricTable },
 	"docs/reference/rpc.md": { methods: methodTable },
+	...jobs.parts,
 };
+
+/** Returns the text of one of the {@link REFERENCE_PAGES}. A new technique's page need not exist yet. */
+export function readPage(file: string): string {
+	return jobs.pages.get(file) ?? readFileSync(join(ROOT, file), "utf8");
+}
 
 /**
  * Returns a page with its generated parts and status cells replaced.
@@ -89,8 +96,7 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 export function regenerated(page: string, parts: Parts): string {
 	let result = withStatusCells(page);
 	for (const [name, generate] of Object.entries(parts)) {
-		const begin = `<!-- generated: ${name} (npm run docs) -->`;
-		const end = `<!-- end: ${name} -->`;
+		const [begin, end] = markers(name);
 		const from = result.indexOf(begin);
 		const to = result.indexOf(end);
 		if (from < 0 || to < from) throw new Error(`The page lacks the markers ${begin} ... ${end}.`);

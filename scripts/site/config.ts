@@ -4,12 +4,24 @@ import { join } from "node:path";
 import { type DefaultTheme, defineConfig } from "vitepress";
 import { slug } from "../markdown.ts";
 
-const index = readFileSync(join(import.meta.dirname, "../../docs/index.md"), "utf8");
+const read = (page: string) => readFileSync(join(import.meta.dirname, "../../docs", page), "utf8");
+
+const index = read("index.md");
+const JOB_KEYS = "reference/job-keys.md";
+
+/** The pages of the techniques are listed by the job reference, and nest below it. */
+const jobPages = [...read(JOB_KEYS).matchAll(/^\| \[(.+?)\]\((jobs\/.+?)\)/gm)].map(
+	([, text = "", page]) => ({
+		text,
+		link: `/reference/${page}`,
+	}),
+);
 
 function linksIn(markdown: string): DefaultTheme.SidebarItem[] {
 	return [...markdown.matchAll(/\[([^\]]+)\]\((\w[^)]*)\)/g)].map(([, text = "", page = ""]) => ({
 		text,
 		link: `/${page}`,
+		...(page === JOB_KEYS && { items: jobPages, collapsed: true }),
 	}));
 }
 

@@ -3,18 +3,16 @@ import { join, relative } from "node:path";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
-import { z } from "zod";
+import { everyCommand } from "../../node/cli/common/commandTree.ts";
 import { exitCodes } from "../../node/cli/common/exitCodes.ts";
 import { buildProgram } from "../../node/cli/main.ts";
 import { EXIT } from "../../node/lifecycle/exitCodes.ts";
 import manifest from "../../package.json" with { type: "json" };
 import { codeBlocks, deadLinks, relativeLinks, resolveLink } from "../../scripts/markdown.ts";
 import { PYTHON_METHODS, pythonMethods } from "../../scripts/pythonMethods.ts";
-import { techniqueSections } from "../../scripts/reference/jobKeys.ts";
 import { REFERENCE_PAGES, regenerated } from "../../scripts/reference/pages.ts";
 import { R_MANUAL, R_METHODS, rManual, rMethods } from "../../scripts/rMethods.ts";
 import { parseAnyJob } from "../../src/catalog/specification.ts";
-import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { namedTrainerSchema } from "../../src/techniques/training/job/modelChoice.ts";
 
@@ -50,7 +48,8 @@ describe("links in the documentation", () => {
 	});
 
 	it.each([
-		["docs/index.md", /^docs\/(?!decisions)[^/]+\/|^docs\/(?!index)[^/]+$/],
+		["docs/index.md", /^docs\/(?!decisions|reference\/jobs\/)[^/]+\/|^docs\/(?!index)[^/]+$/],
+		["docs/reference/job-keys.md", /^docs\/reference\/jobs\//],
 		["docs/decisions/index.md", /^docs\/decisions\/\d/],
 	])("%s lists every page", (index, pages) => {
 		const from = join(root, index);
@@ -172,11 +171,6 @@ describe("commands in the documentation", () => {
 	});
 });
 
-function* everyCommand(command: Command): Generator<Command> {
-	yield command;
-	for (const child of command.commands) yield* everyCommand(child);
-}
-
 describe("examples", () => {
 	const examples = manual.flatMap(({ name, path }) => {
 		const page = read(path);
@@ -224,23 +218,9 @@ describe("reference tables", () => {
 		(file, parts) => {
 			const text = read(join(root, file));
 			expect(text).toBe(regenerated(text, parts));
-			for (const generate of Object.values(parts)) expect(generate().split("\n").length).toBeGreaterThan(4);
+			for (const generate of Object.values(parts)) expect(generate().length).toBeGreaterThan(200);
 		},
 	);
-
-	it("cover a new technique without further edits", () => {
-		const schema = z.object({
-			rule: z.discriminatedUnion("kind", [
-				z.object({ kind: z.literal("all") }),
-				z.object({ kind: z.literal("top"), count: z.int().min(1).default(3).describe("how many to keep") }),
-			]),
-		});
-		const sample = { ...ALL_TECHNIQUES[0]!, name: "sample", schema: schema as never };
-		const [, section] = techniqueSections([...ALL_TECHNIQUES, sample]).split("\n## sample\n");
-		expect(section).toContain(
-			"| `rule.count` | integer, at least 1 | `3` | *If `rule.kind` is `top`.* How many to keep. |",
-		);
-	});
 
 	it("of methods for Python are up to date (npm run docs)", () => {
 		expect(read(join(root, PYTHON_METHODS))).toBe(pythonMethods());

@@ -59,7 +59,10 @@ export const dimensionSchema = z
 	.describe("A column with its public categories or bin edges.");
 
 const conditionSchema = z.union([
-	z.strictObject({ column: columnName, equals: categorySchema }),
+	z.strictObject({
+		column: columnName,
+		equals: categorySchema.describe("The value that the column must have."),
+	}),
 	z.strictObject({
 		column: columnName,
 		between: z

@@ -108,7 +108,7 @@ export const verticalJobSchema = z.strictObject({
 				.describe("The L2 bound on one record's gradient in an organization's part."),
 		}),
 		z.strictObject({
-			mechanism: z.literal("none"),
+			mechanism: z.literal("none").describe("No differential privacy."),
 			activationNorm: norm.default(16).describe("The L2 bound on one record's activations at the cut layer."),
 			errorNorm: norm.default(16).describe("The L2 bound on one record's error at the cut layer."),
 		}),

@@ -21,7 +21,7 @@ const NAME = "differential_privacy";
 const RECIPIENTS: Audience = { kind: "role", role: "anyone who is given the model or can see the job" };
 
 /** Keys that only make sense with other participants. */
-const OF_OTHERS = ["selection", "robustness", "compression", "personalization"] as const;
+export const OF_OTHERS = ["selection", "robustness", "compression", "personalization"] as const;
 
 export interface Federated extends Specification, Partial<Record<(typeof OF_OTHERS)[number], unknown>> {
 	readonly training: { readonly rounds: number; readonly schedule?: string };

@@ -181,7 +181,7 @@ const privacySchema = z.discriminatedUnion("mechanism", [
 			.describe("The privacy unit: one record or all rows of one person."),
 		...noised,
 	}),
-	z.strictObject({ mechanism: z.literal("none"), samplingRate }),
+	z.strictObject({ mechanism: z.literal("none").describe("No differential privacy."), samplingRate }),
 ]);
 
 export const treeJobSchema = z.strictObject({

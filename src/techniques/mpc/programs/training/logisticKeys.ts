@@ -26,7 +26,12 @@ const TWO_PARTY_COST = 5.5;
 
 export const logisticKeys = {
 	positive: z
-		.strictObject({ column: columnName, equals: z.union([z.string().min(1).max(200), z.number()]) })
+		.strictObject({
+			column: columnName,
+			equals: z
+				.union([z.string().min(1).max(200), z.number()])
+				.describe("value that marks the positive class"),
+		})
 		.describe("condition that defines the positive class"),
 	...trainingKeys,
 	steps: z
