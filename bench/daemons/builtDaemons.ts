@@ -8,9 +8,9 @@ import { type RecordFile, recordFiles, sliceDataset } from "../../testnet/dataSl
 import { foundOrganizations, type Organization } from "../../testnet/organizations.ts";
 
 /** @param onUnexpectedEnd called when a process exits without being asked to */
-export async function builtDaemons(
+async function builtDaemons(
 	organizations: readonly Organization[],
-	onUnexpectedEnd: (error: Error) => void = () => undefined,
+	onUnexpectedEnd: (error: Error) => void,
 	program = builtProgram("althing.mjs"),
 ): Promise<Daemon[]> {
 	await buildPackage();

@@ -1,5 +1,5 @@
 /**
- * One step of local training, with and without differential privacy, as measured by the `dpsgd` benchmark.
+ * One step of local training, with and without differential privacy, as measured by the `peers` benchmark.
  */
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { convolutionalNetwork } from "../../src/learning/architectures.ts";
@@ -31,15 +31,10 @@ const LEARNING_RATE = 0.01;
 const CLASSES = 10;
 
 export interface Steps {
-	readonly parameterCount: number;
-	/** The runtime that does the computation. */
-	readonly runtime: string;
 	/**
 	 * Gathers the batch, sums its gradients (with clipping and noise for DP-SGD), and updates the parameters.
 	 */
 	step(kind: StepKind): Promise<void>;
-	/** Runs only the noise of one step, on a sum of zeros. */
-	noise(): void;
 	dispose(): Promise<void>;
 }
 
@@ -53,10 +48,7 @@ export async function prepareSteps(name: ModelName, backend: BackendName, batch:
 	const rows = Uint32Array.from({ length: batch }, (_, row) => row);
 	const { grid, sampler } = siteNoise(length, batch);
 	const descent = new Descent({ learningRate: LEARNING_RATE }, parameters);
-	const zeros = new Float64Array(length);
 	return {
-		parameterCount: length,
-		runtime: trainer.backend,
 		async step(kind) {
 			const sample = takeRows(data, rows);
 			const { sum } =
@@ -67,10 +59,6 @@ export async function prepareSteps(name: ModelName, backend: BackendName, batch:
 			descent.step(sum, batch);
 			discard(sum);
 			discard(sample.features);
-		},
-		noise() {
-			zeros.fill(0);
-			addNoiseOnGrid(zeros, grid, sampler);
 		},
 		dispose: () => trainer.dispose(),
 	};

@@ -1,5 +1,5 @@
 /**
- * Measures the median milliseconds of the `dpsgd` benchmark's steps, and writes gradients for comparison with
+ * Measures the median milliseconds of SGD and DP-SGD steps, and writes gradients for comparison with
  * PyTorch's.
  */
 import { writeFile } from "node:fs/promises";

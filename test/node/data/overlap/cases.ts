@@ -11,7 +11,7 @@ import { readDataFile } from "../../../../src/data/file.ts";
 export type Random = () => number;
 export type Table = readonly { readonly name: string; readonly cells: Float32Array }[];
 
-export function rowsOf(table: Table): number {
+function rowsOf(table: Table): number {
 	return table[0]!.cells.length;
 }
 
@@ -83,7 +83,7 @@ export const POPULATIONS = {
 
 /** A CSV file of the folder `data`, with its rows in random order. */
 export function shippedTable(name: string, random: Random): Table {
-	const bytes = readDataFile(fileURLToPath(new URL(`../../data/${name}.csv.gz`, import.meta.url)));
+	const bytes = readDataFile(fileURLToPath(new URL(`../../../../data/${name}.csv.gz`, import.meta.url)));
 	const lines = new TextDecoder().decode(bytes).trim().split("\n");
 	const [header = [], ...rows] = lines.map((line) => line.split(","));
 	const code = legacyRawCodeOf({ decimal: "." });
