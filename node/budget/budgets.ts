@@ -469,24 +469,32 @@ export class Budgets {
 	 * Returns one job's epsilon, the maximum over both partitions. Delta defaults to the dataset's limit. This
 	 * uses the tight accountant, as calibration did, because the RDP bound can exceed the job's stated epsilon
 	 * by about 10%.
+	 * @param supposed further charges, which are not made
 	 */
 	async spentBy(
 		dataset: string,
 		jobId: string,
 		stated: { readonly epsilon?: number; readonly delta?: number; readonly filterEpsilon?: number } = {},
+		supposed: readonly ChargeRequest[] = [],
 	): Promise<number> {
 		const account = this.ledger.account(dataset);
 		if (account === undefined) return 0;
 		const delta = stated.delta ?? account.limits.delta;
-		await this.settleJob(dataset, jobId, delta, stated.epsilon);
-		const { train, heldOut } = this.ledger.jobSpent(dataset, jobId, delta, stated.filterEpsilon);
+		await this.settleJob(dataset, jobId, delta, stated.epsilon, supposed);
+		const { train, heldOut } = this.ledger.jobSpent(dataset, jobId, delta, stated.filterEpsilon, supposed);
 		return Math.max(train.epsilon, heldOut.epsilon);
 	}
 
 	/** Runs the tight accountant on a job's charges at a delta, including charges made in the meantime. */
-	async settleJob(dataset: string, jobId: string, delta: number, statedEpsilon?: number): Promise<void> {
+	async settleJob(
+		dataset: string,
+		jobId: string,
+		delta: number,
+		statedEpsilon?: number,
+		supposed: readonly ChargeRequest[] = [],
+	): Promise<void> {
 		for (;;) {
-			const queries = this.ledger.jobQueries(dataset, jobId, delta, statedEpsilon);
+			const queries = this.ledger.jobQueries(dataset, jobId, delta, statedEpsilon, supposed);
 			if (queries.length === 0) return;
 			await this.answers(queries, jobId);
 		}

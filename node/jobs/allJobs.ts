@@ -159,6 +159,11 @@ export class AllJobs implements JobService {
 		return [...this.#former.using(dataset), ...this.#each((jobs) => jobs.using(dataset))];
 	}
 
+	/** Returns the ids of a dataset's jobs that {@link abort} would stop. Those from before a restore are not among them. */
+	abortable(dataset: string): string[] {
+		return this.#each((jobs) => jobs.abortable(dataset));
+	}
+
 	/** See {@link Jobs.datasetsWithExactResults}. */
 	datasetsWithExactResults(): string[] {
 		return [

@@ -20,7 +20,7 @@ import { rangeField } from "../data/delivery.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import { isStoreFailure } from "../store/index.ts";
-import { judgeJob } from "./admission/acceptance.ts";
+import { isUnforeseeable, judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf, plannedJob, refusalByAccepted } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "./admission/declaredSize.ts";
@@ -87,6 +87,8 @@ export class JobDecisions {
 	readonly #beingJudged = new WeakMap<JobRuntime, Promise<unknown>>();
 	/** What each job that has passed the checks would take of a standing approval. */
 	readonly #shares = new WeakMap<JobRuntime, Share>();
+	/** The jobs that were held because of the records. Each such hold counts once toward the limit on them. */
+	readonly #heldByRecords = new WeakSet<JobRuntime>();
 
 	constructor(options: JobDecisionsOptions, parts: DecisionParts) {
 		this.#options = options;
@@ -125,7 +127,7 @@ export class JobDecisions {
 	async reconsider(job: JobRuntime): Promise<void> {
 		await this.#beingJudged.get(job);
 		const isWaiting = () => this.isLeftToPerson(job) && !job.paused && !job.needsRestart;
-		if (!isWaiting() || this.#parts.trials.isFlagged(job) || this.#coverOf(job) === undefined) return;
+		if (!isWaiting() || this.#heldByRecords.has(job) || this.#coverOf(job) === undefined) return;
 
 		const judged = await this.#applyPolicy(job).catch((error: unknown) => this.#refusalFor(job, error));
 		if (isWaiting()) await this.#acceptIfAllowed(job, this.#recounted(job, judged));
@@ -151,8 +153,11 @@ export class JobDecisions {
 	}
 
 	#coverOf(job: JobRuntime): StandingUse | undefined {
+		const { approvals, self } = this.#options;
 		const claim = this.claimOf(job);
-		return claim && this.#options.approvals?.covering(claim);
+		return claim && !isUnforeseeable({ spec: job.spec, self: self.peer })
+			? approvals?.covering(claim)
+			: undefined;
 	}
 
 	/** Lets a job that a standing approval covers go through the same further checks as one that the policy accepts. */
@@ -177,8 +182,11 @@ export class JobDecisions {
 	}
 
 	/** Only a job without differential privacy is ever held, and its statement says so. */
-	#isHeldByRecords(job: JobRuntime): Promise<boolean> {
-		return isExactStudy(job.spec) ? this.#parts.trials.holds(job) : this.#parts.keyChecks.holds(job.spec);
+	async #isHeldByRecords(job: JobRuntime): Promise<boolean> {
+		const { trials, keyChecks } = this.#parts;
+		const isHeld = await (isExactStudy(job.spec) ? trials.holds(job) : keyChecks.holds(job.spec));
+		if (isHeld) this.#heldByRecords.add(job);
+		return isHeld;
 	}
 
 	#noteDecision(job: JobRuntime): void {

@@ -408,6 +408,11 @@ export class Jobs implements Omit<JobService, "check"> {
 		return [...restored, ...this.#setAside.withExactResults().map(({ dataset }) => dataset)];
 	}
 
+	/** Returns the ids of a dataset's jobs that {@link abort} would stop. */
+	abortable(dataset: string): string[] {
+		return this.using(dataset).filter((jobId) => !FINAL.includes(this.#states.of(jobId)));
+	}
+
 	/** Whether any job id starts with this prefix. */
 	has(prefix: string): boolean {
 		return this.#matching(prefix).length > 0;
@@ -541,15 +546,16 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#decisions.isLeftToPerson(job) ? this.#decisions.claimOf(job) : undefined;
 	}
 
-	/** Settles the shares of standing approvals whose jobs can no longer run. A failed job can still be resumed. */
+	/** Settles the shares of standing approvals whose jobs can no longer run. */
 	#settleShares(): void {
 		const { approvals } = this.#options;
 		if (approvals === undefined || this.#stopping) return;
 
 		for (const job of approvals.unsettled().flatMap((jobId) => this.#jobs.get(jobId) ?? [])) {
 			const hasStarted = hasStartedWith(job.self, job.agreement) || this.#isCompleted(job);
-			const isFinal = this.#states.hasEnded(job.jobId) && this.#states.of(job.jobId) !== "failed";
-			if (!isFinal && (hasStarted || job.agreement.isOpen)) continue;
+			const mayResume = this.#states.of(job.jobId) === "failed" && (hasStarted || job.agreement.isOpen);
+			// A closed agreement is not enough: this node may yet learn that the job started before it expired.
+			if (!this.#states.hasEnded(job.jobId) || mayResume) continue;
 
 			const settled = job.guard(() => approvals.settle(job, hasStarted));
 			this.#settling = Promise.all([this.#settling, settled]);

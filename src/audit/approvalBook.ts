@@ -9,6 +9,7 @@ import type { Share } from "./entryTypes/approvals.ts";
 export const APPROVAL_TYPES = [
 	"approval.granted",
 	"approval.revoked",
+	"approval.raised",
 	"approval.settled",
 	"job.accepted",
 	"job.refused",
@@ -75,6 +76,8 @@ export class ApprovalBook {
 		if (entry.type === "approval.settled") {
 			const { id, share, returned } = entry.facts;
 			this.uses.set(job, { job, id, share, standing: returned ? "returned" : "spent" });
+		} else if (entry.type === "approval.raised") {
+			this.uses.set(job, { job, standing: "open", ...this.uses.get(job), ...entry.facts });
 		} else if (entry.type === "job.accepted" && entry.facts.standingApproval !== undefined) {
 			const { id, share } = entry.facts.standingApproval;
 			this.uses.set(job, { job, id, share, standing: "open" });

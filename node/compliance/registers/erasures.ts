@@ -7,7 +7,6 @@ import type { History } from "../../../src/compliance/registers/history.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Erased, ErasureView, Retraining } from "../../api/compliance/registers.ts";
-import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
@@ -19,7 +18,7 @@ import { completedDescent } from "./descent.ts";
 export interface ErasuresOptions {
 	readonly store: Store;
 	readonly datasets: Pick<Datasets, "get" | "latest" | "list" | "remove" | "eraseSamples">;
-	readonly jobs: Pick<AllJobs, "abort" | "list" | "show" | "submit" | "using">;
+	readonly jobs: Pick<AllJobs, "abort" | "abortable" | "list" | "show" | "submit" | "using">;
 	readonly trainers: Pick<Trainers, "eraseLogs">;
 }
 
@@ -58,11 +57,10 @@ export class Erasures {
 		const history = await completedDescent(store);
 		const removes = await this.#inAccountOf(dataset, history);
 
-		const using = this.#jobsUsing([dataset, ...removes]);
+		const abortable = this.#abortable([dataset, ...removes]);
 		// A node outside any federation refuses to list jobs unless it has some.
-		const stops = (using.length === 0 ? [] : await jobs.list())
-			// A failed job is stopped too, because it could be resumed.
-			.filter(({ id, state }) => using.includes(id) && (state === "failed" || !isEnd(state)))
+		const stops = (abortable.length === 0 ? [] : await jobs.list())
+			.filter(({ id }) => abortable.includes(id))
 			.map(({ id, name }) => ({ job: id, name }));
 
 		const affected = affectedJobs(history, dataset);
@@ -100,7 +98,7 @@ export class Erasures {
 			await datasets.remove({ name }, context);
 		}
 		const stopped: string[] = [];
-		for (const job of this.#jobsUsing([dataset, ...removed]))
+		for (const job of this.#abortable([dataset, ...removed]))
 			if (await this.#stop(job, context)) stopped.push(job);
 		await datasets.eraseSamples({ dataset, account: history.accountOf(dataset) });
 		// Any trainer may have read the same file, whatever dataset it is registered for.
@@ -165,8 +163,8 @@ export class Erasures {
 		return names.filter((name) => history.accountOf(name) === history.accountOf(dataset));
 	}
 
-	#jobsUsing(datasets: readonly string[]): string[] {
-		return [...new Set(datasets)].flatMap((name) => this.#options.jobs.using(name));
+	#abortable(datasets: readonly string[]): string[] {
+		return [...new Set(datasets)].flatMap((name) => this.#options.jobs.abortable(name));
 	}
 
 	/**

@@ -81,7 +81,7 @@ function needsApproval(input: Judgement): boolean {
 }
 
 /** Whether a job does something that nobody can approve in advance. */
-function isUnforeseeable({ spec, self }: Judgement): boolean {
+export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">): boolean {
 	const { start } = traitsOf(spec);
 	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
 	// Without noise, a policy cannot distinguish such a model from an honest one.

@@ -7,6 +7,7 @@ import type { NewEntry } from "../../../src/audit/entry.ts";
 import type { Share, StandingUse } from "../../../src/audit/entryTypes/approvals.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger, PlannedJob } from "../../../src/privacy/budget/ledger.ts";
 import { exactDisclosureOf } from "./charterFloor.ts";
 
@@ -26,6 +27,15 @@ export interface Standing {
 	covering(claim: Claim): StandingUse | undefined;
 	/** Counts an answer at once, while its audit entry is being written. */
 	noteDecision(entry: NewEntry<"job.accepted" | "job.refused">): void;
+	/**
+	 * Calls `pay` for a job's charges. A job that they would take past its share first takes more of its approval.
+	 * @throws AlthingError `policy.approval_ended` if the approval has too little left, or as `Budgets.check`
+	 */
+	withinShare<Paid>(
+		job: Pick<Claim, "jobId" | "spec">,
+		requests: readonly ChargeRequest[],
+		pay: () => Promise<Paid>,
+	): Promise<Paid>;
 	/** The ids of the jobs under an approval whose share is not final. */
 	unsettled(): string[];
 	/** Makes the share of an ended job final, or returns it if the job never started here. */
@@ -47,14 +57,18 @@ export function shareOf(
 	const { promise, bringsRecords, analyses = 1 } = traitsOf(spec);
 	if (bringsRecords?.(self) === false) return NO_SHARE;
 
-	// An epsilon per organization or per recipient can cost a record more than it states.
-	const isUnderstated = planned?.costs.some(({ stated }) => stated !== undefined) === true;
-	const charged = isUnderstated ? ledger.epsilonAlone(planned.dataset, planned.costs) : 0;
+	const charged =
+		planned && isUnderstated(planned.costs) ? ledger.epsilonAlone(planned.dataset, planned.costs) : 0;
 	return {
 		epsilon: Math.max(promise?.epsilon ?? 0, charged),
 		delta: promise?.delta ?? 0,
 		exactAnalyses: promise === undefined || exactDisclosureOf(spec) !== undefined ? analyses : 0,
 	};
+}
+
+/** Whether costs are higher for a record than their job states, as with an epsilon per organization or per recipient. */
+export function isUnderstated(costs: PlannedJob["costs"]): boolean {
+	return costs.some(({ stated }) => stated !== undefined);
 }
 
 /**

@@ -39,6 +39,7 @@ import { processorClock } from "../../workers/processorClock.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
+import type { Standing } from "../admission/standing.ts";
 import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates } from "./localStates.ts";
@@ -58,6 +59,7 @@ export interface LocalWorkOptions extends KeyQuotaOptions {
 	readonly datasets: Datasets;
 	readonly evaluatedModels: EvaluatedModels;
 	readonly budgets: Budgets;
+	readonly approvals?: Pick<Standing, "withinShare">;
 	readonly siteStates: LocalStates;
 	/** The directory for local results and for the working files of running jobs. */
 	readonly resultsDirectory: string;

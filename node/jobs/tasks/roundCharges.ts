@@ -26,6 +26,7 @@ import { MAX_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
+import type { Standing } from "../admission/standing.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
 
 /** A contribution that was computed and may be released. */
@@ -59,6 +60,7 @@ export interface ChargedJob {
 interface RoundChargesOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly budgets: Budgets;
+	readonly approvals?: Pick<Standing, "withinShare">;
 	readonly datasets?: Pick<Datasets, "get">;
 	readonly siteStates: LocalStates;
 }
@@ -166,7 +168,9 @@ export class RoundCharges {
 		const before = this.#latest.get(jobId);
 		this.#requireNew(job, round, contribution);
 		this.#latest.set(jobId, { round, contribution });
-		const receipt = await this.#options.budgets.charge(charged).catch((error) => {
+		const { approvals, budgets } = this.#options;
+		const pay = () => budgets.charge(charged);
+		const receipt = await (approvals?.withinShare(job, charged, pay) ?? pay()).catch((error) => {
 			if (before === undefined) this.#latest.delete(jobId);
 			else this.#latest.set(jobId, before);
 			// A job that waits for budget resumes by itself, and would then send a second vector.

@@ -31,6 +31,11 @@ export const approvalEntries = {
 		})
 		.describe("A person approved in advance the jobs of one project on a dataset."),
 	"approval.revoked": z.object({ id: label }).describe("A person revoked a standing approval."),
+	"approval.raised": z
+		.object({ id: label, share })
+		.describe(
+			"A job's share of a standing approval rose to this, before a charge beyond its stated epsilon.",
+		),
 	"approval.settled": z
 		.object({ id: label, share, returned: z.boolean() })
 		.describe(

@@ -14,8 +14,12 @@ const OPENING = "This job has cost epsilon";
  * not.
  */
 export function excessNotice(epsilonSpent: number, statedEpsilon: number | undefined): string | undefined {
-	if (statedEpsilon === undefined || epsilonSpent <= statedEpsilon * TOLERANCE) return undefined;
+	if (statedEpsilon === undefined || !isExcess(epsilonSpent, statedEpsilon)) return undefined;
 	return `${OPENING} ${Number(epsilonSpent.toPrecision(4))} at this node, more than the ${statedEpsilon} it states. A contribution was charged again after a restart or a lost round, and nothing proves that the first was never released. Report the higher value; it may exceed policy.maximumEpsilon.`;
+}
+
+export function isExcess(epsilonSpent: number, statedEpsilon: number): boolean {
+	return epsilonSpent > statedEpsilon * TOLERANCE;
 }
 
 /** Whether a job's notice came from {@link excessNotice}. */

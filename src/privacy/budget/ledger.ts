@@ -584,14 +584,16 @@ export class BudgetLedger {
 	 * {@link BudgetLedger.jobQueries} first makes the result tight.
 	 * @param filterEpsilon for an adaptive noise schedule, the epsilon of the filter that accounts for the
 	 *   training set
+	 * @param supposed further charges, which are not made
 	 */
 	jobSpent(
 		dataset: string,
 		jobId: string,
 		delta: number,
 		filterEpsilon?: number,
+		supposed: readonly ChargeRequest[] = [],
 	): Readonly<Record<Partition, Stated>> {
-		const spending = this.#spendingOfJob(dataset, jobId);
+		const spending = this.#spendingOfJob(dataset, jobId, supposed);
 		const queries = queriesOf(spending, delta);
 		const stated = spending.parts.map((loss, i) =>
 			this.#balances.planned(plannedEpsilon(loss, delta), queries[i]),
@@ -610,8 +612,14 @@ export class BudgetLedger {
 	 * `learn`.
 	 * @param statedEpsilon the job's stated epsilon, which enables a faster method for per-round queries
 	 */
-	jobQueries(dataset: string, jobId: string, delta: number, statedEpsilon?: number): readonly TightQuery[] {
-		const open = queriesOf(this.#spendingOfJob(dataset, jobId), delta).filter(
+	jobQueries(
+		dataset: string,
+		jobId: string,
+		delta: number,
+		statedEpsilon?: number,
+		supposed: readonly ChargeRequest[] = [],
+	): readonly TightQuery[] {
+		const open = queriesOf(this.#spendingOfJob(dataset, jobId, supposed), delta).filter(
 			(query) => query.delta > 0 && this.#balances.tight.known(query) === undefined,
 		);
 		if (statedEpsilon === undefined) return open;
@@ -705,23 +713,34 @@ export class BudgetLedger {
 		};
 	};
 
-	#countIn(spending: DatasetSpending, { record, priced }: Charge, change: "add" | "remove"): void {
+	#countIn(
+		spending: DatasetSpending,
+		{ record, priced }: Pick<Charge, "record" | "priced">,
+		change: "add" | "remove",
+	): void {
 		const cost = record.stated === undefined ? priced : this.#prices.price(record.stated, record.extraDelta);
 		for (const { partition, dealing } of this.#tree.sumsOf(record))
 			spending[change](partition, cost, dealing);
 	}
 
-	#spendingOfJob(name: string, jobId: string): DatasetSpending {
+	#spendingOfJob(name: string, jobId: string, supposed: readonly ChargeRequest[]): DatasetSpending {
 		const dataset = this.#tree.accountOf(name);
 		const key = `${dataset}/${jobId}`;
 		const known = this.#jobs.get(key);
-		if (known !== undefined) return known;
+		if (known !== undefined && supposed.length === 0) return known;
+
 		const spending = new DatasetSpending();
-		if (this.#jobs.size >= MAXIMUM_JOB_SUMS) this.#jobs.delete(this.#jobs.keys().next().value ?? "");
-		this.#jobs.set(key, spending);
 		for (const charge of this.#charges.ofJob(jobId)) {
 			if (counts(charge) && charge.record.dataset === dataset) this.#countIn(spending, charge, "add");
 		}
+		for (const request of supposed) {
+			const record = { ...this.#registered(request), type: "charge" } as ChargeRecord;
+			this.#countIn(spending, { record, priced: this.#prices.price(record.event, record.extraDelta) }, "add");
+		}
+		if (supposed.length > 0) return spending;
+
+		if (this.#jobs.size >= MAXIMUM_JOB_SUMS) this.#jobs.delete(this.#jobs.keys().next().value ?? "");
+		this.#jobs.set(key, spending);
 		return spending;
 	}
 }

@@ -4,15 +4,16 @@ import { JobDecisions } from "../../../node/jobs/jobDecisions.ts";
 import type { JobRuntime } from "../../../node/jobs/runtime/jobRuntime.ts";
 import type { Decision } from "../../../node/jobs/state/auditEntries.ts";
 import { planJob } from "../../src/catalog/jobPlan.ts";
+import { schemaOf, jobOf as studyOf } from "../../src/techniques/study/trial/trying.ts";
 import { charter, keys, spec } from "../jobs/judging.ts";
 
 const rules = charter({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
 const exact = (model: object = {}) => ({ ...spec({ model }), privacy: { mechanism: "none" } });
 
-function jobOf(ownSpec: object = exact()): JobRuntime {
+function jobOf(ownSpec: object = exact(), submitter = keys[1]!.peer): JobRuntime {
 	const agreement: { ownResponse?: object; isOpen: boolean } = { isOpen: true };
 	const respond = (accept: boolean) => Object.assign(agreement, { ownResponse: { accept } });
-	const proposal = { submitter: keys[1]!.peer };
+	const proposal = { submitter };
 	return { jobId: "job", spec: ownSpec, charter: rules, proposal, agreement, respond } as never;
 }
 
@@ -36,7 +37,6 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 		starting: { of: async () => undefined },
 		code: { refusal() {}, verdictOn: async (_: unknown, verdict: unknown) => verdict },
 		keyChecks: { holds: async () => false },
-		trials: { isFlagged: () => false },
 		progress: { setState: async () => {} },
 		entries: {
 			async decided(_job: unknown, _accepts: boolean, { standingApproval }: Decision) {
@@ -67,6 +67,29 @@ it.each([
 	await decisions.decide(job);
 	await decisions.reconsider(job);
 	expect([decisions.isLeftToPerson(job), approval.room]).toEqual([true, 1]);
+});
+
+it("counts the hold of a flagged study once, also if it first waited for a share", async () => {
+	const description = schemaOf({ age: [20, 30] });
+	const trials = { begin() {}, isFlagged: () => true, holds: vi.fn(async () => true) };
+	const { decisions, approval } = nodeWith({ parts: { trials } });
+	vi.spyOn(decisions, "judge").mockResolvedValue({ decision: "ask", isRoutine: true });
+	const job = jobOf(studyOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] }));
+	approval.room = 0;
+	await decisions.decide(job);
+
+	// The submitter frees the share by aborting another job, and sees whether this one still waits.
+	approval.room = 1;
+	await decisions.reconsider(job);
+	await decisions.reconsider(job);
+	expect([decisions.isLeftToPerson(job), trials.holds.mock.calls.length]).toEqual([true, 1]);
+});
+
+it("does not record its own job with crafted starting parameters as approved", async () => {
+	const { decisions, approval } = nodeWith();
+	const job = jobOf(exact({ start: "ab".repeat(32) }), keys[0]!.peer);
+	await decisions.decide(job);
+	expect([job.agreement.ownResponse, approval.room]).toEqual([{ accept: true }, 1]);
 });
 
 it("does not override a refusal by the policy", async () => {

@@ -10,7 +10,7 @@ import type { Claim } from "../../../node/jobs/admission/standing.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { NO_SHARE } from "../../../src/audit/approvalBook.ts";
 import { jobOf, schemaOf } from "../../src/techniques/study/trial/trying.ts";
-import { charter, keys, spec as trainingJob } from "../jobs/judging.ts";
+import { charter, keys } from "../jobs/judging.ts";
 
 const description = schemaOf({ died: [0, 1], age: [20, 90], income: [0, 9] });
 const study = (formula: string) => ({
@@ -29,12 +29,12 @@ let directory: string;
 let store: Store;
 let approvals: StandingApprovals;
 let service: Approvals;
-let world: { wallMs: number; trustedMs: number; addedAt: string; spent: number; aborted: string[] };
+let world: { wallMs: number; trustedMs: number; addedAt: string; aborted: string[] };
 
 async function start(): Promise<void> {
 	const get = () => ({ name: "t", path: "t.csv", description, addedAt: world.addedAt });
 	const datasets = { get, require: get } as never;
-	const budgets = { time: world, spentBy: async () => world.spent } as never;
+	const budgets = { time: world } as never;
 	approvals = await StandingApprovals.open({ self, audit: store.audit, datasets, budgets });
 	service = new Approvals({
 		self,
@@ -53,7 +53,7 @@ async function start(): Promise<void> {
 beforeEach(async () => {
 	directory = await mkdtemp(join(tmpdir(), "althing-approvals-"));
 	store = await openStore({ directory, key: new Uint8Array(32) });
-	world = { wallMs: Date.now(), trustedMs: 0, addedAt: "first", spent: 0, aborted: [] };
+	world = { wallMs: Date.now(), trustedMs: 0, addedAt: "first", aborted: [] };
 	await start();
 });
 
@@ -189,17 +189,6 @@ describe("the count", () => {
 		expect(used().exactAnalyses).toBe(1);
 		expect(approvals.unsettled()).toEqual([]);
 		expect(await approvals.refusalOf(claim("unstarted"))).toMatchObject({ code: "policy.approval_ended" });
-	});
-
-	it.each([
-		[0.05, 0.1],
-		[0.25, 0.25],
-	])("of a job of epsilon 0.1 that the ledger charged %d is %d", async (spent, counted) => {
-		await grant();
-		await admit(claim("a", { epsilon: 0.1 }));
-		world.spent = spent;
-		await approvals.settle({ jobId: "a", spec: trainingJob() }, true);
-		expect(used().epsilon).toBe(counted);
 	});
 });
 

@@ -21,6 +21,7 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 			: `Accepted under standing approval ${standingApproval.id}`,
 	"approval.granted": ({ purpose, limits, until }) => `${purpose}: ${shareText(limits)}, until ${until}`,
 	"approval.revoked": ({ id }) => `Standing approval ${id}`,
+	"approval.raised": ({ id, share }) => `The job now takes ${shareText(share)} of standing approval ${id}`,
 	"approval.settled": ({ id, share }) => `The job took ${shareText(share)} of standing approval ${id}`,
 	"code.approved": ({ trainer, hash }) => `Version ${hash.slice(0, 12)} of trainer ${trainer}`,
 	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,

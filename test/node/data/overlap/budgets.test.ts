@@ -132,7 +132,7 @@ const withoutAge = (rows: readonly Row[]) => rows.map(({ age: _, ...row }) => ro
 const assignments = () => Array.fromAsync(store.audit.entries({ types: ["data.budget_assigned"] }));
 
 function erase(name: string, shared?: boolean) {
-	const jobs = { using: () => [] } as never;
+	const jobs = { abortable: () => [] } as never;
 	const trainers = { eraseLogs: async () => {} };
 	return new Erasures({ store, datasets, jobs, trainers }).erase(name, undefined, context, shared);
 }

@@ -111,6 +111,8 @@ it("is missed by a member that did not answer, also after a restart", async () =
 	await last.checkUntil(job, { state: "missed", decision: "pending" });
 	expect(inboxOf(last)).toEqual([]);
 	expect(await endsOf(last, job)).toMatchObject([{ facts: { state: "missed" } }]);
+	// An erasure lists and stops these jobs.
+	expect([site, last].map(({ jobs }) => jobs.abortable("patients"))).toEqual([[], [job]]);
 }, 60_000);
 
 it("gets the charter's defaults, unless it states its own", async () => {
