@@ -125,7 +125,7 @@ class FederatedJobs {
 			audit: store.audit,
 			cosigned: (peer) => auditProofs.checkpoints.state.cosigned.get(peer),
 			isJob: (jobId) => this.current?.has(jobId) === true,
-			isStalled: () => this.current?.isStalled === true,
+			isStalled: (jobId) => this.current?.isStalled(jobId) === true,
 			log: this.#node.log.child({ component: "audit" }),
 			publish: this.#node.publish,
 			onError: this.#node.report,

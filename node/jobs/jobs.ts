@@ -35,6 +35,7 @@ import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits
 import { type Claim, hasStartedWith } from "./admission/standing.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
 import { StudyTrials } from "./admission/studyTrials.ts";
+import { SupersededProposals } from "./admission/supersededProposals.ts";
 import { TravelingCode } from "./admission/travelingCode.ts";
 import { noSuchJob } from "./formerJobs.ts";
 import { JobDecisions } from "./jobDecisions.ts";
@@ -100,6 +101,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	readonly #slots: JobSlots;
 	readonly #departures: Departures;
 	readonly #absences: Absences;
+	readonly #superseded = new SupersededProposals();
 	readonly #withdrawals = new Withdrawals();
 	readonly #keeping: RecordKeeping;
 	readonly #entries: JobEntries;
@@ -364,10 +366,9 @@ export class Jobs implements Omit<JobService, "check"> {
 		return [...this.#jobs.keys()].filter((jobId) => this.#states.isRunning(jobId)).length;
 	}
 
-	/** Whether some job is in the state `waiting`, and no other is running. */
-	get isStalled(): boolean {
-		const states = new Set([...this.#jobs.keys()].map((jobId) => this.#states.of(jobId)));
-		return states.has("waiting") && !states.has("running");
+	/** Whether a job is in the state `waiting`. */
+	isStalled(jobId: string): boolean {
+		return this.#states.of(jobId) === "waiting";
 	}
 
 	/** Returns each job's use of the worker threads, and the queued jobs. */
@@ -839,6 +840,7 @@ export class Jobs implements Omit<JobService, "check"> {
 				runs: this.#runs,
 				onEvent: (runtime, event) => {
 					if (this.#needsClock(runtime) && !this.#stopping) this.#clock.start();
+					if (event.kind === "agreement" && event.output.kind === "started") this.#offerAgain(runtime);
 					this.#inFlight?.check(runtime);
 					return this.#progress.onEvent(runtime, event);
 				},
@@ -880,7 +882,9 @@ export class Jobs implements Omit<JobService, "check"> {
 			const jobId = jobIdOf(proposal);
 			if (this.has(jobId) || this.#states.isForgotten(jobId) || this.#options.former?.has(jobId)) return;
 			const charter = this.#options.charterByHash(proposal.charterHash);
-			if (charter !== undefined && charter.version < this.#options.charter().version - 1) {
+			const current = this.#options.charter();
+			const isSuperseded = charter !== undefined && charter.version < current.version - 1;
+			if (isSuperseded && !this.#superseded.vouch(from, jobId, current)) {
 				log.warn({ peer: from }, "dropped a job proposal under a superseded charter");
 				return;
 			}
@@ -947,8 +951,17 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#jobs.get(announced.jobId)?.heardOfRound(from, announced.round);
 	}
 
+	/** Call when a job is no longer proposed. If it is this node's, the others have room for one that they dropped. */
+	#offerAgain({ proposal: { submitter }, self }: JobRuntime): void {
+		if (submitter !== self) return;
+		for (const { jobId, ended } of this.#unstartedOf(self))
+			if (ended === undefined) this.#jobs.get(jobId)?.offerAgain();
+	}
+
 	/** Gives the job's slot to the next job, and prunes its submitter's ended proposals. */
-	#onEnded({ proposal: { submitter } }: JobRuntime): void {
+	#onEnded(job: JobRuntime): void {
+		const { submitter } = job.proposal;
+		if (job.agreement.started === undefined) this.#offerAgain(job);
 		this.#admitNext();
 		this.#settleShares();
 		if (submitter !== this.#options.self.peer)

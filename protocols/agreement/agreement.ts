@@ -295,6 +295,14 @@ export class JobAgreement {
 		return out.effects();
 	}
 
+	/** Call when the members that dropped the proposal may have room for it now. */
+	offerAgain(): Step {
+		const out = this.#collector();
+		this.#resending.retrySoon();
+		this.#keepTime(out);
+		return out.effects();
+	}
+
 	/** Call when {@link JobAgreementOptions.hasLeft} has changed. */
 	reconsider(nowMs: number): Step {
 		const out = this.#collector();

@@ -53,10 +53,15 @@ export class Resending {
 		this.#toAllUntil = this.#count + REPEATS_OF_CHANGE;
 	}
 
+	/** Returns to the shortest interval, but only for the members that {@link mayLack} something already. */
+	retrySoon(): void {
+		this.#intervalMs = RESEND_MS;
+	}
+
 	connectivity(peer: PeerId, connected: boolean): void {
 		if (connected) {
 			this.#disconnected.delete(peer);
-			this.#intervalMs = RESEND_MS;
+			this.retrySoon();
 		} else this.#disconnected.add(peer);
 		this.#heard.delete(peer);
 	}

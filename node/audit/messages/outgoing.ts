@@ -63,7 +63,7 @@ export class Outgoing {
 	/** @param channel `protocol/job` @param send hands the packet to the network */
 	async send(channel: string, packet: Packet, send: () => Promise<void>): Promise<void> {
 		const message = {
-			job: channel.slice(channel.lastIndexOf("/") + 1),
+			job: jobOf(channel),
 			sizeBytes: packet.body.length + (packet.blob?.length ?? 0),
 			hash: hashWhenKnown(channel, packet),
 			isCounted: false,
@@ -112,4 +112,9 @@ export class Outgoing {
 		message.isCounted = true;
 		this.#sender.sent(message.job, hash, message.sizeBytes, fate);
 	}
+}
+
+/** @param channel `protocol/job` */
+export function jobOf(channel: string): string {
+	return channel.slice(channel.lastIndexOf("/") + 1);
 }

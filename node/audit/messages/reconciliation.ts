@@ -19,7 +19,7 @@ import type { JsonObject } from "../../api/common.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network, Packet } from "../../network/port.ts";
-import { Outgoing, packetHash } from "./outgoing.ts";
+import { jobOf, Outgoing, packetHash } from "./outgoing.ts";
 
 interface ReconciliationOptions {
 	readonly network: Network;
@@ -28,8 +28,8 @@ interface ReconciliationOptions {
 	readonly cosigned: (peer: PeerId) => TreeHead | undefined;
 	/** Whether the job exists. Messages of jobs that a member invents are not logged. */
 	readonly isJob: (jobId: string) => boolean;
-	/** Whether all started jobs are waiting, so that their messages are only repetitions. Defaults to never. */
-	readonly isStalled?: () => boolean;
+	/** Whether a job is `waiting`, so that its messages are only repetitions. Defaults to never. */
+	readonly isStalled?: (jobId: string) => boolean;
 	readonly log: Pick<Logger, "debug" | "error">;
 	readonly publish: (event: { type: string; data: JsonObject }) => void;
 	readonly onError: (error: unknown) => void;
@@ -63,7 +63,10 @@ export class Reconciliation {
 	readonly #members = new Map<PeerId, Member>();
 	readonly #stopped = new AbortController();
 	readonly #unsubscribe: readonly (() => void)[];
+	/** The intervals since the last message of a job that is not stalled. */
 	#stalledIntervals = 0;
+	/** Whether the latest message was of a stalled job. */
+	#isRepeating = false;
 
 	constructor(options: ReconciliationOptions) {
 		const { network, onError } = options;
@@ -72,10 +75,12 @@ export class Reconciliation {
 			self: network.self,
 			versions: network.versions,
 			send: (to, channel, packet, how) =>
-				this.#countMessage(to).outgoing.send(channel, packet, () => network.send(to, channel, packet, how)),
+				this.#countMessage(to, channel).outgoing.send(channel, packet, () =>
+					network.send(to, channel, packet, how),
+				),
 			onMessage: (prefix, handler) =>
 				network.onMessage(prefix, (from, channel, packet) => {
-					this.#countMessage(from).receiver.received(packetHash(channel, packet));
+					this.#countMessage(from, channel).receiver.received(packetHash(channel, packet));
 					return handler(from, channel, packet);
 				}),
 			request: (...args) => network.request(...args),
@@ -92,9 +97,9 @@ export class Reconciliation {
 		];
 	}
 
-	/** Compares the messages of an interval, unless the jobs are stalled. A timer calls it. */
+	/** Compares the messages of an interval, unless only stalled jobs have had any lately. A timer calls it. */
 	async endInterval(): Promise<void> {
-		this.#stalledIntervals = this.#options.isStalled?.() ? this.#stalledIntervals + 1 : 0;
+		if (this.#isRepeating) this.#stalledIntervals++;
 		const { first, every } = STALLED_INTERVALS;
 		const isDue = this.#stalledIntervals <= first || this.#stalledIntervals % every === 0;
 		const members = [...this.#members.values()];
@@ -132,7 +137,10 @@ export class Reconciliation {
 		for (const unsubscribe of this.#unsubscribe) unsubscribe();
 	}
 
-	#countMessage(peer: PeerId): Member {
+	#countMessage(peer: PeerId, channel: string): Member {
+		this.#isRepeating = this.#options.isStalled?.(jobOf(channel)) === true;
+		if (!this.#isRepeating) this.#stalledIntervals = 0;
+
 		const member = this.#member(peer);
 		member.uncompared++;
 		return member;

@@ -262,6 +262,11 @@ export class JobRuntime {
 		this.#agreementDriver.step(() => told);
 	}
 
+	/** Repeats the proposal to the members that seem to have dropped it. */
+	offerAgain(): void {
+		this.#agreementDriver.step(() => this.agreement.offerAgain());
+	}
+
 	/** Stops waiting for members that have left the federation. */
 	charterChanged(): void {
 		this.#agreementDriver.step((nowMs) => this.agreement.reconsider(nowMs));

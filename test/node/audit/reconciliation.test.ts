@@ -103,7 +103,7 @@ class Pair {
 			cosigned: () =>
 				other.entries.length === 0 ? undefined : { size: other.entries.length, root: other.root() },
 			isJob: (job) => JOB.startsWith(job),
-			isStalled: () => own.isStalled,
+			isStalled: (job) => own.isStalled && job === JOB,
 			log: { debug() {}, error() {} },
 			publish: ({ data }) => own.alarms.push(data),
 			onError: (error) => own.alarms.push({ error }),
@@ -318,6 +318,16 @@ describe("while the jobs are stalled", () => {
 		expect(await entriesOver(pair, 2)).toBe(1);
 		pair.a.isStalled = false;
 		expect(await entriesOver(pair, 1)).toBe(1);
+	});
+
+	it("the messages of another job are logged at once, however short it is", async () => {
+		const pair = await Pair.acquainted();
+		pair.a.isStalled = true;
+		await entriesOver(pair, 10);
+		const other = "cd".repeat(16);
+		pair.send(1, undefined, `training/${other}`);
+		await entriesOver(pair, 1);
+		expect(pair.a.entries.map(({ job }) => job)).toContain(other);
 	});
 
 	it("messages are logged before their backlog overflows", async () => {

@@ -203,6 +203,16 @@ describe("a week of waiting", () => {
 		expect(records).toBe(0);
 	});
 
+	test("does not delay a proposal for which a member has room again", () => {
+		const job = new AgreementSimulation({ waitFor: "all", absent: () => [4] });
+		pass(job, WEEK_MS);
+		const receivers = new Set<string>();
+		job.simulation.intercept(({ to }) => void receivers.add(to));
+		job.simulation.perform(job.peer(0), job.agreement(0).offerAgain());
+		pass(job, 2000);
+		expect([...receivers]).toEqual([job.peer(4)]);
+	});
+
 	test("and restarts of all members do not delay the start", () => {
 		const job = new AgreementSimulation({ waitFor: "all", answers: LAST_IS_SILENT });
 		pass(job, WEEK_MS);
