@@ -66,7 +66,7 @@ export function proposalText({
 	const others = columns.filter(({ name: column }) => column !== label.column && column !== person);
 	const features = others.filter(({ kind }) => kind !== "names");
 	const ignored = others.filter(({ kind }) => kind === "names");
-	const document = new Document({
+	const schema = {
 		name,
 		...(label.kind === "number" && {
 			label: { kind: "number", column: label.column, bounds: label.bounds ?? [FILL, FILL] },
@@ -79,12 +79,14 @@ export function proposalText({
 			scale: "symmetric",
 			columns: Object.fromEntries([
 				...features.map((column) => [column.name, described(column)]),
-				...embedded.map(({ name, ...entry }) => [name, structuredClone(entry)]),
+				...embedded.map(({ name, ...entry }) => [name, entry]),
 			]),
 		},
 		...(ignored.length === 0 ? {} : { ignore: ignored.map((column) => column.name) }),
 		...(columnOrder === undefined ? {} : { columnOrder }),
-	});
+	};
+	// With YAML aliases, editing one column's bounds would change those of the others.
+	const document = new Document(schema, { aliasDuplicateObjects: false });
 	document.commentBefore = copied.length === 0 ? ABOUT : `${ABOUT}\n ${copiedNote(copied)}`;
 	comment(document, ["label", "column"], " the column to predict");
 	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");

@@ -149,6 +149,11 @@ describe("althing data describe", () => {
 		});
 	});
 
+	it("writes out the default bounds for each column", async () => {
+		const { text } = await describeFile(patients(), { label: "Kosten", defaultBounds: "0,500" }, quiet);
+		expect(text.match(/bounds: \[ 0, 500 \]/g)).toHaveLength(3);
+	});
+
 	function wards(): string {
 		const cells = [
 			...new Array(20).fill("west"),
@@ -186,7 +191,7 @@ describe("althing data describe", () => {
 	])("says which rare values of %s are copied", async (column, ending) => {
 		const notes: string[] = [];
 		const out = Object.assign(Object.create(quiet), { note: (text: string) => notes.push(text) });
-		await describeFile(wards(), { copyCategories: [column] }, out);
+		await describeFile(wards(), { label: "outcome", copyCategories: [column] }, out);
 		expect(notes).toContainEqual(expect.stringContaining(ending));
 	});
 
