@@ -4,11 +4,11 @@
  *     const keystore = await createKeystore({ directory, passphrase });
  *     keystore.identitySeed, keystore.storeKey, keystore.peer
  */
-import { readFile, stat } from "node:fs/promises";
+import { lstat, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { generateIdentitySeed, type PeerId, signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import {
 	openWithPassphrase,
@@ -19,6 +19,8 @@ import {
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
+import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
+import { acquireInstanceLock } from "../lifecycle/instanceLock.ts";
 import { createFolder, replaceFile } from "../store/durableFiles.ts";
 import { refuseOpenToOthers } from "./permissions.ts";
 
@@ -36,6 +38,7 @@ export const KEYSTORE_FILE = defineDataFile("keystore", {
 	advice:
 		"The node has a new peer id. Limits that you or other members set for the former one with `althing budget limit` must be set again.",
 });
+const CHANGE_LOCK = defineDataFile("keystore.lock", "discard");
 
 const secret32 = z.instanceof(Uint8Array).refine((bytes) => bytes.length === 32, "32 bytes");
 const contentSchema = z.strictObject({
@@ -131,7 +134,8 @@ async function unsealed(path: string, sealed: Uint8Array, passphrase: string): P
 
 /**
  * Atomically re-encrypts the keystore under a new passphrase. The keys stay the same, so a running node is unaffected.
- * @throws AlthingError `keystore.same_passphrase`, `keystore.write_failed`, or as {@link openKeystore}
+ * @throws AlthingError `keystore.same_passphrase`, `keystore.linked`, `keystore.busy`, `keystore.write_failed`, or as
+ *   {@link openKeystore}
  */
 export async function changePassphrase(options: {
 	directory: string;
@@ -139,7 +143,13 @@ export async function changePassphrase(options: {
 	newPassphrase: string;
 	cost?: PassphraseCost;
 }): Promise<void> {
+	const { directory } = options;
 	const { identitySeed, storeKey } = await openKeystore(options);
+	if ((await lstat(join(directory, KEYSTORE_FILE))).isSymbolicLink())
+		throw new AlthingError(
+			"keystore.linked",
+			`The keystore in ${directory} is a link, and its target would keep the old passphrase. Run the command with --data-dir set to the folder that holds the file.`,
+		);
 	if (options.newPassphrase === options.passphrase)
 		throw new AlthingError(
 			"keystore.same_passphrase",
@@ -147,20 +157,37 @@ export async function changePassphrase(options: {
 		);
 
 	const content = encodeCanonical({ version: 1, identitySeed, storeKey });
-	await writeWhole(
-		options.directory,
-		await sealWithPassphrase(options.newPassphrase, content, options.cost ?? PASSPHRASE_COST),
-	);
+	const sealed = await sealWithPassphrase(options.newPassphrase, content, options.cost ?? PASSPHRASE_COST);
 	for (const secret of [content, identitySeed, storeKey]) secret.fill(0);
+
+	const lock = await acquireInstanceLock(directory, CHANGE_LOCK).catch((error: unknown) => {
+		if (!hasCode(error, "lifecycle.already_running")) throw explainDiskFailure(error, directory);
+		throw new AlthingError(
+			"keystore.busy",
+			"Another command is changing the passphrase. This one changed nothing.",
+		);
+	});
+	try {
+		// Another change may have finished meanwhile, and its passphrase must not be replaced unnoticed.
+		await openKeystore(options);
+		await writeWhole(directory, sealed);
+	} finally {
+		await lock.release();
+	}
 }
 
 async function writeWhole(directory: string, sealed: Uint8Array): Promise<void> {
+	const path = join(directory, KEYSTORE_FILE);
 	try {
-		await replaceFile(join(directory, KEYSTORE_FILE), sealed);
+		await replaceFile(path, sealed);
 	} catch (cause) {
+		const isInPlace = (await readFile(path).catch(() => undefined))?.equals(sealed);
+		const outcome = isInPlace
+			? "The new keystore is in place, but a power cut may undo that. If you were changing the passphrase, keep both."
+			: "The existing files are unchanged.";
 		throw new AlthingError(
 			"keystore.write_failed",
-			`Writing the keystore in ${directory} failed: ${cause instanceof Error ? cause.message : cause}. The existing files are unchanged.`,
+			`Writing the keystore in ${directory} failed: ${cause instanceof Error ? cause.message : cause}. ${outcome}`,
 			{ directory },
 			{ cause },
 		);

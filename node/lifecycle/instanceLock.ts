@@ -32,11 +32,17 @@ export const LOCK_FILE = defineDataFile("daemon.lock", "discard");
 /** An attempt fails only when it races with another process, so a few attempts normally suffice. */
 const MAX_TRIES = 50;
 
-/** Locks a data directory. Throws `lifecycle.already_running`, with the holder's PID and the directory. */
-export async function acquireInstanceLock(directory: string): Promise<InstanceLock> {
-	const path = join(directory, LOCK_FILE);
+/**
+ * Locks a data directory. Throws `lifecycle.already_running`, with the holder's PID and the directory.
+ * @param name the lock's file, if it is to guard something other than the running node
+ */
+export async function acquireInstanceLock(
+	directory: string,
+	name: string = LOCK_FILE,
+): Promise<InstanceLock> {
+	const path = join(directory, name);
 	const own: Owner = { pid: process.pid, started: startOf(process.pid), token: toHex(randomBytes(8)) };
-	const prepared = join(directory, `${LOCK_FILE}.${own.token}`);
+	const prepared = `${path}.${own.token}`;
 	let tookOver = false;
 	try {
 		await writeFile(prepared, JSON.stringify(own), { mode: 0o600, flag: "wx" });

@@ -1,8 +1,8 @@
 import { EventEmitter } from "node:events";
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import {
@@ -11,6 +11,9 @@ import {
 } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { changePassphrase, createKeystore, openKeystore } from "../../../node/keystore/keystore.ts";
 import { readPassphrase } from "../../../node/keystore/passphrase.ts";
+import { syncDirectory } from "../../../node/store/directorySync.ts";
+
+vi.mock("../../../node/store/directorySync.ts", { spy: true });
 
 let parent: string;
 let directory: string;
@@ -72,6 +75,37 @@ describe("keystore", () => {
 			code: "keystore.wrong_passphrase",
 		});
 		expect(await readdir(directory)).toEqual(["keystore"]);
+	});
+
+	test("of two changes at once, only the one that holds is acknowledged", async () => {
+		const made = await createKeystore({ directory, passphrase, cost });
+		const changes = await Promise.allSettled(
+			["one", "two"].map((newPassphrase) =>
+				changePassphrase({ directory, passphrase, newPassphrase, cost }).then(() => newPassphrase),
+			),
+		);
+		const acknowledged = changes.flatMap((change) => (change.status === "fulfilled" ? change.value : []));
+		expect(acknowledged).toHaveLength(1);
+		expect(await openKeystore({ directory, passphrase: acknowledged[0]! })).toEqual(made);
+	});
+
+	test("a change that fails after the keystore was replaced does not claim that nothing changed", async () => {
+		const made = await createKeystore({ directory, passphrase, cost });
+		vi.mocked(syncDirectory).mockRejectedValueOnce(new Error("EIO"));
+		await expect(changePassphrase({ directory, passphrase, newPassphrase: "new", cost })).rejects.toThrow(
+			/keep both/,
+		);
+		expect(await openKeystore({ directory, passphrase: "new" })).toEqual(made);
+	});
+
+	test("a linked keystore is not changed, because its target would keep the old passphrase", async () => {
+		const vault = join(parent, "vault");
+		await createKeystore({ directory: vault, passphrase, cost });
+		await mkdir(directory, { mode: 0o700 });
+		await symlink(join(vault, "keystore"), join(directory, "keystore"));
+		await expect(
+			changePassphrase({ directory, passphrase, newPassphrase: "new", cost }),
+		).rejects.toMatchObject({ code: "keystore.linked" });
 	});
 
 	test.each([
