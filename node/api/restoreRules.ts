@@ -59,10 +59,13 @@ export function defineDataFile<Name extends string>(name: Name, rule: RestoreRul
 	return name;
 }
 
-/** The rule of an entry that is not kept also covers its name with suffixes, such as `node.log.1`. */
+/**
+ * The rule of an entry that is not kept also covers its name with the suffixes that the node adds, such as `node.log.1`.
+ * It does not cover an operator's `keys.pem`.
+ */
 export function ruleOfDataFile(name: string): RestoreRule | undefined {
-	const extended = [...dataFiles].find(([base, rule]) => rule !== "keep" && name.startsWith(`${base}.`));
-	return dataFiles.get(name) ?? extended?.[1];
+	const ofBase = dataFiles.get(name.replace(/(\.(\d+|[0-9a-f]{16}|next|takeover))+$/, ""));
+	return dataFiles.get(name) ?? (ofBase === "keep" ? undefined : ofBase);
 }
 
 export const DATA_FILES: ReadonlyMap<string, RestoreRule> = dataFiles;

@@ -9,10 +9,9 @@ import { createFolder, settleTree } from "../store/durableFiles.ts";
 import { STORE_FOLDER } from "../store/index.ts";
 import { VERSION } from "../version.ts";
 import { copyIfThere, exists, keptEntries } from "./copying.ts";
-import type { Manifest } from "./manifest.ts";
+import { digestsOf, type Manifest, SEALED } from "./manifest.ts";
 import { otherFilesAmong } from "./rules.ts";
 
-export const SEALED = "sealed";
 /** The journal is archived every few hundred KiB, so one retry is almost always enough. */
 const MAX_TRIES = 20;
 
@@ -70,7 +69,15 @@ export async function backUp(dataDirectory: string, to: string, nowMs = Date.now
 		// These follow the journal, because the node writes each file before any record that refers to it.
 		await copyIfThere(join(store, "blobs"), join(sealed, "blobs"), (name) => /^[0-9a-f]+$/.test(name));
 		for (const name of keptEntries()) await copyIfThere(join(dataDirectory, name), join(unfinished, name));
-		const manifest: Manifest = { format: "althing-backup", version: 1, takenAt, software: VERSION, entries };
+		const files = await digestsOf(unfinished);
+		const manifest: Manifest = {
+			format: "althing-backup",
+			version: 1,
+			takenAt,
+			software: VERSION,
+			entries,
+			files,
+		};
 		await writeFile(join(unfinished, BACKUP_FILE), `${JSON.stringify(manifest, null, "\t")}\n`);
 
 		await settleTree(unfinished);

@@ -4,6 +4,7 @@
  */
 import { hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { roundsReleased } from "../../protocols/gossip/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { PsiJob } from "../../src/techniques/psi/specification.ts";
 import type { JobSummary } from "../api/jobs/jobs.ts";
@@ -29,7 +30,7 @@ import { Connector } from "../outbound/connector.ts";
 import type { Store } from "../store/index.ts";
 import { TRAINERS } from "../trainers/approvals.ts";
 
-const RUNS_OF_ALL: readonly string[] = ["mpc", "encryption", "psi", "psi_of_many"];
+const RUNS_OF_ALL: readonly string[] = ["mpc", "encryption", "psi", "psi_of_many", "training_on_shares"];
 
 const UNFINISHED =
 	"The job had not finished on this node when its backup was taken, and a restored node resumes no job. Ask the other participants for its outcome.";
@@ -46,18 +47,20 @@ export interface FormerNode {
 }
 
 /**
- * @param directory a data directory that holds only `store`. Discard its contents afterwards.
+ * @param directories `scratch` holds only `store`, and is to be discarded afterwards. Results name files in `restored`.
  * @throws AlthingError `store.*`
  */
 export async function readFormerNode(
-	directory: string,
+	directories: { readonly scratch: string; readonly restored: string },
 	store: Store,
 	secrets: Keystore,
 ): Promise<FormerNode> {
 	const fatal = Promise.withResolvers<never>();
-	const node = await offlineContext(directory, store, secrets, fatal.reject);
+	const node = await offlineContext(directories.scratch, store, secrets, fatal.reject);
 	const parts = new AsyncDisposableStack();
-	const reading = openLocalParts(node, store, parts).then((local) => readJobs(node, local, parts));
+	const reading = openLocalParts(node, store, parts).then((local) =>
+		readJobs({ ...node, directory: directories.restored }, local, parts),
+	);
 	return Promise.race([reading, fatal.promise]).finally(() => parts.disposeAsync());
 }
 
@@ -128,10 +131,9 @@ async function readJobs(
 	const jobs: ReadJob[] = [];
 	for (const scope of scopes) {
 		const runner = parts.adopt(await openJobs(node, local, scope), (opened) => opened.stop());
-		for (const job of runner.completed()) await completeRounds(job, local);
 		for (const listed of await runner.list())
 			jobs.push({
-				...(await readJob(runner, listed)),
+				...(await readJob(runner, listed, local)),
 				self: node.self.peer,
 				knownSince: states.knownSince(listed.id),
 			});
@@ -148,28 +150,40 @@ async function readJobs(
  * the runs that need all their parties.
  */
 async function completeRounds(
-	{ jobId, spec, participants = [] }: JobRuntime,
+	{ jobId, spec, self, participants = [] }: JobRuntime,
+	isCompleted: boolean,
 	{ store, data }: LocalParts,
 ): Promise<void> {
 	const { run, promise } = traitsOf(spec);
 	const history = new RoundHistory(store, "federation");
+	if (run === "gossip" && isCompleted && (await history.roundsOver(jobId)) === 0) {
+		// Earlier releases journaled only that a round happened. A job without rounds would show no model.
+		const released = roundsReleased(data.records.get(`${run}/${jobId}`) ?? []);
+		await history.complete(
+			jobId,
+			released.map((round) => ({ round, attempt: 0, survivors: [self], metrics: {} })),
+		);
+	}
 	const rounds = await history.of(jobId);
 
 	const last = rounds.at(-1);
-	if (promise !== undefined && last !== undefined) {
+	if (isCompleted && promise !== undefined && last !== undefined) {
 		last.epsilonSpent = await data.budgets.spentBy(spec.data.set, jobId, promise);
 		await history.put(jobId, last);
 	}
 
 	if (!RUNS_OF_ALL.includes(run)) return;
 	const named: readonly PeerId[] | undefined = run === "psi" ? (spec as PsiJob).data.from : undefined;
-	const parties = [...(named ?? participants)];
-	for (const round of rounds) await history.put(jobId, { ...round, cohort: parties, survivors: parties });
+	for (const round of rounds) {
+		const parties = (named ?? participants).filter((peer) => !round.excluded?.includes(peer));
+		await history.put(jobId, { ...round, cohort: parties, survivors: parties });
+	}
 }
 
-async function readJob(runner: Jobs, listed: JobSummary): Promise<Omit<ReadJob, "self">> {
+async function readJob(runner: Jobs, listed: JobSummary, local: LocalParts): Promise<Omit<ReadJob, "self">> {
 	try {
 		const job = runner.find(listed.id);
+		await completeRounds(job, listed.state === "completed", local);
 		const detail = await runner.show({ job: listed.id });
 		return {
 			summary: await runner.status({ job: listed.id }),

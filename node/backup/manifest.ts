@@ -1,9 +1,15 @@
 /** The description of a backup, in plaintext. */
-import { readFile } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { lstat, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
+import { keptEntries } from "./copying.ts";
+
+/** The folder of a backup that holds the keystore and the store. */
+export const SEALED = "sealed";
 
 const manifestSchema = z.object({
 	format: z.literal("althing-backup"),
@@ -12,6 +18,8 @@ const manifestSchema = z.object({
 	software: z.string().optional(),
 	/** The names in the data directory. Earlier releases did not list them. */
 	entries: z.array(z.string()).optional(),
+	/** The SHA-256 of each file, by its path in the backup. Earlier releases did not list them. */
+	files: z.record(z.string(), z.string()).optional(),
 });
 export type Manifest = z.infer<typeof manifestSchema>;
 
@@ -26,4 +34,47 @@ export async function readManifest(backup: string): Promise<Manifest> {
 				: `${backup} is not a backup that this release can read: it has no valid ${BACKUP_FILE} from \`althing backup\`.`;
 		throw new AlthingError("backup.none", message, { directory: backup }, { cause });
 	}
+}
+
+/**
+ * Refuses a backup that has lost or changed a file. The store cannot tell, because a journal that was cut short looks
+ * like one whose last write was torn. The manifest is not signed, so this detects damage but not a forgery.
+ * @throws AlthingError `backup.damaged`
+ */
+export async function requireWhole(backup: string, { files = {} }: Manifest): Promise<void> {
+	const found = await digestsOf(backup);
+	for (const [path, sha256] of Object.entries(files))
+		if (found[path] !== sha256) throw damaged(backup, path, path in found ? "has changed" : "is missing");
+}
+
+/**
+ * Returns the SHA-256 of each file that a restore reads, by its path in the backup.
+ * @throws AlthingError `backup.damaged` for a link, through which a restore would copy any file that its user can read
+ */
+export async function digestsOf(backup: string): Promise<Record<string, string>> {
+	const digests: Record<string, string> = {};
+	async function add(path: string): Promise<void> {
+		const whole = join(backup, path);
+		const stats = await lstat(whole);
+		if (stats.isDirectory()) {
+			for (const name of await readdir(whole)) await add(`${path}/${name}`);
+			return;
+		}
+		if (!stats.isFile()) throw damaged(backup, path, "is a link or a special file");
+
+		const hash = createHash("sha256");
+		for await (const bytes of createReadStream(whole)) hash.update(bytes);
+		digests[path] = hash.digest("hex");
+	}
+
+	for (const name of await readdir(backup)) if ([SEALED, ...keptEntries()].includes(name)) await add(name);
+	return digests;
+}
+
+function damaged(backup: string, path: string, what: string): AlthingError {
+	return new AlthingError(
+		"backup.damaged",
+		`The backup ${backup} is damaged: ${JSON.stringify(path)} ${what}. Copy the backup again, or restore another one.`,
+		{ directory: backup },
+	);
 }

@@ -5,7 +5,7 @@
  * take its place. It gets a new identity and must join the federation again. Its budget accounts show the
  * spending up to the backup and stay frozen until an operator has confirmed what remains.
  */
-import { readdir, readFile, stat, writeFile } from "node:fs/promises";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -13,7 +13,7 @@ import type { Executed } from "../../src/privacy/budget/audit.ts";
 import { chargesReleased } from "../../src/privacy/budget/settlement.ts";
 import type { JobSummary } from "../api/jobs/jobs.ts";
 import { CONFIG_FILE } from "../api/paths.ts";
-import { type Loss, ruleOfDataFile } from "../api/restoreRules.ts";
+import type { Loss } from "../api/restoreRules.ts";
 import { Budgets } from "../budget/budgets.ts";
 import { readExecuted } from "../budget/executed.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
@@ -21,21 +21,15 @@ import { keepProofs } from "../budget/restoredProofs.ts";
 import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
 import { createKeystore, KEYSTORE_FILE, type Keystore, unsealKeystore } from "../keystore/keystore.ts";
-import {
-	claimDataDirectory,
-	hasRunBefore,
-	LOST_AND_FOUND,
-	RESTORING_FILE,
-} from "../lifecycle/dataDirectory.ts";
+import { claimDataDirectory, LOST_AND_FOUND, RESTORING_FILE } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { acquireInstanceLock, LOCK_FILE } from "../lifecycle/instanceLock.ts";
 import { syncDirectory } from "../store/directorySync.ts";
-import { removeDurably, replaceFile, settleTree } from "../store/durableFiles.ts";
-import { openStore, STORE_FOLDER, type Store } from "../store/index.ts";
-import { SEALED } from "./backup.ts";
+import { createFolder, removeDurably, replaceFile, settleTree } from "../store/durableFiles.ts";
+import { openStore, STORE_FOLDER, type Store, type StoreOptions } from "../store/index.ts";
 import { copyIfThere, exists, keptEntries } from "./copying.ts";
 import { type FormerNode, readFormerNode } from "./formerNode.ts";
-import { type Manifest, readManifest } from "./manifest.ts";
+import { type Manifest, readManifest, requireWhole, SEALED } from "./manifest.ts";
 import { applyRules, lostFilesAmong } from "./rules.ts";
 
 /** They are kept in the audit log, where the entry of a restore ends them. */
@@ -59,7 +53,7 @@ export interface Restored {
 /**
  * Creates a node from a backup in an empty or new directory. Its keystore uses the backup's passphrase. No node starts
  * there until the restore is complete and durable, and an interrupted restore can be repeated.
- * @throws AlthingError `backup.none`, `backup.not_empty`, `lifecycle.*`, `keystore.*`, `store.*`
+ * @throws AlthingError `backup.none`, `backup.damaged`, `backup.not_empty`, `lifecycle.*`, `keystore.*`, `store.*`
  */
 export async function restore(options: {
 	backup: string;
@@ -70,6 +64,7 @@ export async function restore(options: {
 	const backup = resolve(options.backup);
 	const manifest = await readManifest(backup);
 	await requireEmpty(resolve(options.dataDirectory));
+	await requireWhole(backup, manifest);
 	const former = await unsealKeystore(join(backup, SEALED, KEYSTORE_FILE), passphrase);
 
 	const dataDirectory = await claimDataDirectory(options.dataDirectory);
@@ -105,8 +100,7 @@ async function inPlace<Result>(directory: string, fill: () => Promise<Result>): 
 	try {
 		// Another process may have used the directory since the first look.
 		await requireEmpty(directory);
-		await writeFile(marker, "", { mode: 0o600 });
-		await syncDirectory(directory);
+		await createFolder(marker);
 		await clear(directory);
 
 		const result = await fill().catch(async (error: unknown) => {
@@ -116,7 +110,7 @@ async function inPlace<Result>(directory: string, fill: () => Promise<Result>): 
 		});
 
 		const owner = await stat(directory);
-		for (const name of await contentsOf(directory)) await settleTree(join(directory, name), owner);
+		for (const name of await writtenIn(directory)) await settleTree(join(directory, name), owner);
 		await syncDirectory(directory);
 		await removeDurably(marker);
 		return result;
@@ -128,10 +122,8 @@ async function inPlace<Result>(directory: string, fill: () => Promise<Result>): 
 /** Accepts what an interrupted restore has left, but nothing that somebody has added since. */
 async function requireEmpty(directory: string): Promise<void> {
 	const names = (await exists(directory)) ? await contentsOf(directory) : [];
-	const isLeftOver = (await exists(join(directory, RESTORING_FILE))) && !(await hasRunBefore(directory));
-	const found = names.find(
-		(name) => !isLeftOver || (ruleOfDataFile(name) === undefined && !name.endsWith(".next")),
-	);
+	const leftOver = (await exists(join(directory, RESTORING_FILE))) ? await writtenIn(directory) : [];
+	const found = names.find((name) => !leftOver.includes(name));
 	if (found === undefined) return;
 
 	throw new AlthingError(
@@ -148,8 +140,14 @@ async function contentsOf(directory: string): Promise<string[]> {
 	return names.filter((name) => !apart.includes(name) && !name.startsWith(LOCK_FILE));
 }
 
+/** Returns the entries that a restore writes, including the drafts of `replaceFile`. */
+async function writtenIn(directory: string): Promise<string[]> {
+	const own = [STORE_FOLDER, KEYSTORE_FILE, ...keptEntries()];
+	return (await contentsOf(directory)).filter((name) => own.includes(name.replace(/\.[0-9a-f]+\.next$/, "")));
+}
+
 async function clear(directory: string): Promise<void> {
-	for (const name of await contentsOf(directory)) await removeDurably(join(directory, name));
+	for (const name of await writtenIn(directory)) await removeDurably(join(directory, name));
 }
 
 async function restoreStore(
@@ -158,24 +156,27 @@ async function restoreStore(
 	dataDirectory: string,
 	former: Keystore,
 ): Promise<{ frozen: string[]; losses: Loss[] }> {
-	const location = { directory: join(dataDirectory, STORE_FOLDER), key: former.storeKey, mustExist: true };
-	const copyStore = () =>
-		copyIfThere(join(backup, SEALED), location.directory, (name) => name !== KEYSTORE_FILE);
-	const withStore = async <Result>(use: (store: Store) => Promise<Result>) => {
+	const copyStoreInto = async (parent: string): Promise<StoreOptions> => {
+		const directory = join(parent, STORE_FOLDER);
+		await copyIfThere(join(backup, SEALED), directory, (name) => name !== KEYSTORE_FILE);
+		return { directory, key: former.storeKey, mustExist: true };
+	};
+	const withStore = async <Result>(location: StoreOptions, use: (store: Store) => Promise<Result>) => {
 		const store = await openStore(location);
 		return use(store).finally(() => store.close());
 	};
 
-	await copyStore();
-	const { executed, node } = await withStore(async (store) => ({
+	const scratch = join(dataDirectory, RESTORING_FILE, "former");
+	await removeDurably(scratch);
+	const { executed, node } = await withStore(await copyStoreInto(scratch), async (store) => ({
 		executed: await executedIn(store, former.peer),
-		node: await readFormerNode(dataDirectory, store, former),
+		node: await readFormerNode({ scratch, restored: dataDirectory }, store, former),
 	}));
-	await clear(dataDirectory);
+	await removeDurably(scratch);
 
-	await copyStore();
+	const location = await copyStoreInto(dataDirectory);
 	const losses = [...(await applyRules(location)), ...lostFilesAmong(entries), ...lostJobsOf(node)];
-	const frozen = await withStore(async (store) => {
+	const frozen = await withStore(location, async (store) => {
 		await keepFormerJobs(store, node.jobs, node.names);
 		if (executed !== undefined) await keepProofs(store.journal, executed);
 		await store.audit.append({ type: "backup.restored", facts: { takenAt, formerPeer: former.peer } });

@@ -409,7 +409,9 @@ export class JobProgress {
 			isEvaluation
 				? keeping.executed(job, { ...finished, seconds: usage.seconds }, finished.payment)
 				: keeping.round(job, finished),
-			history.put(job.jobId, view),
+			traitsOf(job.spec).localMetrics
+				? history.putUncertified(job.jobId, view)
+				: history.put(job.jobId, view),
 			onRound(job, finished),
 		]);
 		if (!isEvaluation) this.#measure(finished);

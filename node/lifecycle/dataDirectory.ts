@@ -10,7 +10,7 @@ import { explainDiskFailure } from "./diskFailure.ts";
 /** The file that distinguishes a backup (node/backup) from a data directory. */
 export const BACKUP_FILE = "backup.json";
 
-/** Exists from before a restore writes anything until all of it is durable. */
+/** A restore's working folder. It exists from before the restore writes anything until all of it is durable. */
 export const RESTORING_FILE = defineDataFile("restore-unfinished", "discard");
 /** A file system has this folder at its top, so a mount point is never quite empty. */
 export const LOST_AND_FOUND = defineDataFile("lost+found", "discard");

@@ -13,9 +13,13 @@ it.each(["03bc768", "9350ca2f"])("restores a backup of %s", { timeout: 600_000 }
 	const organizations = await ReleasedOrganizations.unpack(commit, [NORTH]);
 	onTestFinished(() => organizations.end());
 	const [dataDirectory, backup] = [organizations.path(NORTH, "node"), organizations.path(NORTH, "backup")];
-	// The store is copied as the release wrote it, and so did the release, whose manifest had no list of entries.
+	// The store is copied as the release wrote it, and so did the release, whose manifest had no lists.
 	await backUp(dataDirectory, backup);
-	const { entries: _, ...manifest } = JSON.parse(await readFile(join(backup, "backup.json"), "utf8"));
+	const {
+		entries: _,
+		files: __,
+		...manifest
+	} = JSON.parse(await readFile(join(backup, "backup.json"), "utf8"));
 	await writeFile(join(backup, "backup.json"), JSON.stringify(manifest));
 
 	await organizations.start();

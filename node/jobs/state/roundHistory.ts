@@ -1,5 +1,5 @@
 /**
- * The round history that `job show` displays. It is stored only in the index, and is rebuilt from the
+ * The round history that `job show` displays. It is stored in the index, and is rebuilt from the
  * journal, as far as possible, if the index loses it.
  */
 import { z } from "zod";
@@ -16,10 +16,14 @@ export const JOB_ROUNDS = defineCollection(
 	roundView,
 	{
 		subject: "Round statistics",
-		advice: "Rounds keep their results, but not their traffic, timing, leader and invited members.",
+		advice:
+			"Rounds keep their results, but not their traffic, timing, leader and invited members. Gossip rounds of earlier releases keep only their number.",
 	},
 	"index",
 );
+
+/** A gossip round has no certificate from which to rebuild it. A restore keeps it in the job's details. */
+const UNCERTIFIED_ROUNDS = defineCollection("uncertified-rounds", roundView, "discard");
 
 type HistoryStore = Pick<Store, "collection" | "jobs" | "mechanismExecutions">;
 
@@ -31,6 +35,7 @@ export class RoundHistory {
 	readonly #store: HistoryStore;
 	readonly #completionKey: string;
 	readonly #stored: Collection<RoundView>;
+	readonly #uncertified: Collection<RoundView>;
 	/** Stored in the index too, so that it is lost whenever the rounds are. */
 	readonly #completion: Collection<z.infer<typeof completionSchema>>;
 	/** Caches {@link roundsOver} by job, because job lists call it repeatedly. */
@@ -40,6 +45,7 @@ export class RoundHistory {
 		this.#completionKey = COMPLETION[of];
 		this.#store = store;
 		this.#stored = store.collection(JOB_ROUNDS);
+		this.#uncertified = store.collection(UNCERTIFIED_ROUNDS);
 		this.#completion = store.collection(ROUNDS_COMPLETION);
 	}
 
@@ -88,6 +94,12 @@ export class RoundHistory {
 		this.#noteOver(jobId, Math.max(view.round + 1, await this.roundsOver(jobId)));
 	}
 
+	/** Like {@link put}, for a round that the protocol's records do not describe. It survives the loss of the index. */
+	async putUncertified(jobId: string, view: RoundView): Promise<void> {
+		await this.#uncertified.put(keyOf(jobId, view.round), view);
+		await this.put(jobId, view);
+	}
+
 	/** Whether the history covers the whole journal. If so, {@link complete} needs only the newest records. */
 	async isComplete(): Promise<boolean> {
 		return (await this.#completion.get(this.#completionKey))?.isComplete === true;
@@ -103,6 +115,9 @@ export class RoundHistory {
 	 * @param rounds the rounds that the journal proves certified, in order
 	 */
 	async complete(jobId: string, rounds: readonly ProvenRound[]): Promise<void> {
+		for await (const [key, view] of this.#uncertified.entries(keyOf(jobId)))
+			if ((await this.#stored.get(key)) === undefined) await this.put(jobId, view);
+
 		const missing: ProvenRound[] = [];
 		for (const proven of rounds)
 			if ((await this.#stored.get(keyOf(jobId, proven.round))) === undefined) missing.push(proven);

@@ -1,5 +1,5 @@
 /** Where a restore can write, what it leaves if it is interrupted, and the commands around it. */
-import { existsSync } from "node:fs";
+import { existsSync, watch, writeFileSync } from "node:fs";
 import {
 	chmod,
 	chown,
@@ -10,6 +10,7 @@ import {
 	rm,
 	stat,
 	symlink,
+	truncate,
 	writeFile,
 } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -115,17 +116,58 @@ describe("a restore", { tags: "slow", timeout: 120_000 }, () => {
 	});
 
 	it("deletes nothing that it did not write, and cleans up after a damaged backup", async () => {
-		await writeFile(join(dataDirectory, RESTORING_FILE), "");
-		await writeFile(join(dataDirectory, "patients.csv"), "");
-		await expect(restore({ backup, dataDirectory, passphrase })).rejects.toThrow(/holds patients.csv/);
+		await mkdir(join(dataDirectory, RESTORING_FILE));
+		for (const name of ["patients.csv", "results", "keystore.old", "plans.next"]) {
+			await writeFile(join(dataDirectory, name), "");
+			await expect(restore({ backup, dataDirectory, passphrase })).rejects.toThrow(`holds ${name}`);
+			await rm(join(dataDirectory, name));
+		}
 
-		await rm(join(dataDirectory, "patients.csv"));
+		// The manifest of an earlier release has no digests.
+		const { files: _, ...manifest } = JSON.parse(await readFile(join(backup, "backup.json"), "utf8"));
+		await writeFile(join(backup, "backup.json"), JSON.stringify(manifest));
 		await rm(join(backup, "sealed", "journal"));
 		await expect(restore({ backup, dataDirectory, passphrase })).rejects.toMatchObject({
 			code: "store.corrupt",
 		});
 		expect(await readdir(dataDirectory)).toEqual([]);
 	});
+
+	it("leaves alone a file that is added while it runs", async () => {
+		const added = join(dataDirectory, "tls.crt");
+		const watcher = watch(dataDirectory, (_, name) => {
+			if (name !== "store") return;
+			watcher.close();
+			writeFileSync(added, "public", { mode: 0o400 });
+		});
+		await restore({ backup, dataDirectory, passphrase });
+		expect((await stat(added)).mode & 0o777).toBe(0o400);
+	});
+});
+
+it.each<[string, () => Promise<void>]>([
+	["a journal that was cut short", () => shorten(join(backup, "sealed", "journal"))],
+	["a configuration that was cut short", () => shorten(join(backup, "node.yaml"))],
+	["no models", () => rm(join(backup, "sealed", "blobs"), { recursive: true })],
+	["a link to another file", () => symlink(join(lost, "tls.key"), join(backup, "encoders"))],
+	["a link to another folder", () => symlink(lost, join(backup, "sealed", "blobs", "00ff"))],
+])("a backup with %s is refused", async (_, damage) => {
+	await damage();
+	await expect(restore({ backup, dataDirectory, passphrase })).rejects.toMatchObject({
+		code: "backup.damaged",
+	});
+	expect(await readdir(dataDirectory)).toEqual([]);
+});
+
+async function shorten(path: string): Promise<void> {
+	await truncate(path, (await stat(path)).size - 10);
+}
+
+it("a backup names the operator's files, even if their names begin like the node's", async () => {
+	const own = ["keys.pem", "keystore.p12", "results.csv"];
+	const ofTheNode = ["node.log.1", "daemon.lock.takeover", "keystore.0123456789abcdef.next"];
+	for (const name of [...own, ...ofTheNode]) await writeFile(join(lost, name), "");
+	expect((await backUp(lost, join(base, "second"))).otherFiles).toEqual([...own, "tls.key"]);
 });
 
 it("a backup survives a power cut", async () => {

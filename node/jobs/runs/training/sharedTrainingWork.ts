@@ -192,9 +192,11 @@ export class SharedTrainingWork {
 	async recover(jobId: string, records: readonly Uint8Array[]): Promise<Recovered> {
 		const rounds: ProvenRound[] = [];
 		const survivors: PeerId[] = [this.#site.self];
-		for (const { round, attempt, metrics } of roundsIn(records).applied) {
+		const { applied, written } = roundsIn(records);
+		for (const { round, attempt, metrics } of applied) {
 			await this.#site.charges.finalise(jobId, { round, attempt, outcome: "released", survivors });
-			rounds.push({ round, attempt, survivors, metrics });
+			const excluded = written(round).gone.map(({ peer }) => peer);
+			rounds.push({ round, attempt, survivors, ...(excluded.length > 0 && { excluded }), metrics });
 		}
 		const last = rounds.at(-1);
 		return { rounds, charges: last === undefined ? [] : this.#site.charges.finalCharges(jobId, last.round) };

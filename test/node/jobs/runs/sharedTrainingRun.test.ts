@@ -12,6 +12,7 @@ import {
 import { LocalBudgetService } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
+import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
@@ -190,4 +191,14 @@ it("goes on without a site that shares what is no vote, and says whose doing it 
 		}
 		expect(history.at(-1)?.accuracy).toBeGreaterThan(0.4);
 	}
+
+	// A restore has only the journal, and must not count the cheater's records.
+	const { id, history } = others[0]!;
+	const records = await Array.fromAsync(nodes[1]!.store.journal.replay(`training_on_shares/${id}`));
+	const site = { self: keys[1]!.peer, tasks() {}, charges: { finalise() {}, finalCharges: () => [] } };
+	const { rounds } = await new SharedTrainingWork(site as never).recover(
+		id,
+		records.map(({ body }) => body),
+	);
+	expect(rounds.slice(0, history.length)).toMatchObject(history.map(({ excluded }) => ({ excluded })));
 });
