@@ -1,6 +1,6 @@
 /** The examples that open each common command's help. The command reference shows them too. */
 import type { Command } from "commander";
-import { everyCommand, pathOf } from "../common/commandTree.ts";
+import { pathOf } from "../common/commandTree.ts";
 
 /** By command, the simplest first. Each is what follows `althing` in a shell. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
@@ -127,9 +127,8 @@ function openingLines(command: Command): string[] {
 }
 
 export function addExamples(program: Command): void {
-	for (const command of everyCommand(program))
-		command.addHelpText("before", () => {
-			const lines = openingLines(command).map((line) => `  ${line}\n`);
-			return lines.length === 0 ? "" : `Examples:\n${lines.join("")}`;
-		});
+	program.addHelpText("beforeAll", ({ command }) => {
+		const lines = openingLines(command).map((line) => `  ${line}\n`);
+		return lines.length === 0 ? "" : `Examples:\n${lines.join("")}`;
+	});
 }
