@@ -23,7 +23,7 @@ import { verdictOf } from "./checks/verdict.ts";
 import { Evidence } from "./evidence/evidence.ts";
 import { subjectsOf } from "./evidence/subjects.ts";
 import { resultText } from "./result.ts";
-import { textIn, WORDING, type Wording } from "./wordings.ts";
+import { PLAIN_WORDING, textIn, WORDING, type Wording } from "./wordings.ts";
 
 /**
  * @param entries in order, from index 0, because earlier declarations and configuration still apply within a
@@ -56,7 +56,7 @@ export function assessEvidence(
 		logSize: log.logSize,
 		integrity,
 		...(organization === undefined ? {} : { organization }),
-		...(wording === WORDING && { exactJobs: exactJobsOf(subjects.activities) }),
+		...(wording >= PLAIN_WORDING && { exactJobs: exactJobsOf(subjects.activities, wording) }),
 		laws: LAWS.filter((law) => laws.includes(law)).map((law) =>
 			assessLaw({ ...subjects, log, law, wording }, integrity, results),
 		),
@@ -72,7 +72,7 @@ function assessLaw(
 	const { log, law, wording } = examined;
 	const { title, version, lawStatus, controls: catalog } = CATALOGS[law];
 	const resultOf = (listed: CheckId) => {
-		const id = wording === WORDING ? listed : (EARLIER_CHECKS[listed] ?? listed);
+		const id = wording >= PLAIN_WORDING ? listed : (EARLIER_CHECKS[listed] ?? listed);
 		const key = "byLaw" in CHECKS[id] ? `${law}/${id}` : id;
 		results[key] ??= runCheck(id, examined, integrity);
 		return results[key];
@@ -95,7 +95,7 @@ function assessLaw(
 	const counts = Object.fromEntries(
 		CONTROL_STATES.map((state) => [state, controls.filter((control) => control.state === state).length]),
 	) as LawResult["counts"];
-	const result = wording === WORDING && { result: resultText(controls) };
+	const result = wording >= PLAIN_WORDING && { result: resultText(controls) };
 	return { law, title, catalogVersion: version, lawStatus, counts, ...result, controls };
 }
 
@@ -105,17 +105,17 @@ function runCheck(id: CheckId, examined: Examined, integrity: LogIntegrity): Che
 	const text = textIn(wording, CHECKS[id].text);
 	const check = { id, evidence, method: evidence.startsWith("meas.") ? "TEST" : "EXAMINE", text } as const;
 	const guided = (remedy: string | undefined) =>
-		wording === WORDING && { label: GUIDANCE[id].label, ...(remedy && { remedy }) };
+		wording >= PLAIN_WORDING && { label: GUIDANCE[id].label, ...(remedy && { remedy }) };
 	if (integrity.verified) {
 		const { ground, ...verdict } = verdictOf(CHECKS[id], examined);
-		return { ...check, ...verdict, ...guided(remedyOf(id, ground)) };
+		return { ...check, ...verdict, ...guided(remedyOf(id, ground, wording)) };
 	}
 	return {
 		...check,
 		outcome: "failed",
-		finding: `The ${wording === WORDING ? "audit log" : "log that it rests on"} fails verification: ${integrity.problem}`,
+		finding: `The ${wording >= PLAIN_WORDING ? "audit log" : "log that it rests on"} fails verification: ${integrity.problem}`,
 		entries: log.logSize === 0 ? [] : [[0, log.logSize - 1]],
-		...guided(remedyOf("log.verified", "failed")),
+		...guided(remedyOf("log.verified", "failed", wording)),
 	};
 }
 

@@ -3,17 +3,21 @@
  * of a released version are frozen. Changing any of them, including a finding, requires a new version.
  */
 
-export type Wording = 1 | 2 | 3;
+export type Wording = 1 | 2 | 3 | 4;
 
 /** The version of new assessments and reports. */
-export const WORDING = 3 satisfies Wording;
+export const WORDING = 4 satisfies Wording;
+/** The first version in plain sentences, with advice. "Earlier wordings" are those before it. */
+export const PLAIN_WORDING = 3 satisfies Wording;
+/** The first version that names an unapproved job's submitter and the remedy's settings, and says that a retraining failed. */
+export const SPECIFIC_WORDING = 4 satisfies Wording;
 
 /** A text that is the same in all versions, or one text for each. */
 export type Phrase = string | Readonly<Record<Wording, string>>;
 
 /** A finding contains user-chosen names, so its wording has to be selected before it is assembled. */
 export function reworded(current: string, second: string, first = second): Phrase {
-	return { 1: first, 2: second, 3: current };
+	return { 1: first, 2: second, 3: current, 4: current };
 }
 
 export function textIn(wording: Wording, phrase: Phrase): string {

@@ -10,7 +10,7 @@ import type { ExactJob } from "../assessment.ts";
 import type { Activity } from "../evidence/activity.ts";
 import { hidesInputsIn } from "../evidence/safeguards.ts";
 import { minuteText, sentence } from "../sentences.ts";
-import { reworded, textIn, WORDING } from "../wordings.ts";
+import { PLAIN_WORDING, reworded, SPECIFIC_WORDING, textIn, WORDING, type Wording } from "../wordings.ts";
 import { type Case, type Check, judged, unknown } from "./check.ts";
 import { eachJob, NO_JOB, standingText } from "./jobs.ts";
 
@@ -36,7 +36,12 @@ function approvalOf({ accepted, isAcceptedBeforehand }: Activity): Entry<"job.ac
 	return isAcceptedBeforehand && isApproved ? accepted : undefined;
 }
 
-function withDecision(predicate: string, job: Activity): string {
+/** Returns who submitted a job at this node. The entry of another member's job has that member as its actor. */
+function submitterOf({ proposed }: Activity): string | undefined {
+	return proposed?.actor === proposed?.facts.submitter.peer ? undefined : proposed?.actor;
+}
+
+function withDecision(predicate: string, job: Activity, wording: Wording): string {
 	const approval = approvalOf(job);
 	const standing = approval?.facts.standingApproval;
 	if (standing !== undefined) return `${predicate}. It was accepted under ${standingText(standing)}`;
@@ -44,31 +49,35 @@ function withDecision(predicate: string, job: Activity): string {
 		const approver = approval.actor === undefined ? "a person" : actorText(approval.actor);
 		return `${predicate}. It was approved by ${approver} on ${minuteText(approval.time)}`;
 	}
+	const submitter = wording >= SPECIFIC_WORDING ? submitterOf(job) : undefined;
+	if (submitter !== undefined && job.isAcceptedBeforehand)
+		return `${predicate}. It was submitted by ${actorText(submitter)}, and no second person approved it`;
 	return job.isAcceptedBeforehand
 		? `${predicate}. The node accepted it automatically, and no person approved it`
 		: `${predicate}. No person approved it beforehand`;
 }
 
-function decisionText(predicate: string, job: Activity): string {
-	return sentence(`${textIn(WORDING, job.name)} ${withDecision(predicate, job)}`);
+function decisionText(predicate: string, job: Activity, wording: Wording): string {
+	return sentence(`${textIn(WORDING, job.name)} ${withDecision(predicate, job, wording)}`);
 }
 
 /** @param exposure what the job reveals, or undefined if nothing needs approval */
-function needsApproval(job: Activity, exposure: string | undefined): Case {
+function needsApproval(job: Activity, exposure: string | undefined, wording: Wording): Case {
 	const { name, proposed, accepted } = job;
 	if (exposure === undefined) return judged(name, false, proposed);
-	if (approvalOf(job) === undefined) return judged(name, withDecision(exposure, job), proposed, accepted);
-	return { ...judged(name, false, proposed, accepted), remark: decisionText(exposure, job) };
+	if (approvalOf(job) === undefined)
+		return judged(name, withDecision(exposure, job, wording), proposed, accepted);
+	return { ...judged(name, false, proposed, accepted), remark: decisionText(exposure, job, wording) };
 }
 
-export function exactJobsOf(activities: readonly Activity[]): ExactJob[] {
+export function exactJobsOf(activities: readonly Activity[], wording: Wording): ExactJob[] {
 	return activities.flatMap((job) => {
 		const exact = job.proposed && exactness(job.proposed);
 		if (exact === undefined) return [];
 		const approval = approvalOf(job);
 		const approvedBy =
 			approval === undefined ? null : (approval.facts.standingApproval?.grantedBy ?? approval.actor ?? "");
-		return { job: job.id, approvedBy, text: decisionText(exact, job) };
+		return { job: job.id, approvedBy, text: decisionText(exact, job, wording) };
 	});
 }
 
@@ -78,10 +87,10 @@ export const exposureChecks = {
 		text: "Each job guarantees differential privacy for all its results, or a person approved it before it read records. The node does not judge whether exact results were necessary.",
 		none: NO_JOB,
 		holds: (jobs) => `The log shows no unapproved exact result of ${jobs}.`,
-		cases: eachJob((job, proposed) =>
+		cases: eachJob((job, proposed, { wording }) =>
 			isUnstatedMatch(proposed) && approvalOf(job) === undefined
 				? unknown(job.name, UNSTATED_MATCH, proposed)
-				: needsApproval(job, exactness(proposed)),
+				: needsApproval(job, exactness(proposed), wording),
 		),
 	},
 	"jobs.unhidden_approved": {
@@ -89,8 +98,10 @@ export const exposureChecks = {
 		text: "Each job with others hides this organization's contribution from them by cryptography, or a person approved it before it read records.",
 		none: NO_JOINT_JOB,
 		holds: (jobs) => `This organization's contribution to ${jobs} was hidden or had a person's approval.`,
-		cases: eachJob((job, { facts }) =>
-			facts.federationId === undefined ? [] : needsApproval(job, hidesInputsIn(facts) ? undefined : UNHIDDEN),
+		cases: eachJob((job, { facts }, { wording }) =>
+			facts.federationId === undefined
+				? []
+				: needsApproval(job, hidesInputsIn(facts) ? undefined : UNHIDDEN, wording),
 		),
 	},
 	"jobs.private": {
@@ -103,11 +114,12 @@ export const exposureChecks = {
 		holds: (jobs) => `The log shows a guarantee of differential privacy and no exact result for ${jobs}.`,
 		cases: eachJob((job, proposed, { wording }) => {
 			const { name, accepted } = job;
-			if (wording === WORDING && isUnstatedMatch(proposed)) return unknown(name, UNSTATED_MATCH, proposed);
+			if (wording >= PLAIN_WORDING && isUnstatedMatch(proposed))
+				return unknown(name, UNSTATED_MATCH, proposed);
 			const exact = exactness(proposed);
 			if (exact === undefined) return judged(name, false, proposed);
-			const decided = withDecision(exact, job);
-			if (wording === WORDING && approvalOf(job) !== undefined)
+			const decided = withDecision(exact, job, wording);
+			if (wording >= PLAIN_WORDING && approvalOf(job) !== undefined)
 				return unknown(
 					name,
 					`${decided}, but the node has no evidence that these results are anonymous`,

@@ -2,7 +2,7 @@
 
 import type { CheckResult, EntryRange } from "../assessment.ts";
 import { counted, sentence, series } from "../sentences.ts";
-import { textIn, WORDING, type Wording } from "../wordings.ts";
+import { PLAIN_WORDING, textIn, WORDING, type Wording } from "../wordings.ts";
 import { type Case, type Check, type Citation, type Examined, firstFew, MAX_NAMED_CASES } from "./check.ts";
 
 const MAX_CITED_RANGES = 8;
@@ -28,7 +28,8 @@ export function verdictOf(check: Check, examined: Examined): Verdict {
 	return {
 		ground,
 		outcome: ground === "failed" || ground === "passed" ? ground : "no_evidence",
-		finding: wording === WORDING ? findingOf(check, cases, ground) : earlierFinding(cases, ground, wording),
+		finding:
+			wording >= PLAIN_WORDING ? findingOf(check, cases, ground) : earlierFinding(cases, ground, wording),
 		entries: rangesOf(cases.flatMap(({ cited }) => cited)),
 	};
 }

@@ -2,8 +2,10 @@
  * Finds the models and results that depend on a dataset, directly or through a starting model, and their
  * replacements.
  */
+
 import { z } from "zod";
 import type { EntryRange } from "../assessment.ts";
+import { SPECIFIC_WORDING, WORDING, type Wording } from "../wordings.ts";
 import { cited, type History, type JobHistory } from "./history.ts";
 import { nameOf, stateOf } from "./jobs.ts";
 
@@ -45,7 +47,12 @@ export interface ErasureRecord {
  * count as the same dataset.
  * @param beforeIndex only reads before this entry count; inheritance through models counts at any time
  */
-export function affectedJobs(history: History, dataset: string, beforeIndex = Infinity): AffectedJob[] {
+export function affectedJobs(
+	history: History,
+	dataset: string,
+	beforeIndex = Infinity,
+	wording: Wording = WORDING,
+): AffectedJob[] {
 	const jobs = [...history.jobs.values()];
 	const heirs = Map.groupBy(
 		jobs.flatMap((heir) =>
@@ -75,7 +82,7 @@ export function affectedJobs(history: History, dataset: string, beforeIndex = In
 	);
 	return jobs.flatMap((job) => {
 		const descent = found.get(job.id);
-		return descent === undefined ? [] : [affectedJob(history, job, descent)];
+		return descent === undefined ? [] : [affectedJob(history, job, descent, wording)];
 	});
 }
 
@@ -83,6 +90,7 @@ function affectedJob(
 	history: History,
 	job: JobHistory,
 	descent: Pick<AffectedJob, "how" | "through">,
+	wording: Wording,
 ): AffectedJob {
 	const retraining = history.jobs.get(job.retraining?.job ?? "");
 	return {
@@ -94,25 +102,26 @@ function affectedJob(
 		heldBy: [...job.participants.values()].sort(),
 		exportedFiles: job.exports.length,
 		retraining:
-			retraining === undefined
-				? null
-				: {
-						job: retraining.id,
-						state:
-							retraining.decided?.type === "job.refused" ? "left to the other members" : stateOf(retraining),
-					},
+			retraining === undefined ? null : { job: retraining.id, state: retrainingState(retraining, wording) },
 		entries: cited([job.proposed, job.firstUse, job.model, job.retraining, retraining?.ended]),
 	};
+}
+
+/** A job that this organization refused is left to the others only if it has not ended for all of them. */
+function retrainingState(job: JobHistory, wording: Wording): string {
+	if (job.decided?.type !== "job.refused") return stateOf(job);
+	const end = wording >= SPECIFIC_WORDING ? job.ended?.facts.state : undefined;
+	return end === undefined || end === "missed" ? "left to the other members" : end;
 }
 
 /**
  * Returns the erasure records, including those from before the period, because their models may still exist.
  */
-export function erasureRecords(history: History): ErasureRecord[] {
+export function erasureRecords(history: History, wording: Wording = WORDING): ErasureRecord[] {
 	const isOfJobs = (history.scope.job ?? history.scope.federation) !== undefined;
 	return history.erasures.flatMap((entry) => {
 		const { dataset = "", time, actor, facts, index } = entry;
-		const all = affectedJobs(history, dataset, index);
+		const all = affectedJobs(history, dataset, index, wording);
 		const isWhole = !isOfJobs && history.isInAccount(dataset);
 		const jobs = isWhole ? all : all.filter(({ job }) => history.covers(history.jobs.get(job)!));
 		if (!isWhole && jobs.length === 0) return [];

@@ -3,7 +3,7 @@
  * the facts. Necessity, severity and acceptable risk are left to a person's judgment.
  */
 import type { EntryRange } from "../assessment.ts";
-import { WORDING, type Wording } from "../wordings.ts";
+import { PLAIN_WORDING, type Wording } from "../wordings.ts";
 import type { ModelExport } from "./disclosures.ts";
 import { joined } from "./history.ts";
 import { earlierFindings, type Findings, findings } from "./impactFindings.ts";
@@ -52,7 +52,7 @@ export function impactDrafts(
 	return records.map((record) => {
 		const own = readers.get(record.dataset) ?? [];
 		const files = own.flatMap(({ job }) => exported.get(job) ?? []);
-		const found = (wording === WORDING ? findings : earlierFindings)(record, own, files.length);
+		const found = (wording >= PLAIN_WORDING ? findings : earlierFindings)(record, own, files.length);
 		return {
 			dataset: record.dataset,
 			items: [...description(record, found), ...risks(record, found), ...JUDGEMENTS],

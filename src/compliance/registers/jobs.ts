@@ -5,7 +5,7 @@ import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import { unitText } from "../../privacy/budget/unitText.ts";
 import type { EntryRange } from "../assessment.ts";
 import { safeguardsIn } from "../evidence/safeguards.ts";
-import { WORDING, type Wording } from "../wordings.ts";
+import { PLAIN_WORDING, type Wording } from "../wordings.ts";
 import type { History, JobHistory } from "./history.ts";
 
 export const REFUSED_HERE = "refused here";
@@ -56,9 +56,9 @@ export function jobRecords(history: History, wording: Wording): JobRecord[] {
 			// The actor of a job's use of records is a peer ID, not a token.
 			proposedBy:
 				proposed?.facts.submitter.organization ??
-				(wording === WORDING && use?.facts.use === "job" ? null : (use?.actor ?? null)),
+				(wording >= PLAIN_WORDING && use?.facts.use === "job" ? null : (use?.actor ?? null)),
 			decidedBy: (decided?.facts.by === "person" ? decided.actor : rule) ?? null,
-			...(wording === WORDING && decided && { isDecidedByPerson: decided.facts.by === "person" }),
+			...(wording >= PLAIN_WORDING && decided && { isDecidedByPerson: decided.facts.by === "person" }),
 			state: stateOf(job),
 			firstAt: first.time,
 			lastAt: last.time,

@@ -42,6 +42,6 @@ export function registersOf(
 		disclosures: disclosures(history, jobs),
 		exports,
 		requests: requestRecords(history, asOf).filter(({ law }) => laws.includes(law)),
-		erasures: erasureRecords(history),
+		erasures: erasureRecords(history, wording),
 	};
 }

@@ -4,7 +4,7 @@
  */
 import type { Assessment, CheckResult, ControlResult, LawResult } from "../assessment.ts";
 import { CHECKS, type CheckId } from "../checks/allChecks.ts";
-import { textIn, WORDING, type Wording } from "../wordings.ts";
+import { PLAIN_WORDING, textIn, type Wording } from "../wordings.ts";
 import { FIRST_CHECKS, FIRST_CONTROLS, FIRST_PHRASES } from "./firstWording.ts";
 import type { Recipe } from "./recipe.ts";
 import { SECOND_CATALOG_VERSIONS, SECOND_CONTROLS } from "./secondWording.ts";
@@ -15,7 +15,7 @@ export function wordingOf({ wording }: Pick<Recipe, "wording">): Wording {
 
 /** Returns `current`, or `earlier` in the first two wordings. */
 export function revised<Value>(recipe: Recipe, current: Value, earlier: Value): Value {
-	return wordingOf(recipe) === WORDING ? current : earlier;
+	return wordingOf(recipe) >= PLAIN_WORDING ? current : earlier;
 }
 
 /** The text of an empty section or table. */
@@ -43,7 +43,7 @@ export function spelled(recipe: Recipe, fixedText: string): string {
 
 /** Returns the assessment with the catalog texts of the recipe's wording. Outcomes and citations do not change. */
 export function wordedAssessment(recipe: Recipe, assessment: Assessment): Assessment {
-	if (wordingOf(recipe) === WORDING) return assessment;
+	if (wordingOf(recipe) >= PLAIN_WORDING) return assessment;
 	const second = assessment.laws.map(secondLaw);
 	return { ...assessment, laws: wordingOf(recipe) === 2 ? second : second.map(firstLaw) };
 }

@@ -11,7 +11,7 @@ import {
 } from "../../assessment.ts";
 import { dayOf } from "../../registers/deadlines.ts";
 import { entriesText, listText, words } from "../../registers/wording.ts";
-import { WORDING, type Wording } from "../../wordings.ts";
+import { PLAIN_WORDING, type Wording } from "../../wordings.ts";
 import type { Recipe } from "../recipe.ts";
 import { revised, worded, wordingOf } from "../wording.ts";
 import { gap, muted, passed, STATE_TONES } from "./marks.ts";
@@ -75,7 +75,7 @@ export function referencesText({ references }: ControlResult): string {
 }
 
 export function filingText({ role, filed }: AttestationResult, wording: Wording): string {
-	const isCurrent = wording === WORDING;
+	const isCurrent = wording >= PLAIN_WORDING;
 	if (filed === undefined)
 		return isCurrent ? `This must be attested in the role of ${role}.` : `To be given by: ${words(role)}.`;
 	const document = [filed.reference, `SHA-256 ${filed.documentSha256.slice(0, 16)}…`]
@@ -105,7 +105,7 @@ function controlBlocks(control: ControlResult, wording: Wording): Block[] {
 					[...checks.map(checkRow), ...attestations.map((one) => attestationRow(one, wording))],
 				)
 			: paragraph(
-					`${wording === WORDING ? "This control was declared" : "Declared"} not applicable by ${actorText(exclusion.by, wording)} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
+					`${wording >= PLAIN_WORDING ? "This control was declared" : "Declared"} not applicable by ${actorText(exclusion.by, wording)} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
 				),
 	];
 }

@@ -97,8 +97,13 @@ describe("on logs of every outcome", { tags: "slow", timeout: 60_000 }, () => {
 			/(?<![\d.,-])\b1 (more )?(job|dataset|check|control|attestation|model|column|file|difference|record|hour|case)s\b|\(s\)/;
 		const singulars =
 			/\b([02-9]|\d\d+) (more )?(job|dataset|check|control|attestation|model(?! files)|column|difference)\b/;
-		// Users chose these names.
-		const unquoted = [...lines].map((line) => line.replace(/“[^”]*”|ccpa-opt_out|^1: lastName$/g, "“”"));
+		// Users chose these names, or must type these settings.
+		const unquoted = [...lines].map((line) =>
+			line.replace(
+				/“[^”]*”|policy\.(exactDisclosures|autoApproveJobs)|require_approval|ccpa-opt_out|^1: lastName$/g,
+				"“”",
+			),
+		);
 		for (const pattern of [keys, plurals, singulars])
 			expect(unquoted.filter((line) => pattern.test(line))).toEqual([]);
 	});
@@ -190,7 +195,28 @@ describe("an exact job", () => {
 	])("that the policy accepted fails minimization under %s", (law, control) => {
 		const report = reportOf(automatic(EXACT), { laws: [law] });
 		expect(notPassed(report)).toContain(`${control} check_failed`);
-		expect(summaryOf(report)).toContain("The node accepted it automatically, and no person approved it.");
+		expect(summaryOf(report)).toContain("“olga”, and no second person approved it.");
+	});
+
+	it("of another member is not said to be submitted here", () => {
+		const received = automatic(EXACT).map((one) =>
+			one.type === "job.proposed" ? { ...one, actor: one.facts.submitter.peer } : one,
+		);
+		expect(summaryOf(reportOf(received))).toContain(
+			"The node accepted it automatically, and no person approved it.",
+		);
+	});
+
+	it("that was submitted here names its submitter and the setting, except in an earlier wording", () => {
+		const own = automatic(EXACT).map((one) => (one.type === "job.proposed" ? { ...one, actor: "ann" } : one));
+		const text = (wording: 3 | 4) =>
+			controlText(controlsOf(reportOf(own, { wording })).find(({ id }) => id === "GDPR-03")!).replace(
+				/\s+/g,
+				" ",
+			);
+		expect(text(4)).toContain("submitted by the holder of token “ann”, and no second person approved it");
+		expect(text(4)).toMatch(/policy.exactDisclosures.*require_approval.*althing approval grant/);
+		expect(text(3)).toMatch(/accepted it automatically, and no person approved it.*require manual approval/);
 	});
 
 	it("is named with its ID only if another job has its name, and is listed even among many", () => {
