@@ -7,7 +7,7 @@
  */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
 import { chargesReleased } from "../../src/privacy/budget/settlement.ts";
@@ -65,7 +65,7 @@ export async function restore(options: {
 	const manifest = await readManifest(backup);
 	await requireEmpty(resolve(options.dataDirectory));
 	await requireWhole(backup, manifest);
-	const former = await unsealKeystore(join(backup, SEALED, KEYSTORE_FILE), passphrase);
+	const former = await unsealBackup(backup, manifest, passphrase);
 
 	const dataDirectory = await claimDataDirectory(options.dataDirectory);
 	try {
@@ -90,6 +90,20 @@ export async function restore(options: {
 		});
 	} catch (error) {
 		throw explainDiskFailure(error, dataDirectory);
+	}
+}
+
+async function unsealBackup(backup: string, { takenAt }: Manifest, passphrase: string): Promise<Keystore> {
+	try {
+		return await unsealKeystore(join(backup, SEALED, KEYSTORE_FILE), passphrase);
+	} catch (cause) {
+		if (!hasCode(cause, "keystore.wrong_passphrase")) throw cause;
+		throw new AlthingError(
+			"keystore.wrong_passphrase",
+			`The passphrase does not unlock this backup. Give the one that the node had on ${takenAt.slice(0, 10)}, when the backup was taken. A later \`althing passphrase change\` does not apply to it.`,
+			{},
+			{ cause },
+		);
 	}
 }
 

@@ -96,6 +96,7 @@ function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen, losses
 		"Datasets, models, budgets, the audit log and the results of finished jobs are back. These differ:",
 		fields(losses.map(({ subject, advice }) => [`  ${subject}`, advice])),
 		"",
+		"This node starts with the backup's passphrase. If you changed it since, run althing passphrase change again.",
 		"This node does not know what happened after the backup. Next:",
 		"  1. Run althing start. Have another member expel the former peer and invite you, and join again.",
 		"  2. Repeat every later erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",

@@ -160,7 +160,10 @@ describe("a backup", () => {
 			code: "backup.not_empty",
 		});
 		const wrong = restore({ ...from, passphrase: "wrong", dataDirectory: join(base, "b") });
-		await expect(wrong).rejects.toMatchObject({ code: "keystore.wrong_passphrase" });
+		await expect(wrong).rejects.toMatchObject({
+			code: "keystore.wrong_passphrase",
+			message: expect.stringContaining("when the backup was taken"),
+		});
 		await expect(restore({ ...from, backup: data, dataDirectory: join(base, "b") })).rejects.toMatchObject({
 			code: "backup.none",
 		});
