@@ -26,6 +26,8 @@ export interface DashboardService {
 		caller: Caller,
 		request: { role?: Role | undefined; origin?: string | undefined },
 	): Promise<{ url: string; role: Role; expiresAt: string }>;
+	/** Where people sign in with a token. Undefined if they cannot; without `url` if no port is fixed. */
+	tokenSignIn(): { url?: string } | undefined;
 	sessions(): ListedSession[];
 	/** Ends the sessions with this ID or identity. Throws `dashboard.session_not_found`. */
 	revoke(id: string): Promise<ListedSession[]>;

@@ -1,9 +1,11 @@
 /** `althing approval`: approves the jobs of a project in advance. */
+
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { shareText } from "../../../src/audit/approvalBook.ts";
 import type { ApprovalDetail, ApprovalView } from "../../api/jobs/approvals.ts";
 import { parseDelta, parseInteger, parsePositive, repeated } from "../common/arguments.ts";
+import { takingJobNames } from "../common/names.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, shortId, table, timeText } from "../common/text.ts";
@@ -28,7 +30,7 @@ export function registerApproval(program: Command, bind: Bind): void {
 		.alias("approvals")
 		.description("approve the jobs of a project in advance");
 
-	bind<GrantOptions>(
+	takingJobNames(bind, { option: "like" })<GrantOptions>(
 		approval
 			.command("grant")
 			.description("grant a standing approval, and accept the waiting jobs that it covers")
@@ -44,7 +46,7 @@ export function registerApproval(program: Command, bind: Bind): void {
 			.requiredOption("--until <date>", "the last day in UTC, e.g. 2027-12-31")
 			.option(
 				"--like <job>",
-				"take the purpose, member, dataset, columns and technique from a waiting job's ID",
+				"take the purpose, member, dataset, columns and technique from a waiting job, by name or ID",
 			),
 		async ({ client, out }, _, options) => {
 			const rpc = await client();

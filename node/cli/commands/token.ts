@@ -6,6 +6,12 @@ import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { table, timeText } from "../common/text.ts";
 
+function signInText({ url }: { readonly url?: string | undefined }): string {
+	return url === undefined
+		? "The dashboard has no fixed address: its port changes at each restart. For one that can be bookmarked, set dashboard.port in node.yaml and restart the node. The token then signs in at http://127.0.0.1:PORT/dashboard/."
+		: `It signs in to the dashboard at ${url}`;
+}
+
 export function registerToken(program: Command, bind: Bind): void {
 	const token = program.command("token").description("manage access tokens for the admin RPC");
 
@@ -20,7 +26,10 @@ export function registerToken(program: Command, bind: Bind): void {
 		async ({ client, out }, [name = ""], { role, expiresInDays }) => {
 			const created = await (await client()).call("token.create", { name, role, expiresInDays });
 			out.result(created, (value) => value.token);
-			out.note(`Store the token in a file that only you can read. It expires ${created.view.expiresAt}.`);
+			out.note(
+				`Store the token in a file that only you can read. It expires ${timeText(created.view.expiresAt!)}.`,
+			);
+			if (created.signIn !== undefined) out.note(signInText(created.signIn));
 		},
 	);
 
@@ -55,7 +64,7 @@ export function registerToken(program: Command, bind: Bind): void {
 			}
 			out.result(rotated, (value) => value.token);
 			if (rotated.view.expiresAt !== null)
-				out.note(`Replace the old token with this one. It expires ${rotated.view.expiresAt}.`);
+				out.note(`Replace the old token with this one. It expires ${timeText(rotated.view.expiresAt)}.`);
 		},
 	);
 

@@ -25,7 +25,14 @@ type Use = "decide" | "steer" | "read";
 
 /** By the last word of a command. Any other command refuses a name that several jobs have. */
 const USES: Readonly<Record<string, Use>> = {
-	...{ approve: "decide", reject: "decide", abort: "steer", continue: "steer", resume: "steer" },
+	...{
+		approve: "decide",
+		grant: "decide",
+		reject: "decide",
+		abort: "steer",
+		continue: "steer",
+		resume: "steer",
+	},
 	...{ show: "read", status: "read", watch: "read", report: "read", keys: "read" },
 	...{ export: "read", predict: "read", inputs: "read" },
 };
@@ -169,39 +176,46 @@ function orNothing<Empty>(empty: Empty): (error: unknown) => Empty {
 /**
  * Returns a `bind` whose commands accept a job's name as their first argument `<job>` and as `--job`. Handlers get the id,
  * and with `canWait` the option `isNamed` if it was resolved from a name.
+ * @param options.option the option that names the job in place of `--job`
  * @param options.canWait adds `--wait`, for a job that has yet to reach this node
  */
-export function takingJobNames(bind: Bind, { list = namedJobs, canWait = false } = {}): Bind {
+export function takingJobNames(
+	bind: Bind,
+	{ list = namedJobs, canWait = false, option = "job" as "job" | "like" } = {},
+): Bind {
 	return <Options extends object>(command: Command, handler: Parameters<typeof bind<Options>>[1]) => {
 		const isFirst = command.registeredArguments[0]?.name() === "job";
 		if (isFirst && canWait) command.addOption(waitOption("the job to reach this node"));
 
-		bind<Options & { job?: string; wait?: number }>(command, async (session, args, options) => {
-			const text = isFirst ? args[0] : options.job;
-			const timeoutSeconds = isFirst && canWait ? options.wait : undefined;
-			if (text === undefined) return handler(session, args, options);
-			if (looksLikeId(text) && timeoutSeconds === undefined) {
-				if (!isWholeId(text)) requireNameOrId(await list(await session.client()), text);
-				return handler(session, args, options);
-			}
+		bind<Options & { job?: string; like?: string; wait?: number }>(
+			command,
+			async (session, args, options) => {
+				const text = isFirst ? args[0] : options[option];
+				const timeoutSeconds = isFirst && canWait ? options.wait : undefined;
+				if (text === undefined) return handler(session, args, options);
+				if (looksLikeId(text) && timeoutSeconds === undefined) {
+					if (!isWholeId(text)) requireNameOrId(await list(await session.client()), text);
+					return handler(session, args, options);
+				}
 
-			const node = await session.client();
-			const job = await waitFor(session.out, timeoutSeconds, async () => {
-				const how = { use: USES[command.name()], out: session.out, mayWait: timeoutSeconds !== undefined };
-				const id = idChosen(await list(node), text, how);
-				// The node knows more ids than it lists, and explains the absence of others.
-				if (id !== undefined || (timeoutSeconds === undefined && text.length >= SHORTEST_ID))
-					return id ?? text;
-				const error = new AlthingError(
-					"job.not_found",
-					`There is no job ${text}. List jobs with \`althing job ls\`.`,
-					{ job: text },
-				);
-				return new Awaited(`a member to propose the job ${text}`, error);
-			});
-			if (!isFirst) return handler(session, args, { ...options, job });
-			const isNamed = canWait && job !== text && !looksLikeId(text);
-			return handler(session, args.with(0, job), isNamed ? { ...options, isNamed } : options);
-		});
+				const node = await session.client();
+				const job = await waitFor(session.out, timeoutSeconds, async () => {
+					const how = { use: USES[command.name()], out: session.out, mayWait: timeoutSeconds !== undefined };
+					const id = idChosen(await list(node), text, how);
+					// The node knows more ids than it lists, and explains the absence of others.
+					if (id !== undefined || (timeoutSeconds === undefined && text.length >= SHORTEST_ID))
+						return id ?? text;
+					const error = new AlthingError(
+						"job.not_found",
+						`There is no job ${text}. List jobs with \`althing job ls\`.`,
+						{ job: text },
+					);
+					return new Awaited(`a member to propose the job ${text}`, error);
+				});
+				if (!isFirst) return handler(session, args, { ...options, [option]: job });
+				const isNamed = canWait && job !== text && !looksLikeId(text);
+				return handler(session, args.with(0, job), isNamed ? { ...options, isNamed } : options);
+			},
+		);
 	};
 }

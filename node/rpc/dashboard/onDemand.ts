@@ -1,5 +1,7 @@
 /** Loads the dashboard and opens its port on first use. */
 
+import { isIPv6 } from "node:net";
+import { hostname } from "node:os";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Caller } from "../../api/call.ts";
 import type { Role } from "../../api/common.ts";
@@ -53,6 +55,17 @@ export class DashboardOnDemand implements DashboardService {
 		else if (offersTokenSignIn(settings))
 			// This is on by default, so a taken port must not stop the node. The next link tries the port again.
 			await this.#listen().catch((err) => log.warn({ err }, "dashboard not listening"));
+	}
+
+	tokenSignIn(): { url?: string } | undefined {
+		const { settings, http } = this.#options;
+		if (!settings.enabled || !offersTokenSignIn(settings)) return undefined;
+		if (settings.port !== 0) return { url: `http://127.0.0.1:${settings.port}/dashboard/` };
+		if (!http?.port) return {};
+
+		const { host = "127.0.0.1", port, tls } = http;
+		const name = ["0.0.0.0", "::"].includes(host) ? hostname() : isIPv6(host) ? `[${host}]` : host;
+		return { url: `${tls ? "https" : "http"}://${name}:${port}/dashboard/` };
 	}
 
 	sessions(): ListedSession[] {

@@ -11,9 +11,19 @@ export const tokenMethods = [
 		roles: [],
 		needsToken: true,
 		params: z.strictObject({ name: shortName, role, expiresInDays: z.int().min(1).max(366).default(90) }),
-		result: z.object({ token: z.string(), view: tokenView }),
+		result: z.object({
+			token: z.string(),
+			view: tokenView,
+			signIn: z
+				.object({ url: z.string().optional() })
+				.optional()
+				.describe("Present if the dashboard accepts tokens. `url` is absent if it has no fixed port."),
+		}),
 		errors: ["token.exists", "token.too_many"],
-		handler: (context, params) => context.tokens.create(params),
+		handler: async ({ tokens, dashboard }, params) => ({
+			...(await tokens.create(params)),
+			signIn: dashboard?.tokenSignIn(),
+		}),
 	}),
 	defineMethod({
 		name: "token.list",
