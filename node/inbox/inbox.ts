@@ -94,7 +94,8 @@ export class Inbox implements InboxService {
 		const found = await this.#find(prefix, context);
 		if (!("jobId" in found)) return {};
 		const made =
-			this.#forecasts.get(found) ?? (await this.#parts.forecasts.make({ spec: { ...found.spec } }, context));
+			this.#forecasts.get(found) ??
+			(await this.#parts.forecasts.make({ spec: { ...found.spec } }, context, { isForApprover: true }));
 		this.#forecasts.set(found, made);
 		return made;
 	}

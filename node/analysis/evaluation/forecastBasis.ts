@@ -24,6 +24,12 @@ import { isFolder, listFolder } from "../../data/sources/folders/listing.ts";
 import type { Basis } from "./forecastTask.ts";
 import { completedJobs, type ReleasingJobs, releasesOf } from "./releases.ts";
 
+/** Why there is no forecast. `advice` is for the job's author, who can use the options of `althing job plan`. */
+export interface NoForecast {
+	readonly reason: string;
+	readonly advice?: string;
+}
+
 /**
  * Prefers the caller's input, then a bundled dataset, then an earlier job.
  * @returns the basis, or the reason why there is none
@@ -32,7 +38,7 @@ export async function basisOf(
 	job: SizedJob,
 	{ standIn, ceiling }: JobPlanRequest,
 	jobs: ReleasingJobs,
-): Promise<Basis | string> {
+): Promise<Basis | NoForecast> {
 	const { description } = job.spec.data;
 	const hasClasses = description.label.kind === "class";
 	if (standIn !== undefined) return { kind: "public_records", path: standIn };
@@ -40,10 +46,18 @@ export async function basisOf(
 	const registered = registeredSchemaOf(description);
 	const [shipped] = [...catalog].find(([, entry]) => isSameShape(entry.description, registered)) ?? [];
 	if (shipped !== undefined) return { kind: "public_records", shipped };
-	if (!hasClasses) return "forecasting a regression requires a file of public records (--stand-in)";
+	if (!hasClasses)
+		return {
+			reason: "forecasting a regression requires a file of public records",
+			advice: "provide one (--stand-in)",
+		};
 	return (
-		(await earlierJob(job, jobs)) ??
-		"the difficulty of the task is unknown, because no job with this kind of model has released an accuracy on this dataset; provide similar public records (--stand-in) or the accuracy that you expect without noise (--ceiling)"
+		(await earlierJob(job, jobs)) ?? {
+			reason:
+				"the difficulty of the task is unknown, because no job with this kind of model has released an accuracy on this dataset",
+			advice:
+				"provide similar public records (--stand-in) or the accuracy that you expect without noise (--ceiling)",
+		}
 	);
 }
 

@@ -22,7 +22,7 @@ import type { AllJobs } from "../../jobs/allJobs.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import { createWorkerPool, type WorkerPool } from "../../workers/workerPool.ts";
-import { basisOf, basisText, requireStandIn } from "./forecastBasis.ts";
+import { basisOf, basisText, type NoForecast, requireStandIn } from "./forecastBasis.ts";
 import type { Basis, ForecastResult, ForecastTask } from "./forecastTask.ts";
 import { type ReleasingJobs, releasesOf, sharpest } from "./releases.ts";
 
@@ -48,13 +48,18 @@ const FORECASTS = defineCollection("forecasts", keptSchema, "keep");
 /** Shorter than the timeout of `job.plan`. */
 const LONGEST_SECONDS = 100;
 /** Simulation errors that are reported as the reason for a missing forecast, by code. */
-const NO_FORECAST: Readonly<Record<string, string>> = {
-	"workers.timeout": `its trials take more than ${LONGEST_SECONDS} s on this node; use \`althing analyze\`, which has no time limit`,
-	"workers.memory": "its trials need more memory than policy.maximumMemoryMiB allows",
-	"learning.not_finite": "the model diverged in a trial: lower the learning rate",
-	"analysis.too_few_records": "there are too few records for this many organizations",
-	"analysis.no_synthetic_records":
-		"the job does not reach that accuracy on any synthetic records: provide public records (--stand-in)",
+const NO_FORECAST: Readonly<Record<string, NoForecast>> = {
+	"workers.timeout": {
+		reason: `its trials take more than ${LONGEST_SECONDS} s on this node`,
+		advice: "use `althing analyze`, which has no time limit",
+	},
+	"workers.memory": { reason: "its trials need more memory than policy.maximumMemoryMiB allows" },
+	"learning.not_finite": { reason: "the model diverged in a trial", advice: "lower the learning rate" },
+	"analysis.too_few_records": { reason: "there are too few records for this many organizations" },
+	"analysis.no_synthetic_records": {
+		reason: "the job does not reach that accuracy on any synthetic records",
+		advice: "provide public records (--stand-in)",
+	},
 };
 
 /** Creates a dedicated, lazily started thread, so that trials never delay a job's rounds. */
@@ -77,27 +82,36 @@ export class Forecasts implements ForecastService {
 		this.#kept = parts.store.collection(FORECASTS);
 	}
 
-	async make(request: JobPlanRequest, { caller, signal }: CallContext): ReturnType<ForecastService["make"]> {
+	async make(
+		request: JobPlanRequest,
+		{ caller, signal }: CallContext,
+		{ isForApprover = false } = {},
+	): ReturnType<ForecastService["make"]> {
 		const { jobs, datasets } = this.#parts;
+		const none = ({ reason, advice }: NoForecast) => ({
+			noForecast: advice === undefined || isForApprover ? reason : `${reason}: ${advice}`,
+		});
 		const training = await jobs.training(request);
 		if (training === undefined) return {};
 		const key = unsimulatedKey(training.spec);
 		if (key !== undefined) return { noForecast: `a job with ${key} is not simulated` };
 		if (request.standIn !== undefined) await requireStandIn(request.standIn, caller, datasets);
 		if (training.spec.data.description?.derivation?.where !== undefined && request.records === undefined)
-			return {
-				noForecast: "the size of the cohort is not public: state the size that you expect with --records",
-			};
+			return none({
+				reason: "the size of the cohort is not public",
+				advice: "state the size that you expect with --records",
+			});
 		const job = this.#sized({ ...training, spec: simulatedJob(training.spec) }, request.records);
-		if (job === undefined) return { noForecast: "the number of records is not known: set it with --records" };
+		if (job === undefined)
+			return none({ reason: "the number of records is not known", advice: "set it with --records" });
 		const basis = await basisOf(job, request, jobs);
-		if (typeof basis === "string") return { noForecast: basis };
+		if ("reason" in basis) return none(basis);
 		try {
 			return { forecast: await this.#simulated(job, basis, signal) };
 		} catch (error) {
 			const noForecast = error instanceof AlthingError ? NO_FORECAST[error.code] : undefined;
 			if (noForecast === undefined) throw error;
-			return { noForecast };
+			return none(noForecast);
 		}
 	}
 

@@ -39,8 +39,13 @@ export interface ForecastService {
 	/**
 	 * Forecasts a training job, and returns neither field for other jobs. It reads no registered records and
 	 * charges nothing.
+	 * @param options.isForApprover leaves out the advice that only the job's author can follow
 	 */
-	make(params: JobPlanRequest, context: CallContext): Promise<Pick<JobPlan, "forecast" | "noForecast">>;
+	make(
+		params: JobPlanRequest,
+		context: CallContext,
+		options?: { isForApprover?: boolean },
+	): Promise<Pick<JobPlan, "forecast" | "noForecast">>;
 	/**
 	 * Compares the last forecast made before a completed job was proposed with the model's released metrics.
 	 */

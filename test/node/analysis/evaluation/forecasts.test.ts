@@ -126,6 +126,13 @@ it("goes by an earlier job, or by what the caller expects", { tags: "slow" }, as
 	expect(forecast!.value).toBeLessThan(0.85);
 });
 
+it("names no option to an approver, who has none", async () => {
+	const why = async (isForApprover: boolean) =>
+		(await forecasts([trained(0.5, 0)]).make({ spec }, as("admin"), { isForApprover })).noForecast;
+	expect(await why(false)).toContain("--stand-in");
+	expect(await why(true)).toMatch(/an accuracy on this dataset$/);
+});
+
 it("says why there is none", async () => {
 	const why = async (node: Forecasts, keys: object, ceiling?: number) =>
 		(await node.make({ spec: { ...spec, ...keys }, ceiling }, as("admin"))).noForecast;
