@@ -62,9 +62,17 @@ export function formatRelative(at: string | number, nowMs: number): string {
 	return seconds < 0 ? `${span} ago` : `in ${span}`;
 }
 
+const IRREGULAR_WORDS = new Map([
+	["secure_mpc", "Secure MPC"],
+	["de_identified", "De-identified"],
+]);
+
 /** Formats an identifier as words: `privacy_officer` becomes `Privacy officer`. */
 export function formatWords(identifier: string): string {
-	return identifier.replaceAll(/[_-]/g, " ").replace(/^./, (first) => first.toUpperCase());
+	return (
+		IRREGULAR_WORDS.get(identifier.replaceAll(/[ -]/g, "_")) ??
+		identifier.replaceAll(/[_-]/g, " ").replace(/^./, (first) => first.toUpperCase())
+	);
 }
 
 const STATE_WORDS: Readonly<Record<string, string>> = {

@@ -4,6 +4,7 @@ import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { minuteText } from "../../src/compliance/sentences.ts";
 import { excessNotice } from "../../src/privacy/budget/excess.ts";
 import { metricsText } from "../../src/techniques/training/evaluation/metricText.ts";
 import type { Caller } from "../api/call.ts";
@@ -264,7 +265,7 @@ export class JobProgress {
 			return;
 		}
 
-		const reason = `the proposal expired at ${new Date(expiryMs).toISOString()}. To run the job, submit it again`;
+		const reason = `the proposal expired at ${minuteText(new Date(expiryMs).toISOString())}. To run the job, submit it again`;
 		await Promise.all([job.pause(), this.setState(job, "expired", reason)]);
 	}
 

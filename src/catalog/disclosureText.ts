@@ -80,7 +80,10 @@ function summaryOf(items: readonly DisclosedItem[]): string {
 			? `epsilon ${noised.epsilon}${noised.unit === "person" ? " per person" : ""}`
 			: undefined;
 	if (first === undefined) return epsilon ?? "public sizes only";
-	const others = more.length === 0 ? "" : ` (and ${more.length} more)`;
+	const others =
+		more.length === 0
+			? ""
+			: ` (and ${more.length} more exact ${more.length === 1 ? "disclosure" : "disclosures"})`;
 	return `${EXACT_TEXT}: ${first.what}${others}${epsilon === undefined ? "" : `; ${epsilon} for the rest`}`;
 }
 

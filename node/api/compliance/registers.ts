@@ -60,6 +60,8 @@ export interface RegisterService {
 	extendRequest(reference: string, actor: string): Promise<RequestRecord>;
 	closeRequest(answer: FactsOf<"request.closed">, actor: string): Promise<RequestRecord>;
 	affected(dataset: string): Promise<AffectedJob[]>;
+	/** Returns a warning for each job whose model or result contains erased records, by its ID. */
+	erasureWarnings(): Promise<ReadonlyMap<string, string>>;
 	/** Returns what erasing a dataset would reach, and what remains to be retrained. */
 	erasure(dataset: string): Promise<ErasureView>;
 	erase(

@@ -39,6 +39,14 @@ export const jobStatus = jobSummary.extend({
 export const jobCheck = z.object({
 	/** The job's retired options with what replaces them, and its technique's warnings about the result. */
 	notices: z.array(z.string()).optional(),
+	notes: z
+		.array(z.string())
+		.optional()
+		.describe("Who must take part and who approves, where that may surprise."),
+	cannotRun: z
+		.object({ code: z.string(), message: z.string() })
+		.optional()
+		.describe("Why this organization would refuse the job, if the others cannot run it alone."),
 	/** Empty if this organization would propose and accept the job. Other members apply their own policies. */
 	problems: z.array(
 		z.object({

@@ -59,6 +59,12 @@ export const jobSummary = z.object({
 		.array(z.string())
 		.optional()
 		.describe("While the job is proposed: the organizations whose decision it waits for."),
+	without: z
+		.array(z.string())
+		.optional()
+		.describe(
+			"Once the job is completed: the members that took no part. `coverage` also has those that dropped out.",
+		),
 	/** The number of rounds agreed so far, and the number planned. */
 	round: count,
 	rounds: count,

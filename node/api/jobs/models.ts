@@ -28,6 +28,12 @@ export const modelSummary = z.object({
 	epsilon: z.number().nonnegative().optional(),
 	delta: z.number().nonnegative().optional(),
 	...unitFields,
+	erasureWarning: z
+		.string()
+		.optional()
+		.describe(
+			"Present if the model contains records that this organization has erased. It names any replacement.",
+		),
 });
 
 /** Exact metrics on the organization's own records. */

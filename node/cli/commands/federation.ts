@@ -1,10 +1,12 @@
 /** `althing federation`: creates a federation and manages its membership. */
+
 import { type Command, InvalidArgumentError } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { PRESET_NAMES, PRESETS } from "../../federation/rules/presets.ts";
 import { termsOf } from "../../federation/rules/terms.ts";
 import { parseInteger, parsePositive, repeated } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
+import { timeText } from "../common/text.ts";
 import { waitOption } from "../common/waiting.ts";
 import { decisionText, federationText, pendingText } from "../federation/federationText.ts";
 import type { CreateFlags } from "../federation/founding.ts";
@@ -90,7 +92,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 			const invitation = await (await client()).call("federation.invite", { organization, expiresInHours });
 			out.result(invitation, ({ ticket }) => ticket);
 			out.note(
-				`Send this ticket to ${organization} over a private channel. It works once, until ${invitation.expiresAt}. With --output, the invitation would also state the rules.`,
+				`Send this ticket to ${organization} over a private channel. It works once, until ${timeText(invitation.expiresAt)}. With --output, the invitation would also state the rules.`,
 			);
 		},
 	);

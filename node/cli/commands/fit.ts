@@ -143,6 +143,7 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 function withWarnings(check: JobCheck, out: Output): JobCheck {
 	const notices = [...(check.notices ?? []), ...schemaProblems(check.schemas).map(({ message }) => message)];
 	for (const notice of notices) out.note(`warning: ${printable(notice)}`);
+	for (const note of check.notes ?? []) out.note(printable(note));
 	return { ...check, notices };
 }
 

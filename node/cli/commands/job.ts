@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { hasCode } from "../../../crypto/error.ts";
+import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { BundleFile } from "../../api/jobs/trainers.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -149,7 +150,7 @@ export function registerJob(program: Command, bind: Bind): void {
 					jobs.map((one) => [
 						shortId(one.id),
 						one.name,
-						one.state,
+						one.without ? `${one.state} without ${awaitedText(one.without)}` : one.state,
 						one.decision,
 						one.finishesEarly ? `${one.round}` : `${one.round}/${one.rounds}`,
 						timeText(one.createdAt),

@@ -37,6 +37,8 @@ export function registerModel(program: Command, bind: Bind): void {
 				out.colors.bold,
 			),
 		);
+		for (const { job, erasureWarning } of answer.models)
+			if (erasureWarning !== undefined) out.note(`warning: ${shortId(job)}: ${erasureWarning}`);
 	});
 
 	bind(
@@ -48,6 +50,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			out.result(answer, ({ card, personal }) =>
 				personal === undefined ? card : `${card}\n${personalText(personal)}`,
 			);
+			if (answer.erasureWarning !== undefined) out.note(`warning: ${answer.erasureWarning}`);
 		},
 	);
 

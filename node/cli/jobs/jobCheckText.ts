@@ -7,7 +7,7 @@ import { schemaFitBlocks } from "../data/offerText.ts";
 import { costText, disclosureBlocks } from "./disclosureText.ts";
 
 /** Renders the job's disclosure statement, cost and fit to members' schemas, if it can be planned, followed by its problems. */
-export function jobCheckText({ problems, cost, schemas }: JobCheck, out: Output): string {
+export function jobCheckText({ problems, cost, schemas, notes = [] }: JobCheck, out: Output): string {
 	const verdict =
 		problems.length === 0
 			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
@@ -24,6 +24,7 @@ export function jobCheckText({ problems, cost, schemas }: JobCheck, out: Output)
 		...disclosureBlocks(disclosure, out),
 		costs,
 		...(schemas ? schemaFitBlocks(schemas) : []),
+		...notes,
 		verdict,
 	].join("\n\n");
 }

@@ -48,8 +48,9 @@ export function roundsText(job: JobDetail, names: ReadonlyMap<string, string>, o
 			`${one.survivors.length} of ${one.cohort.length}`,
 			...qualityOf(one),
 			one.epsilonSpent === 0 && revealsExactly(job) ? EXACT_TEXT : figure(one.epsilonSpent),
-			bytesText(one.bytesSent),
-			figure(one.seconds),
+			// A round that was rebuilt from the journal has zero for what was not kept.
+			one.bytesSent + one.bytesReceived === 0 ? undefined : bytesText(one.bytesSent),
+			figure(one.seconds || undefined),
 		]),
 		"No rounds yet.",
 		out.colors.bold,

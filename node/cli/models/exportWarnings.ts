@@ -23,6 +23,7 @@ export async function exportWarnings(
 	const shown = await node.call("model.show", { job });
 	const schema = datasetSchemaShape.parse(shown.records);
 	return [
+		...(shown.erasureWarning === undefined ? [] : [shown.erasureWarning]),
 		...(await unfinishedWarnings(node, shown)),
 		...derivationWarnings(schema, format, shown.job),
 		...(await localFormatWarnings(node, shown.job)),

@@ -18,7 +18,7 @@ import { completedDescent } from "./descent.ts";
 export interface ErasuresOptions {
 	readonly store: Store;
 	readonly datasets: Pick<Datasets, "get" | "latest" | "list" | "remove" | "eraseSamples">;
-	readonly jobs: Pick<AllJobs, "abort" | "abortable" | "list" | "show" | "submit" | "using">;
+	readonly jobs: Pick<AllJobs, "abort" | "abortable" | "check" | "list" | "show" | "submit" | "using">;
 	readonly trainers: Pick<Trainers, "eraseLogs">;
 }
 
@@ -116,9 +116,9 @@ export class Erasures {
 	/**
 	 * Proposes an affected job again, and charges it like any job. This organization contributes the dataset
 	 * that is currently registered under the same name. If there is none, it refuses and the others train
-	 * without it.
+	 * without it, if they are enough.
 	 * @throws AlthingError `compliance.not_affected`, `compliance.already_retrained`,
-	 *   `compliance.same_records`, `compliance.affected_start`, and the errors of submitting a job
+	 *   `compliance.same_records`, `compliance.affected_start`, `compliance.cannot_retrain`, and the errors of submitting a job
 	 */
 	async retrain(
 		retraining: Retraining,
@@ -143,9 +143,11 @@ export class Erasures {
 				? undefined
 				: (retraining.start ?? replacementOf(before, history, affected));
 		requireUnaffected(start, history, affected);
-		await authorize?.({ job: id, dataset, start });
 		// The first proposal's date may have passed.
 		const { expires: _, ...again } = start === before ? spec : startingFrom(spec, start);
+		const { cannotRun } = await jobs.check({ file: JSON.stringify(again) }, context);
+		if (cannotRun !== undefined) throw cannotRetrain(cannotRun.message, dataset, own !== undefined);
+		await authorize?.({ job: id, dataset, start });
 		const job = await jobs.submit({ spec: again }, context);
 		await store.audit.append({
 			type: "erasure.retraining",
@@ -207,6 +209,17 @@ export class Erasures {
 			throw error;
 		}
 	}
+}
+
+function cannotRetrain(reason: string, dataset: string, isRegistered: boolean): AlthingError {
+	const why = isRegistered
+		? `which would refuse it: ${reason.replace(/\.$/, "")}.`
+		: `and ${dataset} is not registered again. Have your operator register the remaining records under that name first.`;
+	return new AlthingError(
+		"compliance.cannot_retrain",
+		`Nothing was proposed. The job cannot run without this organization, ${why}`,
+		{ dataset },
+	);
 }
 
 function isReplaced({ retraining }: AffectedJob): boolean {

@@ -16,6 +16,7 @@ import type {
 } from "../../api/compliance/registers.ts";
 import { latestStatement, updateStatement } from "../../data/processingStatement.ts";
 import { type CheckedRetraining, Erasures, type ErasuresOptions } from "./erasures.ts";
+import { ErasureWarnings } from "./erasureWarnings.ts";
 import { Requests } from "./requests.ts";
 import { awaitingSecondPerson, requireSecondPerson } from "./secondPerson.ts";
 
@@ -31,6 +32,7 @@ export class Registers implements RegisterService {
 	readonly #audit: AuditLog;
 	readonly #requests: Requests;
 	readonly #erasures: Erasures;
+	readonly #warnings: ErasureWarnings;
 	readonly #needsSecondPerson: boolean;
 	#last: Promise<unknown> = Promise.resolve();
 
@@ -38,6 +40,7 @@ export class Registers implements RegisterService {
 		this.#audit = options.store.audit;
 		this.#requests = new Requests(this.#audit);
 		this.#erasures = new Erasures(options);
+		this.#warnings = new ErasureWarnings(options.store);
 		this.#needsSecondPerson = options.policy?.retrainNeedsSecondPerson ?? false;
 	}
 
@@ -74,6 +77,10 @@ export class Registers implements RegisterService {
 	async affected(dataset: string): Promise<AffectedJob[]> {
 		await this.#requireKnown(dataset);
 		return this.#inTurn(() => this.#erasures.affected(dataset));
+	}
+
+	erasureWarnings(): Promise<ReadonlyMap<string, string>> {
+		return this.#warnings.current();
 	}
 
 	async erasure(dataset: string): Promise<ErasureView> {

@@ -14,9 +14,11 @@ import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { SubmittedJob } from "../../api/jobs/jobs.ts";
 import { spentNotices } from "../../data/deliveries/selection.ts";
 import { rangeField } from "../../data/delivery.ts";
+import { exactDisclosureOf } from "../admission/charterFloor.ts";
 import type { JobDecisions } from "../jobDecisions.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
+import { beyondQuorumNotes } from "./membersNeeded.ts";
 import { dependsOnSubmitter } from "./schemaFit.ts";
 
 /** A job as it would be signed, planned for all members. */
@@ -36,6 +38,9 @@ type Problem = JobCheck["problems"][number];
 
 /** The file name that errors use for a job submitted over RPC. */
 const FILE = "job";
+
+const UNAPPROVED =
+	"This job reveals exact results, and no second person here will approve it, so compliance checks of data minimization will fail. To have it approved, set policy.exactDisclosures: require_approval in node.yaml first. A standing approval (`althing approval grant`) can then cover the whole project.";
 
 /** The job key that each refusal code refers to, for messages that do not start with a key. */
 const KEY_BY_CODE: Readonly<Record<string, string>> = {
@@ -119,8 +124,16 @@ export async function judgeDraft(
 	const { deliveries } = rangeField(verdict.dataset);
 	const who = deliveries ? decisions.expected(spec, charter, verdict.dataset) : drafted;
 	const notices = [...ofDraft, ...spentNotices(spec.data.set, deliveries)];
+	const notes = [
+		...(spec.waitFor === "quorum" ? beyondQuorumNotes(job) : []),
+		...(verdict.decision === "accept" && exactDisclosureOf(spec) !== undefined ? [UNAPPROVED] : []),
+	];
+	const problems = verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [];
 	return {
-		problems: verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [],
+		problems,
+		...(problems.length > 0 &&
+			dependsOnSubmitter({ spec, charter, submitter }) && { cannotRun: problems[0] }),
+		...(notes.length === 0 ? {} : { notes }),
 		...(notices.length === 0 ? {} : { notices }),
 		cost: {
 			participants: who.participants,

@@ -1,12 +1,15 @@
 /** A job's live status: who is in the current round, and whom the job is waiting for and why. */
+
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { minuteText } from "../../../src/compliance/sentences.ts";
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
+import { beyondQuorumNotes } from "./membersNeeded.ts";
 
 interface Known {
 	readonly self: PeerId;
@@ -91,12 +94,16 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 	return { ...found, message: [found.message, ...advice].join(" ") };
 }
 
-/** Says what ends the wait for approvals, besides the approvals. */
-function waysOut({ expiryMs, proposal, agreement }: JobRuntime, { self, answers }: Known): string[] {
+/** Says why so many approvals are needed, and what else ends the wait for them. */
+function waysOut(job: JobRuntime, { self, answers }: Known): string[] {
+	const { expiryMs, proposal, agreement } = job;
 	const accepted = [...answers.values()].filter(({ accept }) => accept).length;
 	const couldStart = accepted >= agreement.acceptancesNeeded && agreement.started === undefined;
 	return [
-		...(expiryMs === undefined ? [] : [`The proposal expires at ${new Date(expiryMs).toISOString()}.`]),
+		...(accepted < agreement.acceptancesNeeded ? beyondQuorumNotes(job, agreement.acceptancesNeeded) : []),
+		...(expiryMs === undefined
+			? []
+			: [`The proposal expires at ${minuteText(new Date(expiryMs).toISOString())}.`]),
 		...(couldStart && proposal.submitter === self ? [START_NOW] : []),
 	];
 }

@@ -32,6 +32,7 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 	const { rounds, finishesEarly } = traitsOf(spec);
 	const state = states.of(jobId);
 	const round = Math.min(job.run?.round ?? roundsOver, rounds);
+	const without = state === "completed" && !alone ? absentFrom(job) : [];
 	return {
 		id: jobId,
 		name: spec.name,
@@ -44,11 +45,20 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 		decision: own === undefined ? "pending" : own.accept ? "accepted" : "rejected",
 		proposer: proposal.submitter,
 		createdAt: proposal.createdAt,
+		...(without.length > 0 && { without }),
 		round,
 		rounds: finishesEarly && state === "completed" ? round : rounds,
 		...(finishesEarly && state !== "completed" && { finishesEarly }),
 		...(reason === undefined ? {} : { reason }),
 	};
+}
+
+/** Names the members whose records a job asked for, but that never joined it. */
+function absentFrom({ spec, charter: { members }, participants }: JobRuntime): string[] {
+	const { bringsRecords } = traitsOf(spec);
+	return members
+		.filter(({ peer }) => participants?.includes(peer) === false && bringsRecords?.(peer) !== false)
+		.map(({ peer }) => distinctName(members, peer));
 }
 
 interface Known {

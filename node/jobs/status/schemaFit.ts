@@ -4,8 +4,7 @@
  */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { acceptancesNeeded } from "../../../protocols/agreement/index.ts";
-import { type Charter, electorateOf } from "../../../protocols/federation/index.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
 import type { OfferList } from "../../../protocols/offers/offerList.ts";
 import { unfitFor } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
@@ -15,7 +14,7 @@ import type { RegisteredSchema } from "../../../src/data/schema.ts";
 import { schemaDifferences } from "../../../src/data/schemaDifferences.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import type { SchemaFit } from "../../api/data/offers.ts";
-import { minParticipantsOf } from "../admission/selection.ts";
+import { membersNeeded } from "./membersNeeded.ts";
 
 type Fit = Pick<SchemaFit["members"][number], "fit" | "message" | "differences">;
 
@@ -52,11 +51,6 @@ export function dependsOnSubmitter(job: Proposed): boolean {
 	return [...namedParties(spec), ...recipients].includes(submitter);
 }
 
-function membersNeeded({ spec, charter }: Proposed): number {
-	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
-	return acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort });
-}
-
 function fitOf(peer: PeerId, { spec, submitter }: Proposed, { own, offersOf }: Known): Fit {
 	const { set, description: expected } = spec.data;
 	const { bringsRecords, alignment, promise } = traitsOf(spec);
@@ -85,7 +79,8 @@ function withoutOffer(offers: OfferList | undefined, set: string): Fit {
 		};
 	return {
 		fit: "unpublished",
-		message: offers.size === 0 ? "has published nothing" : `has published no dataset named ${set}`,
+		message:
+			offers.size === 0 ? "publishes no schemas, which is optional" : `has published no dataset named ${set}`,
 	};
 }
 
@@ -102,13 +97,20 @@ function outlookOf(
 	const fitting = members.filter(({ fit }) => fit === "matches" || fit === "not_needed");
 	const open = members.filter(({ fit }) => fit === "unpublished" || fit === "unknown");
 	const isParty = ({ peer }: { readonly peer: string }) => parties.includes(peer);
-	const count = `The job needs at least ${needed} of ${members.length} members, and is known to fit ${fitting.length}.`;
+	const need = `The job needs at least ${needed} of ${members.length} members`;
+	const count = `${need}, and is known to fit ${fitting.length}.`;
 	if (members.some((member) => member.fit === "differs" && isParty(member)))
 		return { enough: "no", summary: "The job does not fit a member that data.from requires." };
 	if (fitting.length + open.length < needed)
 		return { enough: "no", summary: `${count} Too few remain for it to start.` };
-	if (fitting.length < needed || open.some(isParty))
-		return { enough: "unknown", summary: `${count} It depends on members whose schemas are not known.` };
+	if (fitting.length < needed || open.some(isParty)) {
+		const isUncontested = fitting.length + open.length === members.length;
+		const known = isUncontested ? `${need}, and no mismatch is known.` : count;
+		return {
+			enough: "unknown",
+			summary: `${known} Members whose schemas are not known check the job when they receive it.`,
+		};
+	}
 	return {
 		enough: "yes",
 		summary: `${count} That is enough, if their sizes, policies and budgets allow it.`,

@@ -132,7 +132,12 @@ export const jobMethods = [
 		errors: ["job.not_found"],
 		handler: async (context, { job }) => {
 			const detail = await visibleJob(job, context);
-			return { ...detail, forecast: await context.services.forecasts.checked(detail) };
+			const erased = (await context.services.registers.erasureWarnings()).get(detail.id);
+			return {
+				...detail,
+				...(erased !== undefined && { notices: [erased, ...(detail.notices ?? [])] }),
+				forecast: await context.services.forecasts.checked(detail),
+			};
 		},
 	}),
 	defineMethod({

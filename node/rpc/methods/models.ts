@@ -4,6 +4,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import {
 	importedModel,
+	type ModelSummary,
 	modelDetail,
 	modelFile,
 	modelFormat,
@@ -27,6 +28,12 @@ function modelFilePath(model: string, format: string, name: string, isMain: bool
 	return isMain ? base : `${base}/${encodeURIComponent(name)}`;
 }
 
+/** The warning stays out of the card, which is exported and signed. */
+function withErasure<Model extends ModelSummary>(model: Model, warnings: ReadonlyMap<string, string>): Model {
+	const erasureWarning = warnings.get(model.job);
+	return erasureWarning === undefined ? model : { ...model, erasureWarning };
+}
+
 export const modelMethods = [
 	defineMethod({
 		name: "model.list",
@@ -34,7 +41,11 @@ export const modelMethods = [
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ models: z.array(modelSummary) }),
-		handler: async (context) => ({ models: await context.services.models.list(context) }),
+		handler: async (context) => {
+			const { models, registers } = context.services;
+			const warnings = await registers.erasureWarnings();
+			return { models: (await models.list(context)).map((model) => withErasure(model, warnings)) };
+		},
 	}),
 	defineMethod({
 		name: "model.show",
@@ -43,7 +54,10 @@ export const modelMethods = [
 		params: z.strictObject({ job }),
 		result: modelDetail,
 		errors: ["model.not_found"],
-		handler: (context, params) => context.services.models.show(params, context),
+		handler: async (context, params) => {
+			const { models, registers } = context.services;
+			return withErasure(await models.show(params, context), await registers.erasureWarnings());
+		},
 	}),
 	defineMethod({
 		name: "model.import",

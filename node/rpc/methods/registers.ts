@@ -139,6 +139,7 @@ export const registerMethods = [
 			"compliance.already_retrained",
 			"compliance.same_records",
 			"compliance.affected_start",
+			"compliance.cannot_retrain",
 			"policy.second_person",
 		],
 		timeoutMs,

@@ -39,7 +39,7 @@ const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerP
 const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier noiseToSignal";
 
 const JOB = `id name technique techniqueTitle tracked singleOrganization dataset state decision proposer createdAt
-	expiresAt awaited round rounds finishesEarly reason`;
+	expiresAt awaited without round rounds finishesEarly reason`;
 const DISCLOSURE = `disclosure{ summary status statusReason
 	items{ id what details to protection protectionText assumes } keysQueried keysQueriedText }`;
 const BUDGET = "budget{ epsilonBefore epsilonAfter epsilonLimit unit delta }";
@@ -61,7 +61,8 @@ const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivati
 		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes } methods }`;
 const SCHEDULE = `name *spec every owner nextAt yearlyLimit{ ${COST} } committed{ ${COST} } yearEndsAt
 	problem{ ${MESSAGE} } missed runs{ ${COST} submittedAt job state }`;
-const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson`;
+const MODEL = `id job name round parameterCount hash createdAt ${METRICS} evaluatedRounds ${COST} unit sitesPerPerson
+	erasureWarning`;
 const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } score scoreInterval reason`;
 
 /** By method. */
@@ -103,7 +104,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
 
 	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} }`,
-	"job.check": `notices problems{ ${MESSAGE} key line } *spec
+	"job.check": `notices notes cannotRun{ ${MESSAGE} } problems{ ${MESSAGE} key line } *spec
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
 			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,

@@ -106,6 +106,12 @@ function untilWaiting(at: number, job: string, step: string, awaited: readonly n
 	}, PATIENCE);
 }
 
+it("says beforehand that no second person will approve an exact job", async () => {
+	const { notes, cannotRun } = await nodes[0]!.jobs.judge(SPEC);
+	expect(notes).toEqual([expect.stringContaining("policy.exactDisclosures: require_approval")]);
+	expect(cannotRun).toBeUndefined();
+});
+
 it("waits for no person's decision while the node still applies its policy", async () => {
 	const { promise, resolve } = Promise.withResolvers<void>();
 	mayPlan = promise;

@@ -23,6 +23,7 @@ export function fakeRegisters(job: JobSummary): Pick<Services, "registers" | "re
 			openRequest: request,
 			extendRequest: request,
 			closeRequest: request,
+			erasureWarnings: async () => new Map(),
 			affected: async () => [],
 			erasure: async (dataset) => ({
 				removes: [dataset],

@@ -83,9 +83,9 @@ export function RoundTable({ job }: { readonly job: Job }) {
 				...figure(measure.title, measure.of, measure.format, at > 0),
 				cell: (round: Round) => valueText(measure, round),
 			})),
-		figure("Sent", (round) => round.bytesSent, formatBytes),
-		figure("Received", (round) => round.bytesReceived, formatBytes),
-		figure("Duration", (round) => round.seconds, formatDuration, false),
+		figure("Sent", (round) => TRAFFIC.of(round) && round.bytesSent, formatBytes),
+		figure("Received", (round) => TRAFFIC.of(round) && round.bytesReceived, formatBytes),
+		figure("Duration", (round) => round.seconds || undefined, formatDuration, false),
 	];
 	return (
 		<Section title="Rounds" description="Epsilon, traffic and duration are measured at this node.">

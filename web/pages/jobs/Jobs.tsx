@@ -52,6 +52,7 @@ export function useJobColumns(): Column<Summary>[] {
 			cell: (job) => (
 				<>
 					<JobState state={job.state} />
+					{job.without && <div class="muted">without {awaitedText(job.without)}</div>}
 					{!!job.awaited?.length && <div class="muted">waits for {awaitedText(job.awaited)}</div>}
 				</>
 			),

@@ -4,7 +4,18 @@ import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
-import { Code, Facts, Failure, Loaded, Page, Section, Stat, Table, Time } from "../../components/index.ts";
+import {
+	Code,
+	Facts,
+	Failure,
+	Loaded,
+	Notice,
+	Page,
+	Section,
+	Stat,
+	Table,
+	Time,
+} from "../../components/index.ts";
 import { counted, EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -43,6 +54,7 @@ export function ModelPage({ job }: { readonly job: string }) {
 			<Loaded query={query}>
 				{(model) => (
 					<>
+						{model.erasureWarning && <Notice tone="warning">{model.erasureWarning}</Notice>}
 						<div class="stats">
 							{skillOf(model) && (
 								<Stat

@@ -1,6 +1,6 @@
 /** The Models page: the latest model of each training job. `#/models/ID` shows one. */
 import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { Loaded, Page, Table, Time } from "../../components/index.ts";
+import { Loaded, Page, Status, Table, Time } from "../../components/index.ts";
 import { EXACT_TEXT, formatCount, formatNumber } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
@@ -30,7 +30,16 @@ function ModelList() {
 								{
 									title: "Model",
 									value: (one) => one.name,
-									cell: (one) => <a href={href(["models", one.job])}>{one.name}</a>,
+									cell: (one) => (
+										<>
+											<a href={href(["models", one.job])}>{one.name}</a>
+											{one.erasureWarning && (
+												<div>
+													<Status tone="warning">Affected by an erasure</Status>
+												</div>
+											)}
+										</>
+									),
 								},
 								{
 									title: "AUC or R²",

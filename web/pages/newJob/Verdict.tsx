@@ -24,7 +24,8 @@ interface VerdictProps extends Omit<Check, "problems"> {
 
 export function Verdict({
 	problems,
-	notices,
+	notices = [],
+	notes = [],
 	spec,
 	cost,
 	schemas,
@@ -55,7 +56,7 @@ export function Verdict({
 				</Notice>
 			))}
 			{absence}
-			{notices?.map((text) => (
+			{[...notices, ...notes].map((text) => (
 				<Notice key={text} tone="neutral">
 					{text}
 				</Notice>
@@ -81,7 +82,10 @@ export function Verdict({
 				>
 					<p>
 						The job is signed on behalf of this organization, and starts once the members that it waits for
-						have decided. The privacy budget that it spends cannot be recovered.
+						have decided.{" "}
+						{cost?.promise
+							? "The privacy budget that it spends cannot be recovered."
+							: "It spends no privacy budget, but its results cannot be taken back."}
 					</p>
 					{absence}
 					{cost && <Cost cost={cost} />}

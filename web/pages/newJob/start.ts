@@ -7,12 +7,12 @@ const NAMED = "named";
 const CHOICES = new Map([
 	["all", "All members"],
 	[NAMED, "Named members"],
-	["quorum", "A quorum"],
+	["quorum", "As few as the job needs"],
 ]);
 const HINTS: Readonly<Record<string, string>> = {
 	all: "Starts when each has approved or refused.",
 	[NAMED]: "Starts only with each of them.",
-	quorum: "Leaves out those who decide later.",
+	quorum: "A quorum, or the charter’s minimum if that is more. Leaves out those who decide later.",
 };
 
 export function askStart(form: Form, members: readonly Member[]): void {

@@ -35,12 +35,13 @@ function partnersOf(
 	self: string,
 ): Partner[] {
 	const members = entries.flatMap((entry) => (entry.type === "charter.changed" ? entry.facts.members : []));
+	const present = entries.findLast((entry) => entry.type === "charter.changed")?.facts.members ?? [];
 	const agreements = entries.filter((entry) => entry.type === "compliance.agreement");
 	return [...new Set(members.map(({ peer }) => peer))]
 		.filter((peer) => peer !== self)
 		.map((peer) => ({
 			peer,
-			name: distinctName(members, peer),
+			name: `${distinctName(members, peer)}${present.some((one) => one.peer === peer) ? "" : ", former member"}`,
 			agreements: agreements.filter(({ facts }) => facts.peer === peer),
 		}));
 }

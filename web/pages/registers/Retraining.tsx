@@ -68,7 +68,8 @@ function Retrain({
 			</p>
 			{view.removes.length === 0 && (
 				<Notice tone="warning">
-					The dataset is not registered again, so this organization will not take part.
+					The dataset is not registered again, so this organization will not take part. If the job cannot run
+					without it, nothing is proposed.
 				</Notice>
 			)}
 		</>

@@ -73,7 +73,8 @@ function Inbox() {
 				title="From individuals"
 				description={
 					<>
-						Record and close these with <code>althing compliance request</code>.
+						Record and close these in the{" "}
+						<a href={href(["registers", "requests"])}>register of subject requests</a>.
 					</>
 				}
 			>

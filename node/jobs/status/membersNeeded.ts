@@ -1,0 +1,35 @@
+/** How many members a job needs in order to start, and why. */
+import { acceptancesNeeded } from "../../../protocols/agreement/index.ts";
+import { type Charter, electorateOf } from "../../../protocols/federation/index.ts";
+import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { minParticipantsOf } from "../admission/selection.ts";
+
+interface Job {
+	readonly spec: ResolvedSpecification;
+	readonly charter: Charter;
+}
+
+export function membersNeeded({ spec, charter }: Job): number {
+	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
+	return acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort });
+}
+
+/** Returns a sentence if a quorum is too few for the job. */
+export function beyondQuorumNotes(job: Job, needed = membersNeeded(job)): string[] {
+	const { charter } = job;
+	const quorum = acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort: 0 });
+	if (needed <= quorum) return [];
+
+	const members = charter.members.length;
+	const who = needed === members ? `all ${members}` : `${needed} of the ${members}`;
+	return [
+		`A quorum of ${quorum} is not enough: ${who} members must take part, because ${causeOf(job, needed)}.`,
+	];
+}
+
+function causeOf({ spec, charter }: Job, needed: number): string {
+	if (charter.rules.minimumCohort === needed) return `the charter's minimumCohort is ${needed}`;
+	if (spec.aggregation.minimumSurvivors === needed)
+		return `the job's aggregation.minimumSurvivors is ${needed}`;
+	return "a sum of fewer would reveal their contributions";
+}
