@@ -8,8 +8,8 @@
 import type { PeerId } from "../crypto/primitives/identity.ts";
 import type { Effects, Fault } from "../protocols/contract.ts";
 
-export interface DriverOptions<Message, Task, Result, Output, Promise_> {
-	readonly persist: (record: Promise_) => Promise<void>;
+export interface DriverOptions<Message, Task, Result, Output, WriteAhead> {
+	readonly persist: (record: WriteAhead) => Promise<void>;
 	readonly send: (to: PeerId, message: Message, blob: Uint8Array | undefined) => Promise<void>;
 	readonly execute: (task: Task) => Promise<Result>;
 	/** Called in order. */
@@ -47,14 +47,18 @@ const MAX_UNDER_WAY = 256;
 const MAX_INBOX_BYTES = 64 * 2 ** 20;
 
 /** The inputs of a machine that the driver itself provides. */
-export interface DrivenMachine<Message, Task, Result, Output, Promise_> {
-	expired(timerId: string, nowMs: number): Effects<Message, Task, Output, Promise_>;
-	completed?(workId: string, result: Result | Error, nowMs: number): Effects<Message, Task, Output, Promise_>;
+export interface DrivenMachine<Message, Task, Result, Output, WriteAhead> {
+	expired(timerId: string, nowMs: number): Effects<Message, Task, Output, WriteAhead>;
+	completed?(
+		workId: string,
+		result: Result | Error,
+		nowMs: number,
+	): Effects<Message, Task, Output, WriteAhead>;
 }
 
-export class MachineDriver<Message, Task, Result, Output, Promise_> {
-	readonly #machine: DrivenMachine<Message, Task, Result, Output, Promise_>;
-	readonly #options: DriverOptions<Message, Task, Result, Output, Promise_>;
+export class MachineDriver<Message, Task, Result, Output, WriteAhead> {
+	readonly #machine: DrivenMachine<Message, Task, Result, Output, WriteAhead>;
+	readonly #options: DriverOptions<Message, Task, Result, Output, WriteAhead>;
 	readonly #timers = new Map<string, NodeJS.Timeout>();
 	readonly #inbox: { readonly sizeBytes: number; readonly step: () => void }[] = [];
 	#inboxBytes = 0;
@@ -67,8 +71,8 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 	#hasFailed = false;
 
 	constructor(
-		machine: DrivenMachine<Message, Task, Result, Output, Promise_>,
-		options: DriverOptions<Message, Task, Result, Output, Promise_>,
+		machine: DrivenMachine<Message, Task, Result, Output, WriteAhead>,
+		options: DriverOptions<Message, Task, Result, Output, WriteAhead>,
 	) {
 		this.#machine = machine;
 		this.#options = options;
@@ -84,7 +88,7 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 	 * and completed tasks bypass the queue.
 	 * @returns false if the queue is full. The message was dropped, and the caller must notify its sender.
 	 */
-	deliver(sizeBytes: number, input: (nowMs: number) => Effects<Message, Task, Output, Promise_>): boolean {
+	deliver(sizeBytes: number, input: (nowMs: number) => Effects<Message, Task, Output, WriteAhead>): boolean {
 		const { maximumUnderWay = MAX_UNDER_WAY, maximumInboxBytes = MAX_INBOX_BYTES } = this.#options;
 		if (this.#inbox.length === 0 && this.#underWay < maximumUnderWay) {
 			this.step(input);
@@ -98,9 +102,9 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 	}
 
 	/** Steps the machine and queues the resulting effects. */
-	step(input: (nowMs: number) => Effects<Message, Task, Output, Promise_>): void {
+	step(input: (nowMs: number) => Effects<Message, Task, Output, WriteAhead>): void {
 		if (this.#stopped) return;
-		let effects: Effects<Message, Task, Output, Promise_>;
+		let effects: Effects<Message, Task, Output, WriteAhead>;
 		try {
 			effects = input(this.#options.nowMs());
 		} catch (error) {
@@ -129,7 +133,7 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 		await this.idle();
 	}
 
-	async #perform(effects: Effects<Message, Task, Output, Promise_>): Promise<void> {
+	async #perform(effects: Effects<Message, Task, Output, WriteAhead>): Promise<void> {
 		const { overlap } = this.#options;
 		const { work = [], output = [] } = effects;
 		if (
@@ -150,7 +154,7 @@ export class MachineDriver<Message, Task, Result, Output, Promise_> {
 	}
 
 	/** Applies all effects except the outputs. */
-	async #apply(effects: Effects<Message, Task, Output, Promise_>): Promise<void> {
+	async #apply(effects: Effects<Message, Task, Output, WriteAhead>): Promise<void> {
 		const { work = [], persist = [] } = effects;
 		const early =
 			persist.length === 0 ? [] : work.filter(({ task }) => this.#options.overlap?.startsEarly(task));

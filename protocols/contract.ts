@@ -56,28 +56,32 @@ export interface Fault {
 }
 
 /** The actions that one step requests from the driver. */
-export interface Effects<Message, Task, Output, Promise_ = Uint8Array> {
+export interface Effects<Message, Task, Output, WriteAhead = Uint8Array> {
 	readonly send?: readonly Outgoing<Message>[] | undefined;
 	readonly setTimer?: readonly Timer[] | undefined;
 	readonly work?: readonly Work<Task>[] | undefined;
 	/** Write-ahead records that must be durable before this step's messages are sent. */
-	readonly persist?: readonly Promise_[] | undefined;
+	readonly persist?: readonly WriteAhead[] | undefined;
 	readonly faults?: readonly Fault[] | undefined;
 	/** Progress and results, in order. */
 	readonly output?: readonly Output[] | undefined;
 }
 
 /** A protocol's state machine. `nowMs` is the driver's monotonic clock in milliseconds. */
-export interface Machine<Message, Task, Result, Output, Promise_ = Uint8Array> {
-	start(nowMs: number): Effects<Message, Task, Output, Promise_>;
+export interface Machine<Message, Task, Result, Output, WriteAhead = Uint8Array> {
+	start(nowMs: number): Effects<Message, Task, Output, WriteAhead>;
 	receive(
 		from: PeerId,
 		message: Message,
 		nowMs: number,
 		blob?: Uint8Array,
-	): Effects<Message, Task, Output, Promise_>;
-	expired(timerId: string, nowMs: number): Effects<Message, Task, Output, Promise_>;
-	completed(workId: string, result: Result | Error, nowMs: number): Effects<Message, Task, Output, Promise_>;
+	): Effects<Message, Task, Output, WriteAhead>;
+	expired(timerId: string, nowMs: number): Effects<Message, Task, Output, WriteAhead>;
+	completed(
+		workId: string,
+		result: Result | Error,
+		nowMs: number,
+	): Effects<Message, Task, Output, WriteAhead>;
 }
 
 /** A write-ahead record. `blob` must be stored under its hash before the record is written. */

@@ -3,11 +3,11 @@ import { AlthingError } from "../crypto/error.ts";
 import type { Effects, Fault, Outgoing, PeerId, Timer, Work } from "./contract.ts";
 import { UnreadMessage } from "./wire.ts";
 
-export class EffectCollector<Message, Task, Output, Promise_> {
+export class EffectCollector<Message, Task, Output, WriteAhead> {
 	readonly #send: Outgoing<Message>[] = [];
 	readonly #setTimer: Timer[] = [];
 	readonly #work: Work<Task>[] = [];
-	readonly #persist: Promise_[] = [];
+	readonly #persist: WriteAhead[] = [];
 	readonly #faults: Fault[] = [];
 	readonly #output: Output[] = [];
 
@@ -27,7 +27,7 @@ export class EffectCollector<Message, Task, Output, Promise_> {
 		this.#work.push({ id, task });
 	}
 
-	persist(record: Promise_): void {
+	persist(record: WriteAhead): void {
 		this.#persist.push(record);
 	}
 
@@ -55,7 +55,7 @@ export class EffectCollector<Message, Task, Output, Promise_> {
 	}
 
 	/** The collected effects. */
-	effects(): Effects<Message, Task, Output, Promise_> {
+	effects(): Effects<Message, Task, Output, WriteAhead> {
 		return {
 			send: this.#send,
 			setTimer: this.#setTimer,

@@ -19,9 +19,9 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import { isExcess, mayExceed } from "../../src/privacy/budget/excess.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
-import { oneAtATime } from "../data/oneAtATime.ts";
 import { type Claim, isUnderstated, type Standing } from "../jobs/admission/standing.ts";
 import { claims, columnsNeeded, missesOf, type Terms } from "./terms.ts";
 

@@ -90,13 +90,13 @@ export async function statedBudget(
 		...rule,
 		reference,
 		constant,
-		limit: committed(limit),
+		limit: commitmentTo(limit),
 		entries: groups.map(
 			({ events: _, job, part, ...group }, i): StatementEntry => ({
 				...(job === undefined ? {} : { job }),
 				...(part === undefined ? {} : { part }),
 				...group,
-				commitment: committed(entries[i] as Opening),
+				commitment: commitmentTo(entries[i] as Opening),
 			}),
 		),
 	};
@@ -131,7 +131,7 @@ async function minimalCosts(groups: readonly Group[], rule: Pick<PriceRule, "cei
 	return best as NonNullable<typeof best>;
 }
 
-function committed({ units, blinding }: Opening): string {
+function commitmentTo({ units, blinding }: Opening): string {
 	return toHex(commit(BigInt(units), fromHex(blinding)));
 }
 

@@ -1,4 +1,5 @@
 /** Audit log entries about the node itself: start, stop, failures, backups and peer faults. */
+
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { codeOf, hasCode } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
@@ -7,6 +8,7 @@ import type { CharterChain } from "../../protocols/federation/index.ts";
 import type { EntryType } from "../../src/audit/entry.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import { Repeats } from "../audit/repeats.ts";
 import { loggedAlertsConfig } from "../config/alerts.ts";
 import type { NodeConfig } from "../config/schema.ts";
@@ -38,7 +40,7 @@ export class NodeEntries {
 	readonly #log: AuditLog;
 	readonly #repeats: Repeats;
 	readonly #timers: NodeJS.Timeout[] = [];
-	#backups = Promise.resolve();
+	readonly #backupsInTurn = oneAtATime();
 	#hasFailed = false;
 	#isAfterCrash = false;
 
@@ -133,7 +135,7 @@ export class NodeEntries {
 	async stop(): Promise<void> {
 		for (const timer of this.#timers) clearInterval(timer);
 		try {
-			await Promise.all([this.#backups, this.#repeats.flush()]);
+			await Promise.all([this.#backupsInTurn(() => {}), this.#repeats.flush()]);
 			if (!this.#hasFailed) await this.#log.append({ type: "node.stopped", facts: {} });
 		} catch (error) {
 			if (!this.#hasFailed) throw error;
@@ -152,12 +154,9 @@ export class NodeEntries {
 	}
 
 	#enterBackups(): Promise<void> {
-		const entered = this.#backups.then(async () => {
+		return this.#backupsInTurn(async () => {
 			for await (const facts of backupNotes(this.#options.directory))
 				await this.#log.append({ type: "backup.made", facts });
 		});
-		// The caller reports an error. It must not keep later notes out of the log.
-		this.#backups = entered.catch(() => undefined);
-		return entered;
 	}
 }

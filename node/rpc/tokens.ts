@@ -5,6 +5,7 @@
  * plain hash suffices because a random token cannot be guessed. The only plaintext token is `admin.token`
  * (mode 0600), created for the CLI at first start. Anyone who can read that file already controls the node.
  */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
@@ -18,6 +19,7 @@ import { tokenView } from "../api/call.ts";
 import type { Clock } from "../api/clock.ts";
 import type { Role } from "../api/common.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
 import { replaceFile } from "../store/durableFiles.ts";
 import { tokenEntries } from "./auditEntries.ts";
@@ -72,7 +74,7 @@ export async function openTokenStore(options: {
 	const { directory, clock, audit } = options;
 	const path = join(directory, TOKENS_FILE);
 	let records = await readRecords(path);
-	let writing: Promise<unknown> = Promise.resolve();
+	const inTurn = oneAtATime();
 
 	/**
 	 * Applies changes one at a time. Memory is updated after the disk, so a failed write grants and revokes
@@ -81,15 +83,13 @@ export async function openTokenStore(options: {
 	function change<T>(
 		step: (current: readonly TokenRecord[]) => { next: TokenRecord[]; result: T },
 	): Promise<T> {
-		const done = writing.then(async () => {
+		return inTurn(async () => {
 			const { next, result } = step(records);
 			await Promise.all(tokenEntries(records, next).map((entry) => audit?.append(entry)));
 			await replaceFile(path, `${JSON.stringify({ version: 1, tokens: next }, null, "\t")}\n`);
 			records = next;
 			return result;
 		});
-		writing = done.catch(() => undefined);
-		return done;
 	}
 
 	function find(token: string): TokenRecord | undefined {

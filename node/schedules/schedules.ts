@@ -2,12 +2,14 @@
  * Submits each schedule's job when it is due. The jobs are ordinary ones: every member applies its policy, its approval
  * rules and its budget to each.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
 import { actorOf, type CallContext, type Caller, tokenHolderOf } from "../api/call.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobState } from "../api/jobs/jobs.ts";
 import type { AddedSchedule, ScheduleRequest, ScheduleService, ScheduleView } from "../api/jobs/schedules.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import type { BudgetTime } from "../budget/budgetClock.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Collection } from "../store/collection.ts";
@@ -50,7 +52,7 @@ export class Schedules implements ScheduleService {
 	readonly #problems = new Map<string, { readonly error: AlthingError; readonly atMs: number }>();
 	readonly #stopping = new AbortController();
 	readonly #timer: NodeJS.Timeout;
-	#lastChange: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	/** The first check comes after a minute, by when a restarted node has found its peers and trainers. */
 	constructor(parts: Parts) {
@@ -124,13 +126,7 @@ export class Schedules implements ScheduleService {
 	async stop(): Promise<void> {
 		clearInterval(this.#timer);
 		this.#stopping.abort();
-		await this.#lastChange;
-	}
-
-	#inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
-		const turn = this.#lastChange.then(change);
-		this.#lastChange = turn.catch(() => undefined);
-		return turn;
+		await this.#inTurn(() => {});
 	}
 
 	async #attempt(schedule: Schedule): Promise<void> {

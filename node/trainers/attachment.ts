@@ -3,9 +3,11 @@
  * request. The process polls for requests and answers them. If it reattaches in between, it receives the same
  * request again.
  */
+
 import { AlthingError } from "../../crypto/error.ts";
 import type { LearningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import type { FlowerApp } from "./flowerApp.ts";
 import type { HeldRecords } from "./heldRecords.ts";
 
@@ -74,7 +76,7 @@ export class Attachment {
 	>();
 	/** By job: aborts the requests of its latest round. */
 	readonly #rounds = new Map<string, { readonly round: number; readonly questions: AbortController }>();
-	#turn: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	constructor(name: string) {
 		this.#name = name;
@@ -175,9 +177,7 @@ export class Attachment {
 	 * @throws AlthingError `trainer.away` if no process is attached; `trainer.silent` if it stops responding
 	 */
 	ask(message: OwnedMessage, over?: AbortSignal): Promise<TrainerMessage> {
-		const answer = this.#turn.then(() => this.#ask(message, over));
-		this.#turn = answer.catch(() => {});
-		return answer;
+		return this.#inTurn(() => this.#ask(message, over));
 	}
 
 	/**

@@ -1,4 +1,5 @@
 /** The versions of code that came with jobs. Approved ones are stored; the others wait in memory, a few per member. */
+
 import { z } from "zod";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -6,6 +7,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
 import { actorOf, type Caller } from "../api/call.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Collection, Store } from "../store/index.ts";
 import { type Bundle, decodeBundle, encodeBundle } from "./bundle.ts";
@@ -43,7 +45,7 @@ export class BundleVersions {
 	readonly #approved = new Map<string, Approved["versions"]>();
 	/** Oldest first. */
 	#waiting: WaitingVersion[] = [];
-	#turn: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	private constructor(store: VersionStore) {
 		this.#store = store;
@@ -164,11 +166,5 @@ export class BundleVersions {
 
 	#drop(version: WaitingVersion): void {
 		this.#waiting = this.#waiting.filter((one) => one !== version);
-	}
-
-	#inTurn<T>(change: () => Promise<T>): Promise<T> {
-		const changed = this.#turn.then(change);
-		this.#turn = changed.catch(() => {});
-		return changed;
 	}
 }

@@ -8,6 +8,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
 import type { Caller } from "../api/call.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import { RESTART_THE_NODE } from "../api/restartText.ts";
 import type { BundlesConfig } from "../config/bundles.ts";
 import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
@@ -49,7 +50,8 @@ export class Bundles {
 	readonly #arriving = new Map<PeerId, Map<string, Promise<WaitingVersion>>>();
 	/** By version: the trials that are queued or running. */
 	readonly #trials = new Map<string, Promise<void>>();
-	#turn: Promise<unknown> = Promise.resolve();
+	/** Any member can propose jobs, so the processes that examine them run one at a time. */
+	readonly #inTurn = oneAtATime();
 	#isStopped = false;
 
 	private constructor(options: BundlesOptions, versions: BundleVersions) {
@@ -251,13 +253,6 @@ export class Bundles {
 	async #end(sandbox: Sandbox, mayFinish = false): Promise<void> {
 		await sandbox.end(mayFinish);
 		this.#sandboxes.delete(sandbox);
-	}
-
-	/** Any member can propose jobs, so the processes that examine them run one at a time. */
-	#inTurn<T>(work: () => Promise<T>): Promise<T> {
-		const done = this.#turn.then(work);
-		this.#turn = done.catch(() => {});
-		return done;
 	}
 }
 

@@ -1,9 +1,11 @@
 /** The output of a trainer's isolated processes. It may reveal records, so only the operator reads it. */
+
 import { createReadStream } from "node:fs";
 import { appendFile, rename, stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import { removeDurably } from "../store/durableFiles.ts";
 import { visibleText } from "./bundle.ts";
 
@@ -14,7 +16,7 @@ const CHARACTERS_PER_MS = 1000;
 
 export class TrainerLog {
 	readonly #path: string;
-	#written: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	constructor(path: string) {
 		this.#path = path;
@@ -43,14 +45,8 @@ export class TrainerLog {
 
 	/** Returns the end of the output. */
 	async read(): Promise<string> {
-		await this.#written;
+		await this.#inTurn(() => {});
 		return (await Promise.all([`${this.#path}.1`, this.#path].map(endOf))).join("");
-	}
-
-	#inTurn(change: () => Promise<void>): Promise<void> {
-		const written = this.#written.then(change);
-		this.#written = written.catch(() => {});
-		return written;
 	}
 }
 

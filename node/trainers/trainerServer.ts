@@ -2,6 +2,7 @@
  * The HTTP server that trainers attach to. It has its own socket, because trainer messages are large and
  * requests run for a long time.
  */
+
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -9,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { problemReply } from "../api/http/problems.ts";
 import { sendReply } from "../api/http/reply.ts";
+import { oneAtATime } from "../api/oneAtATime.ts";
 import { checkSocketPath } from "../api/paths.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import type { Question } from "./attachment.ts";
@@ -50,7 +52,7 @@ export class TrainerServer {
 	readonly #largestBytes: number;
 	readonly #isolated: IsolatedLimits | undefined;
 	readonly #usedSockets = new WeakSet<Socket>();
-	#turn: Promise<unknown> = Promise.resolve();
+	readonly #queue = oneAtATime();
 	#server: Promise<Server> | undefined;
 
 	/** @param largestBytes the maximum size of a request body */
@@ -188,10 +190,7 @@ export class TrainerServer {
 
 	/** Isolated code could otherwise make the node hold a whole message for each connection. */
 	#inTurn<T>(receive: () => Promise<T>): Promise<T> {
-		if (this.#isolated === undefined) return receive();
-		const received = this.#turn.then(receive);
-		this.#turn = received.catch(() => {});
-		return received;
+		return this.#isolated === undefined ? receive() : this.#queue(receive);
 	}
 
 	async #body(request: IncomingMessage, limitBytes: number): Promise<Uint8Array> {

@@ -2,6 +2,7 @@
  * Keeps the assessment of the whole log current: reads new entries, observes the node, and publishes state
  * changes.
  */
+
 import { setImmediate } from "node:timers/promises";
 import { type ControlState, LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Entry } from "../../../src/audit/entry.ts";
@@ -11,6 +12,7 @@ import { nextDeadlineMs } from "../../../src/compliance/evidence/deadlines.ts";
 import { Evidence } from "../../../src/compliance/evidence/evidence.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobState } from "../../api/jobs/jobs.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { complianceRecordsIn, recordsOf } from "./jobRecords.ts";
 import { LogReader } from "./logReader.ts";
 import { Observer } from "./observer.ts";
@@ -28,7 +30,7 @@ export class Monitor {
 	/** Jobs that may lack compliance records, with the log index at which each ended. */
 	readonly #ended = new Map<string, number>();
 	#hasOlderJobs = false;
-	#last: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	constructor(parts: ControlParts, stopping: AbortSignal) {
 		this.#parts = parts;
@@ -61,7 +63,7 @@ export class Monitor {
 
 	/** Resolves when no refresh is under way. */
 	async settled(): Promise<void> {
-		await this.#last;
+		await this.#inTurn(() => {});
 	}
 
 	/**
@@ -121,11 +123,5 @@ export class Monitor {
 					await complianceRecords.put(record.id, record);
 			this.#ended.delete(job);
 		}
-	}
-
-	#inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-		const turn = this.#last.then(work);
-		this.#last = turn.catch(() => undefined);
-		return turn;
 	}
 }

@@ -11,6 +11,7 @@ import type { ReportOrder } from "../../../src/compliance/reporting/reportReader
 import { WORDING } from "../../../src/compliance/wordings.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { SOFTWARE } from "../../version.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { completedDescent, type DescentStore } from "../registers/descent.ts";
@@ -21,7 +22,7 @@ const THREAD_MEMORY_MIB = 2048;
 
 export class Reports implements ReportService {
 	readonly #store: DescentStore;
-	#last: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	constructor(store: DescentStore) {
 		this.#store = store;
@@ -53,9 +54,7 @@ export class Reports implements ReportService {
 		const laws = [...new Set(request.laws)];
 		const wording = await this.#wordingAt(logSize);
 		const order: ReportOrder = { software: SOFTWARE, wording, laws, scope, format, table };
-		const made = this.#last.then(() => this.#inThread(order, logSize, request.integrity, signal));
-		this.#last = Promise.allSettled([made]).then(() => undefined);
-		const bytes = await made;
+		const bytes = await this.#inTurn(() => this.#inThread(order, logSize, request.integrity, signal));
 		if (bytes.length > MAX_REPORT_MIB * 2 ** 20)
 			throw new AlthingError(
 				"compliance.report_too_large",

@@ -1,7 +1,7 @@
 /** Finds the datasets, current or removed, whose records, persons or images a new one overlaps. */
 import { hasCode } from "../../../crypto/error.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { Store } from "../../store/index.ts";
-import { oneAtATime } from "../oneAtATime.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
 import { MIN_OVERLAP } from "../overlap/overlap.ts";

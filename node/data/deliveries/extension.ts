@@ -61,7 +61,7 @@ export async function extend(extension: Extension, context: ExtensionContext): P
 	const grown = { ...dataset, location: joinedLocation(dataset.path, all), summary: { rows } };
 	const { streamed } = placed(grown, extension.stream === true || counted.whole.isStreamed, settings);
 	const delivery = { ...counted, whole: { ...counted.whole, isStreamed: streamed !== undefined } };
-	return context.index.inTurn(() => committed({ ...draft, delivery }, extension, context));
+	return context.index.inTurn(() => commitDelivery({ ...draft, delivery }, extension, context));
 }
 
 async function drafted(extension: Extension, context: ExtensionContext): Promise<Draft> {
@@ -142,7 +142,11 @@ async function withPersons(
 }
 
 /** Assigns the accounts and stores the delivery. It comes last, so a crash leaves at most an unused account. */
-async function committed(draft: Draft, { reason }: Extension, context: ExtensionContext): Promise<Extended> {
+async function commitDelivery(
+	draft: Draft,
+	{ reason }: Extension,
+	context: ExtensionContext,
+): Promise<Extended> {
 	const { dataset, index, budgets, audit, actor } = context;
 	const { change, delivery: read, kept, sketch, summary } = draft;
 	const related = await index.related(joined(dataset, [read]), sketch);

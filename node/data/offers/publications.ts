@@ -1,7 +1,9 @@
 /** The durable record of which datasets this organization has published. */
+
 import { z } from "zod";
 import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { Datasets } from "../datasets.ts";
@@ -19,7 +21,8 @@ export class Publications {
 	readonly #audit: AuditLog;
 	readonly #datasets: Pick<Datasets, "get" | "require">;
 	readonly #consents = new Map<string, Consent>();
-	#last: Promise<unknown> = Promise.resolve();
+	/** Concurrent changes could exceed the limits together. */
+	readonly #inTurn = oneAtATime();
 
 	private constructor(
 		store: Pick<Store, "collection" | "audit">,
@@ -77,12 +80,5 @@ export class Publications {
 			stopOffering?.();
 			await this.#audit.append({ type: "data.unpublished", actor, dataset: name, facts: {} });
 		});
-	}
-
-	/** Concurrent changes could exceed the limits together. */
-	#inTurn(change: () => Promise<void>): Promise<void> {
-		const turn = this.#last.then(change);
-		this.#last = turn.catch(() => undefined);
-		return turn;
 	}
 }

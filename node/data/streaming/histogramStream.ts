@@ -12,7 +12,7 @@ import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.
 import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
 import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
 import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
-import { oneAtATime } from "../oneAtATime.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";
 import { PlannedRounds } from "./plannedRounds.ts";

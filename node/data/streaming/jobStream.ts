@@ -33,7 +33,7 @@ import {
 import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { oneAtATime } from "../oneAtATime.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { gradientSums, lossSums } from "./modelSums.ts";
 import { type ModelWork, PaddedModel } from "./paddedModel.ts";

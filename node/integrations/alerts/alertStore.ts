@@ -1,6 +1,8 @@
 /** Stores alerts in memory and in the journal. A change becomes visible only after it is durable. */
+
 import { randomBytes } from "node:crypto";
 import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { type Route, takes } from "../../config/alerts.ts";
 import type { Collection } from "../../store/collection.ts";
 import { defineCollection } from "../../store/collection.ts";
@@ -22,7 +24,7 @@ export class AlertStore {
 	readonly #routes: readonly Route[];
 	readonly #onState: (alert: Alert) => void;
 	readonly #alerts = new Map<string, Alert>();
-	#last: Promise<unknown> = Promise.resolve();
+	readonly #queue = oneAtATime();
 
 	/** @param onState called whenever an alert fires or resolves */
 	constructor(store: IntegrationParts["store"], routes: readonly Route[], onState: (alert: Alert) => void) {
@@ -122,11 +124,9 @@ export class AlertStore {
 
 	/** Serializes changes, because several routes update the same alert concurrently. */
 	#inTurn(id: string, change: (alert: Alert) => Promise<void>): Promise<void> {
-		const turn = this.#last.then(() => {
+		return this.#queue(() => {
 			const alert = this.#alerts.get(id);
 			return alert && change(alert);
 		});
-		this.#last = turn.catch(() => undefined);
-		return turn;
 	}
 }

@@ -3,11 +3,13 @@
  * only bounds the lists, usually far too high, so keys are counted as they arrive and before they are answered. A job
  * that would exceed the quota halts until a person lets it continue.
  */
+
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
 
@@ -173,7 +175,7 @@ export class KeyMeter {
 	readonly #parts: MeterParts;
 	/** Keys counted, by list id. */
 	readonly #lists = new Map<string, number>();
-	#counting: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 	#resume: (() => void) | undefined;
 	#isStopped = false;
 
@@ -203,9 +205,7 @@ export class KeyMeter {
 	 * @throws AlthingError `job.stopped` if the run stops first
 	 */
 	count(list: QueriedList): Promise<void> {
-		const counted = this.#counting.then(() => this.#count(list));
-		this.#counting = counted.catch(() => undefined);
-		return counted;
+		return this.#inTurn(() => this.#count(list));
 	}
 
 	/**
@@ -225,14 +225,12 @@ export class KeyMeter {
 	stop(): Promise<void> {
 		this.#isStopped = true;
 		this.agree();
-		const logged = this.#counting.then(async () => {
+		return this.#inTurn(async () => {
 			const { keys, loggedKeys } = this.#parts.read();
 			if (keys === loggedKeys) return;
 			await this.#parts.log({ keys, keysThisYear: this.#parts.keysThisYear() });
 			await this.#parts.update({ loggedKeys: keys });
 		});
-		this.#counting = logged.catch(() => undefined);
-		return logged;
 	}
 
 	async #count({ id, keys: listKeys, maximumKeys }: QueriedList): Promise<void> {

@@ -14,10 +14,10 @@ import {
 	type OtherJob,
 	type TrialOutcome,
 } from "../../../src/techniques/study/trial/question.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
-import { oneAtATime } from "../../data/oneAtATime.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
 

@@ -11,6 +11,7 @@ import { labelOfJob } from "../../../src/techniques/training/evaluation/qualityT
 import type { CallContext } from "../../api/call.ts";
 import type { JobReportService } from "../../api/jobs/jobReports.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { qualityFigure } from "../../models/qualityFigure.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { fieldRows, withCoverageRows } from "./fieldRows.ts";
@@ -25,7 +26,7 @@ const MODEL_ROLES = ["admin", "data_scientist"];
 
 export class JobReports implements JobReportService {
 	readonly #modelFigures: (model: string) => Promise<Figure[]>;
-	#lastPdf: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	constructor(modelFigures: (model: string) => Promise<Figure[]>) {
 		this.#modelFigures = modelFigures;
@@ -63,9 +64,7 @@ export class JobReports implements JobReportService {
 		}
 		const document = jobDocument(job, [...learningFigures(job), ...(await this.figures(job, context))]);
 		if (format === "html") return { bytes: Buffer.from(htmlOf(document)) };
-		const made = this.#lastPdf.then(() => pdfInThread(document, context.signal));
-		this.#lastPdf = Promise.allSettled([made]).then(() => undefined);
-		return made;
+		return this.#inTurn(() => pdfInThread(document, context.signal));
 	}
 }
 

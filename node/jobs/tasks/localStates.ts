@@ -7,12 +7,14 @@
  * later one discards it. A standing proposal is the exception: it is committed whatever the round's outcome,
  * because others may have seen what the contribution revealed of it.
  */
+
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { RoundResult } from "../../../protocols/training/index.ts";
 import type { CommonOrder } from "../../../src/techniques/psi/keyRecords.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 
@@ -49,7 +51,7 @@ export class LocalStates {
 	readonly #records: Collection<Kept>;
 	readonly #self: PeerId;
 	/** Serializes changes, because each reads the record that it replaces. */
-	#last: Promise<unknown> = Promise.resolve();
+	readonly #inTurn = oneAtATime();
 
 	constructor(store: Pick<Store, "blobs" | "collection">, self: PeerId) {
 		this.#blobs = store.blobs;
@@ -155,7 +157,7 @@ export class LocalStates {
 	 * state.
 	 */
 	async #change(jobId: string, changed: (kept: Kept) => Promise<Kept>): Promise<void> {
-		const turn = this.#last.then(async () => {
+		await this.#inTurn(async () => {
 			const before = await this.#kept(jobId);
 			const after = await changed(before);
 			if (after === before) return;
@@ -163,8 +165,6 @@ export class LocalStates {
 			const named = statesIn(after);
 			for (const state of statesIn(before)) if (!named.has(state)) await this.#blobs.delete(state);
 		});
-		this.#last = turn.catch(() => {});
-		await turn;
 	}
 
 	async #kept(jobId: string): Promise<Kept> {

@@ -14,7 +14,7 @@ export const PROTOCOL_FAULT_POINTS = 20;
 const PARDON = 99;
 const FORGIVEN_PER_SECOND = 2;
 
-interface Record_ {
+interface PeerConduct {
 	readonly messages: TokenBucket;
 	readonly bytes: TokenBucket;
 	readonly pardon: TokenBucket;
@@ -29,7 +29,7 @@ export class Conduct {
 	readonly #classify: (peer: PeerId) => PeerClass;
 	readonly #cut: (peer: PeerId, code: string) => void;
 	readonly #counter: Counter<"code"> | undefined;
-	readonly #records = new Map<PeerId, Record_>();
+	readonly #records = new Map<PeerId, PeerConduct>();
 	readonly #bannedUntilMs = new Map<PeerId, number>();
 	#faults = 0;
 
@@ -93,7 +93,7 @@ export class Conduct {
 		this.#records.delete(peer);
 	}
 
-	#record(peer: PeerId): Record_ {
+	#record(peer: PeerId): PeerConduct {
 		const peerClass = this.#classify(peer);
 		let record = this.#records.get(peer);
 		if (record === undefined || record.bytesClass !== peerClass) {

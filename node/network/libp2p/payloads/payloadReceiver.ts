@@ -49,7 +49,7 @@ export interface Intake {
 }
 
 /** An incoming payload. It is kept for a while after its stream breaks, so that the transfer can resume. */
-interface Partial_ {
+interface PartialPayload {
 	readonly peer: PeerId;
 	/** Identifies the sender and the content. */
 	readonly content: string;
@@ -87,7 +87,7 @@ export class PayloadReceiver {
 	readonly #largestSmallBytes: number;
 	readonly #small: PermitPool;
 	readonly #large: PermitPool;
-	readonly #partial = new Map<string, Partial_>();
+	readonly #partial = new Map<string, PartialPayload>();
 	readonly #complete = new Map<string, Complete>();
 
 	constructor(deps: {
@@ -232,7 +232,7 @@ export class PayloadReceiver {
 	 * Returns the partial buffer of an interrupted transfer of the same bytes, or a new buffer under a new
 	 * permit.
 	 */
-	async #place(peer: PeerId, offer: Offer, stream: Carrier, ended: AbortSignal): Promise<Partial_> {
+	async #place(peer: PeerId, offer: Offer, stream: Carrier, ended: AbortSignal): Promise<PartialPayload> {
 		const content = `${peer}/${toHex(offer.sha256)}/${offer.length}`;
 		const key = `${content}/${toHex(offer.transfer)}`;
 		const known = this.#takeOver(content, key, stream);
@@ -250,7 +250,7 @@ export class PayloadReceiver {
 			permit.release();
 			return begun;
 		}
-		const partial: Partial_ = {
+		const partial: PartialPayload = {
 			peer,
 			content,
 			key,
@@ -266,8 +266,8 @@ export class PayloadReceiver {
 	}
 
 	/** Resumes this transfer or an interrupted one with the same content, but never a different active one. */
-	#takeOver(content: string, key: string, stream: Carrier): Partial_ | undefined {
-		const broken = (one: Partial_) => one.content === content && one.stream === undefined;
+	#takeOver(content: string, key: string, stream: Carrier): PartialPayload | undefined {
+		const broken = (one: PartialPayload) => one.content === content && one.stream === undefined;
 		const known = this.#partial.get(key) ?? [...this.#partial.values()].find(broken);
 		if (known === undefined) return undefined;
 		clearTimeout(known.expiry);
@@ -291,7 +291,7 @@ export class PayloadReceiver {
 		}
 	}
 
-	#append(peer: PeerId, partial: Partial_, data: Uint8Array): void {
+	#append(peer: PeerId, partial: PartialPayload, data: Uint8Array): void {
 		if (data.length > partial.bytes.length - partial.received) {
 			this.#conduct.fault(peer, "network.payload_overrun", FAULT_POINTS.serious);
 			// A whole payload keeps its permit until it is claimed or expires.
@@ -303,7 +303,7 @@ export class PayloadReceiver {
 		partial.received += data.length;
 	}
 
-	#finish(peer: PeerId, offer: Offer, partial: Partial_): Verdict {
+	#finish(peer: PeerId, offer: Offer, partial: PartialPayload): Verdict {
 		this.#partial.delete(partial.key);
 		if (!equalBytes(partial.hash.digest(), offer.sha256)) {
 			partial.permit.release();
@@ -323,7 +323,7 @@ export class PayloadReceiver {
 	}
 
 	/** Keeps the bytes received on a broken stream, in case the sender offers the same payload again. */
-	#park(partial: Partial_, stream: Carrier): void {
+	#park(partial: PartialPayload, stream: Carrier): void {
 		if (this.#partial.get(partial.key) !== partial || partial.stream !== stream) return;
 		partial.stream = undefined;
 		partial.expiry = setTimeout(() => this.#drop(partial), this.#limits.payloadWaitMs);
@@ -342,7 +342,7 @@ export class PayloadReceiver {
 		if (dropped !== undefined) this.#drop(dropped);
 	}
 
-	#drop(partial: Partial_): void {
+	#drop(partial: PartialPayload): void {
 		clearTimeout(partial.expiry);
 		this.#partial.delete(partial.key);
 		partial.permit.release();
