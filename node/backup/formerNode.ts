@@ -7,7 +7,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { roundsReleased } from "../../protocols/gossip/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { PsiJob } from "../../src/techniques/psi/specification.ts";
-import type { JobSummary } from "../api/jobs/jobs.ts";
+import type { JobSummary, RoundView } from "../api/jobs/jobs.ts";
 import { parseConfig } from "../config/loadConfig.ts";
 import { createContext, type NodeContext } from "../daemon/context.ts";
 import { type LocalParts, openData, openTrainers, startWorkers } from "../daemon/data.ts";
@@ -170,6 +170,10 @@ async function completeRounds(
 	if (isCompleted && promise !== undefined && last !== undefined) {
 		last.epsilonSpent = await data.budgets.spentBy(spec.data.set, jobId, promise);
 		await history.put(jobId, last);
+		// A vertical job records its first execution rounds after its charge. An epsilon of 0 would understate those.
+		const firstPaid = rounds.findIndex(({ epsilonSpent }) => epsilonSpent > 0);
+		for (const round of spec.technique === "vertical_learning" ? rounds.slice(0, Math.max(0, firstPaid)) : [])
+			await history.put(jobId, { ...round, epsilonSpent: (rounds[firstPaid] as RoundView).epsilonSpent });
 	}
 
 	if (!RUNS_OF_ALL.includes(run)) return;

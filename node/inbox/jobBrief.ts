@@ -106,7 +106,8 @@ function ownNamesText(names: readonly string[], ownColumns: readonly string[]): 
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
 	const chosen = derivationOf(spec, String);
 	const choices = [
-		chosen.some(({ label, value }) => label.startsWith("cohort") && value !== "all rows") && "selects rows",
+		chosen.some(({ label, value }) => label.startsWith("cohort") && !value.startsWith("all rows")) &&
+			"selects rows",
 		chosen.some(({ label }) => label.startsWith("derived")) && "derives columns",
 	].filter((choice) => choice !== false);
 

@@ -23,7 +23,7 @@ import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
 import { jobBrief } from "./jobBrief.ts";
 
-const MAX_BRIEF_COLUMNS = 6;
+const MAX_BRIEF_COLUMNS = 12;
 
 export interface WaitingJob {
 	readonly jobId: string;

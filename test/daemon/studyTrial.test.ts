@@ -92,7 +92,7 @@ it("the same study without one patient waits at her hospital, whose approvers al
 	await node.start();
 	const shown = await althing(node, "inbox", job, "--wait", "120");
 	expect(shown).toMatch(
-		/Flagged by the trial.*\n {2}- The rows of analysis 1 \(glm\) and of .* of job first/,
+		/Flagged when your node.*\n {2}- The rows of analysis 1 \(glm\) and of .* of job first/,
 	);
 	expect(await althing(node, "inbox")).toContain("flagged study on patients");
 
@@ -116,7 +116,7 @@ it("the same study without one patient waits at her hospital, whose approvers al
 		await althing(node, "audit", "tail", "--job", job, "--json"),
 	);
 	seen.push(node.events, log);
-	expect(JSON.stringify(seen)).not.toMatch(/differ by 1|Flagged by|flagged study on/);
+	expect(JSON.stringify(seen)).not.toMatch(/differ by 1|Flagged when|flagged study on/);
 });
 
 it("a marked column holds an exact study at the submitter's node too, but no private one", async () => {

@@ -195,8 +195,8 @@ function reportOf({ findings, hasOrdinaryDifferences, uncompared }: TrialOutcome
 	const more = findings.length - MAX_SHOWN_FINDINGS;
 	const summary = [
 		findings.length === 0
-			? "Not flagged: the trial on your records has no finding."
-			: "Flagged by the trial on your records. Only this organization's approvers see why.",
+			? "Not flagged: your node tried the study on its own records, and found no warning sign."
+			: "Flagged when your node tried the study on its own records. Only this organization's approvers see why.",
 		hasOrdinaryDifferences && "Ordinary missing values make some sums differ by a few records.",
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
 	];

@@ -11,13 +11,13 @@ import type { Collection, MechanismExecution, Store } from "../../store/index.ts
 import type { ProvenRound } from "../runs/run.ts";
 import type { JobsOf } from "../runs/runs.ts";
 
-export const JOB_ROUNDS = defineCollection(
+const JOB_ROUNDS = defineCollection(
 	"job-rounds",
 	roundView,
 	{
 		subject: "Round statistics",
 		advice:
-			"Rounds keep their results, but not their traffic, timing, leader and invited members. Gossip rounds of earlier releases keep only their number.",
+			"Rounds keep their results, but not their traffic, timing, leader and invited members. A vertical job's early rounds show the epsilon of a later one. Gossip rounds of earlier releases keep only their number.",
 	},
 	"index",
 );
