@@ -48,6 +48,8 @@ describe("formats", () => {
 		[format.formatNumber(1234.5), "1,235"],
 		[format.formatNumber(Number.NaN), "–"],
 		[format.formatPercent(0.9341), "93.4%"],
+		[format.formatWords("secure_mpc"), "Secure MPC"],
+		[format.formatWords("de identified"), "De-identified"],
 		[format.formatBytes(0), "0 B"],
 		[format.formatBytes(999_999), "1 MB"],
 		[format.formatDuration(0.25), "250 ms"],
