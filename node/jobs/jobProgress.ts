@@ -261,7 +261,8 @@ export class JobProgress {
 			const isParticipant = agreement.started.start.participants.some(
 				({ response }) => response.peer === job.self,
 			);
-			if (!isParticipant) await this.setState(job, "missed", MISSED);
+			// Its budget and its share of a standing approval are freed, so a later generation must not make it run.
+			if (!isParticipant) await Promise.all([job.pause(), this.setState(job, "missed", MISSED)]);
 			return;
 		}
 
@@ -373,7 +374,7 @@ export class JobProgress {
 
 	async #onStarted(job: JobRuntime, generation: number): Promise<void> {
 		const { states, slots, entries } = this.#parts;
-		const mayRun = !states.hasEnded(job.jobId) || states.of(job.jobId) === "missed";
+		const mayRun = !states.hasEnded(job.jobId) || (states.of(job.jobId) === "missed" && !job.paused);
 		if (job.participates && mayRun) await entries.started(job);
 		const state = states.of(job.jobId);
 		// This organization withdrew between its approval and the start, and the others would wait for it.

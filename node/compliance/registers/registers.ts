@@ -14,6 +14,7 @@ import type {
 	RegisterService,
 	Retraining,
 } from "../../api/compliance/registers.ts";
+import { oneAtATime } from "../../api/oneAtATime.ts";
 import { latestStatement, updateStatement } from "../../data/processingStatement.ts";
 import { type CheckedRetraining, Erasures, type ErasuresOptions } from "./erasures.ts";
 import { ErasureWarnings } from "./erasureWarnings.ts";
@@ -34,7 +35,11 @@ export class Registers implements RegisterService {
 	readonly #erasures: Erasures;
 	readonly #warnings: ErasureWarnings;
 	readonly #needsSecondPerson: boolean;
-	#last: Promise<unknown> = Promise.resolve();
+	/**
+	 * Serializes changes. Each reads the log and then appends to it, so concurrent changes would see stale
+	 * state.
+	 */
+	readonly #inTurn = oneAtATime();
 
 	constructor(options: RegistersOptions) {
 		this.#audit = options.store.audit;
@@ -123,15 +128,5 @@ export class Registers implements RegisterService {
 			`The audit log has no dataset named ${dataset}. Run \`althing data ls\` to list datasets.`,
 			{ name: dataset },
 		);
-	}
-
-	/**
-	 * Serializes changes. Each reads the log and then appends to it, so concurrent changes would see stale
-	 * state.
-	 */
-	#inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
-		const result = this.#last.then(change);
-		this.#last = result.catch(() => undefined);
-		return result;
 	}
 }

@@ -2,7 +2,7 @@
 import { afterEach, expect, it, vi } from "vitest";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { tally } from "./faultyTechnique.ts";
+import { faults, tally } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
 vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
@@ -113,6 +113,23 @@ it("is missed by a member that did not answer, also after a restart", async () =
 	expect(await endsOf(last, job)).toMatchObject([{ facts: { state: "missed" } }]);
 	// An erasure lists and stops these jobs.
 	expect([site, last].map(({ jobs }) => jobs.abortable("patients"))).toEqual([[], [job]]);
+}, 60_000);
+
+it("cannot start at a member that it expired for before it joined", async () => {
+	const { traits } = tally;
+	vi.spyOn(tally, "traits").mockImplementation((spec) => ({ ...traits(spec), joinable: true }));
+	// A job that has failed can be resumed, so it stays open to late joiners.
+	faults.set("contribute", { error: new Error("not yet") });
+	const { last, job } = await proposed({ waitFor: "quorum", expires: "1d" });
+	await last.checkUntil(job, {
+		state: "proposed",
+		reason: expect.stringContaining("join from a later round"),
+	});
+	expect(last.jobs.find(job).paused).toBe(false);
+
+	setClock(DAY_MS);
+	await last.checkUntil(job, { state: "missed" });
+	expect(last.jobs.find(job).paused).toBe(true);
 }, 60_000);
 
 it("gets the charter's defaults, unless it states its own", async () => {
