@@ -784,7 +784,7 @@ error of the class that is named here.
     \code{job}: text.
     \code{start}: text or "random".
     Roles: admin, data_scientist, privacy_officer.
-    Errors: \code{job.not_found}, \code{compliance.not_affected}, \code{compliance.already_retrained}, \code{compliance.same_records}, \code{compliance.affected_start}, \code{policy.second_person}.}
+    Errors: \code{job.not_found}, \code{compliance.not_affected}, \code{compliance.already_retrained}, \code{compliance.same_records}, \code{compliance.affected_start}, \code{compliance.cannot_retrain}, \code{policy.second_person}.}
 }}
 \section{alert}{
 \describe{

@@ -595,6 +595,7 @@ class SubmittedJob(TypedDict):
     createdAt: str
     expiresAt: NotRequired[str]
     awaited: NotRequired[List[str]]
+    without: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -663,6 +664,8 @@ class JobCheckResultCost(TypedDict):
 
 class JobCheckResult(TypedDict):
     notices: NotRequired[List[str]]
+    notes: NotRequired[List[str]]
+    cannotRun: NotRequired[SubmittedJobCannotRun]
     problems: List[JobCheckResultProblems]
     spec: NotRequired[dict[str, Any]]
     schemas: NotRequired[JobCheckResultSchemas]
@@ -756,6 +759,7 @@ class JobSummary(TypedDict):
     createdAt: str
     expiresAt: NotRequired[str]
     awaited: NotRequired[List[str]]
+    without: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -974,6 +978,7 @@ class JobDetail(TypedDict):
     createdAt: str
     expiresAt: NotRequired[str]
     awaited: NotRequired[List[str]]
+    without: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -1054,6 +1059,7 @@ class JobStatusResult(TypedDict):
     createdAt: str
     expiresAt: NotRequired[str]
     awaited: NotRequired[List[str]]
+    without: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -1160,6 +1166,7 @@ class ModelSummary(TypedDict):
     delta: NotRequired[float]
     unit: NotRequired[Literal["record", "person", "organization"]]
     sitesPerPerson: NotRequired[int]
+    erasureWarning: NotRequired[str]
 
 
 class ModelListResult(TypedDict):
@@ -1226,6 +1233,7 @@ class ModelDetail(TypedDict):
     delta: NotRequired[float]
     unit: NotRequired[Literal["record", "person", "organization"]]
     sitesPerPerson: NotRequired[int]
+    erasureWarning: NotRequired[str]
     architecture: dict[str, Any]
     records: NotRequired[dict[str, Any]]
     card: str
@@ -2322,6 +2330,7 @@ class ErasureRetrainResultJob(TypedDict):
     createdAt: str
     expiresAt: NotRequired[str]
     awaited: NotRequired[List[str]]
+    without: NotRequired[List[str]]
     round: int
     rounds: int
     finishesEarly: NotRequired[Literal[True]]
@@ -2405,13 +2414,23 @@ class TokenView(TypedDict):
     revokedAt: str | None
 
 
+class TokenCreateResultSignIn(TypedDict):
+    url: NotRequired[str]
+
+
 class TokenCreateResult(TypedDict):
     token: str
     view: TokenView
+    signIn: NotRequired[TokenCreateResultSignIn]
 
 
 class TokenListResult(TypedDict):
     tokens: List[TokenView]
+
+
+class TokenRotateResult1(TypedDict):
+    token: str
+    view: TokenView
 
 
 class TokenRotateResult2(TypedDict):
@@ -3564,7 +3583,7 @@ class ErasureMethods(Group):
         """Propose a job again without the withdrawn records; `start` is a model hash or `random`.
 
         Roles: admin, data_scientist, privacy_officer.
-        Errors: job.not_found, compliance.not_affected, compliance.already_retrained, compliance.same_records, compliance.affected_start, policy.second_person.
+        Errors: job.not_found, compliance.not_affected, compliance.already_retrained, compliance.same_records, compliance.affected_start, compliance.cannot_retrain, policy.second_person.
         """
         return self._call("erasure.retrain", {"job": job, "start": start})
 
@@ -3636,7 +3655,7 @@ class TokenMethods(Group):
         """
         return self._call("token.list", {})
 
-    def rotate(self, *, token: str) -> TokenCreateResult | TokenRotateResult2:
+    def rotate(self, *, token: str) -> TokenRotateResult1 | TokenRotateResult2:
         """Replace a token with a new one of the same name, role and lifetime, and revoke the old one; the data directory's token is written to its file.
 
         Roles: admin.
