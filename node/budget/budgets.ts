@@ -272,7 +272,7 @@ export class Budgets {
 
 	/** @param requireRoom runs right before the charge, with no other charge or renewal in between */
 	async #charge(requests: readonly ChargeRequest[], requireRoom: () => void): Promise<Receipt> {
-		await this.#whenPriced(requests, (stamp, latest) => {
+		await this.#priceAndDecide(requests, (stamp, latest) => {
 			requireRoom();
 			const entries = this.ledger.prepareCharges(requests, stamp, latest);
 			return Promise.all(entries.map((entry) => this.#write(entry)));
@@ -287,7 +287,9 @@ export class Budgets {
 
 	/** Throws the errors that {@link charge} would throw, without charging anything. */
 	async check(requests: readonly ChargeRequest[]): Promise<void> {
-		await this.#whenPriced(requests, (stamp, latest) => this.ledger.checkCharges(requests, stamp, latest));
+		await this.#priceAndDecide(requests, (stamp, latest) =>
+			this.ledger.checkCharges(requests, stamp, latest),
+		);
 	}
 
 	/** Whether a change to the accounts since the last call, or a renewal that is due, allows a job's refused charges. */
@@ -314,7 +316,7 @@ export class Budgets {
 	 * Runs `decide` after due renewals and tight accountant queries, and logs a synchronous refusal in the
 	 * audit log.
 	 */
-	async #whenPriced<T>(
+	async #priceAndDecide<T>(
 		requests: readonly ChargeRequest[],
 		decide: (stamp: Stamp, latest: string) => T,
 	): Promise<T> {

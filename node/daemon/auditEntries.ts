@@ -76,12 +76,12 @@ export class NodeEntries {
 				afterCrash: this.#isAfterCrash,
 			},
 		});
-		if (store.recovery.damagedIndex !== undefined) this.damaged("index");
-		if (store.recovery.damagedSummary) this.damaged("summary");
-		await this.#enterBackups();
+		if (store.recovery.damagedIndex !== undefined) this.logDamage("index");
+		if (store.recovery.damagedSummary) this.logDamage("summary");
+		await this.#logBackups();
 		this.#timers.push(
 			setInterval(() => this.#repeats.flush().catch(onError), REPEATS_MS).unref(),
-			setInterval(() => this.#enterBackups().catch(onError), BACKUP_NOTES_MS).unref(),
+			setInterval(() => this.#logBackups().catch(onError), BACKUP_NOTES_MS).unref(),
 		);
 	}
 
@@ -89,7 +89,7 @@ export class NodeEntries {
 	 * Records the datasets of a store that predates the audit log. This also works if the first start with a
 	 * log failed.
 	 */
-	async foundDatasets(datasets: Pick<Datasets, "list" | "require">): Promise<void> {
+	async logEarlierDatasets(datasets: Pick<Datasets, "list" | "require">): Promise<void> {
 		if (await this.#has("data.added")) return;
 		const found = (await datasets.list()).map(({ name }) => datasets.require(name));
 		await Promise.all(
@@ -98,13 +98,13 @@ export class NodeEntries {
 	}
 
 	/** Records the charter of a store that predates the audit log. */
-	async foundCharter(chain: CharterChain | undefined): Promise<void> {
+	async logEarlierCharter(chain: CharterChain | undefined): Promise<void> {
 		if (chain !== undefined && !(await this.#has("charter.changed")))
 			await this.#log.append(charterChanged(chain.federationId, chain.head));
 	}
 
 	/** Records an event that blames a peer. Returns undefined for any other event. */
-	blamed({
+	logBlame({
 		type,
 		job,
 		data,
@@ -120,12 +120,12 @@ export class NodeEntries {
 		return type.endsWith(".fault") ? blame(`${data.peer}`, `${data.code}`, data.proof === true) : undefined;
 	}
 
-	damaged(part: string): void {
+	logDamage(part: string): void {
 		this.#repeats.note(() => ({ type: "store.damaged", facts: { part } })).catch(this.#options.onError);
 	}
 
 	/** Records only the first fatal error, because later ones follow from it. */
-	failed(error: unknown): void {
+	logFailure(error: unknown): void {
 		if (this.#hasFailed) return;
 		this.#hasFailed = true;
 		// The journal itself may have failed.
@@ -153,7 +153,7 @@ export class NodeEntries {
 		}
 	}
 
-	#enterBackups(): Promise<void> {
+	#logBackups(): Promise<void> {
 		return this.#backupsInTurn(async () => {
 			for await (const facts of backupNotes(this.#options.directory))
 				await this.#log.append({ type: "backup.made", facts });

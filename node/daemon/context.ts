@@ -75,7 +75,7 @@ export function createContext(
 	declareLoad(registry, () => later.jobs?.load() ?? { uses: [], queued: [] });
 
 	function fail(error: unknown): void {
-		later.entries?.failed(error);
+		later.entries?.logFailure(error);
 		void lifecycle.fail(error);
 	}
 
@@ -85,7 +85,7 @@ export function createContext(
 	}
 
 	function publish(event: NewEvent): void {
-		const logged = later.entries?.blamed(event);
+		const logged = later.entries?.logBlame(event);
 		if (logged === undefined) events.publish(event);
 		else logged.then(() => events.publish(event)).catch(report);
 	}

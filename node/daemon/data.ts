@@ -99,7 +99,7 @@ export async function openData(
 	const { ray } = node.config.data;
 	const cluster = ray && new Cluster({ ...ray, keyFile: resolve(node.directory, ray.keyFile) });
 	datasets.streams.folders.useExecutor(cluster);
-	await entries.foundDatasets(datasets);
+	await entries.logEarlierDatasets(datasets);
 	await registerSplits(budgets, datasets);
 	const privacy = new Privacy({
 		auditLog: store.audit,

@@ -68,16 +68,16 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		signatureOf: async (version) => keyUses.signatureOf({ kind: "charter", version }),
 		awaitedByKey: () => keys.unapproved(),
 		onMember: async (network, joined) => {
-			checkpoints.joined(network, joined);
-			offers.joined(network, joined);
+			checkpoints.attach(network, joined);
+			offers.attach(network, joined);
 			await keys.open(network, joined);
 			await keyUses.open(network, joined);
 			serveTime(network, node.clock.nowMs);
 			await jobs.start(network, joined, keyUses);
 		},
 		onLeft: async () => {
-			checkpoints.left();
-			offers.left();
+			checkpoints.detach();
+			offers.detach();
 			await keyUses.stop();
 			await keys.leave();
 			await jobs.leave();
@@ -85,7 +85,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		onFatal: node.fail,
 	});
 	opened = federation;
-	await local.entries.foundCharter(federation.chain);
+	await local.entries.logEarlierCharter(federation.chain);
 	return {
 		federation,
 		keys,

@@ -18,7 +18,7 @@ export async function openNodeStore(node: NodeContext): Promise<Part & { store: 
 		summarise: summariseInThread((error) => log.warn({ err: error }, "could not write the journal summary")),
 		onDamaged: (collection, record) => {
 			log.warn({ collection, record }, "a damaged record was found: check the disk");
-			node.later.entries?.damaged(collection);
+			node.later.entries?.logDamage(collection);
 		},
 	});
 	store.journal.failed.then(fail, fail);

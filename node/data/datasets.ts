@@ -79,7 +79,7 @@ export class Datasets implements DataService {
 	readonly #jobsOf: (dataset: string) => string[];
 	readonly #streaming: StreamingConfig;
 	readonly #trainers: () => Trainers;
-	readonly streams = new DataStreams((location) => this.#confirmed(location));
+	readonly streams = new DataStreams((location) => this.#confirmLocation(location));
 	readonly #files: RegisteredFiles;
 	readonly #embeddings: EmbeddingStore;
 	readonly deliveries: DeliveryStore;
@@ -216,7 +216,7 @@ export class Datasets implements DataService {
 		const registered = pass.then(async ({ summary, ...read }) => {
 			if (summary !== undefined && params.accept !== true) requireLikely(unread.description, summary);
 			const added = await this.#embeddings.adding(name, async () =>
-				this.#register({ ...read, dataset: await this.#embedded(read.dataset) }, params, context),
+				this.#register({ ...read, dataset: await this.#embedDataset(read.dataset) }, params, context),
 			);
 			if (summary !== undefined) this.#summaries.set(name, summary);
 			this.#reading.delete(name);
@@ -279,7 +279,7 @@ export class Datasets implements DataService {
 		// The schema does not say yet which columns name images, and the first charge precedes the one that does.
 		const seeksImages = this.#registered().some(hasImages);
 		const read = await this.#readTable(this.#unread(params), params, { seeksImages });
-		return this.#withBudget(read, params, context, async (reserved) => {
+		return this.#assignBudgetAndKeep(read, params, context, async (reserved) => {
 			await this.#collection.put(keyName(reserved.name), reserved);
 			this.#removed.set(reserved.name, reserved);
 		});
@@ -318,7 +318,7 @@ export class Datasets implements DataService {
 		});
 	}
 
-	async #embedded(dataset: RegisteredDataset): Promise<RegisteredDataset> {
+	async #embedDataset(dataset: RegisteredDataset): Promise<RegisteredDataset> {
 		const location = locationOf(dataset);
 		if (location === undefined) return dataset;
 		const embedded = await this.#embeddings.embed(
@@ -361,7 +361,7 @@ export class Datasets implements DataService {
 		context: CallContext | undefined,
 	): Promise<RegisteredDataset> {
 		requireCapacity(read.dataset);
-		return this.#withBudget(read, params, context, async (added) => {
+		return this.#assignBudgetAndKeep(read, params, context, async (added) => {
 			const entry = dataAdded(added, { actor: actorOf(context?.caller) });
 			await Promise.all([this.#audit.append(entry), this.#collection.put(added.name, added)]);
 			// Before any job can find the dataset, so that its first use already has a purpose.
@@ -372,7 +372,7 @@ export class Datasets implements DataService {
 	}
 
 	/** @param keep stores the dataset, before the next one is compared with it */
-	#withBudget(
+	#assignBudgetAndKeep(
 		read: ReadDataset,
 		override: BudgetOverride,
 		context: CallContext | undefined,
@@ -477,11 +477,11 @@ export class Datasets implements DataService {
 	async requireUnchanged(chosen: Chosen): Promise<void> {
 		const dataset = typeof chosen === "string" ? this.require(chosen) : chosen;
 		const location = locationOf(dataset);
-		if (location !== undefined) await this.#confirmed(location, dataset);
+		if (location !== undefined) await this.#confirmLocation(location, dataset);
 	}
 
 	/** Checks the file of a registered location. Any other location is returned as it is. */
-	async #confirmed(
+	async #confirmLocation(
 		location: StreamedSet["location"],
 		dataset = this.#grownAt.get(location) ?? this.#registered().find((one) => locationOf(one) === location),
 	): Promise<StreamedSet["location"]> {

@@ -14,16 +14,16 @@ const DATASETS = "datasets";
 export async function earlierSplits(
 	journal: Pick<Journal, "replay">,
 ): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
-	const dealings = new Map<string, Set<string>>();
+	const splits = new Map<string, Set<string>>();
 	for await (const { body } of journal.replay(CHANGE_KIND)) {
 		const { collection, value } = decodeChange(body);
 		if (collection !== DATASETS || value === undefined) continue;
 		const registered = registeredSchema.safeParse(value);
 		if (!registered.success) continue;
 		const { name } = registered.data;
-		dealings.set(name, (dealings.get(name) ?? new Set()).add(splitIdOf(registered.data)));
+		splits.set(name, (splits.get(name) ?? new Set()).add(splitIdOf(registered.data)));
 	}
-	return dealings;
+	return splits;
 }
 
 /** Records the current split of each dataset that release 0.1 registered. Runs once per dataset. */

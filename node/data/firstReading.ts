@@ -102,7 +102,8 @@ export async function readTable(
 		const { splitKey } = earlier ?? unread;
 		const surveyed = await survey(splitKey, nextSplit(earlier, declared));
 		// With different columns, every row is rehashed, so there is no legacy split to keep.
-		const isLost = surveyed.split === "raw" && splitName("raw", unread, surveyed.dealtBy) !== earlier?.split;
+		const isLost =
+			surveyed.split === "raw" && splitName("raw", unread, surveyed.splitColumnsDigest) !== earlier?.split;
 		return isLost ? await survey(splitKey, newSplit(unread)) : surveyed;
 	};
 	const before = registered().find((other) => other.name === name);
@@ -116,7 +117,7 @@ export async function readTable(
 		nextSplit(earlier, declared) === nextSplit(before, declared);
 	const surveyed = isDone ? first : await splitLike(earlier);
 	const { trainingRows, heldOutRows, columns, content, fingerprint, occurrences, persons } = surveyed;
-	const split = splitName(surveyed.split, unread, surveyed.dealtBy);
+	const split = splitName(surveyed.split, unread, surveyed.splitColumnsDigest);
 	const counted = { content, fingerprint, ...occurrences, trainingRows, heldOutRows, columns: [...columns] };
 	const dataset = revised(
 		{

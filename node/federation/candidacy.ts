@@ -42,14 +42,14 @@ export class Candidacy {
 	}
 
 	/** Records that a member answered the request, and returns whether that is news. */
-	delivered(): boolean {
+	noteDelivery(): boolean {
 		const isNews = !this.#isDelivered;
 		this.#isDelivered = true;
 		this.#answered.resolve();
 		return isNews;
 	}
 
-	refused(refusal: string): void {
+	noteRefusal(refusal: string): void {
 		this.#refusal = refusal;
 		this.#answered.resolve();
 	}

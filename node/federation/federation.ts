@@ -164,10 +164,10 @@ export class Federation implements FederationService {
 			if (memberOf(head, options.self.peer) !== undefined)
 				await federation.#takePart(await federation.#connect(federationId, head.federation, ticket));
 		} else {
-			if (used !== undefined) await federation.#candidate(used.text);
+			if (used !== undefined) await federation.#becomeCandidate(used.text);
 			// Report an unusable listen address at startup rather than when a federation is created.
 			else await requireListenable(options.network.listen);
-			if (used?.delivered === true) federation.#candidacy?.delivered();
+			if (used?.delivered === true) federation.#candidacy?.noteDelivery();
 		}
 		return federation;
 	}
@@ -292,7 +292,7 @@ export class Federation implements FederationService {
 			if (this.#candidacy !== undefined) await this.#abandonCandidacy();
 			await this.#recordHold(params.holdJobs === true);
 			// Without the stored records, so that a replaced request is not sent again.
-			await this.#candidate(params.ticket, []);
+			await this.#becomeCandidate(params.ticket, []);
 		} finally {
 			this.#isStartingJoin = false;
 		}
@@ -535,7 +535,7 @@ export class Federation implements FederationService {
 		return { ...review, charterVersion: head.version, approvalsNeeded: quorum(electorate) };
 	}
 
-	async #candidate(ticketText: string, promises?: readonly Uint8Array[]): Promise<void> {
+	async #becomeCandidate(ticketText: string, promises?: readonly Uint8Array[]): Promise<void> {
 		const ticket = parseTicket(ticketText);
 		this.#view.ticket = ticket;
 		try {
@@ -677,7 +677,7 @@ export class Federation implements FederationService {
 		for (const reply of decodeCanonical(answer.body) as unknown as Uint8Array[]) this.#receive(to, reply);
 		// Let a refusal in the answer take effect before the request counts as delivered.
 		await this.#driver?.idle();
-		if (!candidacy?.delivered() || candidacy !== this.#candidacy || candidacy.isRefused) return;
+		if (!candidacy?.noteDelivery() || candidacy !== this.#candidacy || candidacy.isRefused) return;
 		await this.#recordTicket(candidacy.ticket, true);
 	}
 
@@ -736,7 +736,7 @@ export class Federation implements FederationService {
 				if (this.unconfirmed !== undefined) log.warn(this.unconfirmed);
 				return;
 			case "refused":
-				this.#candidacy?.refused(output.reason);
+				this.#candidacy?.noteRefusal(output.reason);
 				publish({
 					type: "federation.refused",
 					data: { by: output.by, code: output.code, reason: output.reason },
@@ -790,7 +790,7 @@ export class Federation implements FederationService {
 
 	#setChain(chain: CharterChain): void {
 		this.#chain = chain;
-		this.#candidacy?.delivered();
+		this.#candidacy?.noteDelivery();
 		this.#candidacy = undefined;
 		this.#view.chain = chain;
 		this.#options.onCharter(chain.head.version);

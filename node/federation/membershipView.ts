@@ -13,18 +13,18 @@ export class MembershipView implements Membership {
 
 	set chain(chain: CharterChain | undefined) {
 		this.#chain = chain;
-		this.#changed();
+		this.#notifyListeners();
 	}
 
 	set ticket(ticket: Ticket | undefined) {
 		this.#ticket = ticket;
-		this.#changed();
+		this.#notifyListeners();
 	}
 
 	/** Lets unknown peers send join requests until the invitation is used or expires. */
 	addInvitation(ticket: Ticket): void {
 		this.#invitations.push(ticket);
-		this.#changed();
+		this.#notifyListeners();
 	}
 
 	classify(peer: PeerId): PeerClass {
@@ -60,7 +60,7 @@ export class MembershipView implements Membership {
 		);
 	}
 
-	#changed(): void {
+	#notifyListeners(): void {
 		for (const listener of this.#listeners) listener();
 	}
 }

@@ -178,7 +178,7 @@ export class JobDecisions {
 		const isHeld = judged.decision === "accept" && (holdsAll || (await this.#isHeldByRecords(job)));
 		const verdict: Verdict = isHeld ? { decision: "ask" } : judged;
 		if (verdict.decision === "ask" && isExactStudy(job.spec)) this.#parts.trials.begin(job);
-		return this.#prepared(job, verdict);
+		return this.#prepareStartingModel(job, verdict);
 	}
 
 	/** Only a job without differential privacy is ever held, and its statement says so. */
@@ -190,8 +190,8 @@ export class JobDecisions {
 	}
 
 	#noteDecision(job: JobRuntime): void {
-		if (isExactStudy(job.spec)) this.#parts.trials.decided(job);
-		else this.#parts.keyChecks.decided(job.spec);
+		if (isExactStudy(job.spec)) this.#parts.trials.resetHolds(job);
+		else this.#parts.keyChecks.resetHolds(job.spec);
 	}
 
 	/** Refuses a job that could not be judged, so that the others do not wait. They are not told the error's text. */
@@ -267,7 +267,7 @@ export class JobDecisions {
 		const verdict = await this.judge(job);
 		requireAllowed(job, verdict);
 		await this.#parts.code.requireReady(job);
-		await this.#parts.starting.of(job);
+		await this.#parts.starting.fetch(job);
 		await this.#pin(job, verdict);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#recounted(job, verdict));
@@ -294,7 +294,7 @@ export class JobDecisions {
 	 * record, and so before any peer receives it.
 	 */
 	async respond(job: JobRuntime, accepts: boolean, reason: string, decision: Decision): Promise<void> {
-		const entered = this.#parts.entries.decided(job, accepts, decision);
+		const entered = this.#parts.entries.logDecision(job, accepts, decision);
 		const dataset = accepts ? pinnedIfPresent(this.#options.datasets, job) : undefined;
 		// The others would take the result for one over all records.
 		const isPartial = (rangeField(dataset).deliveries?.first ?? 1) > 1;
@@ -321,7 +321,7 @@ export class JobDecisions {
 	 * so the limits on messages and memory are checked again.
 	 * @throws AlthingError `job.message_too_large`, `policy.memory`, and as `planJob`
 	 */
-	async startedPlan(
+	async planAndCommit(
 		jobId: string,
 		spec: Judged["spec"],
 		who: Participation,
@@ -387,10 +387,10 @@ export class JobDecisions {
 	}
 
 	/** Fetches the starting model before accepting. If it is unavailable, the job needs manual approval. */
-	async #prepared(job: JobRuntime, verdict: Acceptance): Promise<Acceptance> {
+	async #prepareStartingModel(job: JobRuntime, verdict: Acceptance): Promise<Acceptance> {
 		if (verdict.decision !== "accept") return verdict;
 		try {
-			await this.#parts.starting.of(job);
+			await this.#parts.starting.fetch(job);
 			return verdict;
 		} catch (error) {
 			this.#options.log.warn(

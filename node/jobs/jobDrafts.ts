@@ -39,7 +39,7 @@ export class JobDrafts {
 	async draft(given: JsonObject, charter: Charter): Promise<Draft> {
 		const { self, datasets, evaluatedModels, network } = this.#options;
 		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
-		const named = await this.#parts.protocols.named(await datasets.attachedJobs.named(job));
+		const named = await this.#parts.protocols.chooseProtocol(await datasets.attachedJobs.named(job));
 		const { spec, notices } = proposedJob(named, charter, this.#options);
 		const own = datasets.get(spec.data.set);
 		requirePublicSchema(spec.data.description, own?.description);

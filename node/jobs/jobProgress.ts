@@ -120,7 +120,7 @@ export class JobProgress {
 				withdrawals.forget(job.jobId);
 				const isCompleted = states.of(job.jobId) === "completed";
 				const refusal = isCompleted ? undefined : await refusalByCurrentRules(job, this.#options);
-				if (refusal === undefined) await this.#parts.entries.takenUp(job);
+				if (refusal === undefined) await this.#parts.entries.logDataUse(job);
 				else void job.fail(refusal);
 				return;
 			}
@@ -136,7 +136,7 @@ export class JobProgress {
 				return;
 			case "restarted":
 				metrics.retries.inc();
-				await this.#parts.entries.restarted(job, event);
+				await this.#parts.entries.logRestart(job, event);
 				this.#publish(job, restartEvent(job.charter, event));
 				return;
 			case "waits":
@@ -156,7 +156,7 @@ export class JobProgress {
 				withdrawals.forget(job.jobId, event.round);
 				return;
 			case "paid":
-				await keeping.executed(job, { metrics: {}, seconds: 0 }, event.payment);
+				await keeping.recordRelease(job, { metrics: {}, seconds: 0 }, event.payment);
 				return;
 			case "round":
 				await this.#onRound(job, event.finished);
@@ -234,7 +234,7 @@ export class JobProgress {
 		// The state takes effect before it is written. A job that stayed queued meanwhile could get a slot and start again.
 		if (isEnd(state)) slots.leave(job.jobId);
 		await Promise.all([
-			ends && entries.ended(job, { state, code: cause.code }, cause.caller),
+			ends && entries.logEnd(job, { state, code: cause.code }, cause.caller),
 			states.set(job, state, reason),
 		]);
 		// An expired job stays closed if the clock is set back.
@@ -247,7 +247,7 @@ export class JobProgress {
 			departures.forget(job.jobId);
 			onEnded(job);
 		}
-		await keeping.job(job, state, state === "completed" ? new Date().toISOString() : undefined);
+		await keeping.recordJob(job, state, state === "completed" ? new Date().toISOString() : undefined);
 		const data = { state, ...(reason === undefined ? {} : { reason }) };
 		this.#publish(job, { type: "job.state", data });
 	}
@@ -375,7 +375,7 @@ export class JobProgress {
 	async #onStarted(job: JobRuntime, generation: number): Promise<void> {
 		const { states, slots, entries } = this.#parts;
 		const mayRun = !states.hasEnded(job.jobId) || (states.of(job.jobId) === "missed" && !job.paused);
-		if (job.participates && mayRun) await entries.started(job);
+		if (job.participates && mayRun) await entries.logStart(job);
 		const state = states.of(job.jobId);
 		// This organization withdrew between its approval and the start, and the others would wait for it.
 		if (state === "aborted" && traitsOf(job.spec).fixedSet) job.abort("it withdrew before the start");
@@ -399,7 +399,7 @@ export class JobProgress {
 		const rounds = finished.endsJob ? round + 1 : mostRounds;
 		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
-		slots.progressed(job.jobId, nowMs());
+		slots.noteProgress(job.jobId, nowMs());
 		this.#parts.withdrawals.forget(job.jobId, round);
 		// Stated at the job's delta, like its mechanism executions.
 		const epsilonSpent = await budgets.spentBy(job.spec.data.set, job.jobId, promise);
@@ -407,10 +407,10 @@ export class JobProgress {
 		// The next round's charge waits for these records, so they share their writes. The journal keeps the release
 		// first, and a restart completes the others.
 		await Promise.all([
-			entries.released(job, finished, epsilonSpent),
+			entries.logRelease(job, finished, epsilonSpent),
 			isEvaluation
-				? keeping.executed(job, { ...finished, seconds: usage.seconds }, finished.payment)
-				: keeping.round(job, finished),
+				? keeping.recordRelease(job, { ...finished, seconds: usage.seconds }, finished.payment)
+				: keeping.recordRound(job, finished),
 			traitsOf(job.spec).localMetrics
 				? history.putUncertified(job.jobId, view)
 				: history.put(job.jobId, view),

@@ -30,7 +30,7 @@ import { MAX_ANNOUNCEMENT_BYTES } from "../network/port.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { KeyChecks } from "./admission/keyChecks.ts";
-import { requireCohortSize } from "./admission/minimumCohort.ts";
+import { requireMinimumRecords } from "./admission/minimumRecords.ts";
 import { hasRoom, outdated, type UnstartedJob } from "./admission/proposalLimits.ts";
 import { type Claim, hasStartedWith } from "./admission/standing.ts";
 import { StartingParameters } from "./admission/startingParameters.ts";
@@ -258,7 +258,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			this.#code.serve((jobId) => this.#jobs.get(jobId)),
 			this.#waits.serve((jobId) => this.#jobs.get(jobId)),
 			this.#absences.serve((jobId, asker) => this.#ownAbsence(jobId, asker)),
-			network.onAnnouncement(ROUNDS_TOPIC, (from, body) => this.#heardOfRound(from, body)),
+			network.onAnnouncement(ROUNDS_TOPIC, (from, body) => this.#receiveRoundAnnouncement(from, body)),
 			network.onPeerChange((peer, connected) => {
 				for (const job of this.#jobs.values()) {
 					job.connectivity(peer, connected);
@@ -697,7 +697,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		await job.settled();
 		if (this.#states.of(job.jobId) === "failed") await this.#reconcile(job);
 		// The job may have started while it was halted.
-		if (job.participates) await this.#entries.started(job);
+		if (job.participates) await this.#entries.logStart(job);
 		// The job may have been aborted in the meantime.
 		this.#requireResumable(job);
 
@@ -818,21 +818,21 @@ export class Jobs implements Omit<JobService, "check"> {
 				charter,
 				currentCharter: options.charter,
 				beacons: options.beacons,
-				startBeacon: (start) => this.#startBeacons.of(start),
+				startBeacon: (start) => this.#startBeacons.draw(start),
 				characteristics: options.characteristics,
 				timing: options.timing,
 				gatherMs: options.gatherMs,
 				resultsDirectory: options.resultsDirectory,
 				journal: options.store.journal,
 				recordsOf: (kind) => this.#recordsOf(kind),
-				startingParameters: (runtime) => this.#starting.of(runtime),
-				requireCohort: (runtime) => requireCohortSize(runtime, options.datasets),
+				startingParameters: (runtime) => this.#starting.fetch(runtime),
+				requireMinimumRecords: (runtime) => requireMinimumRecords(runtime, options.datasets),
 				blobs: options.store.blobs,
 				plan: (spec, who) =>
 					// A completed job is planned only for display, so the current limits do not apply.
 					this.#states.of(jobId) === "completed"
 						? this.#work.plan(spec, who, proposal.submitter)
-						: this.#decisions.startedPlan(jobId, spec, who, proposal.submitter),
+						: this.#decisions.planAndCommit(jobId, spec, who, proposal.submitter),
 				admitted: (runtime) =>
 					!this.#stopping &&
 					(this.#slots.holds(runtime.jobId) || (this.#isCompleted(runtime) && !this.#isOver(runtime))),
@@ -855,7 +855,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		this.#jobs.set(jobId, job);
 		if (["completed", "expired", "missed"].includes(this.#states.of(jobId))) job.agreement.end();
 		// Not awaited: the proposal is journaled after this entry, and before any message about the job is sent.
-		if (agreementRecords.length === 0) void job.guard(() => this.#entries.proposed(job, caller));
+		if (agreementRecords.length === 0) void job.guard(() => this.#entries.logProposal(job, caller));
 		job.open();
 		return job;
 	}
@@ -940,7 +940,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	}
 
 	/** Handles a coordinator's announcement of a certified round. A lagging node requests the result. */
-	#heardOfRound(from: PeerId, body: Uint8Array): void {
+	#receiveRoundAnnouncement(from: PeerId, body: Uint8Array): void {
 		let announced: z.infer<typeof roundAnnouncementSchema>;
 		try {
 			announced = roundAnnouncementSchema.parse(decodeCanonical(body, MAX_ANNOUNCEMENT_BYTES));
@@ -948,7 +948,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			this.#options.log.warn({ peer: from, err: error }, "dropped a malformed announcement");
 			return;
 		}
-		this.#jobs.get(announced.jobId)?.heardOfRound(from, announced.round);
+		this.#jobs.get(announced.jobId)?.catchUpToRound(from, announced.round);
 	}
 
 	/** Call when a job is no longer proposed. If it is this node's, the others have room for one that they dropped. */

@@ -52,7 +52,7 @@ export class Protocols {
 	 * Resolves an automatic protocol choice to the fastest protocol.
 	 * @throws AlthingError `job.invalid`, `job.below_privacy_floor`
 	 */
-	async named(job: OpenJob): Promise<OpenJob> {
+	async chooseProtocol(job: OpenJob): Promise<OpenJob> {
 		if (protocolOf(job) !== AUTOMATIC) return job;
 		const protocol = await this.#work.quickestProtocol(job, this.#circumstances(job, {}));
 		this.#options.log.info({ protocol, job: job.name }, "protocol chosen for a job");

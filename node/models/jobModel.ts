@@ -60,7 +60,7 @@ export interface JobModel {
 		format: ModelFormat,
 		facts: ModelCardFacts,
 		personal: boolean,
-		showsOwnFigures: boolean,
+		showsOwnMetrics: boolean,
 	): Promise<ModelArtifact[]>;
 	/**
 	 * Returns the hex SHA-256 of the files of all formats, which the federation signs. Undefined if the job has

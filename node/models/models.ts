@@ -179,9 +179,9 @@ export class Models implements ModelService {
 		// After the job ends, a personal model can change while the global one does not.
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
-		const showsOwnFigures = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
+		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
 		const facts = { ...(await this.#cardFacts(loaded)), ...signed };
-		const files = await source.artifacts(format, facts, asked, showsOwnFigures);
+		const files = await source.artifacts(format, facts, asked, showsOwnMetrics);
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));

@@ -145,7 +145,7 @@ export class RpcApp {
 		const given = await exchange.request.json(limits.bodyBytes);
 		const params = method.params.safeParse(given);
 		if (!params.success) throw invalidParams(method.name, explainIssues(method.params, given, params.error));
-		await calls?.called(exchange.caller, method.name);
+		await calls?.logCall(exchange.caller, method.name);
 		const result = await this.#withinTime(exchange, method.timeoutMs ?? limits.callTimeoutMs, (call) =>
 			method.handler({ ...call, services, tokens, dashboard }, params.data),
 		);
@@ -156,7 +156,7 @@ export class RpcApp {
 		const { services, events, calls, limits, stopping } = this.#options;
 		const { caller, request, listener } = exchange;
 		enter(exchange, { name: "events", roles: readers });
-		await calls?.called(caller, "events");
+		await calls?.logCall(caller, "events");
 		const after = parseEventId(request.header("last-event-id"));
 		if (this.#streams >= limits.streams) {
 			throw new AlthingError(
@@ -205,7 +205,7 @@ export class RpcApp {
 			const message = `There is no such file of model "${model}". See model.export.`;
 			throw new AlthingError("model.not_found", message, { model });
 		}
-		await calls?.exported(exchange.caller, formatName, artifact);
+		await calls?.logExport(exchange.caller, formatName, artifact);
 		const headers = {
 			"content-type": artifact.mediaType,
 			"content-disposition": `attachment; filename*=UTF-8''${encodeURIComponent(artifact.name)}`,
@@ -254,8 +254,8 @@ export class RpcApp {
 		else log.info(logged, "admin call refused");
 		const entered =
 			caller === undefined
-				? calls?.unauthenticated(String(facts.token ?? code))
-				: calls?.refused(caller, method, code);
+				? calls?.logFailedAuthentication(String(facts.token ?? code))
+				: calls?.logRefusal(caller, method, code);
 		// A journal failure stops the node separately. The caller still receives the reason for the refusal.
 		await entered?.catch(() => undefined);
 		return problemReply(error);

@@ -23,7 +23,7 @@ export class CallEntries {
 		this.#repeats = repeats;
 	}
 
-	async called(caller: Caller, method: string): Promise<void> {
+	async logCall(caller: Caller, method: string): Promise<void> {
 		const { tokenId, role, session } = caller;
 		const counted = (calls: number): NewEntry => ({
 			type: "rpc.called",
@@ -34,7 +34,7 @@ export class CallEntries {
 	}
 
 	/** @param method a name from the registry, never raw input from the caller */
-	refused(caller: Caller, method: string, code: string): Promise<void> {
+	logRefusal(caller: Caller, method: string, code: string): Promise<void> {
 		const { tokenId, role, session } = caller;
 		return this.#repeats.note((calls) => ({
 			type: "rpc.refused",
@@ -43,11 +43,11 @@ export class CallEntries {
 		}));
 	}
 
-	unauthenticated(reason: string): Promise<void> {
+	logFailedAuthentication(reason: string): Promise<void> {
 		return this.#repeats.note((calls) => ({ type: "auth.failed", facts: { reason, calls } }));
 	}
 
-	async exported(
+	async logExport(
 		caller: Caller,
 		format: string,
 		{ name: file, bytes, model, job }: ModelFile,

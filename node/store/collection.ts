@@ -114,7 +114,7 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 	}
 
 	async get(key: string): Promise<T | undefined> {
-		const stored = await this.#opened(key, () => this.#index.get(this.name, key));
+		const stored = await this.#openOrRepair(key, () => this.#index.get(this.name, key));
 		return stored && parseValue(this.#schema, this.name, key, stored.value);
 	}
 
@@ -147,7 +147,7 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 
 	async *entries(prefix?: string): AsyncGenerator<[string, T], void> {
 		for await (const { name: key, open } of this.#index.entries(this.name, prefix)) {
-			const stored = await this.#opened(key, async () => open());
+			const stored = await this.#openOrRepair(key, async () => open());
 			if (stored !== undefined) yield [key, parseValue(this.#schema, this.name, key, stored.value)];
 		}
 	}
@@ -172,7 +172,10 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 		return change;
 	}
 
-	async #opened(key: string, open: () => Promise<Versioned | undefined>): Promise<Versioned | undefined> {
+	async #openOrRepair(
+		key: string,
+		open: () => Promise<Versioned | undefined>,
+	): Promise<Versioned | undefined> {
 		try {
 			return await open();
 		} catch (error) {

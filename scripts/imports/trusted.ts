@@ -134,7 +134,7 @@ const TRUSTED: readonly TrustedPart[] = [
 		name: "Other readers of records",
 		duty: "Compute exact values for the operator, or for a check that the job's statement names.",
 		paths: [
-			...under("node/jobs/admission/", "keyChecks minimumCohort"),
+			...under("node/jobs/admission/", "keyChecks minimumRecords"),
 			...under("node/analysis/", "evaluation/evaluations privacy/privacyService"),
 		],
 	},

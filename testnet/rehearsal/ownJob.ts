@@ -5,7 +5,12 @@ import { readInput } from "../../node/cli/common/inputFile.ts";
 import { firstAccepted } from "../../node/cli/train/chosenModel.ts";
 import { linearModel, type StatedModel } from "../../node/cli/train/models.ts";
 import type { DatasetOptions } from "../../node/cli/train/options.ts";
-import { checked, fitted, RefusedJob, registeredJob } from "../../node/cli/train/registered/checkedJob.ts";
+import {
+	checkJob,
+	fitEpsilon,
+	RefusedJob,
+	registeredJob,
+} from "../../node/cli/train/registered/checkedJob.ts";
 import { textWithPeerIds } from "../../node/federation/namesInJobFiles.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { type OpenJob, parseOpenJob } from "../../src/catalog/protocolChoice.ts";
@@ -47,11 +52,11 @@ export async function defaultJob(
 	{ rounds, epsilon = DEFAULT_EPSILON }: Overrides,
 ): Promise<OpenJob> {
 	const options = { data: set, federation: true, epsilon, delta: DELTA, format: "onnx" } as DatasetOptions;
-	const { cost } = await checked(client, registeredJob(schema, linearModel(schema), options));
+	const { cost } = await checkJob(client, registeredJob(schema, linearModel(schema), options));
 	const checkedJob = async (model: StatedModel) => {
 		const job = registeredJob(schema, model, options, cost);
 		const training = { ...job.training, ...(rounds !== undefined && { rounds }) };
-		return (await fitted(client, await checked(client, { ...job, training }))).job;
+		return (await fitEpsilon(client, await checkJob(client, { ...job, training }))).job;
 	};
 	return (await firstAccepted(schema, options, checkedJob, (error) => error instanceof RefusedJob)).job;
 }

@@ -63,9 +63,12 @@ export class Evaluations implements EvaluationService {
 		await audit.append(
 			dataUsed(datasets.require(dataset), "evaluation", { actor: actorOf(caller) }, description),
 		);
-		const figures = await datasets.streams.figures(datasets.source(dataset, description), { models, by });
+		const testMetrics = await datasets.streams.testMetrics(datasets.source(dataset, description), {
+			models,
+			by,
+		});
 		const isByPerson = datasets.require(dataset).description.person !== undefined;
-		return { model: measured.record.id, dataset, ...(isByPerson && { unit: "person" }), ...figures };
+		return { model: measured.record.id, dataset, ...(isByPerson && { unit: "person" }), ...testMetrics };
 	}
 
 	async propose(request: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary> {

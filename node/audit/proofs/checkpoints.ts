@@ -165,7 +165,7 @@ export class Checkpoints {
 		return this.#latest;
 	}
 
-	joined(network: Membership["network"], federation: Membership["federation"]): void {
+	attach(network: Membership["network"], federation: Membership["federation"]): void {
 		const linked = (peer: PeerId, isConnected: boolean) => {
 			this.#driver.step(() => this.#machine.linked(peer, isConnected));
 			this.#changes.emit("change");
@@ -186,7 +186,7 @@ export class Checkpoints {
 		this.#driver.step(() => this.#machine.membersChanged(this.electorate));
 	}
 
-	left(): void {
+	detach(): void {
 		for (const unsubscribe of this.#membership?.unsubscribe ?? []) unsubscribe();
 		this.#membership = undefined;
 		this.charterChanged();
@@ -195,7 +195,7 @@ export class Checkpoints {
 	async stop(): Promise<void> {
 		clearTimeout(this.#timer);
 		await this.#driver.stop();
-		this.left();
+		this.detach();
 	}
 
 	#sign(): void {

@@ -42,7 +42,7 @@ interface Planned {
  * Returns the measuring plan, asking the operator if the file is too small. Charges nothing.
  * @throws AlthingError `train.*`, `data.*`, `expression.*`
  */
-export async function planned({ options, out }: Run, name: string, file: UndescribedFile): Promise<Planned> {
+export async function planFile({ options, out }: Run, name: string, file: UndescribedFile): Promise<Planned> {
 	const { header, publicRows } = file;
 	const { person, output } = options;
 	const label = fileLabel(options);

@@ -20,7 +20,7 @@ import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { addDataset } from "../data/addDataset.ts";
 import { fileLabel, isCohortError, trainedSchema } from "./cohort.ts";
 import { countQuery } from "./countQuery.ts";
-import { LUCKY_SIGMAS, planned } from "./filePlan.ts";
+import { LUCKY_SIGMAS, planFile } from "./filePlan.ts";
 import { allowanceOf } from "./ledgerFit.ts";
 import { lossWarnings } from "./losses.ts";
 import {
@@ -50,7 +50,7 @@ export async function addMeasured(run: Run, name: string, beforeUse: () => Promi
 	const { plan, tallies, isLabelOptional } = await withUndescribedFile(
 		{ path, sheet, person, given: { columns, line: headerLine } },
 		options,
-		(file) => planned(run, name, file),
+		(file) => planFile(run, name, file),
 	);
 	const { label } = plan;
 	const file = {

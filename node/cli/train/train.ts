@@ -16,8 +16,8 @@ import { medianRows, noisyCounts } from "./countQuery.ts";
 import { type StatedModel, statedModel } from "./models.ts";
 import type { TrainOptions } from "./options.ts";
 import { prepare } from "./registration.ts";
-import { balanceOf, completed } from "./result/following.ts";
-import { exported, type Trained } from "./result/trainedModel.ts";
+import { balanceOf, followJob } from "./result/following.ts";
+import { exportTrainedModel, type Trained } from "./result/trainedModel.ts";
 import { charging, check, jobFor, type Prepared, READING, type Run, withCost } from "./run.ts";
 import { type Size, sizeFrom } from "./trainingJob.ts";
 
@@ -55,8 +55,8 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 	const { id: job } = await charging(run, "training", shares.training.epsilon, () =>
 		client.call("job.submit", { spec }, READING),
 	);
-	await completed(run, job, before);
-	const model = await exported(client, { job, dataset }, options);
+	await followJob(run, job, before);
+	const model = await exportTrainedModel(client, { job, dataset }, options);
 	return {
 		...model,
 		unit: privacyUnitOf(schema),

@@ -124,7 +124,7 @@ function requireSameColumns(dataset: RegisteredDataset, surveyed: Surveyed): voi
 	const namesOf = (content = "") => content.split("/")[0];
 	const isSame =
 		namesOf(surveyed.content) === namesOf(dataset.content) &&
-		splitName(splitKind(dataset), dataset, surveyed.dealtBy) === splitOf(dataset) &&
+		splitName(splitKind(dataset), dataset, surveyed.splitColumnsDigest) === splitOf(dataset) &&
 		isDeepStrictEqual(surveyed.columns, dataset.columns);
 	if (isSame) return;
 	throw new AlthingError(

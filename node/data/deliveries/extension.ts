@@ -53,7 +53,7 @@ interface Draft extends Omit<ReadDelivery, "records"> {
 
 /** @throws AlthingError `data.*`, `budget.delegated`, all before anything is written */
 export async function extend(extension: Extension, context: ExtensionContext): Promise<Extended> {
-	const draft = await drafted(extension, context);
+	const draft = await draftDelivery(extension, context);
 	const counted = await withPersons(draft, context);
 	const { dataset, settings } = context;
 	const all = withDelivery(draft.kept, counted);
@@ -64,7 +64,7 @@ export async function extend(extension: Extension, context: ExtensionContext): P
 	return context.index.inTurn(() => commitDelivery({ ...draft, delivery }, extension, context));
 }
 
-async function drafted(extension: Extension, context: ExtensionContext): Promise<Draft> {
+async function draftDelivery(extension: Extension, context: ExtensionContext): Promise<Draft> {
 	const { dataset, settings, confirm, index } = context;
 	const deliveries = deliveriesIn(dataset);
 	const { replace } = extension;

@@ -65,7 +65,7 @@ export async function* inUtf8(text: PackedText, encoding: Encoding): AsyncGenera
 	if (decoder !== undefined) yield Buffer.from(decoder.decode());
 }
 
-/** Whether the engine needs a {@link utf8Copy} of the file. */
+/** Whether the engine needs a {@link writeUtf8Copy} of the file. */
 export function needsCopy({ sheet, blankSeparated }: PackedText, encoding: Encoding): boolean {
 	return encoding !== "utf-8" || sheet !== undefined || blankSeparated === true;
 }
@@ -74,7 +74,7 @@ export function needsCopy({ sheet, blankSeparated }: PackedText, encoding: Encod
  * Writes a UTF-8 copy to a private directory, because DuckDB reads only files in that encoding.
  * @param folder the parent of that directory
  */
-export async function utf8Copy(
+export async function writeUtf8Copy(
 	text: PackedText,
 	encoding: Encoding,
 	folder = tmpdir(),

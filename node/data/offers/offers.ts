@@ -88,7 +88,7 @@ export class Offers implements OfferService {
 				{ name },
 			);
 		await publications.add(name, this.#chain.federationId, actorOf(caller));
-		this.#ownChanged();
+		this.#publishOwn();
 		return { name, schema: sharedSchema(description) };
 	}
 
@@ -123,7 +123,7 @@ export class Offers implements OfferService {
 		};
 	}
 
-	joined(network: Membership["network"], federation: Membership["federation"]): void {
+	attach(network: Membership["network"], federation: Membership["federation"]): void {
 		const unsubscribe = [
 			network.onMessage(CHANNEL, (from, _channel, { body }) => this.#receive(from, body)),
 			network.onPeerChange((peer, isConnected) => {
@@ -131,7 +131,7 @@ export class Offers implements OfferService {
 			}),
 		];
 		this.#membership = { network, federation, unsubscribe };
-		this.#ownChanged();
+		this.#publishOwn();
 		this.charterChanged();
 	}
 
@@ -141,7 +141,7 @@ export class Offers implements OfferService {
 		this.#driver.step((nowMs) => this.#machine.membersChanged(others, nowMs));
 	}
 
-	left(): void {
+	detach(): void {
 		for (const unsubscribe of this.#membership?.unsubscribe ?? []) unsubscribe();
 		this.#membership = undefined;
 		this.charterChanged();
@@ -149,7 +149,7 @@ export class Offers implements OfferService {
 
 	async stop(): Promise<void> {
 		await this.#driver.stop();
-		this.left();
+		this.detach();
 	}
 
 	get #chain(): CharterChain | undefined {
@@ -161,10 +161,10 @@ export class Offers implements OfferService {
 	}
 
 	#withdraw(name: string, actor: string | undefined): Promise<void> {
-		return this.#options.publications.withdraw(name, actor, () => this.#ownChanged());
+		return this.#options.publications.withdraw(name, actor, () => this.#publishOwn());
 	}
 
-	#ownChanged(): void {
+	#publishOwn(): void {
 		this.#driver.step(() => this.#machine.publish(encodeOffers(this.#own())));
 	}
 

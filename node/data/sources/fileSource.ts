@@ -2,7 +2,7 @@
 import type { RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
-import { needsCopy, utf8Copy } from "../files/textBytes.ts";
+import { needsCopy, writeUtf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
 import { aligned, placesIn } from "./engine/alignment.ts";
 import {
@@ -138,7 +138,7 @@ async function openText(
 	const format = known ?? (await formerFormat({ path, gzip: (await fileKind(path)).gzip }));
 	const text = { ...format, path };
 	const copy = needsCopy(text, format.encoding)
-		? await utf8Copy(text, format.encoding, options.copiesFolder)
+		? await writeUtf8Copy(text, format.encoding, options.copiesFolder)
 		: undefined;
 	try {
 		const engine = await engineFor(copy?.path ?? path, options);

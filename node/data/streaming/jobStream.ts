@@ -210,7 +210,7 @@ export class JobStream {
 			trainOverEpochs(model.trainer, start, rule, async (epoch, take) => {
 				const window = new ShuffleWindow(
 					size,
-					(batch) => unlessDiverged(() => model.timed(() => take(batch))),
+					(batch) => unlessDiverged(() => model.timeStep(() => take(batch))),
 					words,
 				);
 				try {

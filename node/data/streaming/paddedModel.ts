@@ -31,12 +31,12 @@ export class PaddedModel {
 		this.trainer = {
 			parameterCount: trainer.parameterCount,
 			backend: trainer.backend,
-			clippedGradientSum: (...given) => this.timed(() => trainer.clippedGradientSum(...given)),
-			gradientSum: (...given) => this.timed(() => trainer.gradientSum(...given)),
-			evaluate: (...given) => this.timed(() => trainer.evaluate(...given)),
-			scoreRows: (...given) => this.timed(() => trainer.scoreRows(...given)),
-			predict: (...given) => this.timed(() => trainer.predict(...given)),
-			logits: (...given) => this.timed(() => trainer.logits(...given)),
+			clippedGradientSum: (...given) => this.timeStep(() => trainer.clippedGradientSum(...given)),
+			gradientSum: (...given) => this.timeStep(() => trainer.gradientSum(...given)),
+			evaluate: (...given) => this.timeStep(() => trainer.evaluate(...given)),
+			scoreRows: (...given) => this.timeStep(() => trainer.scoreRows(...given)),
+			predict: (...given) => this.timeStep(() => trainer.predict(...given)),
+			logits: (...given) => this.timeStep(() => trainer.logits(...given)),
 			dispose: () => trainer.dispose(),
 		};
 	}
@@ -65,7 +65,7 @@ export class PaddedModel {
 	}
 
 	/** Counts a step as the model's time, once even if it calls the trainer. */
-	async timed<Result>(step: () => Promise<Result>): Promise<Result> {
+	async timeStep<Result>(step: () => Promise<Result>): Promise<Result> {
 		const beforeMs = this.#spentMs;
 		const startedMs = performance.now();
 		try {

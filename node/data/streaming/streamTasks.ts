@@ -184,7 +184,7 @@ export type StreamTask =
 	  }
 	| ({ readonly kind: "histograms"; readonly set: RegisteredStream } & TreeRound)
 	/** Evaluates a model on the test set. */
-	| { readonly kind: "figures"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
+	| { readonly kind: "testMetrics"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
@@ -214,7 +214,7 @@ export interface Surveyed {
 	/** The requested kind, or `cells` if there are too many rows to count occurrences. */
 	readonly split: SplitKind;
 	/** A digest of the names of the columns that the split hashes. */
-	readonly dealtBy: string;
+	readonly splitColumnsDigest: string;
 	/** The digests stored with a registered dataset. */
 	readonly content: string;
 	readonly fingerprint: string;
@@ -241,7 +241,7 @@ export type StreamResult =
 	| { readonly kind: "round"; readonly round: StreamedRound }
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
-	| { readonly kind: "figures"; readonly figures: TestMetrics }
+	| { readonly kind: "testMetrics"; readonly testMetrics: TestMetrics }
 	| { readonly kind: "studyTallies"; readonly tallies: Tallies }
 	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }
 	| { readonly kind: "trial"; readonly outcome: TrialOutcome }

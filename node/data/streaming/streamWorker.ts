@@ -115,20 +115,20 @@ async function run(
 			const sums = await (await histograms).sums(task.round, task.state);
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
 		}
-		case "figures": {
+		case "testMetrics": {
 			const { exactMetrics, metricsOfParts } = await import(
 				"../../../src/techniques/evaluation/heldOutPass.ts"
 			);
 			const { set, shards } = await sized(task.set, mapper);
 			const { question } = task;
-			const figures = shards
+			const testMetrics = shards
 				? await metricsOfParts(set, question, (take) => shards.metrics(question, take))
 				: await readingWithSplit(
 						set,
 						(source) => exactMetrics(heldOutOf(set, source, signal), question),
 						signal,
 					);
-			return { result: { kind: "figures", figures } };
+			return { result: { kind: "testMetrics", testMetrics } };
 		}
 		case "studyProgress": {
 			const { progressAfter } = await import("../../../src/techniques/study/passes/studyPass.ts");

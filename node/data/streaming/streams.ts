@@ -59,7 +59,7 @@ export class DataStreams {
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
 	async round(jobId: string, task: TaskOf<"round">): Promise<StreamedRound> {
-		return answer(await this.#ofJob(jobId, { kind: "round", ...task }), "round").round;
+		return answer(await this.#runOnJobThread(jobId, { kind: "round", ...task }), "round").round;
 	}
 
 	/**
@@ -67,7 +67,7 @@ export class DataStreams {
 	 * @throws AlthingError `data.*`
 	 */
 	async histograms(jobId: string, task: TaskOf<"histograms">): Promise<Float64Array> {
-		return answer(await this.#ofJob(jobId, { kind: "histograms", ...task }), "sums").sums;
+		return answer(await this.#runOnJobThread(jobId, { kind: "histograms", ...task }), "sums").sums;
 	}
 
 	/**
@@ -98,7 +98,7 @@ export class DataStreams {
 		return answer(await this.#pool.using((thread) => this.#run(thread, task), signal), "trial").outcome;
 	}
 
-	async #ofJob(jobId: string, task: StreamTask): Promise<StreamResult> {
+	async #runOnJobThread(jobId: string, task: StreamTask): Promise<StreamResult> {
 		let thread = this.#jobs.get(jobId);
 		if (thread === undefined) {
 			thread = new StreamThread();
@@ -170,20 +170,20 @@ export class DataStreams {
 
 	/** The exact sums of a query, before noise. @throws AlthingError `data.*`, `query.*` */
 	async sums(set: RegisteredStream, query: QuerySpec, jobId?: string): Promise<Float64Array> {
-		return this.#summed({ kind: "sums", set, query }, jobId);
+		return this.#sumOverShards({ kind: "sums", set, query }, jobId);
 	}
 
 	/**
 	 * Returns a model's exact metrics on the test set.
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
-	async figures(set: RegisteredStream, question: EvaluationRequest): Promise<TestMetrics> {
-		return answer(await this.#once({ kind: "figures", set, question }), "figures").figures;
+	async testMetrics(set: RegisteredStream, question: EvaluationRequest): Promise<TestMetrics> {
+		return answer(await this.#once({ kind: "testMetrics", set, question }), "testMetrics").testMetrics;
 	}
 
 	/** The exact sums of an evaluation, before noise. @throws AlthingError `data.*`, `learning.*` */
 	async tally(set: RegisteredStream, question: ParticipantQuery, jobId?: string): Promise<Float64Array> {
-		return this.#summed({ kind: "tally", set, question }, jobId);
+		return this.#sumOverShards({ kind: "tally", set, question }, jobId);
 	}
 
 	/**
@@ -228,9 +228,9 @@ export class DataStreams {
 	}
 
 	/** Runs a task on the shards of a folder and adds their answers, or on one thread if the records are not separable. */
-	async #summed(whole: SummingTask, jobId?: string): Promise<Float64Array> {
+	async #sumOverShards(whole: SummingTask, jobId?: string): Promise<Float64Array> {
 		const mapper = this.#mapper(whole.set, jobId);
-		const task = (await this.#confirmed(whole)) as SummingTask;
+		const task = (await this.#confirmTask(whole)) as SummingTask;
 		return sumOfAnswers(mapper, isSeparable(task.set) ? shardTasks(task, mapper.executor) : [task]);
 	}
 
@@ -248,10 +248,10 @@ export class DataStreams {
 
 	async #run(thread: StreamThread, task: StreamTask, jobId?: string): Promise<StreamResult> {
 		const settings = "set" in task ? task.set?.settings : undefined;
-		return thread.run(await this.#confirmed(task), settings && this.folders.executor(settings, jobId));
+		return thread.run(await this.#confirmTask(task), settings && this.folders.executor(settings, jobId));
 	}
 
-	async #confirmed(task: StreamTask): Promise<StreamTask> {
+	async #confirmTask(task: StreamTask): Promise<StreamTask> {
 		if (!("set" in task) || task.set === undefined) return task;
 		return { ...task, set: { ...task.set, location: await this.#confirm(task.set.location) } } as StreamTask;
 	}

@@ -78,7 +78,7 @@ export async function surveySet(
 }
 
 /** How the records divide into the training and test sets. */
-type SplitCounts = Pick<Surveyed, "split" | "dealtBy" | "heldOutRows" | "occurrences" | "persons">;
+type SplitCounts = Pick<Surveyed, "split" | "splitColumnsDigest" | "heldOutRows" | "occurrences" | "persons">;
 
 async function surveyAt(
 	set: SurveyedSet & { readonly location: StreamedLocation },
@@ -114,7 +114,7 @@ async function surveyAt(
 			// The file's name for the column: a mapping that takes the persons from another one is another split.
 			return {
 				split: kind,
-				dealtBy: digestOfNames([personName(source, local.person!)]),
+				splitColumnsDigest: digestOfNames([personName(source, local.person!)]),
 				heldOutRows,
 				persons,
 			};
@@ -122,12 +122,12 @@ async function surveyAt(
 		if (isLegacySplit(kind)) {
 			const heldOutRows =
 				kind === "raw" ? rawHeldOutRows : await heldOutOfScaled(source, description, set.splitKey, signal);
-			return { split: kind, dealtBy: allColumns, heldOutRows };
+			return { split: kind, splitColumnsDigest: allColumns, heldOutRows };
 		}
 		const { heldOutRows, assignment, repeatedRows } = found;
 		return {
 			split: found.kind,
-			dealtBy: cellColumns,
+			splitColumnsDigest: cellColumns,
 			heldOutRows,
 			occurrences: { assignment, repeatedRows },
 		};

@@ -62,7 +62,7 @@ export function requireAmendedRules(job: ProposedJob, current: Charter): void {
 }
 
 function raisedRule({ spec, charter: { rules: own } }: ProposedJob, { rules }: Charter): string | undefined {
-	// The cohort of an exact job is counted only after approval, under the job's own version (minimumCohort.ts).
+	// The cohort of an exact job is counted only after approval, under the job's own version (minimumRecords.ts).
 	const isExact = traitsOf(spec).promise === undefined;
 	if (isExact && rules.dataRequirements.minimumRecords > own.dataRequirements.minimumRecords)
 		return "dataRequirements.minimumRecords";

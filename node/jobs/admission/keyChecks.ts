@@ -55,7 +55,7 @@ export class KeyChecks {
 	}
 
 	/** Resets the hold count after a person approves or rejects the job. */
-	decided(spec: ResolvedSpecification): void {
+	resetHolds(spec: ResolvedSpecification): void {
 		if (traitsOf(spec).waitsForUsableKeys === true) this.#holds.delete(this.#registrationOf(spec));
 	}
 

@@ -241,7 +241,7 @@ export class KeyMeter {
 		const keys = read().keys + added;
 		let { approvedKeys } = read();
 		if (keys > approvedKeys && keysThisYear() + added > keysPerYear) {
-			await this.#untilAgreed(haltReason(listKeys, maximumKeys, keysThisYear(), keysPerYear));
+			await this.#haltUntilAgreed(haltReason(listKeys, maximumKeys, keysThisYear(), keysPerYear));
 			this.#requireRunning();
 			approvedKeys = keys + Math.max(0, maximumKeys - listKeys);
 		}
@@ -249,7 +249,7 @@ export class KeyMeter {
 		this.#lists.set(id, listKeys);
 	}
 
-	async #untilAgreed(reason: string): Promise<void> {
+	async #haltUntilAgreed(reason: string): Promise<void> {
 		const agreed = new Promise<void>((resolve) => {
 			this.#resume = resolve;
 		});

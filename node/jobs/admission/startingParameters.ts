@@ -73,7 +73,7 @@ export class StartingParameters {
 	 * parameters.
 	 * @throws AlthingError `job.no_starting_model` if no reachable member has them
 	 */
-	async of(job: StartedFrom): Promise<Float32Array | undefined> {
+	async fetch(job: StartedFrom): Promise<Float32Array | undefined> {
 		const { start } = traitsOf(job.spec);
 		if (start === undefined) return undefined;
 		const known = await this.#models.find(start);

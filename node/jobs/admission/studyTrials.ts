@@ -99,7 +99,7 @@ export class StudyTrials {
 		void this.#outcomeOf(job);
 	}
 
-	decided({ spec }: Job): void {
+	resetHolds({ spec }: Job): void {
 		this.#holds.delete(spec.data.set);
 	}
 

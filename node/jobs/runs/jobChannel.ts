@@ -63,11 +63,11 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 		this.send = (to, message, blob) => {
 			const body = encode(message);
 			if (blob === undefined) {
-				this.#meter.sent({ body });
+				this.#meter.countSent({ body });
 				return network.send(to, name, { body }, { overtakes, unhurried: true });
 			}
 			return this.#sendOnce(to, { body, blob }, (packet) => {
-				this.#meter.sent(packet);
+				this.#meter.countSent(packet);
 				return network.send(to, name, packet);
 			});
 		};
@@ -136,7 +136,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 	 * @throws AlthingError if the message cannot be decoded
 	 */
 	receive(from: PeerId, packet: Packet): boolean {
-		this.#meter.received(packet);
+		this.#meter.countReceived(packet);
 		const { body, blob } = packet;
 		const message = this.#decode(body);
 		const sizeBytes = body.length + (blob?.length ?? 0);

@@ -28,11 +28,11 @@ export class RoundMeter {
 		this.#sinceMs = nowMs();
 	}
 
-	sent({ body, blob }: Packet): void {
+	countSent({ body, blob }: Packet): void {
 		this.#bytesSent += body.length + (blob?.length ?? 0);
 	}
 
-	received({ body, blob }: Packet): void {
+	countReceived({ body, blob }: Packet): void {
 		this.#bytesReceived += body.length + (blob?.length ?? 0);
 	}
 

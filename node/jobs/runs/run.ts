@@ -76,7 +76,7 @@ export interface Run {
 	/** Whether the sum of a round is decided, as far as this node knows. */
 	isDecided?(round: number): boolean;
 	/** A peer announced that this round is certified. A lagging run requests the result. */
-	heardOfRound?(from: PeerId, round: number): void;
+	catchUpToRound?(from: PeerId, round: number): void;
 	/** Returns the step and the peers that the protocol is waiting for. */
 	wait?(): Wait | undefined;
 	/** Returns why the run cannot continue with the current connections, if it cannot. */

@@ -52,7 +52,7 @@ export interface JobSurroundings
 	readonly runs: Runs;
 	/**
 	 * Returns the beacon of a job's first start.
-	 * @throws AlthingError as {@link StartBeacons.of}
+	 * @throws AlthingError as {@link StartBeacons.draw}
 	 */
 	readonly startBeacon: (start: JobStart) => Promise<Uint8Array>;
 	/**
@@ -61,7 +61,7 @@ export interface JobSurroundings
 	 */
 	readonly startingParameters: (job: JobRuntime) => Promise<Float32Array | undefined>;
 	/** @throws AlthingError `policy.few_records` if the cohort of a job without noise is too small here */
-	readonly requireCohort: (job: JobRuntime) => Promise<void>;
+	readonly requireMinimumRecords: (job: JobRuntime) => Promise<void>;
 	/**
 	 * Whether a started job may run immediately. Otherwise {@link JobRuntime.resume} is called when it gets a
 	 * slot.
@@ -165,7 +165,7 @@ export class JobRuntime {
 			send: (to, message) => this.#sendAgreement(to, message),
 			execute: () => Promise.reject(new Error("the agreement protocol has no tasks")),
 			// The agreement outlives a failure of the job, so that an abort still arrives.
-			onOutput: (output) => this.guard(() => this.#agreementOutput(output)),
+			onOutput: (output) => this.guard(() => this.#onAgreementOutput(output)),
 			onFault: (fault) => this.#reportFault(fault),
 			onError: (error) => void this.failUntilRestart(error),
 			onUndelivered: (to, error) => this.#noteUndelivered(to, error),
@@ -274,7 +274,7 @@ export class JobRuntime {
 
 	receiveAgreement(from: PeerId, packet: Packet): void {
 		const encoded = messageIn(packet);
-		this.#decoded(
+		this.#decodeAndUse(
 			from,
 			() => decodeAgreementMessage(encoded),
 			(message) => {
@@ -294,7 +294,7 @@ export class JobRuntime {
 			if (this.participants?.includes(from)) void this.wake();
 			return;
 		}
-		this.#decoded(
+		this.#decodeAndUse(
 			from,
 			() => run.receive(from, packet, channel),
 			(taken) => {
@@ -304,8 +304,8 @@ export class JobRuntime {
 	}
 
 	/** A peer announced that this round is certified. A lagging run requests the result. */
-	heardOfRound(from: PeerId, round: number): void {
-		void this.guard(() => this.#run?.heardOfRound?.(from, round));
+	catchUpToRound(from: PeerId, round: number): void {
+		void this.guard(() => this.#run?.catchUpToRound?.(from, round));
 	}
 
 	connectivity(peer: PeerId, connected: boolean): void {
@@ -413,7 +413,7 @@ export class JobRuntime {
 		);
 	}
 
-	async #agreementOutput(output: AgreementOutput): Promise<void> {
+	async #onAgreementOutput(output: AgreementOutput): Promise<void> {
 		if (output.kind === "started") {
 			this.#starts[output.generation] = output.start;
 			await this.#around.onEvent(this, { kind: "agreement", output });
@@ -444,8 +444,8 @@ export class JobRuntime {
 	async #openRun(turn: number): Promise<void> {
 		const { recordsOf, startingParameters, runs } = this.#around;
 		const [start, ...laterStarts] = this.#starts as [JobStart, ...JobStart[]];
-		const first = await this.#planned(start);
-		const later = await this.#plannedAsFarAsPossible(laterStarts);
+		const first = await this.#planGeneration(start);
+		const later = await this.#planAsFarAsPossible(laterStarts);
 		this.#generations = [first, ...later];
 		await this.#stopped;
 		// An abort or a refusal must come before any record is read.
@@ -453,7 +453,7 @@ export class JobRuntime {
 		if (!this.#around.isOver(this)) {
 			await this.#around.onEvent(this, { kind: "takenUp" });
 			if (this.#turn !== turn) return;
-			await this.#around.requireCohort(this);
+			await this.#around.requireMinimumRecords(this);
 		}
 
 		const kind = runs.of(this.spec);
@@ -500,7 +500,7 @@ export class JobRuntime {
 		};
 	}
 
-	async #planned(start: JobStart): Promise<Generation> {
+	async #planGeneration(start: JobStart): Promise<Generation> {
 		const { charter, plan: planner } = this.#around;
 		const participants = start.participants.map(({ response }) => response.peer);
 		const participation = {
@@ -516,10 +516,10 @@ export class JobRuntime {
 	 * Plans generations until one fails. The job continues without the rest, and every node reaches the same
 	 * conclusion.
 	 */
-	async #plannedAsFarAsPossible(starts: readonly JobStart[]): Promise<Generation[]> {
+	async #planAsFarAsPossible(starts: readonly JobStart[]): Promise<Generation[]> {
 		const planned: Generation[] = [];
 		try {
-			for (const start of starts) planned.push(await this.#planned(start));
+			for (const start of starts) planned.push(await this.#planGeneration(start));
 		} catch (error) {
 			this.#around.log.warn({ err: error }, "could not plan the job for all members that joined it");
 		}
@@ -532,7 +532,7 @@ export class JobRuntime {
 		const joined = this.#starts.slice(this.#generations.length);
 		if (run?.admit === undefined || joined.length === 0) return;
 		const before = this.#generations;
-		const planned = await this.#plannedAsFarAsPossible(joined);
+		const planned = await this.#planAsFarAsPossible(joined);
 		// The run restarted, or another call admitted them.
 		if (this.#run !== run || this.#generations !== before) return;
 		this.#generations = [...before, ...planned];
@@ -585,7 +585,7 @@ export class JobRuntime {
 	}
 
 	/** Decodes a message. A decoding error is the sender's fault unless its build is newer, and does not affect the job. */
-	#decoded<T>(from: PeerId, decode: () => T, use: (message: T) => void): void {
+	#decodeAndUse<T>(from: PeerId, decode: () => T, use: (message: T) => void): void {
 		let message: T;
 		try {
 			message = decode();

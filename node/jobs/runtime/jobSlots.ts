@@ -69,7 +69,7 @@ export class JobSlots {
 	}
 
 	/** Records that one of the job's rounds was certified. */
-	progressed(job: string, nowMs: number): void {
+	noteProgress(job: string, nowMs: number): void {
 		const holder = this.#holders.get(job);
 		if (holder !== undefined) this.#holders.set(job, { ...holder, sinceMs: nowMs, mayLend: false });
 	}

@@ -29,7 +29,7 @@ export class StartBeacons {
 	 * @param start the job's first start
 	 * @throws AlthingError `keys.other_key`, `keys.none`
 	 */
-	async of(start: JobStart): Promise<Uint8Array> {
+	async draw(start: JobStart): Promise<Uint8Array> {
 		const { jobId, beaconKey } = start;
 		if (beaconKey === undefined) return startBeacon(start);
 		const known = await this.#stored.get(jobId);

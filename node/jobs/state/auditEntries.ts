@@ -50,7 +50,7 @@ export class JobEntries {
 	}
 
 	/** @param caller the submitter, if the job was submitted on this node */
-	async proposed(job: JobRuntime, caller?: Caller): Promise<void> {
+	async logProposal(job: JobRuntime, caller?: Caller): Promise<void> {
 		const { spec, proposal } = job;
 		const traits = traitsOf(spec);
 		const { rounds, promise, run, comparesKeys } = traits;
@@ -76,7 +76,7 @@ export class JobEntries {
 		});
 	}
 
-	async decided(job: JobRuntime, accepts: boolean, { caller, ...decision }: Decision): Promise<void> {
+	async logDecision(job: JobRuntime, accepts: boolean, { caller, ...decision }: Decision): Promise<void> {
 		// Like the agreement protocol, ignore an answer that comes too late.
 		if (job.agreement.ownResponse !== undefined || !job.agreement.isOpen) return;
 
@@ -88,14 +88,14 @@ export class JobEntries {
 	}
 
 	/** Writes one entry per set of participants, although each restart reports the start again. */
-	async started(job: JobRuntime): Promise<void> {
+	async logStart(job: JobRuntime): Promise<void> {
 		const participants = (job.participants ?? []).map((peer) => named(job, peer));
 		const [last] = await this.#log.latest(1, { types: ["job.started"], job: job.jobId });
 		if (last?.facts.participants.length === participants.length) return;
 		await this.#log.append({ type: "job.started", ...subjectOf(job), facts: { participants } });
 	}
 
-	async takenUp({ jobId, spec, proposal }: JobRuntime): Promise<void> {
+	async logDataUse({ jobId, spec, proposal }: JobRuntime): Promise<void> {
 		const { datasets, self } = this.#options;
 		const dataset = pinnedIfPresent(datasets, { jobId, spec });
 		if (dataset === undefined || traitsOf(spec).bringsRecords?.(self.peer) === false) return;
@@ -105,7 +105,7 @@ export class JobEntries {
 		);
 	}
 
-	async released(job: JobRuntime, finished: FinishedRound, epsilonSpent: number): Promise<void> {
+	async logRelease(job: JobRuntime, finished: FinishedRound, epsilonSpent: number): Promise<void> {
 		if (finished.outcome === "void") return;
 		const { recorded, promise } = traitsOf(job.spec);
 		const facts = {
@@ -131,7 +131,7 @@ export class JobEntries {
 		}
 	}
 
-	async restarted(
+	async logRestart(
 		job: JobRuntime,
 		{ peer, round, isAfterInputs }: Extract<RunEvent, { kind: "restarted" }>,
 	): Promise<void> {
@@ -139,7 +139,7 @@ export class JobEntries {
 		await this.#log.append({ type: "job.restarted", ...subjectOf(job), facts });
 	}
 
-	async ended(job: JobRuntime, facts: FactsOf<"job.ended">, caller?: Caller): Promise<void> {
+	async logEnd(job: JobRuntime, facts: FactsOf<"job.ended">, caller?: Caller): Promise<void> {
 		await this.#log.append({ type: "job.ended", actor: actorOf(caller), ...subjectOf(job), facts });
 	}
 

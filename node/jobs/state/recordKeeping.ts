@@ -28,7 +28,7 @@ export class RecordKeeping {
 	}
 
 	/** Writes the job's current record. */
-	async job(job: JobRuntime, status: string, completedAt?: string): Promise<void> {
+	async recordJob(job: JobRuntime, status: string, completedAt?: string): Promise<void> {
 		const { spec, proposal } = job;
 		const { recorded } = traitsOf(spec);
 		const before = await this.#store.jobs.get(job.jobId);
@@ -50,18 +50,18 @@ export class RecordKeeping {
 	}
 
 	/** Records a completed round: its participants, its session and its local cost. */
-	async round(job: JobRuntime, finished: FinishedRound): Promise<void> {
+	async recordRound(job: JobRuntime, finished: FinishedRound): Promise<void> {
 		const { session, payment, usage, ...round } = finished;
 		const at = new Date().toISOString();
 		await Promise.all([
-			...(job.participants ?? []).map((peer) => this.#participant(job, peer, finished, at)),
-			session && this.#session(job, session, finished, at),
-			this.executed(job, { ...round, seconds: usage.seconds }, payment),
+			...(job.participants ?? []).map((peer) => this.#recordParticipant(job, peer, finished, at)),
+			session && this.#recordSession(job, session, finished, at),
+			this.recordRelease(job, { ...round, seconds: usage.seconds }, payment),
 		]);
 	}
 
 	/** Records the mechanism executions and budget use of a release. */
-	async executed(
+	async recordRelease(
 		job: JobRuntime,
 		{ metrics, seconds }: Pick<FinishedRound, "metrics"> & { readonly seconds: number },
 		{ charges, mechanism }: Payment,
@@ -81,8 +81,8 @@ export class RecordKeeping {
 			at,
 		};
 		await Promise.all([
-			...charges.map((charge) => this.#execution(charge, ran)),
-			this.#budget(spec, jobId, at),
+			...charges.map((charge) => this.#recordExecution(charge, ran)),
+			this.#recordBudget(spec, jobId, at),
 		]);
 	}
 
@@ -94,7 +94,7 @@ export class RecordKeeping {
 		const metrics = rounds.at(-1)?.metrics ?? {};
 		for (const charge of charges) {
 			if ((await this.#store.mechanismExecutions.get(charge.chargeId)) !== undefined) continue;
-			await this.#execution(charge, {
+			await this.#recordExecution(charge, {
 				mechanism: mechanismOf(charge.event),
 				delta: this.#budgets.ledger.account(charge.dataset)?.limits.delta ?? 0,
 				filterEpsilon: undefined,
@@ -116,7 +116,7 @@ export class RecordKeeping {
 		return traitsOf(spec).promise?.delta ?? this.#budgets.ledger.account(spec.data.set)?.limits.delta ?? 0;
 	}
 
-	async #participant(
+	async #recordParticipant(
 		job: JobRuntime,
 		peer: PeerId,
 		{ survivors, invited, usage }: FinishedRound,
@@ -144,7 +144,7 @@ export class RecordKeeping {
 		});
 	}
 
-	async #session(
+	async #recordSession(
 		{ jobId }: JobRuntime,
 		{ type, parameters }: NonNullable<FinishedRound["session"]>,
 		{ round, attempt, survivors, stateHash, outcome, usage }: FinishedRound,
@@ -165,7 +165,7 @@ export class RecordKeeping {
 	}
 
 	/** Records one mechanism execution on one partition, with the epsilon that it added to the job's total. */
-	async #execution(charge: ChargeView, ran: Execution): Promise<void> {
+	async #recordExecution(charge: ChargeView, ran: Execution): Promise<void> {
 		const { chargeId, dataset, jobId, partition, round, event } = charge;
 		const id = budgetId(dataset, jobId);
 		const spent = this.#budgets.ledger.jobSpent(dataset, jobId, ran.delta, ran.filterEpsilon)[partition]
@@ -198,7 +198,7 @@ export class RecordKeeping {
 		return consumed;
 	}
 
-	async #budget(spec: Specification, jobId: string, at: string): Promise<void> {
+	async #recordBudget(spec: Specification, jobId: string, at: string): Promise<void> {
 		const { promise } = traitsOf(spec);
 		if (promise === undefined) return;
 		// Use the account's name, as charges do. An alias for the same records has no account of its own.

@@ -114,22 +114,22 @@ export class LocalWork {
 	 * @param submitter the scheduling group, so that one member's proposals cannot delay another's
 	 */
 	async plan(spec: ResolvedSpecification, participation: Participation, submitter: PeerId): Promise<JobPlan> {
-		const answer = await this.#planned({ kind: "plan", spec, participation }, submitter);
+		const answer = await this.#runPlanning({ kind: "plan", spec, participation }, submitter);
 		return techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan);
 	}
 
 	/** Estimates a job's cost under each possible protocol, fastest first. */
 	async compareProtocols(job: OpenJob, circumstances: Circumstances): Promise<readonly ProtocolEstimate[]> {
-		const answer = await this.#planned({ kind: "compareProtocols", job, circumstances }, this.self);
+		const answer = await this.#runPlanning({ kind: "compareProtocols", job, circumstances }, this.self);
 		return answerOf(answer, "protocols").estimates;
 	}
 
 	async quickestProtocol(job: OpenJob, circumstances: Circumstances): Promise<string> {
-		const answer = await this.#planned({ kind: "quickestProtocol", job, circumstances }, this.self);
+		const answer = await this.#runPlanning({ kind: "quickestProtocol", job, circumstances }, this.self);
 		return answerOf(answer, "protocol").name;
 	}
 
-	#planned(task: WorkerTask, submitter: PeerId): Promise<WorkerResult> {
+	#runPlanning(task: WorkerTask, submitter: PeerId): Promise<WorkerResult> {
 		return this.#options.pool.run(task, { group: `plans of ${submitter}`, timeoutMs: PLAN_TIMEOUT_MS });
 	}
 

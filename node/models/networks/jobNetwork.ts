@@ -91,14 +91,14 @@ export class JobNetwork implements JobModel {
 		format: ModelFormat,
 		facts: ModelCardFacts,
 		personal: boolean,
-		showsOwnFigures: boolean,
+		showsOwnMetrics: boolean,
 	): Promise<ModelArtifact[]> {
 		const fitting = fittingFormat(format, networkFormats);
 		const own = personal ? await this.#requirePersonal() : undefined;
 		const trained = own?.trained ?? trainedPart(this.#source.spec, await this.#requireOnlyCommon());
 		const { description } = this.#source.spec.data;
 		const { artifactsOf } = await import("./artifacts.ts");
-		const shown = own === undefined || showsOwnFigures ? own : { ...own, evaluation: undefined };
+		const shown = own === undefined || showsOwnMetrics ? own : { ...own, evaluation: undefined };
 		if (own !== undefined)
 			return artifactsOf(trained, fitting, description, (files) => this.#facts({ ...facts, files }, shown));
 

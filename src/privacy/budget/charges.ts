@@ -174,7 +174,7 @@ export class ChargeBook {
 			requireSame(known.record, record);
 			// A dead attempt stays dead, so that replaying the journal does not charge it again.
 			if (!known.dead.includes(record.attempt))
-				this.#changing(known, () => {
+				this.#applyChange(known, () => {
 					known.live = withAttempt(known.live, record.attempt);
 				});
 			return;
@@ -207,7 +207,7 @@ export class ChargeBook {
 	/** Undoes an attempt that was entered but never written to the journal. */
 	retract(record: ChargeRecord): void {
 		const charge = this.require(record.chargeId);
-		this.#changing(charge, () => {
+		this.#applyChange(charge, () => {
 			charge.live = withoutAttempt(charge.live, record.attempt);
 		});
 		if (counts(charge) || charge.dead.length > 0) return;
@@ -223,7 +223,7 @@ export class ChargeBook {
 	bury(chargeId: string, attempt: number): void {
 		const charge = this.require(chargeId);
 		if (charge.final) return;
-		this.#changing(charge, () => {
+		this.#applyChange(charge, () => {
 			charge.live = withoutAttempt(charge.live, attempt);
 			charge.dead = withAttempt(charge.dead, attempt);
 		});
@@ -235,12 +235,12 @@ export class ChargeBook {
 	 */
 	finalise(chargeId: string): void {
 		const charge = this.require(chargeId);
-		this.#changing(charge, () => {
+		this.#applyChange(charge, () => {
 			charge.final = true;
 		});
 	}
 
-	#changing(charge: Charge, change: () => void): void {
+	#applyChange(charge: Charge, change: () => void): void {
 		const before = counts(charge);
 		change();
 		const after = counts(charge);

@@ -266,7 +266,7 @@ export class AccountTree implements TreeShape {
 				account.parent,
 				siblings.filter((id) => id !== account.id),
 			);
-			this.#reshaped(account.parent);
+			this.#invalidateSumsFrom(account.parent);
 		}
 		account.parent = parent;
 		this.#adopt(account.id, parent);
@@ -274,14 +274,14 @@ export class AccountTree implements TreeShape {
 
 	#adopt(child: string, parent: string): void {
 		this.#children.set(parent, [...(this.#children.get(parent) ?? []), child]);
-		this.#reshaped(parent);
+		this.#invalidateSumsFrom(parent);
 	}
 
-	#reshaped(parent: string): void {
+	#invalidateSumsFrom(parent: string): void {
 		for (const account of this.upwards(parent)) {
-			account.period.window.reshaped();
-			account.lifetime.reshaped();
-			for (const { window } of account.analysts.values()) window.reshaped();
+			account.period.window.invalidateSums();
+			account.lifetime.invalidateSums();
+			for (const { window } of account.analysts.values()) window.invalidateSums();
 		}
 	}
 

@@ -117,7 +117,7 @@ export class Window {
 	}
 
 	/** Invalidates all cached sums after the tree has changed. */
-	reshaped(): void {
+	invalidateSums(): void {
 		this.#sums.clear();
 	}
 

@@ -34,12 +34,12 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 	};
 	const parts = {
 		work: { plan: async (planned: never, who: never) => planJob(planned, who) },
-		starting: { of: async () => undefined },
+		starting: { fetch: async () => undefined },
 		code: { refusal() {}, verdictOn: async (_: unknown, verdict: unknown) => verdict },
 		keyChecks: { holds: async () => false },
 		progress: { setState: async () => {} },
 		entries: {
-			async decided(_job: unknown, _accepts: boolean, { standingApproval }: Decision) {
+			async logDecision(_job: unknown, _accepts: boolean, { standingApproval }: Decision) {
 				if (standingApproval !== undefined) approval.room--;
 			},
 		},

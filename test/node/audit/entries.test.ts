@@ -106,11 +106,11 @@ it("tells a failure from a stop, a backup once, and repeated faults by their num
 	await (await started()).stop();
 	const failing = await started();
 	for (let i = 0; i < 5; i++)
-		await failing.blamed({
+		await failing.logBlame({
 			type: "job.fault",
 			data: { peer: "b", code: "a.b", message: `${i}`, proof: true },
 		});
-	failing.failed(new Error("Ann"));
+	failing.logFailure(new Error("Ann"));
 	await failing.stop();
 	await (await started()).stop();
 	expect(await facts("node.started", "node.failed")).toMatchObject([
@@ -127,7 +127,7 @@ it("enters a charter that is older than the log once, though the first start did
 	await (await started()).stop();
 	for (let i = 0; i < 2; i++) {
 		const node = await started();
-		await node.foundCharter({ federationId: "f", head: charterOf([]) } as never);
+		await node.logEarlierCharter({ federationId: "f", head: charterOf([]) } as never);
 		await node.stop();
 	}
 	expect(await facts("charter.changed")).toMatchObject([{ federationId: "f" }]);
@@ -176,7 +176,7 @@ it.each(["psi", "mpc-joined-correlation", "breast-cancer-encrypted", "breast-can
 			charter: charterOf([]),
 		};
 		const jobs = new JobEntries({ store, self: { peer: "a" }, datasets: new Map(), of: "federation" });
-		await jobs.proposed(job as never);
+		await jobs.logProposal(job as never);
 		expect(await facts("job.proposed")).toMatchObject([{ comparesKeys: true }]);
 	},
 );

@@ -67,7 +67,7 @@ async function started(member: number, folder = `${member}`) {
 		stop,
 		write,
 		join: () =>
-			proofs.checkpoints.joined(
+			proofs.checkpoints.attach(
 				Object.assign(world.join(self, { classify: () => "member" }), { reportFault: alarm.reject }),
 				federation,
 			),

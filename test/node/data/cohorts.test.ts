@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { Datasets } from "../../../node/data/datasets.ts";
-import { requireCohortSize } from "../../../node/jobs/admission/minimumCohort.ts";
+import { requireMinimumRecords } from "../../../node/jobs/admission/minimumRecords.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import type { Dataset } from "../../../src/data/dataset.ts";
@@ -142,7 +142,7 @@ it("applies the charter's minimum to a cohort's persons, unless the job has nois
 			privacy,
 		};
 		const spec = resolveSpecification(checkAnyJob(job), datasets.require("persons").description);
-		return requireCohortSize(
+		return requireMinimumRecords(
 			{
 				jobId: "job",
 				spec,

@@ -132,7 +132,7 @@ const WRITTEN: readonly (readonly [how: string, content: string | Uint8Array])[]
 ];
 
 describe("one table", () => {
-	let dealtBy: string;
+	let splitColumnsDigest: string;
 	let expected: SplitDataset;
 	beforeAll(async () => {
 		const plain = unread(file("plain.csv", text()));
@@ -141,14 +141,14 @@ describe("one table", () => {
 		expect([...labels]).toEqual([0, 1, 0, 1, 0]);
 		const found = await surveyed(plain, patients, splitKey);
 		expected = await partsOf(found, patients, splitKey);
-		dealtBy = found.dealtBy;
+		splitColumnsDigest = found.splitColumnsDigest;
 		expect(Math.min(expected.train.rows, expected.heldOut.rows)).toBeGreaterThan(0);
 	});
 
 	it.each(WRITTEN)("gives the same records, in the same parts, %s", { tags: "slow" }, async (_, content) => {
 		const found = await surveyed(unread(file("other.csv", content)), patients, splitKey);
 		expect(await partsOf(found, patients, splitKey)).toEqual(expected);
-		expect(found.dealtBy).toBe(dealtBy);
+		expect(found.splitColumnsDigest).toBe(splitColumnsDigest);
 	});
 
 	it("is a Parquet file whatever its name", async () => {

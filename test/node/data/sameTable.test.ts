@@ -51,8 +51,14 @@ function sortedRows({ features, labels, lots, columns, rows }: Dataset): string[
 async function splitOf(location: Parameters<typeof surveyed>[0]) {
 	const survey = await surveyed(location, schema, KEY);
 	const { train, heldOut } = await partsOf(survey, schema, KEY);
-	const { fingerprint, dealtBy, occurrences } = survey;
-	return { fingerprint, dealtBy, occurrences, train: sortedRows(train), heldOut: sortedRows(heldOut) };
+	const { fingerprint, splitColumnsDigest, occurrences } = survey;
+	return {
+		fingerprint,
+		splitColumnsDigest,
+		occurrences,
+		train: sortedRows(train),
+		heldOut: sortedRows(heldOut),
+	};
 }
 
 describe("a table has the same records on each side", () => {
@@ -182,12 +188,20 @@ describe("registering", () => {
 	async function storeLegacy(name: string, path: string, given: object) {
 		const description = datasetSchemaShape.parse(given);
 		const set = { location: unread(path), description, splitKey: KEY, settings: SETTINGS };
-		const { dealtBy, content, trainingRows, heldOutRows, location, columns } = await surveySet(
+		const { splitColumnsDigest, content, trainingRows, heldOutRows, location, columns } = await surveySet(
 			{ ...set, split: "raw", known: { texts: [] } },
 			new AbortController().signal,
 		);
 		await store.collection(DATASETS).put(name, {
-			...{ name, path, source: "inline", description, splitKey: KEY, split: `raw/${dealtBy}`, content },
+			...{
+				name,
+				path,
+				source: "inline",
+				description,
+				splitKey: KEY,
+				split: `raw/${splitColumnsDigest}`,
+				content,
+			},
 			...{ trainingRows, heldOutRows, columns: [...columns], inMemory: location },
 			addedAt: "2026-01-01T00:00:00.000Z",
 		});

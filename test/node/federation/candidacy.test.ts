@@ -41,7 +41,7 @@ describe("a request to join", { tags: ["slow"] }, () => {
 		expect(candidacy.isReplaceable).toBe(true);
 		peer = { connected: true } as PeerState;
 		expect([candidacy.isReplaceable, candidacy.report().state]).toEqual([false, "undelivered"]);
-		candidacy.delivered();
+		candidacy.noteDelivery();
 		await candidacy.requireDelivery(60_000);
 		peer = { connected: false, failure: refused } as PeerState;
 		expect(candidacy.report().detail).toMatch(/approval, but has lost .* TCP step/);

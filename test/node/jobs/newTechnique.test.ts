@@ -151,7 +151,7 @@ it("is refused by its own keys, read, agreed on, summed, recorded and answered",
 		expect(beacons).toEqual([drawn({ jobId: id, round: 0 })]);
 		// Kept: the key may be another one by the time the job is taken up again.
 		const start = { jobId: id, charterHash: new Uint8Array(32), participants: [], beaconKey: key };
-		expect(toHex(await new StartBeacons(store, undefined).of(start))).toBe(drawn({ jobId: id }));
+		expect(toHex(await new StartBeacons(store, undefined).draw(start))).toBe(drawn({ jobId: id }));
 	}
 });
 

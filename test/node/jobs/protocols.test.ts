@@ -35,7 +35,9 @@ it("is all members, and records as many as everybody may know of", async () => {
 		privacy: { mechanism: "none" },
 	};
 	expect(await protocols.compared(job, {})).toMatchObject({ participants: 3, records: 1610, roundTripMs: 7 });
-	expect(await protocols.named(job)).toEqual({ ...job, protocol: "shares_of_zero" });
+	expect(await protocols.chooseProtocol(job)).toEqual({ ...job, protocol: "shares_of_zero" });
 	expect(asked).toMatchObject([{ who: { participants: 3 }, records: 1610 }]);
-	expect(await protocols.named({ ...job, protocol: "x25519" })).toMatchObject({ protocol: "x25519" });
+	expect(await protocols.chooseProtocol({ ...job, protocol: "x25519" })).toMatchObject({
+		protocol: "x25519",
+	});
 });

@@ -65,7 +65,7 @@ export interface CheckedJob {
 }
 
 /** @throws RefusedJob if the job cannot even be planned */
-export async function checked(client: RpcClient, job: RegisteredJob): Promise<CheckedJob> {
+export async function checkJob(client: RpcClient, job: RegisteredJob): Promise<CheckedJob> {
 	const { problems, schemas, cost } = await client.call("job.check", { file: JSON.stringify(job) }, READING);
 	const differing = (schemas?.members ?? [])
 		.filter(({ fit }) => fit === "differs")
@@ -85,7 +85,7 @@ export async function checked(client: RpcClient, job: RegisteredJob): Promise<Ch
  * epsilon for it.
  * @throws RefusedJob; AlthingError `train.epsilon_too_small`
  */
-export async function fitted(client: RpcClient, first: CheckedJob): Promise<CheckedJob> {
+export async function fitEpsilon(client: RpcClient, first: CheckedJob): Promise<CheckedJob> {
 	const { job } = first;
 	const { epsilon: limit } = job.privacy;
 	let current = first;
@@ -96,7 +96,7 @@ export async function fitted(client: RpcClient, first: CheckedJob): Promise<Chec
 		if (ledgerEpsilon <= limit) return current;
 		const epsilon = Number(((MARGIN * current.job.privacy.epsilon * limit) / ledgerEpsilon).toPrecision(3));
 		if (epsilon < MIN_EPSILON) break;
-		current = await checked(client, { ...job, privacy: { ...job.privacy, epsilon } });
+		current = await checkJob(client, { ...job, privacy: { ...job.privacy, epsilon } });
 	}
 	throw epsilonTooSmall(limit);
 }

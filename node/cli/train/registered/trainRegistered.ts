@@ -16,10 +16,10 @@ import { omittedLabelWarnings, trainedSchema } from "../cohort.ts";
 import { linearModel, type StatedModel, statedModel } from "../models.ts";
 import type { DatasetOptions } from "../options.ts";
 import { requireOutputFolder } from "../outputFolder.ts";
-import { balanceOf, completed, refusalsIn } from "../result/following.ts";
-import { exported, type Trained } from "../result/trainedModel.ts";
+import { balanceOf, followJob, refusalsIn } from "../result/following.ts";
+import { exportTrainedModel, type Trained } from "../result/trainedModel.ts";
 import { charging, READING, type Run, withCost } from "../run.ts";
-import { type CheckedJob, checked, fitted, RefusedJob, registeredJob } from "./checkedJob.ts";
+import { type CheckedJob, checkJob, fitEpsilon, RefusedJob, registeredJob } from "./checkedJob.ts";
 
 interface DatasetRun extends Pick<Run, "client" | "out" | "spent"> {
 	readonly options: DatasetOptions;
@@ -43,9 +43,9 @@ export async function trainRegistered(
 	try {
 		if (options.federation) await requireFederation(client);
 		const schema = await schemaFor(run);
-		const chosen = await chosenJob(run, schema);
+		const chosen = await chooseJob(run, schema);
 		await requireOutputFolder(options);
-		return await resultOf(run, schema, chosen, await trainedJob(run, chosen));
+		return await resultOf(run, schema, chosen, await submitAndFollow(run, chosen));
 	} catch (error) {
 		throw withCost(error, run.spent);
 	}
@@ -78,13 +78,13 @@ async function schemaFor({ client, options }: DatasetRun): Promise<DatasetSchema
 }
 
 /** @throws AlthingError with the code that the job would be refused with */
-async function chosenJob({ client, options }: DatasetRun, schema: DatasetSchema): Promise<Chosen> {
+async function chooseJob({ client, options }: DatasetRun, schema: DatasetSchema): Promise<Chosen> {
 	const stated = statedModel(options);
-	const first = await checked(client, registeredJob(schema, stated ?? linearModel(schema), options));
+	const first = await checkJob(client, registeredJob(schema, stated ?? linearModel(schema), options));
 	const checkedJob = async (model: StatedModel) => {
 		const isChecked = model.kind === first.job.model.kind && model.kind !== "additive";
-		const job = isChecked ? first : await checked(client, registeredJob(schema, model, options, first.cost));
-		return await fitted(client, job);
+		const job = isChecked ? first : await checkJob(client, registeredJob(schema, model, options, first.cost));
+		return await fitEpsilon(client, job);
 	};
 	// One person's rows can decide a refusal for memory.
 	const isRefusal = (error: unknown): error is Error =>
@@ -95,7 +95,7 @@ async function chosenJob({ client, options }: DatasetRun, schema: DatasetSchema)
 }
 
 /** Submits the job, and returns its id once it has completed. */
-async function trainedJob(run: DatasetRun, chosen: Chosen): Promise<string> {
+async function submitAndFollow(run: DatasetRun, chosen: Chosen): Promise<string> {
 	const { client, out, options } = run;
 	out.note(choiceText(chosen, options));
 	const before = await balanceOf(client, options.data);
@@ -108,7 +108,7 @@ async function trainedJob(run: DatasetRun, chosen: Chosen): Promise<string> {
 		);
 		for (const notice of notices) out.note(`warning: ${printable(notice)}`);
 		out.note(`Submitted job ${shortId(job)}. \`althing job show ${shortId(job)}\` shows what it reveals.`);
-		await completed(run, job, before, interrupted.signal).catch((error: unknown) => {
+		await followJob(run, job, before, interrupted.signal).catch((error: unknown) => {
 			throw interrupted.signal.aborted ? interruption(job, options) : error;
 		});
 		return job;
@@ -150,7 +150,7 @@ async function resultOf(
 ): Promise<Trained> {
 	const { federation, data: dataset, delta } = options;
 	const isUnsigned = federation && !(await isSigned(client, job));
-	const model = await exported(client, { job, dataset }, options);
+	const model = await exportTrainedModel(client, { job, dataset }, options);
 	const detail = await client.call("job.show", { job });
 	const { coverage } = detail;
 	const unsigned =

@@ -34,7 +34,7 @@ export async function balanceOf(client: RpcClient, dataset: string): Promise<Bal
  * Resolves when the job has completed. Only a federation's job outlasts a wait or a restart of the node.
  * @throws AlthingError `train.failed` or `train.rejected` with the reasons; an `AbortError` once `signal` aborts
  */
-export async function completed(
+export async function followJob(
 	run: Follower,
 	job: string,
 	before: Balance,

@@ -61,7 +61,7 @@ export interface Trained extends ExportedModel {
  * Writes a completed job's model and card, and returns them with the test metrics.
  * @throws AlthingError `train.not_exported`
  */
-export async function exported(
+export async function exportTrainedModel(
 	client: RpcClient,
 	{ job, dataset }: Pick<ExportedModel, "job" | "dataset">,
 	{ format, output, force: replace }: ExportOptions,

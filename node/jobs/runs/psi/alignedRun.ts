@@ -224,8 +224,8 @@ class AlignedRun implements Run {
 		return this.#run?.isDecided?.(round) ?? false;
 	}
 
-	heardOfRound(from: PeerId, round: number): void {
-		this.#run?.heardOfRound?.(from, round);
+	catchUpToRound(from: PeerId, round: number): void {
+		this.#run?.catchUpToRound?.(from, round);
 	}
 
 	outOfReach(): string | undefined {

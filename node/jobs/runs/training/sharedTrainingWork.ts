@@ -93,11 +93,18 @@ export class SharedTrainingWork {
 			case "begin": {
 				const { kind, stage, session } = task;
 				// A round's circuits share no state.
-				return this.#spoken(job, progress, of, stage, await run({ kind, stage, session } as never), run);
+				return this.#chargeAndAnswer(
+					job,
+					progress,
+					of,
+					stage,
+					await run({ kind, stage, session } as never),
+					run,
+				);
 			}
 			case "turn": {
 				const answer = await run({ kind: "hear", received: task.received } as never);
-				return this.#spoken(job, progress, of, task.stage, answer, run);
+				return this.#chargeAndAnswer(job, progress, of, task.stage, answer, run);
 			}
 			case "disclose":
 			case "open": {
@@ -110,7 +117,7 @@ export class SharedTrainingWork {
 	}
 
 	/** Charges for the contribution, durably, before any message that depends on it is sent. */
-	async #spoken(
+	async #chargeAndAnswer(
 		job: SharedJob,
 		progress: SharedProgress,
 		{ round, state }: Pick<RoundTask, "round" | "state">,
@@ -125,7 +132,7 @@ export class SharedTrainingWork {
 			Array.from({ length: stage }, (_, earlier) => progress.opened.stage(earlier)),
 		);
 		const inputs = await this.#atSite(job, "shareUpdate", { ...sent, state, opened });
-		return this.#spoken(
+		return this.#chargeAndAnswer(
 			job,
 			progress,
 			{ round, state },

@@ -153,7 +153,7 @@ class TrainingRun implements Run {
 	async start(): Promise<void> {
 		const { network } = this.#node;
 		const { lastRound } = this.#machine;
-		if (lastRound !== undefined) await this.#restored(lastRound);
+		if (lastRound !== undefined) await this.#reportRestored(lastRound);
 		for (const { peer, connected } of network.peers()) this.connectivity(peer, connected);
 		this.#channel.start();
 	}
@@ -186,7 +186,7 @@ class TrainingRun implements Run {
 		return this.#machine.isDecided(round);
 	}
 
-	heardOfRound(from: PeerId, round: number): void {
+	catchUpToRound(from: PeerId, round: number): void {
 		if (this.round > round || !this.#generations.at(-1)?.participants.includes(from)) return;
 		this.#channel.step(() => this.#machine.heardOf(from));
 	}
@@ -398,7 +398,7 @@ class TrainingRun implements Run {
 			}
 			case "recovered":
 				log.info("recovered the missing model from another participant");
-				await this.#restored(output.content);
+				await this.#reportRestored(output.content);
 				return;
 			case "withdrawn":
 				await onEvent(output);
@@ -423,7 +423,7 @@ class TrainingRun implements Run {
 	}
 
 	/** A crash may have come between a certificate and its model record. Recording is idempotent. */
-	async #restored(lastRound: RoundResult): Promise<void> {
+	async #reportRestored(lastRound: RoundResult): Promise<void> {
 		const { onEvent } = this.#node;
 		await onEvent({ kind: "restored", model: modelAfter(lastRound) });
 		await onEvent({ kind: "continues" });

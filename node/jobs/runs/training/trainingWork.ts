@@ -155,11 +155,11 @@ export class TrainingWork {
 	): Promise<Noised<RoundOutput>> {
 		const { jobId } = job;
 		const previous = progress.previousRound ?? progress.lastRound;
-		const own = await this.#own(job, progress);
+		const own = await this.#settleOwnState(job, progress);
 		const streamed = await this.#site.streamed(job, round, state, own, onAway);
 		const history = this.#histories.get(jobId);
-		const unsent = this.#unsent.before(jobId, round, previous);
-		const momentum = this.#momenta.before(jobId, round, previous);
+		const unsent = this.#unsent.settleBefore(jobId, round, previous);
+		const momentum = this.#momenta.settleBefore(jobId, round, previous);
 		// The history is transferred to the worker. If the worker fails, the next round starts a new one.
 		this.#histories.delete(jobId);
 		const result = await this.#atSite(
@@ -179,8 +179,8 @@ export class TrainingWork {
 			[...historyBuffers(history), ...bufferOf(state, ownsState)],
 		);
 		this.#site.charges.hold(job, round, result);
-		if (result.momentum !== undefined) this.#momenta.after(jobId, round, result.momentum);
-		if (result.unsent !== undefined) this.#unsent.after(jobId, round, result.unsent);
+		if (result.momentum !== undefined) this.#momenta.keepAfter(jobId, round, result.momentum);
+		if (result.unsent !== undefined) this.#unsent.keepAfter(jobId, round, result.unsent);
 		if (result.history !== undefined) this.#histories.set(jobId, result.history);
 		return result.output;
 	}
@@ -235,7 +235,7 @@ export class TrainingWork {
 	}
 
 	/** Returns this node's private state for the job, after all earlier rounds. */
-	async #own(
+	async #settleOwnState(
 		{ jobId, spec }: ChargedJob,
 		{ lastRound, previousRound }: Progress,
 	): Promise<Uint8Array | undefined> {
@@ -263,7 +263,7 @@ export class TrainingWork {
 		const { jobId, spec } = job;
 		if (!traitsOf(spec).personalizes) return false;
 		const { siteStates } = this.#site;
-		const own = await this.#own(job, progress);
+		const own = await this.#settleOwnState(job, progress);
 		if (await siteStates.finished(jobId)) return false;
 		const rounds = Math.min(progress.round, traitsOf(spec).rounds);
 		const task = { rounds, state: await readState(), ...(own === undefined ? {} : { own }) };

@@ -25,7 +25,7 @@ export class UnsentUpdates {
 	 * Returns the residual to add to the contribution to `round`.
 	 * @param last the round that it starts from
 	 */
-	before(jobId: string, round: number, last: SettledRound | undefined): Float32Array | undefined {
+	settleBefore(jobId: string, round: number, last: SettledRound | undefined): Float32Array | undefined {
 		const unsent = this.#jobs.get(jobId);
 		if (unsent?.pending === undefined || unsent.pending.round === round) return unsent?.kept;
 		if (last?.round !== unsent.pending.round || round !== last.round + 1) {
@@ -39,7 +39,7 @@ export class UnsentUpdates {
 	}
 
 	/** Stores the residual of the contribution to `round`. It counts only if that contribution is summed. */
-	after(jobId: string, round: number, unsent: Float32Array): void {
+	keepAfter(jobId: string, round: number, unsent: Float32Array): void {
 		this.#jobs.set(jobId, { kept: this.#jobs.get(jobId)?.kept, pending: { round, unsent } });
 	}
 

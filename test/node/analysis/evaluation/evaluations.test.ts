@@ -13,23 +13,23 @@ function node() {
 		columns: ["arm", "age", "months"],
 	});
 	const data = { set: "simulated-trial", ...registered("simulated-trial") };
-	const [append, figures] = [vi.fn(), vi.fn()];
+	const [append, testMetrics] = [vi.fn(), vi.fn()];
 	const evaluations = new Evaluations({
 		audit: { append },
 		models: { find: async () => ({ record: { id: "m-r1" }, spec: { data }, model: { portable: vi.fn() } }) },
-		datasets: { require: registered, source: registered, streams: { figures } },
+		datasets: { require: registered, source: registered, streams: { testMetrics } },
 	} as never);
-	return { evaluations, append, figures };
+	return { evaluations, append, testMetrics };
 }
 
 it("logs who has the records read, before they are", async () => {
-	const { evaluations, append, figures } = node();
+	const { evaluations, append, testMetrics } = node();
 	await evaluations.evaluate({ job: "m-r1", by: "arm" }, auditor);
 	expect(append.mock.lastCall).toMatchObject([
 		{ type: "data.used", actor: "ada", facts: { use: "evaluation" } },
 	]);
-	expect(append).toHaveBeenCalledBefore(figures);
-	expect(figures.mock.lastCall?.[1].by).toEqual({ column: "arm", categories: ["control", "treatment"] });
+	expect(append).toHaveBeenCalledBefore(testMetrics);
+	expect(testMetrics.mock.lastCall?.[1].by).toEqual({ column: "arm", categories: ["control", "treatment"] });
 });
 
 it.each([
@@ -37,7 +37,7 @@ it.each([
 	["evaluation.other_records", { dataset: "spambase" }],
 	["query.unknown_column", { by: "sex" }],
 ])("refuses with %s, and reads nothing", async (code, keys) => {
-	const { evaluations, figures } = node();
+	const { evaluations, testMetrics } = node();
 	await expect(evaluations.evaluate({ job: "m-r1", ...keys }, auditor)).rejects.toMatchObject({ code });
-	expect(figures).not.toHaveBeenCalled();
+	expect(testMetrics).not.toHaveBeenCalled();
 });

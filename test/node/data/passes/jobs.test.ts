@@ -184,7 +184,7 @@ describe("a job over shards", { tags: "slow" }, () => {
 		const [first, again] = [await batch(), await batch()];
 		expect(first.rows / set.trainingRows).toBeCloseTo(0.5, 1);
 		expect(String(first.features) === String(again.features)).toBe(false);
-		await streams.figures(set, { models: [{ spec, parameters }], by: undefined });
+		await streams.testMetrics(set, { models: [{ spec, parameters }], by: undefined });
 		expect(executor.seen.map(({ kind }) => kind)).toEqual(expect.arrayContaining(["batches", "metrics"]));
 	});
 

@@ -48,7 +48,7 @@ it("holds every job after three on unusable keys, until a person decides or the 
 	const holds = (...jobs: object[]) => Promise.all(jobs.map((changes) => checks.holds(jobOf(changes))));
 	expect(await holds(DATES, DATES, {})).toEqual([true, true, false]);
 	expect(await holds(DATES, {})).toEqual([true, true]);
-	checks.decided(jobOf());
+	checks.resetHolds(jobOf());
 	expect(await holds({}, DATES, DATES, DATES, {})).toEqual([false, true, true, true, true]);
 	dataset.addedAt = "second";
 	expect(await holds({})).toEqual([false]);

@@ -79,7 +79,7 @@ it("holds every study after three flagged ones, until a person decides", async (
 	expect(held).toEqual([true, true, false, true, true]);
 	expect((await trials.report(jobs[4]!)).findings).toEqual([expect.stringContaining("3 earlier studies")]);
 
-	trials.decided(jobs[0]!);
+	trials.resetHolds(jobs[0]!);
 	expect(await trials.holds(jobs[5]!)).toBe(false);
 });
 

@@ -80,7 +80,7 @@ it("finishes recording a failure before it stops", { tags: "slow" }, async () =>
 	const all = await federation(3, 1);
 	const { id } = await all.submit(JOB);
 	const { jobs } = all.nodes[0]!;
-	const recording = vi.spyOn(RecordKeeping.prototype, "job");
+	const recording = vi.spyOn(RecordKeeping.prototype, "recordJob");
 	onTestFinished(() => recording.mockRestore());
 	all.expel(2);
 	jobs.charterChanged();

@@ -43,10 +43,10 @@ describe("slots of jobs", () => {
 		expect(slots.next(99)).toEqual([]);
 		expect(slots.next(100)).toEqual(["b"]);
 		expect(slots.holds("stuck")).toBe(true);
-		slots.progressed("stuck", 150);
+		slots.noteProgress("stuck", 150);
 		slots.leave("b");
 		expect(slots.next(160)).toEqual([]);
-		slots.progressed("b", 160);
+		slots.noteProgress("b", 160);
 		expect(slots.holds("b")).toBe(false);
 		slots.leave("stuck");
 		expect(slots.next(161)).toEqual(["c"]);
@@ -67,7 +67,7 @@ describe("slots of jobs", () => {
 		const slots = new JobSlots(1, PATIENCE);
 		slots.enter(request("b"), 0);
 		slots.enter(request("a"), 0);
-		slots.progressed("b", 1);
+		slots.noteProgress("b", 1);
 		expect(slots.next(100)).toEqual([]);
 	});
 

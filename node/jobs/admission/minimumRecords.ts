@@ -14,7 +14,7 @@ import type { Datasets } from "../../data/datasets.ts";
  * the cohort for free. A differentially private job is never checked, since its cohort's size must not show.
  * @throws AlthingError `policy.few_records`, `data.*`
  */
-export async function requireCohortSize(
+export async function requireMinimumRecords(
 	{
 		jobId,
 		spec,
