@@ -114,7 +114,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "dashboard",
-		minutes: 3,
+		minutes: 5,
 		tests: ["daemon/{dashboard/*,disclosure}", "web/**"],
 		sources: ["web", "node/rpc/dashboard", "src/charts"],
 		needs: ["chromium"],
@@ -155,14 +155,14 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "analyses",
-		minutes: 5,
+		minutes: 6,
 		tests: ["daemon/{persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}"],
 		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting", "node/approvals"],
 		needs: ["python"],
 	},
 	{
 		name: "compatibility",
-		minutes: 3,
+		minutes: 5,
 		tests: ["released/**", "daemon/{largeFederation,versions}"],
 		sources: ["node/{api,config,store}", "protocols/{version,wire}.ts", "test/released"],
 	},
@@ -217,7 +217,7 @@ export const SHARDS: readonly Shard[] = [
 	{ name: "operations", minutes: 4, tests: ["{daemon,node}/**"], sources: ["node"] },
 	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
 	{ name: "techniques", minutes: 5, tests: ["src/**"], sources: ["crypto", "src"] },
-	{ name: "benchmarks", minutes: 5, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
+	{ name: "benchmarks", minutes: 2, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
 ];
 
 /** The name of each part, which is also the tag that moves a test there. */
