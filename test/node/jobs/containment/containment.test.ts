@@ -178,7 +178,9 @@ it("completes without a member that is not needed", async () => {
 	await submitter.checkUntil(job, { state: "completed" });
 	expect((await submitter.jobs.show({ job })).answer).toEqual({
 		members: 4,
-		warnings: [{ code: "coverage.missing_organizations", message: expect.stringContaining("did not contribute") }],
+		warnings: [
+			{ code: "coverage.missing_organizations", message: expect.stringContaining("did not contribute") },
+		],
 	});
 });
 
