@@ -174,6 +174,7 @@ export class JobProgress {
 				const restored = { dataset: spec.data.set, jobId, round: event.model.round };
 				const spending = await keeping.spendingAt(restored, traitsOf(spec).promise);
 				await this.#options.onRound(job, event.model, spending?.epsilon ?? 0);
+				if (event.attendance !== undefined) await keeping.recoverAttendance(job, event.attendance);
 				return;
 			}
 			case "done":

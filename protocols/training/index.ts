@@ -9,7 +9,8 @@
  * ```ts
  * const job = new TrainingJob({ self, federationId, jobId, electorate, initialState, ... });
  * perform(job.start(now));
- * perform(job.receive(from, decodeTrainingMessage(bytes), now, blob)); * // on output { kind: "round", content }: a checkpoint; on { kind: "done" }: the end
+ * perform(job.receive(from, decodeTrainingMessage(bytes), now, blob));
+ * // on output { kind: "round", content }: a checkpoint; on { kind: "done" }: the end
  * ```
  */
 

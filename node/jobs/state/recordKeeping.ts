@@ -12,7 +12,7 @@ import { mechanismOf } from "../../../src/privacy/budget/report.ts";
 import type { Budgets, JobSpending } from "../../budget/budgets.ts";
 import { CURVE_POINT } from "../../models/evaluationView.ts";
 import type { MechanismExecution, Participant, Store } from "../../store/index.ts";
-import type { FinishedRound, Payment, Recovered } from "../runs/run.ts";
+import type { Attendance, FinishedRound, Payment, Recovered } from "../runs/run.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 type Facts = MechanismExecution["parameters"];
@@ -59,7 +59,8 @@ export class RecordKeeping {
 
 	/**
 	 * Returns what a job had spent when a round was certified. That was by the next round's decision, and a further
-	 * round may have been charged before the records were written.
+	 * round may have been charged before the records were written. Unlike {@link spendingOf}, this reads all of the
+	 * job's charges, so it is only for recovery.
 	 */
 	spendingAt(
 		{ dataset, jobId, round }: Pick<ChargeView, "dataset" | "jobId" | "round">,
@@ -74,13 +75,19 @@ export class RecordKeeping {
 		finished: FinishedRound,
 		spending: JobSpending | undefined,
 	): Promise<void> {
-		const { session, payment, usage, ...round } = finished;
-		const at = new Date().toISOString();
+		const { metrics, usage, payment } = finished;
 		await Promise.all([
-			...(job.participants ?? []).map((peer) => this.#recordParticipant(job, peer, finished, at)),
-			session && this.#recordSession(job, session, finished, at),
-			this.recordRelease(job, { ...round, seconds: usage.seconds }, payment, spending),
+			this.#recordAttendance(job, finished),
+			this.recordRelease(job, { metrics, seconds: usage.seconds }, payment, spending),
 		]);
+	}
+
+	/** Records a certified round's participants and session, if a crash came before they were written. */
+	async recoverAttendance(job: JobRuntime, attendance: Attendance): Promise<void> {
+		// The final evaluation is no round.
+		if (attendance.round >= traitsOf(job.spec).rounds) return;
+		if ((await this.#store.sessions.get(sessionId(job, attendance))) === undefined)
+			await this.#recordAttendance(job, attendance);
 	}
 
 	/** Records the mechanism executions and budget use of a release. */
@@ -127,10 +134,18 @@ export class RecordKeeping {
 		}
 	}
 
+	async #recordAttendance(job: JobRuntime, attendance: Attendance): Promise<void> {
+		const at = new Date().toISOString();
+		await Promise.all([
+			...(job.participants ?? []).map((peer) => this.#recordParticipant(job, peer, attendance, at)),
+			this.#recordSession(job, attendance, at),
+		]);
+	}
+
 	async #recordParticipant(
 		job: JobRuntime,
 		peer: PeerId,
-		{ survivors, invited, usage }: FinishedRound,
+		{ survivors, invited, usage }: Attendance,
 		at: string,
 	): Promise<void> {
 		const id = `${job.jobId}/${peer}`;
@@ -160,19 +175,16 @@ export class RecordKeeping {
 		known.set(peer, record);
 	}
 
-	async #recordSession(
-		{ jobId }: JobRuntime,
-		{ type, parameters }: NonNullable<FinishedRound["session"]>,
-		{ round, attempt, survivors, stateHash, outcome, usage }: FinishedRound,
-		at: string,
-	): Promise<void> {
-		const id = `${jobId}/${round}/${attempt}`;
+	async #recordSession(job: JobRuntime, attendance: Attendance, at: string): Promise<void> {
+		const { session, survivors, stateHash, outcome, usage } = attendance;
+		if (session === undefined) return;
+		const id = sessionId(job, attendance);
 		await this.#store.sessions.put(id, {
 			id,
-			jobId,
-			type,
+			jobId: job.jobId,
+			type: session.type,
 			parties: [...survivors],
-			securityParameters: facts(parameters),
+			securityParameters: facts(session.parameters),
 			resultHash: toHex(stateHash),
 			status: outcome,
 			createdAt: new Date(Date.parse(at) - usage.seconds * 1000).toISOString(),
@@ -249,6 +261,10 @@ interface Execution {
 
 function withoutCurves(metrics: Execution["metrics"]): Execution["metrics"] {
 	return Object.fromEntries(Object.entries(metrics).filter(([name]) => !CURVE_POINT.test(name)));
+}
+
+function sessionId({ jobId }: JobRuntime, { round, attempt }: Attendance): string {
+	return `${jobId}/${round}/${attempt}`;
 }
 
 function budgetId(dataset: string, jobId: string): string {

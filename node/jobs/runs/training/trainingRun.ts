@@ -57,6 +57,7 @@ import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
 const NAME = defineRecordKind("training", "discard");
+const SESSION_TYPE = "secure_aggregation";
 /** The number of attempts at one round in which an aggregation task may fail, if no member is corrupt. */
 const FAILED_AGGREGATIONS = 3;
 
@@ -423,10 +424,14 @@ class TrainingRun implements Run {
 		}
 	}
 
-	/** A crash may have come between a certificate and its model record. Recording is idempotent. */
+	/** A crash may have come between a certificate and its records. Recording is idempotent. */
 	async #reportRestored(lastRound: RoundResult): Promise<void> {
 		const { onEvent } = this.#node;
-		await onEvent({ kind: "restored", model: modelAfter(lastRound) });
+		const { coordinator = this.#machine.coordinator, survivors } = lastRound;
+		// A result does not name the generation that ran it, and so not the session's parameters.
+		const session = { type: SESSION_TYPE, parameters: { recovered: true } };
+		const attendance = { ...lastRound, invited: survivors, usage: { coordinator, seconds: 0 }, session };
+		await onEvent({ kind: "restored", model: modelAfter(lastRound), attendance });
 		await onEvent({ kind: "continues" });
 	}
 
@@ -457,7 +462,7 @@ class TrainingRun implements Run {
 				usage,
 				payment: paymentOf(plan, content.round, charges),
 				session: {
-					type: "secure_aggregation",
+					type: SESSION_TYPE,
 					parameters: {
 						...cohortSecurityOf(spec, participation),
 						modulusBits,

@@ -48,7 +48,7 @@ it("logs a round's release before the abort that follows it", async () => {
 	expect(entries.map(({ type }) => type)).toEqual(["release.made", "job.ended"]);
 });
 
-it("recovers a round's epsilon without the charge that overtook its records", async () => {
+it("recovers a round's records, without the charge that overtook them", async () => {
 	const { members, models } = await startSites();
 	const [other, site] = members;
 	const { ledger } = site.options.budgets;
@@ -74,4 +74,13 @@ it("recovers a round's epsilon without the charge that overtook its records", as
 	expect(await executed(other)).toHaveLength(2);
 	expect.soft(await executed(site)).toEqual(await executed(other));
 	expect(models.get(site.peer)!.get(0)).toBe(models.get(other.peer)!.get(0));
+
+	await site.until(job, "completed");
+	const session = await site.options.store.sessions.get(`${job}/0/0`);
+	const { parties, resultHash } = (await other.options.store.sessions.get(`${job}/0/0`))!;
+	expect(session).toMatchObject({ parties, resultHash, securityParameters: { recovered: true } });
+	const sessions = await site.options.store.sessions.list();
+	expect((await site.options.store.participants.get(`${job}/${other.peer}`))!.participationRounds).toBe(
+		sessions.filter((one) => one.parties.includes(other.peer)).length,
+	);
 }, 60_000);
