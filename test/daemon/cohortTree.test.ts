@@ -5,7 +5,7 @@ import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 120_000;
 /** More than go by while a node links up again: its coordinator is to die in the middle of the job. */
-const ROUNDS = 16;
+const ROUNDS = 24;
 
 let fleet: Fleet;
 
@@ -67,6 +67,10 @@ describe("a job over a tree of cohorts", () => {
 		expect(now?.members.filter(({ connected }) => !connected)).toMatchObject([{ peer: victim.peer }]);
 		expect(pageText(await witness.call("job.show", { job: id }))).toMatch(/^Epsilon spent,\d/m);
 		await fleet.startInMidJob(victim);
+		// A round that two members of one cohort miss waits for the second to return.
+		await witness.untilJob(id, (now) =>
+			now.history.slice(history.length).some(({ survivors }) => survivors.includes(victim.peer)),
+		);
 
 		// Another epoch may have begun, with another coordinator.
 		const latest = await coordinatorOf(witness, id);

@@ -1,6 +1,6 @@
 /**
  * The combiner's role: adds certified cohort sums and has every included cohort check the root. A cohort that
- * does not reply is excluded from the next root. The combiner is untrusted, and any member can take over.
+ * does not reply is excluded from the next root, if a majority remains. The combiner is untrusted, and any member can take over.
  */
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
@@ -107,8 +107,15 @@ export class Combiner {
 		this.#waited = true;
 		const proposal = this.#proposal;
 		if (proposal !== undefined) {
-			for (const { cohort } of proposal.included)
-				if (!proposal.certificates.has(cohort)) this.#silent.add(cohort);
+			const late = proposal.included
+				.map(({ cohort }) => cohort)
+				.filter((one) => !proposal.certificates.has(one));
+			// Without them there would be no root, so they must still be able to answer.
+			if (!isMajority(this.#sums.size - this.#silent.size - late.length, this.#config.cohorts.length)) {
+				out.timer(TIMER, this.#config.combineTimeoutMs);
+				return;
+			}
+			for (const cohort of late) this.#silent.add(cohort);
 			this.#proposal = undefined;
 		}
 		this.#propose(out);

@@ -31,7 +31,7 @@ const CONVICTION_REPEAT_MS = 3000;
 const TREE = "tree/";
 /** The combiner waits this many phase timeouts for cohorts that are late, or do not check its root. */
 const COMBINE_PHASES = 2;
-/** The number of combiner timeouts after which a speaker without progress is replaced. */
+/** The number of combiner timeouts without progress after which the next member speaks too. */
 const SPEAKER_TIMEOUTS = 3;
 
 export interface RootSumOptions extends Omit<SumDecisionOptions, "isLast" | "isQuorum">, RoundName {
@@ -65,7 +65,6 @@ export class RootSum {
 	readonly #member: TreeMember;
 	/** The first fully attested root, which this member proposes as combiner. */
 	#attested: Uint8Array | undefined;
-	#speaker: PeerId;
 	#combiner: PeerId;
 	#from: Uint8Array | undefined;
 	/** The member that the decided value convicts, until the conviction is output. */
@@ -99,10 +98,10 @@ export class RootSum {
 				isMute: () => false,
 			},
 		);
-		this.#speaker = cohortLeaderOf(this.#cohort.electorate, 0);
+		const speaker = cohortLeaderOf(this.#cohort.electorate, 0);
 		this.#combiner = leaderOf(0);
 		const combineTimeoutMs = COMBINE_PHASES * phaseTimeoutMs;
-		this.#member = new TreeMember({ ...options, combineTimeoutMs }, this.#speaker, this.#combiner);
+		this.#member = new TreeMember({ ...options, combineTimeoutMs }, speaker, this.#combiner);
 	}
 
 	get iteration(): number {
@@ -185,7 +184,10 @@ export class RootSum {
 		return this.#step(nowMs, (out) => {
 			this.#decision.progressed();
 			this.#summed = { atMs: nowMs, iteration };
-			this.#speak(out, this.#options.cohortLeaderOf(this.#cohort.electorate, iteration));
+			this.#climb(
+				out,
+				this.#member.addSpeaker(this.#options.cohortLeaderOf(this.#cohort.electorate, iteration)),
+			);
 			const packed = packRing(sum, this.#options.modulusBits);
 			this.#climb(out, this.#member.provideSum({ packed, survivors, beacon }));
 		});
@@ -224,13 +226,8 @@ export class RootSum {
 		const turn = Math.floor((this.#nowMs - atMs) / patienceMs);
 		const line = electorate.members.map((_, i) => this.#options.cohortLeaderOf(electorate, iteration + i));
 		const there = line.filter((peer) => this.#decision.alive.has(peer));
-		this.#speak(out, there[turn % Math.max(1, there.length)] ?? this.#speaker);
-	}
-
-	#speak(out: Collector, speaker: PeerId): void {
-		if (speaker === this.#speaker) return;
-		this.#speaker = speaker;
-		this.#climb(out, this.#member.coordinatorChanged(speaker));
+		const speaker = there[turn % there.length];
+		if (speaker !== undefined) this.#climb(out, this.#member.addSpeaker(speaker));
 	}
 
 	/** Outputs the decision, then its root or its conviction. */

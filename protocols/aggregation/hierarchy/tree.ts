@@ -64,7 +64,11 @@ export class TreeMember {
 	readonly #dealing: Uint8Array;
 	readonly #relay: CohortRelay;
 	readonly #combination: Combiner;
-	#coordinator: PeerId;
+	/**
+	 * Everyone that this member has named as its cohort's speaker. None is dropped: members that got the sum at
+	 * different times name different ones, and a quorum's votes must reach the same.
+	 */
+	readonly #speakers: Set<PeerId>;
 	#combiner: PeerId;
 	#own: Own | undefined;
 	readonly #roots = new Map<string, Root>();
@@ -80,14 +84,14 @@ export class TreeMember {
 	#repeatMs = REPEAT_MS;
 
 	/** @throws AlthingError `hierarchy.not_dealt` */
-	constructor(config: TreeConfig, coordinator: PeerId, combiner: PeerId) {
+	constructor(config: TreeConfig, speaker: PeerId, combiner: PeerId) {
 		this.#config = config;
 		this.#cohort = cohortIn(config.cohorts, config.self.peer);
 		this.#dealing = dealingHash(config.cohorts);
 		this.#relay = new CohortRelay(config, this.#cohort, config.self.peer);
 		this.#combination = new Combiner(config, this.#dealing);
 		this.convictions = new Convictions(config);
-		this.#coordinator = coordinator;
+		this.#speakers = new Set([speaker]);
 		this.#combiner = combiner;
 	}
 
@@ -149,10 +153,11 @@ export class TreeMember {
 		return this.#step((out) => this.convictions.report(out, this.#combiner));
 	}
 
-	/** Switches to a new cohort coordinator. */
-	coordinatorChanged(coordinator: PeerId): TreeEffects {
+	/** Sends this member's votes to a further speaker. */
+	addSpeaker(speaker: PeerId): TreeEffects {
 		return this.#step((out) => {
-			this.#coordinator = coordinator;
+			if (this.#speakers.has(speaker)) return;
+			this.#speakers.add(speaker);
 			this.#repeat(out);
 		});
 	}
@@ -162,7 +167,7 @@ export class TreeMember {
 		return this.#step((out) => {
 			this.#combiner = combiner;
 			this.convictions.report(out, combiner);
-			if (this.#coordinates) this.#relay.report(out, combiner);
+			if (this.#isSpeaker) this.#relay.report(out, combiner);
 		});
 	}
 
@@ -187,8 +192,8 @@ export class TreeMember {
 		return this.#config.computations ?? OWN_COMPUTATIONS;
 	}
 
-	get #coordinates(): boolean {
-		return this.#coordinator === this.#config.self.peer;
+	get #isSpeaker(): boolean {
+		return this.#speakers.has(this.#config.self.peer);
 	}
 
 	#take(out: TreeCollector, from: PeerId, message: TreeMessage, blob: Uint8Array | undefined): void {
@@ -245,7 +250,7 @@ export class TreeMember {
 		this.#roots.set(key, root);
 		// Invalid paths are never forwarded, so their sender is their author. Only the combiner's roots are
 		// forwarded: another member's would use up this node's quota at its cohort.
-		const forwards = this.#coordinates && from === this.#combiner;
+		const forwards = this.#isSpeaker && from === this.#combiner;
 		this.#relay.takePath(root.value, message, blob, forwards ? out : undefined);
 		const slot = rootSlot(this.#config, this.#cohort.index, root.value);
 		this.#say(out, { kind: "rootVote", signed: attest(this.#config.self, slot, root.value) });
@@ -288,27 +293,27 @@ export class TreeMember {
 		if (!included.every(({ cohort }) => certified.has(cohort))) return;
 		this.#attested.add(toHex(value));
 		this.#combination.takeAttested(out, message);
-		this.#relay.takeAttested(message, this.#coordinates ? out : undefined);
+		this.#relay.takeAttested(message, this.#isSpeaker ? out : undefined);
 		if (this.#roots.has(toHex(value))) out.output(value);
 	}
 
-	/** Sends a vote to the speaker and starts retransmitting it. */
+	/** Sends a vote to the speakers and starts retransmitting it. */
 	#say(out: TreeCollector, vote: Vote): void {
 		this.#vote = vote;
 		this.#repeatMs = REPEAT_MS;
 		out.timer(REPEAT_TIMER, REPEAT_MS);
-		out.send(this.#coordinator, vote);
+		out.sendAll([...this.#speakers], vote);
 	}
 
 	/** Retransmits the votes. A peer that is further along replies with the next step. */
 	#repeat(out: TreeCollector): void {
 		const vote = this.#vote;
 		if (vote === undefined) return;
-		// A coordinator that restarted has lost both votes.
+		// A speaker that restarted has lost both votes.
 		if (this.#sumVote !== undefined && vote.kind !== "cohortVote")
-			out.send(this.#coordinator, { kind: "cohortVote", signed: this.#sumVote, knowsRoot: true });
-		out.send(this.#coordinator, vote);
-		if (this.#coordinates) this.#relay.report(out, this.#combiner);
+			out.sendAll([...this.#speakers], { kind: "cohortVote", signed: this.#sumVote, knowsRoot: true });
+		out.sendAll([...this.#speakers], vote);
+		if (this.#isSpeaker) this.#relay.report(out, this.#combiner);
 	}
 
 	#isMate(peer: PeerId): boolean {

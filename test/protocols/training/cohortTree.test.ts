@@ -151,6 +151,31 @@ describe("a job over a tree of cohorts", () => {
 			expect(outcome === "void" ? 12 : survivors.length).toBeGreaterThanOrEqual(8);
 	});
 
+	test.each([80, 160])(
+		"of two ends a round in which one cohort lost two members, the second at %i ms",
+		(atMs) => {
+			const { job, cohortOf } = treeJob({ members: 8, rounds: 4, latencyMs: [8, 12] });
+			const { simulation } = job;
+			let first = -1;
+			const crashFirst = () => {
+				first = cohortOf(job.coordinator).find((index) => index !== job.coordinator) as number;
+				job.crash(first);
+			};
+			const crashSecond = () => {
+				const second = job.coordinator;
+				job.crash(second);
+				simulation.at(simulation.nowMs + 900, () => job.restart(first));
+				simulation.at(simulation.nowMs + 40_000, () => job.restart(second));
+			};
+			job.onSend("input", crashFirst, { round: 1 });
+			job.onSend("input", () => simulation.at(simulation.nowMs + atMs, crashSecond), { round: 3 });
+
+			job.run(90_000);
+			expect(job.check().map(({ outcome }) => outcome)).toEqual(Array(4).fill("released"));
+			expect(simulation.nowMs).toBeGreaterThan(40_000);
+		},
+	);
+
 	test("ends every round under crashes, restarts and losses with one chain of results", {
 		tags: "slow",
 	}, () => {
