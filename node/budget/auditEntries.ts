@@ -21,17 +21,19 @@ export function budgetEntry(
 		const epsilonLimit = ledger.account(dataset)?.limits.epsilon;
 		const unit = ledger.totals.datasetUnit(dataset);
 		const total = { epsilonAfter, epsilonLimit, ...(unit !== "record" && { accountUnit: unit }) };
-		const facts = { ...charge, mechanism: mechanismOf(charge.event), ...total };
+		const repeats = epsilonAfter === undefined && { repeatsCharge: true };
+		const facts = { ...charge, mechanism: mechanismOf(charge.event), ...total, ...repeats };
 		return { type: "budget.charged", actor: analyst, job, dataset, facts };
 	}
 	if (record.type === "refund") {
 		const { chargeId, attempt } = record;
 		const charge = ledger.charge(chargeId);
+		const stays = charge.liveAttempts.some((other) => other !== attempt) && { staysCharged: true };
 		return {
 			type: "budget.refunded",
 			job: charge.jobId,
 			dataset: charge.dataset,
-			facts: { chargeId, attempt },
+			facts: { chargeId, round: charge.round, attempt, ...stays },
 		};
 	}
 	if (!isChange(written)) return undefined;

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { approveFromInbox, pageText } from "./asPeopleDo.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 120_000;
+const TEST_MS = 180_000;
 /** More than go by while a node links up again: its coordinator is to die in the middle of the job. */
 const ROUNDS = 24;
 

@@ -11,6 +11,8 @@ export const budgetEntries = {
 			chargeId: label,
 			round: count,
 			attempt: count,
+			/** An earlier attempt's charge with this ID covers this one too, so nothing more is spent. */
+			repeatsCharge: z.boolean().optional(),
 			partition: partitionSchema,
 			mechanism: label,
 			/** The event from which an accountant can recompute the privacy loss. */
@@ -30,8 +32,14 @@ export const budgetEntries = {
 		})
 		.describe("A mechanism ran and was charged, before its output left the node."),
 	"budget.refunded": z
-		.object({ chargeId: label, attempt: count })
-		.describe("A charge was refunded because the attempt released nothing."),
+		.object({
+			chargeId: label,
+			round: count.optional(),
+			attempt: count,
+			/** Another attempt may have released the same output, so nothing is given back. */
+			staysCharged: z.boolean().optional(),
+		})
+		.describe("An attempt released nothing. Its charge is refunded unless another attempt used it."),
 	"budget.refused": z
 		.object({ code: label, round: count })
 		.describe("A charge was refused, and nothing was released."),

@@ -165,6 +165,31 @@ it("puts the entry of a charge before the charge, and enters refunds and refusal
 	expect(await wholeLog()).not.toContain("Ann objects");
 });
 
+it("marks the attempts that share one charge", async () => {
+	const { journal, audit } = store;
+	const budgets = new Budgets({ journal, audit, records: [], defaults: { epsilon: 2, delta: 1e-5 } });
+	await budgets.openAccount("people");
+	const event = { kind: "gaussian", noiseMultiplier: 10 } as const;
+	const charge = {
+		dataset: "people",
+		partition: "train",
+		jobId: "j",
+		round: 4,
+		chargeId: "c",
+		event,
+	} as const;
+	for (const attempt of [0, 1]) await budgets.charge([{ ...charge, attempt, extraDelta: 0 }]);
+	for (const attempt of [0, 1]) await budgets.refund("c", attempt);
+
+	const [first, second] = await facts("budget.charged");
+	expect(first).not.toHaveProperty("repeatsCharge");
+	expect(second).toHaveProperty("repeatsCharge", true);
+	expect(await facts("budget.refunded")).toEqual([
+		{ chargeId: "c", round: 4, attempt: 0, staysCharged: true },
+		{ chargeId: "c", round: 4, attempt: 1 },
+	]);
+});
+
 it.each(["psi", "mpc-joined-correlation", "breast-cancer-encrypted", "breast-cancer-vertical"])(
 	"says that %s matches records by their keys",
 	async (name) => {

@@ -28,7 +28,11 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"job.restarted": ({ participant, afterInputs }) =>
 		`${participant.organization} restarted ${afterInputs ? "after" : "before"} inputs were shared`,
 	"budget.charged": ({ epsilonAfter, epsilonLimit, accountUnit: unit }) =>
-		`The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)} ${unitText({ unit })}`,
+		epsilonAfter === undefined
+			? "Sent again, at no further cost"
+			: `The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)} ${unitText({ unit })}`,
+	"budget.refunded": ({ staysCharged }) =>
+		`The attempt released nothing${staysCharged ? "; the charge stays for another attempt" : ""}`,
 	"release.made": ({ kind, round = 0, contributed, mechanism, epsilonSpent }) => {
 		// The log counts rounds from 0, and the dashboard from 1.
 		const result = `Result of ${kind === "round" ? `round ${round + 1}` : `a ${kind}`}`;
