@@ -98,7 +98,7 @@ class FileBlobs implements Blobs {
 			await unlink(temporary).catch(() => undefined);
 			throw new StoreFailure(
 				"store.write_failed",
-				`Writing the blob ${hash} failed: ${cause instanceof Error ? cause.message : cause}. Nothing was stored; free disk space and try again.`,
+				`Writing the blob ${hash} failed: ${cause instanceof Error ? cause.message : cause}. Free disk space and try again.`,
 				{ hash },
 				{ cause },
 			);
