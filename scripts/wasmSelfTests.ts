@@ -121,6 +121,9 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		...["addTo 8256 8416", "encodePoint 8192 8256", "clear 8256 1", "encodePoint 8192 8256"],
 		write(8576, Int16Array.of(3, -2)),
 		...["sum 8256 8416 8576 8592 1 3 2", "encodePoint 8192 8256"],
+		// The scalar l - 1 again.
+		write(8192, hex("ecd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010")),
+		...["montgomeryProduct 8224 8192 8224", "addScalars 8192 8192 8224", "writeDigits 8224 2 8192 9 16"],
 	),
 	"crypto/kernels/p61": field(1, 61),
 	"crypto/kernels/p127": field(2, 127),

@@ -1,6 +1,6 @@
 ;; Bulk scalar multiplication by one secret, and hashing to the curve, on Curve25519 (X25519, RFC 7748) and
 ;; ristretto255 (RFC 9496). These operations dominate PSI. Two points are processed at a time in SIMD lanes.
-;; Called from curve25519.ts. The last section sums multiples of elements for proofs (elementSums.ts).
+;; Called from curve25519.ts. The last two sections serve proofs (scalarVector.ts, elementSums.ts).
 ;;
 ;; A field element modulo p = 2^255 - 19 has five 51-bit limbs, lowest first. Each limb is a float64 between
 ;; about -2^50 and 2^50, and two lanes occupy 80 bytes. Two multiply-adds split a product of limbs. The first
@@ -771,6 +771,83 @@
       (call $write (i32.add (i32.const 8192) (i32.shl (local.get $i) (i32.const 6))) (i32.const 3296))
       (br_if $next (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (local.get $pairs)))))
 
+  ;; Arithmetic modulo the group order l, for proofs (scalarVector.ts). A scalar has 32 bytes, little-endian. The result
+  ;; may overwrite an operand.
+
+  ;; to = w mod l, for w below 2 l in four words
+  (func $belowOrder (param $to i32) (param $w0 i64) (param $w1 i64) (param $w2 i64) (param $w3 i64)
+    (local $d0 i64) (local $d1 i64) (local $d2 i64) (local $d3 i64) (local $taken i64) (local $borrow i32)
+    ;; No word of l is 2^64 - 1, so adding a borrow to it cannot overflow.
+    (local.set $taken (i64.const 0x5812631a5cf5d3ed))
+    (local.set $d0 (i64.sub (local.get $w0) (local.get $taken)))
+    (local.set $borrow (i64.lt_u (local.get $w0) (local.get $taken)))
+    (local.set $taken (i64.add (i64.const 0x14def9dea2f79cd6) (i64.extend_i32_u (local.get $borrow))))
+    (local.set $d1 (i64.sub (local.get $w1) (local.get $taken)))
+    (local.set $borrow (i64.lt_u (local.get $w1) (local.get $taken)))
+    (local.set $taken (i64.add (i64.const 0x0) (i64.extend_i32_u (local.get $borrow))))
+    (local.set $d2 (i64.sub (local.get $w2) (local.get $taken)))
+    (local.set $borrow (i64.lt_u (local.get $w2) (local.get $taken)))
+    (local.set $taken (i64.add (i64.const 0x1000000000000000) (i64.extend_i32_u (local.get $borrow))))
+    (local.set $d3 (i64.sub (local.get $w3) (local.get $taken)))
+    (local.set $borrow (i64.lt_u (local.get $w3) (local.get $taken)))
+    (i64.store offset=0 (local.get $to) (select (local.get $w0) (local.get $d0) (local.get $borrow)))
+    (i64.store offset=8 (local.get $to) (select (local.get $w1) (local.get $d1) (local.get $borrow)))
+    (i64.store offset=16 (local.get $to) (select (local.get $w2) (local.get $d2) (local.get $borrow)))
+    (i64.store offset=24 (local.get $to) (select (local.get $w3) (local.get $d3) (local.get $borrow))))
+
+  ;; to = a + b mod l, for both below l
+  (export "addScalars" (func $addScalars))
+  (func $addScalars (@inlines) (param $to i32) (param $a i32) (param $b i32)
+    (local $t0 i64) (local $t1 i64) (local $t2 i64) (local $t3 i64) (local $t4 i64) (local $t5 i64) (local $t6 i64) (local $t7 i64)
+    (local.set $t0 (i64.add (i64.load32_u offset=0 (local.get $a)) (i64.load32_u offset=0 (local.get $b))))
+    (local.set $t1 (i64.add (i64.add (i64.load32_u offset=4 (local.get $a)) (i64.load32_u offset=4 (local.get $b))) (i64.shr_u (local.get $t0) (i64.const 32))))
+    (local.set $t2 (i64.add (i64.add (i64.load32_u offset=8 (local.get $a)) (i64.load32_u offset=8 (local.get $b))) (i64.shr_u (local.get $t1) (i64.const 32))))
+    (local.set $t3 (i64.add (i64.add (i64.load32_u offset=12 (local.get $a)) (i64.load32_u offset=12 (local.get $b))) (i64.shr_u (local.get $t2) (i64.const 32))))
+    (local.set $t4 (i64.add (i64.add (i64.load32_u offset=16 (local.get $a)) (i64.load32_u offset=16 (local.get $b))) (i64.shr_u (local.get $t3) (i64.const 32))))
+    (local.set $t5 (i64.add (i64.add (i64.load32_u offset=20 (local.get $a)) (i64.load32_u offset=20 (local.get $b))) (i64.shr_u (local.get $t4) (i64.const 32))))
+    (local.set $t6 (i64.add (i64.add (i64.load32_u offset=24 (local.get $a)) (i64.load32_u offset=24 (local.get $b))) (i64.shr_u (local.get $t5) (i64.const 32))))
+    (local.set $t7 (i64.add (i64.add (i64.load32_u offset=28 (local.get $a)) (i64.load32_u offset=28 (local.get $b))) (i64.shr_u (local.get $t6) (i64.const 32))))
+    (call $belowOrder (local.get $to)
+      (i64.or (i64.and (local.get $t0) (i64.const 0xffffffff)) (i64.shl (local.get $t1) (i64.const 32)))
+      (i64.or (i64.and (local.get $t2) (i64.const 0xffffffff)) (i64.shl (local.get $t3) (i64.const 32)))
+      (i64.or (i64.and (local.get $t4) (i64.const 0xffffffff)) (i64.shl (local.get $t5) (i64.const 32)))
+      (i64.or (i64.and (local.get $t6) (i64.const 0xffffffff)) (i64.shl (local.get $t7) (i64.const 32)))))
+
+  ;; to = a b / 2^256 mod l, for a below l and any b (Montgomery 1985). Each step adds a times a word of b, and the multiple
+  ;; of l that clears the lowest word. It drops that word, which keeps t below 2 l.
+  (export "montgomeryProduct" (func $montgomeryProduct))
+  (func $montgomeryProduct (@inlines) (param $to i32) (param $a i32) (param $b i32)
+    (local $t0 i64) (local $t1 i64) (local $t2 i64) (local $t3 i64) (local $t4 i64) (local $t5 i64) (local $t6 i64) (local $t7 i64)
+    (local $end i32) (local $word i64) (local $multiple i64) (local $x i64) (local $y i64)
+    (local.set $end (i32.add (local.get $b) (i32.const 32)))
+    (loop $next
+      (local.set $word (i64.load32_u (local.get $b)))
+      (local.set $x (i64.add (local.get $t0) (i64.mul (i64.load32_u (local.get $a)) (local.get $word))))
+      ;; The constant is -1 / l mod 2^32.
+      (local.set $multiple (i64.and (i64.mul (local.get $x) (i64.const 0x12547e1b)) (i64.const 0xffffffff)))
+      (local.set $y (i64.add (i64.and (local.get $x) (i64.const 0xffffffff)) (i64.mul (local.get $multiple) (i64.const 0x5cf5d3ed))))
+      (local.set $x (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.add (local.get $t1) (i64.mul (i64.load32_u offset=4 (local.get $a)) (local.get $word)))))
+      (local.set $t0 (i64.and (local.tee $y (i64.add (i64.shr_u (local.get $y) (i64.const 32)) (i64.add (i64.and (local.get $x) (i64.const 0xffffffff)) (i64.mul (local.get $multiple) (i64.const 0x5812631a))))) (i64.const 0xffffffff)))
+      (local.set $x (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.add (local.get $t2) (i64.mul (i64.load32_u offset=8 (local.get $a)) (local.get $word)))))
+      (local.set $t1 (i64.and (local.tee $y (i64.add (i64.shr_u (local.get $y) (i64.const 32)) (i64.add (i64.and (local.get $x) (i64.const 0xffffffff)) (i64.mul (local.get $multiple) (i64.const 0xa2f79cd6))))) (i64.const 0xffffffff)))
+      (local.set $x (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.add (local.get $t3) (i64.mul (i64.load32_u offset=12 (local.get $a)) (local.get $word)))))
+      (local.set $t2 (i64.and (local.tee $y (i64.add (i64.shr_u (local.get $y) (i64.const 32)) (i64.add (i64.and (local.get $x) (i64.const 0xffffffff)) (i64.mul (local.get $multiple) (i64.const 0x14def9de))))) (i64.const 0xffffffff)))
+      (local.set $x (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.add (local.get $t4) (i64.mul (i64.load32_u offset=16 (local.get $a)) (local.get $word)))))
+      (local.set $t3 (i64.and (local.tee $y (i64.add (i64.shr_u (local.get $y) (i64.const 32)) (i64.and (local.get $x) (i64.const 0xffffffff)))) (i64.const 0xffffffff)))
+      (local.set $x (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.add (local.get $t5) (i64.mul (i64.load32_u offset=20 (local.get $a)) (local.get $word)))))
+      (local.set $t4 (i64.and (local.tee $y (i64.add (i64.shr_u (local.get $y) (i64.const 32)) (i64.and (local.get $x) (i64.const 0xffffffff)))) (i64.const 0xffffffff)))
+      (local.set $x (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.add (local.get $t6) (i64.mul (i64.load32_u offset=24 (local.get $a)) (local.get $word)))))
+      (local.set $t5 (i64.and (local.tee $y (i64.add (i64.shr_u (local.get $y) (i64.const 32)) (i64.and (local.get $x) (i64.const 0xffffffff)))) (i64.const 0xffffffff)))
+      (local.set $x (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.add (local.get $t7) (i64.mul (i64.load32_u offset=28 (local.get $a)) (local.get $word)))))
+      (local.set $t6 (i64.and (local.tee $y (i64.add (i64.shr_u (local.get $y) (i64.const 32)) (i64.add (i64.and (local.get $x) (i64.const 0xffffffff)) (i64.mul (local.get $multiple) (i64.const 0x10000000))))) (i64.const 0xffffffff)))
+      (local.set $t7 (i64.add (i64.shr_u (local.get $x) (i64.const 32)) (i64.shr_u (local.get $y) (i64.const 32))))
+      (br_if $next (i32.ne (local.tee $b (i32.add (local.get $b) (i32.const 4))) (local.get $end))))
+    (call $belowOrder (local.get $to)
+      (i64.or (i64.and (local.get $t0) (i64.const 0xffffffff)) (i64.shl (local.get $t1) (i64.const 32)))
+      (i64.or (i64.and (local.get $t2) (i64.const 0xffffffff)) (i64.shl (local.get $t3) (i64.const 32)))
+      (i64.or (i64.and (local.get $t4) (i64.const 0xffffffff)) (i64.shl (local.get $t5) (i64.const 32)))
+      (i64.or (i64.and (local.get $t6) (i64.const 0xffffffff)) (i64.shl (local.get $t7) (i64.const 32)))))
+
   ;; Sums of multiples on edwards25519, the curve underlying ristretto255. The branches and addresses of `sum` depend on
   ;; the scalars, so never use it with keys.
   ;;
@@ -856,6 +933,26 @@
     (call $pair (i32.const 3856) (i32.add (local.get $point) (i32.const 88)) (i32.add (local.get $point) (i32.const 88)))
     (call $encode)
     (call $write (local.get $to) (i32.const 3296)))
+
+  ;; Writes a scalar's signed digits for `sum`, $stride bytes apart and the highest place first. $bits is at most 14.
+  (func (export "writeDigits") (param $to i32) (param $stride i32) (param $scalar i32) (param $bits i32) (param $places i32)
+    (local $half i32) (local $bit i32) (local $from i32) (local $digit i32) (local $carry i32)
+    (local.set $half (i32.shl (i32.const 1) (i32.sub (local.get $bits) (i32.const 1))))
+    (loop $place
+      (local.set $places (i32.sub (local.get $places) (i32.const 1)))
+      ;; The last word starts at byte 28, so that nothing beyond the scalar is read.
+      (local.set $from (i32.shr_u (local.get $bit) (i32.const 3)))
+      (local.set $from (select (local.get $from) (i32.const 28) (i32.lt_u (local.get $from) (i32.const 28))))
+      (local.set $digit
+        (i32.add (local.get $carry)
+          (i32.and
+            (i32.shr_u (i32.load (i32.add (local.get $scalar) (local.get $from))) (i32.sub (local.get $bit) (i32.shl (local.get $from) (i32.const 3))))
+            (i32.sub (i32.shl (local.get $half) (i32.const 1)) (i32.const 1)))))
+      (local.set $carry (i32.gt_u (local.get $digit) (local.get $half)))
+      (i32.store16 (i32.add (local.get $to) (i32.mul (local.get $places) (local.get $stride)))
+        (i32.sub (local.get $digit) (i32.shl (local.get $carry) (local.get $bits))))
+      (local.set $bit (i32.add (local.get $bit) (local.get $bits)))
+      (br_if $place (local.get $places))))
 
   ;; Adds an addend to the bucket of a nonzero digit, or takes it away as -(-bucket + addend). Negation turns X and T.
   (func $addToBucket (param $buckets i32) (param $digit i32) (param $addend i32)

@@ -2,8 +2,9 @@
  * Independent generators for Pedersen commitments to values and vectors. They are hashed to the group, so no
  * discrete logarithm relation between them is known.
  */
-import { type Addend, decodeAddend } from "../primitives/curve/elementSums.ts";
+import { type Addend, decodeAddend, sumOfMultiples } from "../primitives/curve/elementSums.ts";
 import { FixedBases } from "../primitives/curve/fixedBases.ts";
+import { ScalarVector } from "../primitives/curve/scalarVector.ts";
 import { type Element, GENERATOR, hashToElement } from "../primitives/ristretto255.ts";
 
 /** The generator for a commitment's value. */
@@ -11,18 +12,12 @@ const VALUE_BASE: Element = GENERATOR;
 /** The generator for a commitment's blinding factor. */
 export const BLINDING_BASE: Element = hashToElement("althing/proofs/generator/1", "blinding");
 
-export const VALUE_ADDEND = decodeAddend(VALUE_BASE) as Addend;
-export const BLINDING_ADDEND = decodeAddend(BLINDING_BASE) as Addend;
+const VALUE_ADDEND = decodeAddend(VALUE_BASE) as Addend;
+const BLINDING_ADDEND = decodeAddend(BLINDING_BASE) as Addend;
 
 const left: Addend[] = [];
 const right: Addend[] = [];
 const ofPositions = new Map<number, FixedBases>();
-
-/** Returns the first `count` generators for left values. */
-export function leftBases(count: number): readonly Addend[] {
-	extend(count);
-	return left.slice(0, count);
-}
 
 /** Returns the generators of a proof with this many positions, in the order value, blinding, left, right. */
 export function proofBases(positions: number): FixedBases {
@@ -34,6 +29,17 @@ export function proofBases(positions: number): FixedBases {
 		ofPositions.set(positions, bases);
 	}
 	return bases;
+}
+
+/** Commits to a value, and to a left and a right value at each position. */
+export function commitPositions(
+	value: bigint,
+	blinding: bigint,
+	ofLeft: ScalarVector,
+	ofRight: ScalarVector,
+): Element {
+	const scalars = ScalarVector.joined(ScalarVector.of([value, blinding]), ofLeft, ofRight);
+	return sumOfMultiples([1n], [proofBases(ofLeft.length).sum(scalars)]);
 }
 
 function extend(count: number): void {

@@ -4,18 +4,17 @@
  */
 
 import { integerOf } from "../encoding/littleEndian.ts";
-import { sumOfMultiples } from "../primitives/curve/elementSums.ts";
-import { type Element, ORDER } from "../primitives/ristretto255.ts";
-import { proofBases } from "./generators.ts";
-import { innerProduct, inverse, inverses } from "./scalars.ts";
+import { inverse, ScalarVector } from "../primitives/curve/scalarVector.ts";
+import type { Element } from "../primitives/ristretto255.ts";
+import { commitPositions } from "./generators.ts";
 import type { Transcript } from "./transcript.ts";
 
 export interface InnerProductProof {
 	/** Two group elements for each halving round. */
 	readonly halvings: readonly (readonly [Element, Element])[];
 	/** The folded vectors, with {@link REMAINING_VALUES} entries each. */
-	readonly left: readonly bigint[];
-	readonly right: readonly bigint[];
+	readonly left: ScalarVector;
+	readonly right: ScalarVector;
 }
 
 /** Folding stops at this length, because another round would save few bytes and cost as much as the first. */
@@ -23,10 +22,10 @@ export const REMAINING_VALUES = 4;
 
 /** Vectors of equal length, which must be a power of two. */
 export interface Vectors {
-	readonly left: readonly bigint[];
-	readonly right: readonly bigint[];
+	readonly left: ScalarVector;
+	readonly right: ScalarVector;
 	/** The factor that scales each right generator. */
-	readonly rightScales: readonly bigint[];
+	readonly rightScales: ScalarVector;
 	/** The factor that scales the value generator for the inner product. */
 	readonly productScale: bigint;
 }
@@ -34,42 +33,40 @@ export interface Vectors {
 /** @param transcript must have absorbed the commitments to the vectors; it is advanced */
 export function proveInnerProduct(transcript: Transcript, vectors: Vectors): InnerProductProof {
 	const { productScale } = vectors;
-	const size = vectors.left.length;
-	const bases = proofBases(size);
 	let { left, right } = vectors;
 	// Folded generators are linear combinations of the originals, with these coefficients.
-	const leftFactors = new Array<bigint>(size).fill(1n);
-	const rightFactors = [...vectors.rightScales];
+	let leftFactors = ScalarVector.powers(1n, left.length);
+	let rightFactors = vectors.rightScales;
 	const halvings: [Element, Element][] = [];
 	while (left.length > REMAINING_VALUES) {
 		const half = left.length / 2;
 		const [leftLow, leftHigh] = [left.slice(0, half), left.slice(half)];
 		const [rightLow, rightHigh] = [right.slice(0, half), right.slice(half)];
-		/** Commits to a cross term: one half of each vector, with the generators of the opposite halves. */
-		const crossed = (ofLeft: readonly bigint[], ofRight: readonly bigint[], isLow: boolean) => {
-			const scalars = new Array<bigint>(2 + 2 * size).fill(0n);
-			scalars[0] = (innerProduct(ofLeft, ofRight) * productScale) % ORDER;
-			for (let i = 0; i < size; i++) {
-				const place = i % (2 * half);
-				const isHigh = place >= half;
-				if (isHigh === isLow)
-					scalars[2 + i] = ((ofLeft[place % half] as bigint) * (leftFactors[i] as bigint)) % ORDER;
-				else
-					scalars[2 + size + i] = ((ofRight[place % half] as bigint) * (rightFactors[i] as bigint)) % ORDER;
-			}
-			return sumOfMultiples([1n], [bases.sum(scalars)]);
-		};
-		const pair: [Element, Element] = [crossed(leftLow, rightHigh, true), crossed(leftHigh, rightLow, false)];
+		const zeros = ScalarVector.zeros(half);
+		// A cross term commits to one half of each vector, with the generators of the opposite halves.
+		const pair: [Element, Element] = [
+			commitPositions(
+				leftLow.innerProduct(rightHigh) * productScale,
+				0n,
+				leftFactors.times(ScalarVector.joined(zeros, leftLow)),
+				rightFactors.times(ScalarVector.joined(rightHigh, zeros)),
+			),
+			commitPositions(
+				leftHigh.innerProduct(rightLow) * productScale,
+				0n,
+				leftFactors.times(ScalarVector.joined(leftHigh, zeros)),
+				rightFactors.times(ScalarVector.joined(zeros, rightLow)),
+			),
+		];
 		halvings.push(pair);
+
 		const x = challengeOf(transcript, pair);
 		const y = inverse(x);
-		left = leftLow.map((low, i) => (low + x * (leftHigh[i] as bigint)) % ORDER);
-		right = rightLow.map((low, i) => (low + y * (rightHigh[i] as bigint)) % ORDER);
-		for (let i = 0; i < size; i++) {
-			if (i % (2 * half) < half) continue;
-			leftFactors[i] = ((leftFactors[i] as bigint) * y) % ORDER;
-			rightFactors[i] = ((rightFactors[i] as bigint) * x) % ORDER;
-		}
+		left = leftLow.plus(leftHigh, x);
+		right = rightLow.plus(rightHigh, y);
+		const ones = ScalarVector.powers(1n, half);
+		leftFactors = leftFactors.times(unfolded(ones, y));
+		rightFactors = rightFactors.times(unfolded(ones, x));
 	}
 	return { halvings, left, right };
 }
@@ -79,9 +76,9 @@ export function proveInnerProduct(transcript: Transcript, vectors: Vectors): Inn
  * commitment.
  */
 export interface Weights {
-	readonly left: readonly bigint[];
+	readonly left: ScalarVector;
 	/** These do not include the right generators' scale factors. */
-	readonly right: readonly bigint[];
+	readonly right: ScalarVector;
 	/** The scalars for each round's two elements. */
 	readonly halvings: readonly (readonly [bigint, bigint])[];
 }
@@ -89,14 +86,18 @@ export interface Weights {
 /** @param transcript must be in the same state as the prover's */
 export function innerProductWeights(transcript: Transcript, proof: InnerProductProof): Weights {
 	const challenges = proof.halvings.map((pair) => challengeOf(transcript, pair));
-	const inverted = inverses(challenges);
+	const inverted = ScalarVector.of(challenges).inverses().integers();
 	let { left, right } = proof;
 	for (let round = challenges.length - 1; round >= 0; round--) {
-		const [x, y] = [challenges[round] as bigint, inverted[round] as bigint];
-		left = [...left, ...left.map((factor) => (factor * y) % ORDER)];
-		right = [...right, ...right.map((factor) => (factor * x) % ORDER)];
+		left = unfolded(left, inverted[round] as bigint);
+		right = unfolded(right, challenges[round] as bigint);
 	}
 	return { left, right, halvings: challenges.map((x, i) => [inverted[i] as bigint, x]) };
+}
+
+/** Returns the scalars of the generators before a halving, which multiplied their high half by `factor`. */
+function unfolded(scalars: ScalarVector, factor: bigint): ScalarVector {
+	return ScalarVector.joined(scalars, scalars.times(factor));
 }
 
 function challengeOf(transcript: Transcript, pair: readonly [Element, Element]): bigint {

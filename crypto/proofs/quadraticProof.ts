@@ -7,14 +7,14 @@
  * oracle model. Proving time depends on the witness, so use it only for single-use secrets.
  */
 
+import { createHash } from "node:crypto";
 import { encodedInteger, integerOf } from "../encoding/littleEndian.ts";
 import { AlthingError } from "../error.ts";
-import { sumOfMultiples } from "../primitives/curve/elementSums.ts";
-import { ELEMENT_BYTES, type Element, isScalar, ORDER, SCALAR_BYTES } from "../primitives/ristretto255.ts";
-import { BLINDING_ADDEND, proofBases, VALUE_ADDEND } from "./generators.ts";
+import { reduced, ScalarVector } from "../primitives/curve/scalarVector.ts";
+import { ELEMENT_BYTES, type Element, isScalar, SCALAR_BYTES } from "../primitives/ristretto255.ts";
+import { commitPositions } from "./generators.ts";
 import { innerProductWeights, proveInnerProduct, REMAINING_VALUES } from "./innerProduct.ts";
 import type { Relation } from "./relation.ts";
-import { expandedScalars, innerProduct, inverses, reduced } from "./scalars.ts";
 import type { Transcript } from "./transcript.ts";
 import type { Verification } from "./verification.ts";
 
@@ -75,34 +75,42 @@ export function positionsFor(values: number): number {
  */
 export function proveQuadratic({ transcript, relation }: Statement, secrets: Secrets): Uint8Array {
 	const size = secrets.left.length;
+	const [ownLeft, ownRight] = [ScalarVector.of(secrets.left), ScalarVector.of(secrets.right)];
+	const blindings = ScalarVector.of(secrets.committed.map(({ blinding }) => blinding));
 	const own = transcript.fork().absorb("quadratic", size);
-	const random = randomnessFor(own, secrets);
-	const commitVectors = (left: readonly bigint[], right: readonly bigint[], blinding: bigint) =>
-		sumOfMultiples([1n], [proofBases(size).sum([0n, blinding, ...left, ...right])]);
-	const values = commitVectors(secrets.left, secrets.right, random.ofValues);
-	const masks = commitVectors(random.left, random.right, random.ofMasks);
+	const random = randomnessFrom(own.nonce(ownLeft.bytes, ownRight.bytes, blindings.bytes), size);
+	const values = commitPositions(0n, random.ofValues, ownLeft, ownRight);
+	const masks = commitPositions(0n, random.ofMasks, random.left, random.right);
 	const factor = integerOf(own.absorb(values, masks).challenge());
-	const equations = relation(own, factor);
-	const scales = inverses(equations.products);
+	const equation = relation(own, factor);
+	const { scales, leftShift, stated } = shiftsOf(equation);
 
-	const { left, right } = shiftedVectors(secrets, factor, equations, scales);
-	const rightMask = random.right.map((mask, i) => (mask * (equations.products[i] as bigint)) % ORDER);
+	const joined = ScalarVector.of(secrets.joined?.values ?? []).padded(size);
+	const left = ownLeft.plus(joined, factor).plus(leftShift);
+	const right = ownRight.times(equation.products).plus(equation.left);
+	const committed = ScalarVector.of(secrets.committed.map(({ value }) => value));
+	if (left.innerProduct(right) !== reduced(equation.committed.innerProduct(committed) + stated))
+		throw new AlthingError(
+			"crypto.bad_value",
+			"Cannot create a proof: the witness does not satisfy the relation.",
+		);
+
+	const rightMask = random.right.times(equation.products);
 	// The coefficients of x and x^2 in (left + x mask)(right + x mask'). The constant term follows from the
 	// equations.
-	const first = (innerProduct(left, rightMask) + innerProduct(random.left, right)) % ORDER;
-	const second = innerProduct(random.left, rightMask);
-	const commitValue = (value: bigint, blinding: bigint) =>
-		sumOfMultiples([value, blinding], [VALUE_ADDEND, BLINDING_ADDEND]);
-	const powers = [commitValue(first, random.ofFirst), commitValue(second, random.ofSecond)];
+	const first = left.innerProduct(rightMask) + random.left.innerProduct(right);
+	const second = random.left.innerProduct(rightMask);
+	const none = ScalarVector.zeros(0);
+	const powers = [
+		commitPositions(first, random.ofFirst, none, none),
+		commitPositions(second, random.ofSecond, none, none),
+	];
 	const x = integerOf(own.absorb(...powers).challenge());
 
-	const masked = (vector: readonly bigint[], mask: readonly bigint[]) =>
-		vector.map((value, i) => (value + x * (mask[i] as bigint)) % ORDER);
-	const [leftValues, rightValues] = [masked(left, random.left), masked(right, rightMask)];
-	const blindings = secrets.committed.map(({ blinding }) => blinding);
+	const [leftValues, rightValues] = [left.plus(random.left, x), right.plus(rightMask, x)];
 	const opened = [
-		innerProduct(leftValues, rightValues),
-		innerProduct(equations.committed, blindings) + x * random.ofFirst + x * x * random.ofSecond,
+		leftValues.innerProduct(rightValues),
+		equation.committed.innerProduct(blindings) + x * random.ofFirst + x * x * random.ofSecond,
 		random.ofValues + factor * (secrets.joined?.blinding ?? 0n) + x * random.ofMasks,
 	].map((value) => encodedInteger(reduced(value)));
 	const proof = proveInnerProduct(own.absorb(...opened), {
@@ -111,18 +119,19 @@ export function proveQuadratic({ transcript, relation }: Statement, secrets: Sec
 		rightScales: scales,
 		productScale: integerOf(own.challenge()),
 	});
-	const last = [...proof.left, ...proof.right].map(encodedInteger);
+	const last = [proof.left.bytes, proof.right.bytes];
 	return new Uint8Array(
 		Buffer.concat([values, masks, ...powers, ...opened, ...proof.halvings.flat(), ...last]),
 	);
 }
 
-/** Draws the masking vectors and the blinding factors. */
-function randomnessFor(own: Transcript, { left, right, committed }: Secrets) {
-	const size = left.length;
-	const secrets = [...left, ...right, ...committed.map(({ blinding }) => blinding)];
-	const scalars = expandedScalars(own.nonce(...secrets.map(encodedInteger)), 2 * size + 4);
-	const [ofValues, ofMasks, ofFirst, ofSecond] = scalars.slice(2 * size) as [bigint, bigint, bigint, bigint];
+/** Expands a secret seed into the masking vectors and the blinding factors, with SHAKE256 (FIPS 202). */
+function randomnessFrom(seed: Uint8Array, size: number) {
+	const outputLength = 2 * SCALAR_BYTES * (2 * size + 4);
+	const expansion = createHash("shake256", { outputLength }).update("althing/proofs/expand/2").update(seed);
+	const scalars = ScalarVector.ofWide(expansion.digest());
+	const blindings = scalars.slice(2 * size).integers();
+	const [ofValues, ofMasks, ofFirst, ofSecond] = blindings as [bigint, bigint, bigint, bigint];
 	return {
 		left: scalars.slice(0, size),
 		right: scalars.slice(size, 2 * size),
@@ -134,39 +143,13 @@ function randomnessFor(own: Transcript, { left, right, committed }: Secrets) {
 }
 
 /**
- * Returns the vectors a + r / p and p b + l, whose inner product equals the relation's right-hand side plus
- * {@link shift}.
- * @throws AlthingError `crypto.bad_value` if it does not
+ * Restates a relation as an inner product: that of a + r / p and p b + l equals sum f v + `stated`.
+ * @returns also 1 / p as `scales`, and r / p as `leftShift`
  */
-function shiftedVectors(
-	{ left, right, joined, committed }: Secrets,
-	factor: bigint,
-	{ products, left: ofLeft, right: ofRight, committed: ofCommitted, constant }: Relation,
-	scales: readonly bigint[],
-): { readonly left: bigint[]; readonly right: bigint[] } {
-	const shifted = {
-		left: left.map(
-			(value, i) =>
-				(value + factor * (joined?.values[i] ?? 0n) + (scales[i] as bigint) * (ofRight[i] as bigint)) % ORDER,
-		),
-		right: right.map((value, i) => ((products[i] as bigint) * value + (ofLeft[i] as bigint)) % ORDER),
-	};
-	const values = committed.map(({ value }) => value);
-	const stated = innerProduct(ofCommitted, values) + constant + shift(ofLeft, ofRight, scales);
-	if (innerProduct(shifted.left, shifted.right) !== reduced(stated))
-		throw new AlthingError(
-			"crypto.bad_value",
-			"Cannot create a proof: the witness does not satisfy the relation.",
-		);
-	return shifted;
-}
-
-/** Returns the constant that shifting adds to the inner product. */
-function shift(ofLeft: readonly bigint[], ofRight: readonly bigint[], scales: readonly bigint[]): bigint {
-	return innerProduct(
-		ofLeft,
-		ofRight.map((weight, i) => weight * (scales[i] as bigint)),
-	);
+function shiftsOf({ products, left, right, constant }: Relation) {
+	const scales = products.inverses();
+	const leftShift = right.times(scales);
+	return { scales, leftShift, stated: constant + left.innerProduct(leftShift) };
 }
 
 /**
@@ -196,19 +179,20 @@ export function verifyQuadratic(
 	}
 	const own = transcript.fork().absorb("quadratic", positions).absorb(values, masks);
 	const factor = integerOf(own.challenge());
-	const { products, left: ofLeft, right: ofRight, committed, constant } = relation(own, factor);
-	const scales = inverses(products);
+	const equation = relation(own, factor);
+	const { scales, leftShift, stated } = shiftsOf(equation);
 	const x = integerOf(own.absorb(first, second).challenge());
 	const [product, productBlinding, blinding] = opened.map(integerOf) as [bigint, bigint, bigint];
 	const productScale = integerOf(own.absorb(...opened).challenge());
-	const left = last.slice(0, REMAINING_VALUES).map(integerOf);
-	const right = last.slice(REMAINING_VALUES).map(integerOf);
+	const left = ScalarVector.of(last.slice(0, REMAINING_VALUES).map(integerOf));
+	const right = ScalarVector.of(last.slice(REMAINING_VALUES).map(integerOf));
 	const halvings = Array.from({ length: halves.length / 2 }, (_, i) => halves.slice(2 * i, 2 * i + 2));
 	const weights = innerProductWeights(own, { halvings: halvings as [Element, Element][], left, right });
 
 	// Check that the opened product satisfies the relation.
 	verification.begin();
-	verification.addBases(product - constant - shift(ofLeft, ofRight, scales), productBlinding);
+	verification.addBases(product - stated, productBlinding);
+	const committed = equation.committed.integers();
 	for (const [i, commitment] of commitments.entries())
 		verification.add(-(committed[i] as bigint), commitment);
 	verification.add(-x, first);
@@ -219,14 +203,12 @@ export function verifyQuadratic(
 	verification.add(1n, values);
 	verification.add(x, masks);
 	for (const [multiple, element] of joined?.elements ?? []) verification.add(factor * multiple, element);
+	const joinedValues = ScalarVector.of((joined?.values ?? []).map((value) => factor * value));
 	verification.addPositions(
-		weights.left.map(
-			(weight, i) =>
-				(scales[i] as bigint) * (ofRight[i] as bigint) + factor * (joined?.values[i] ?? 0n) - weight,
-		),
-		weights.right.map((weight, i) => (scales[i] as bigint) * ((ofLeft[i] as bigint) - weight)),
+		leftShift.plus(joinedValues.padded(positions)).plus(weights.left, -1n),
+		equation.left.plus(weights.right, -1n).times(scales),
 	);
-	verification.addBases(productScale * (product - innerProduct(left, right)), -blinding);
+	verification.addBases(productScale * (product - left.innerProduct(right)), -blinding);
 	for (const [i, [low, high]] of weights.halvings.entries()) {
 		verification.add(low, halvings[i]?.[0] as Element);
 		verification.add(high, halvings[i]?.[1] as Element);

@@ -8,7 +8,7 @@ import {
 	type Statement,
 	verifyQuadratic,
 } from "./quadraticProof.ts";
-import { Relation } from "./relation.ts";
+import { Equations } from "./relation.ts";
 import type { Transcript } from "./transcript.ts";
 import { Verification } from "./verification.ts";
 
@@ -67,15 +67,14 @@ function quadraticStatement(
 	return {
 		transcript: transcript.fork().absorb("range", bits, ...commitments),
 		relation: (own) => {
-			const relation = new Relation(integerOf(own.challenge()), positions, commitments.length);
+			const equations = new Equations(positions, commitments.length);
 			for (let i = 0; i < commitments.length; i++) {
-				for (let bit = 0; bit < bits; bit++) relation.requireBit(i * bits + bit);
-				const weight = relation.equation();
-				relation.committed[i] = weight;
-				for (let bit = 0; bit < bits; bit++) relation.left[i * bits + bit]! += weight << BigInt(bit);
+				for (let bit = 0; bit < bits; bit++) equations.requireBit(i * bits + bit);
+				const value = equations.begin();
+				equations.add(value, "committed", i);
+				for (let bit = 0; bit < bits; bit++) equations.add(value, "left", i * bits + bit, 1n << BigInt(bit));
 			}
-			relation.complete();
-			return relation;
+			return equations.fold(integerOf(own.challenge()));
 		},
 	};
 }

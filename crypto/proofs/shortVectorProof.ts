@@ -13,6 +13,7 @@
 
 import { encodedInteger, integerOf } from "../encoding/littleEndian.ts";
 import { AlthingError } from "../error.ts";
+import { reduced } from "../primitives/curve/scalarVector.ts";
 import { hashFields } from "../primitives/hash.ts";
 import { randomBytes } from "../primitives/random.ts";
 import { SCALAR_BYTES } from "../primitives/ristretto255.ts";
@@ -23,8 +24,7 @@ import {
 	type Statement,
 	verifyQuadratic,
 } from "./quadraticProof.ts";
-import { Relation } from "./relation.ts";
-import { reduced } from "./scalars.ts";
+import { Equations } from "./relation.ts";
 import type { Transcript } from "./transcript.ts";
 import type { Verification } from "./verification.ts";
 
@@ -79,9 +79,8 @@ export function proveShortVector(
 	const rest = limit - residues.reduce((sum, residue) => sum + residue * residue, 0n);
 	if (rest < 0n)
 		throw new AlthingError("crypto.bad_value", "Cannot create a proof: the vector exceeds the norm bound.");
-	const hiding = Array.from({ length: SUMS }, () =>
-		BigInt.asUintN(HIDING_BITS, integerOf(randomBytes(SCALAR_BYTES))),
-	);
+	const random = randomBytes(SUMS * SUM_BYTES);
+	const hiding = Array.from({ length: SUMS }, (_, i) => BigInt.asUintN(HIDING_BITS, sumAt(random, i)));
 	const left = new Array<bigint>(POSITIONS).fill(0n);
 	const right = new Array<bigint>(POSITIONS).fill(0n);
 	for (const [i, residue] of residues.entries()) {
@@ -146,36 +145,34 @@ function quadraticStatement(
 		relation: (own, factor) => {
 			const choices = choicesFrom(own.challenge());
 			const sums = open(choices);
-			const relation = new Relation(integerOf(own.absorb(sums).challenge()), POSITIONS, 0);
-			const { left, right, products } = relation;
+			const equations = new Equations(POSITIONS, 0);
 			const modulus = 1n << BigInt(modulusBits);
 			for (let i = 0; i < SHORT_VECTOR_VALUES; i++) {
 				// The committed value, scaled by `factor`, equals the residue plus a multiple of the modulus.
-				const value = relation.equation();
-				left[i]! += value;
-				left[RESIDUES + i]! -= value * factor;
-				left[MULTIPLES + i]! -= value * factor * modulus;
+				const value = equations.begin();
+				equations.add(value, "left", i);
+				equations.add(value, "left", RESIDUES + i, -factor);
+				equations.add(value, "left", MULTIPLES + i, -factor * modulus);
 				// The left and right values both equal the residue, so their product is its square.
-				const same = relation.equation();
-				left[RESIDUES + i]! += same;
-				right[RESIDUES + i]! -= same;
+				const same = equations.begin();
+				equations.add(same, "left", RESIDUES + i);
+				equations.add(same, "right", RESIDUES + i, -1n);
 			}
-			const total = relation.equation();
-			for (let i = 0; i < SHORT_VECTOR_VALUES; i++) products[RESIDUES + i]! += total;
+			const total = equations.begin();
+			for (let i = 0; i < SHORT_VECTOR_VALUES; i++) equations.add(total, "products", RESIDUES + i);
 			for (let bit = 0; bit < LIMIT_BITS; bit++) {
-				relation.requireBit(REST + bit);
-				left[REST + bit]! += total << BigInt(bit);
+				equations.requireBit(REST + bit);
+				equations.add(total, "left", REST + bit, 1n << BigInt(bit));
 			}
-			relation.constant += total * limit;
+			equations.addConstant(total, limit);
 			for (const [i, choice] of choices.entries()) {
-				const opened = relation.equation();
-				left[HIDING + i]! += opened;
+				const opened = equations.begin();
+				equations.add(opened, "left", HIDING + i);
 				for (let j = 0; j < 2 * SHORT_VECTOR_VALUES; j++)
-					if ((choice >>> j) & 1) left[RESIDUES + j]! += opened;
-				relation.constant += opened * (sumAt(sums, i) - OFFSET);
+					if ((choice >>> j) & 1) equations.add(opened, "left", RESIDUES + j);
+				equations.addConstant(opened, sumAt(sums, i) - OFFSET);
 			}
-			relation.complete();
-			return relation;
+			return equations.fold(integerOf(own.absorb(sums).challenge()));
 		},
 	};
 }

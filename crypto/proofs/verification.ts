@@ -7,15 +7,15 @@
 import { equalBytes, toHex } from "../encoding/cbor.ts";
 import { integerOf } from "../encoding/littleEndian.ts";
 import { type Addend, decodeAddend, sumOfMultiples } from "../primitives/curve/elementSums.ts";
+import { reduced, ScalarVector } from "../primitives/curve/scalarVector.ts";
 import { randomBytes } from "../primitives/random.ts";
 import { type Element, IDENTITY } from "../primitives/ristretto255.ts";
 import { proofBases } from "./generators.ts";
-import { reduced } from "./scalars.ts";
 
-/** The scalars are reduced only once, in {@link holds}. */
+/** The bigints are reduced only once, in {@link holds}. */
 export class Verification {
-	readonly #left: bigint[] = [];
-	readonly #right: bigint[] = [];
+	#left = ScalarVector.zeros(0);
+	#right = ScalarVector.zeros(0);
 	#value = 0n;
 	#blinding = 0n;
 	/** The scalars of all other elements, keyed by encoding, since several proofs may use the same element. */
@@ -44,12 +44,10 @@ export class Verification {
 	}
 
 	/** Adds multiples of the bases of all positions. */
-	addPositions(left: readonly bigint[], right: readonly bigint[]): void {
-		for (const [sums, scalars] of [
-			[this.#left, left],
-			[this.#right, right],
-		] as const)
-			for (const [i, scalar] of scalars.entries()) sums[i] = (sums[i] ?? 0n) + scalar * this.#weight;
+	addPositions(left: ScalarVector, right: ScalarVector): void {
+		const positions = Math.max(this.#left.length, left.length);
+		this.#left = this.#left.padded(positions).plus(left.padded(positions), this.#weight);
+		this.#right = this.#right.padded(positions).plus(right.padded(positions), this.#weight);
 	}
 
 	addBases(value: bigint, blinding: bigint): void {
@@ -65,7 +63,11 @@ export class Verification {
 	/** Whether all sums equal the identity. */
 	holds(): boolean {
 		if (this.#isFalse) return false;
-		const shared = [this.#value, this.#blinding, ...this.#left, ...this.#right].map(reduced);
+		const shared = ScalarVector.joined(
+			ScalarVector.of([this.#value, this.#blinding]),
+			this.#left,
+			this.#right,
+		);
 		const others = [...this.#others.values()];
 		const sum = sumOfMultiples(
 			[1n, ...others.map(({ scalar }) => reduced(scalar))],

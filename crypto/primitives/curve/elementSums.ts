@@ -3,15 +3,18 @@
  * faster than separate multiplications. It runs in variable time, so never use it with keys.
  */
 
-import { integerOf } from "../../encoding/littleEndian.ts";
+import { encodedInteger, integerOf } from "../../encoding/littleEndian.ts";
 import { AlthingError } from "../../error.ts";
 import { wasmInstance } from "../../kernels/wasmModule.ts";
 import { ELEMENT_BYTES, type Element, ORDER } from "../ristretto255.ts";
 import { curveBuilds } from "./curve25519.ts";
 
-/** The last section of curve25519.wat. */
+/** The last two sections of curve25519.wat. */
 export interface Arithmetic {
 	readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): number };
+	addScalars(to: number, a: number, b: number): void;
+	/** Computes a b / 2^256 modulo l. Only b may be l or more. */
+	montgomeryProduct(to: number, a: number, b: number): void;
 	beginSums(): void;
 	/** Returns 0 for an invalid element or the identity. */
 	decodePoint(to: number, element: number): number;
@@ -20,6 +23,7 @@ export interface Arithmetic {
 	addTo(point: number, addend: number): void;
 	addPoint(point: number, other: number): void;
 	addendOf(to: number, point: number): void;
+	writeDigits(to: number, strideBytes: number, scalar: number, bits: number, places: number): void;
 	sum(
 		to: number,
 		addends: number,
@@ -38,7 +42,7 @@ export const POINT_BYTES = 160;
 /** The field's prime. */
 const P = 2n ** 255n - 19n;
 
-/** The caller's part of the kernel's memory: an encoded element, a point, an addend, and room for sums. */
+/** The caller's part of the kernel's memory: an encoded element or scalar, a point, an addend, and room for sums. */
 export const at = { element: 8192, point: 8256, addend: 8416, free: 8576 } as const;
 
 const wasm = openArithmetic();
@@ -98,7 +102,9 @@ export function partialSum(scalars: readonly bigint[], addends: readonly Addend[
 
 /** Leaves the sum at `at.point`. */
 function addUp(scalars: readonly bigint[], addends: readonly Addend[]): void {
-	requireScalars(scalars, addends.length);
+	requireOneEach(scalars.length, addends.length);
+	if (!scalars.every((scalar) => scalar >= 0n && scalar < ORDER))
+		throw new AlthingError("crypto.bad_value", "A scalar must be non-negative and below the group order.");
 	const counted = scalars.flatMap((scalar, i) => (scalar === 0n ? [] : [i]));
 	const count = counted.length;
 	if (count === 0) {
@@ -106,32 +112,27 @@ function addUp(scalars: readonly bigint[], addends: readonly Addend[]): void {
 		return;
 	}
 	const longest = scalars.reduce((all, scalar) => all | scalar).toString(2).length;
-	const bits = digitBits(count, longest);
+	const bits = digitBits((tried) => placesOf(longest, tried) * (count + 2 ** tried));
 	const places = placesOf(longest, bits);
 	const digitsAt = at.free + POINT_BYTES * 2 ** (bits - 1);
 	const addendsAt = digitsAt + 16 * Math.ceil((2 * count * places) / 16);
 	reserve(wasm, addendsAt + POINT_BYTES * count);
 	const memory = new Uint8Array(wasm.memory.buffer);
-	const digits = new Int16Array(wasm.memory.buffer, digitsAt, count * places);
 	for (const [column, i] of counted.entries()) {
 		memory.set((addends[i] as Addend).point, addendsAt + POINT_BYTES * column);
-		writeDigits(digits, column, count, scalars[i] as bigint, bits, places);
+		memory.set(encodedInteger(scalars[i] as bigint), at.element);
+		wasm.writeDigits(digitsAt + 2 * column, 2 * count, at.element, bits, places);
 	}
 	wasm.sum(at.point, addendsAt, digitsAt, at.free, count, bits, places);
 }
 
-/**
- * @param elements the number of elements
- * @throws AlthingError `crypto.bad_length`, `crypto.bad_value`
- */
-export function requireScalars(scalars: readonly bigint[], elements: number): void {
-	if (scalars.length !== elements)
+/** @throws AlthingError `crypto.bad_length` unless there are as many scalars as elements */
+export function requireOneEach(scalars: number, elements: number): void {
+	if (scalars !== elements)
 		throw new AlthingError(
 			"crypto.bad_length",
-			`The number of scalars (${scalars.length}) differs from the number of elements (${elements}).`,
+			`The number of scalars (${scalars}) differs from the number of elements (${elements}).`,
 		);
-	if (scalars.every((scalar) => scalar >= 0n && scalar < ORDER)) return;
-	throw new AlthingError("crypto.bad_value", "A scalar must be non-negative and below the group order.");
 }
 
 /** Returns the number of digits in a scalar of `longest` bits, including room for the final carry. */
@@ -140,40 +141,8 @@ export function placesOf(longest: number, bits: number): number {
 }
 
 /** Returns the window size that minimizes additions. */
-function digitBits(count: number, longest: number): number {
+export function digitBits(additionsAt: (bits: number) => number): number {
 	let best = 2;
-	let least = Number.POSITIVE_INFINITY;
-	for (let bits = 2; bits <= 14; bits++) {
-		const additions = placesOf(longest, bits) * (count + 2 ** bits);
-		if (additions < least) [best, least] = [bits, additions];
-	}
+	for (let bits = 3; bits <= 14; bits++) if (additionsAt(bits) < additionsAt(best)) best = bits;
 	return best;
-}
-
-/** Reused, because allocating a buffer costs more than finding the digits. */
-const view = new DataView(new ArrayBuffer(32));
-
-/** Writes a scalar's signed digits into a digit-major matrix, most significant first. */
-export function writeDigits(
-	digits: Int16Array,
-	column: number,
-	count: number,
-	scalar: bigint,
-	bits: number,
-	places: number,
-): void {
-	view.setBigUint64(0, scalar, true);
-	view.setBigUint64(8, scalar >> 64n, true);
-	view.setBigUint64(16, scalar >> 128n, true);
-	view.setBigUint64(24, scalar >> 192n, true);
-	const half = 2 ** (bits - 1);
-	let carry = 0;
-	for (let place = 0; place < places; place++) {
-		const bit = place * bits;
-		const from = Math.min(bit >> 3, 28);
-		let digit = ((view.getUint32(from, true) >>> (bit - 8 * from)) & (2 * half - 1)) + carry;
-		carry = digit > half ? 1 : 0;
-		digit -= 2 * half * carry;
-		digits[(places - 1 - place) * count + column] = digit;
-	}
 }

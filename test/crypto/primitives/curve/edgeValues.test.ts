@@ -12,6 +12,7 @@ import {
 	sumOfMultiples,
 } from "../../../../crypto/primitives/curve/elementSums.ts";
 import { FixedBases } from "../../../../crypto/primitives/curve/fixedBases.ts";
+import { ScalarVector } from "../../../../crypto/primitives/curve/scalarVector.ts";
 import {
 	addElements,
 	IDENTITY,
@@ -145,9 +146,9 @@ describe("sums of multiples, with a table and without,", () => {
 			);
 			expect(sumOfMultiples(scalars, addends)).toEqual(expected);
 			expect(sumOfMultiples([1n], [partialSum(scalars, addends)])).toEqual(expected);
-			expect(sumOfMultiples([1n], [table.sum(scalars)])).toEqual(expected);
+			expect(sumOfMultiples([1n], [table.sum(ScalarVector.of(scalars))])).toEqual(expected);
 		}
-		expect(sumOfMultiples([1n], [new FixedBases([]).sum([])])).toEqual(IDENTITY);
+		expect(sumOfMultiples([1n], [new FixedBases([]).sum(ScalarVector.of([]))])).toEqual(IDENTITY);
 	});
 
 	it("are right for edge elements", () => {
@@ -155,7 +156,7 @@ describe("sums of multiples, with a table and without,", () => {
 		const tables = decoded.map((addend) => new FixedBases([addend]));
 		for (const scalar of [1n, 2n, ORDER / 2n, ORDER - 1n]) {
 			const direct = decoded.map((addend) => sumOfMultiples([scalar], [addend]));
-			const tabled = tables.map((one) => sumOfMultiples([1n], [one.sum([scalar])]));
+			const tabled = tables.map((one) => sumOfMultiples([1n], [one.sum(ScalarVector.of([scalar]))]));
 			expect(toHex(joined(direct))).toBe(products(scalar));
 			expect(toHex(joined(tabled))).toBe(products(scalar));
 		}
@@ -163,6 +164,6 @@ describe("sums of multiples, with a table and without,", () => {
 
 	it("refuse more or fewer scalars than elements", () => {
 		for (const length of [elements.length - 1, elements.length + 1])
-			expect(() => table.sum(new Array(length).fill(1n))).toThrow(refusal("crypto.bad_length"));
+			expect(() => table.sum(ScalarVector.zeros(length))).toThrow(refusal("crypto.bad_length"));
 	});
 });
