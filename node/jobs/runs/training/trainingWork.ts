@@ -326,7 +326,9 @@ function isShort(piece: VectorPiece): boolean {
 		case "add":
 			return fits(piece.count, piece.packed, piece.add, piece.subtract);
 		case "project":
-			return piece.rows.kind === "ring" && fits(piece.count, piece.packed, piece.keys);
+			return fits(piece.count, piece.packed, piece.keys);
+		case "commit":
+			return piece.masks.length <= SHORT.vectors;
 		default:
 			return false;
 	}
