@@ -25,12 +25,9 @@ const AGREEMENTS = "Record the agreement with each other member (`althing compli
 const AUDIT = "Run a privacy audit of each dataset with both attackers (`althing privacy audit`).";
 const POLICY = "Tighten the node's policy, or document why it is looser.";
 const UNSPECIFIC = "Document why this was necessary, and require manual approval for such jobs.";
-const APPROVAL = {
-	1: UNSPECIFIC,
-	2: UNSPECIFIC,
-	3: UNSPECIFIC,
-	4: "Document why this was necessary. In node.yaml, set `policy.exactDisclosures` to `require_approval` to hold every exact job for approval, even this organization's own. Turn off `policy.autoApproveJobs` to hold other members' jobs. A standing approval (`althing approval grant`) then covers a whole project.",
-};
+const SPECIFIC =
+	"Document why this was necessary. In node.yaml, set `policy.exactDisclosures` to `require_approval` to hold every exact job for approval, even this organization's own. Turn off `policy.autoApproveJobs` to hold other members' jobs. A standing approval (`althing approval grant`) then covers a whole project.";
+const APPROVAL = { 1: UNSPECIFIC, 2: UNSPECIFIC, 3: UNSPECIFIC, 4: SPECIFIC, 5: SPECIFIC };
 const COLUMNS = "Check these columns, and register the dataset without those that identify people.";
 const ANSWER =
 	"Answer and close any open request, and document the delay (`althing compliance request close`).";

@@ -23,6 +23,8 @@ export interface Disclosure
 		| "recipients"
 		| "safeguards"
 		| "disclosure"
+		| "missingAfter"
+		| "caveat"
 		| "entries"
 	> {
 	/** The statement in force at the time, with gaps filled from later statements. */
@@ -43,9 +45,12 @@ export interface ModelExport {
 	readonly entries: readonly EntryRange[];
 }
 
+/** A job that had started when a backup was taken is listed even if it had read nothing yet. */
 export function disclosures(history: History, jobs: readonly JobRecord[]): Disclosure[] {
 	return jobs
-		.filter(({ usedRecords, recipients }) => usedRecords && recipients.length > 0)
+		.filter(
+			({ usedRecords, caveat, recipients }) => (usedRecords || caveat !== undefined) && recipients.length > 0,
+		)
 		.map((record) => {
 			const { job, name, dataset, firstAt, lastAt, releases, recipients, safeguards, entries } = record;
 			const atUse = statementAtUse(history, record);
@@ -65,6 +70,8 @@ export function disclosures(history: History, jobs: readonly JobRecord[]): Discl
 				statement,
 				isPurposeStatedLater: atUse.purpose !== statement.purpose,
 				exemption: permission?.exemption ?? null,
+				missingAfter: record.missingAfter,
+				caveat: record.caveat,
 				entries,
 			};
 		});

@@ -14,6 +14,8 @@ export interface DatasetHistory {
 	extended?: Entry<"data.extended"> | undefined;
 	removed?: Entry<"data.removed"> | undefined;
 	readonly statements: Entry<"processing.stated">[];
+	/** The first restore from a backup that held the dataset. */
+	restored?: Entry<"backup.restored">;
 }
 
 /** The history of a job, or of a local query or tuning run. */
@@ -28,6 +30,10 @@ export interface JobHistory {
 	firstUse?: Entry;
 	/** Every organization that ever participated, by peer id. */
 	readonly participants: Map<string, string>;
+	/** The peer ids under which this node is among the participants. A restore gives it another. */
+	readonly ownPeers: Set<string>;
+	/** The restore from a backup in which the job was unfinished. */
+	restored?: Entry<"backup.restored"> | undefined;
 	/** The hash of the job's starting model. */
 	start?: string;
 	model?: Entry<"model.recorded">;
@@ -93,7 +99,12 @@ export class History {
 	readonly makers = new Map<string, Set<string>>();
 	/** The latest charge of each account. */
 	readonly lastCharges = new Map<string, Entry<"budget.charged">>();
+	/** The restores from backups that were taken before the end of the period. */
+	readonly restores: Entry<"backup.restored">[] = [];
+	readonly #formerPeers = new Set<string>();
 	readonly #parents = new Map<string, string>();
+	/** Undefined also if its backup was taken after the period. */
+	#latestRestore: Entry<"backup.restored"> | undefined;
 	began: Entry<"log.began"> | undefined;
 	node: Entry<"node.started"> | undefined;
 	charter: Entry<"charter.changed"> | undefined;
@@ -102,10 +113,13 @@ export class History {
 		this.scope = scope;
 	}
 
-	/** Adds the next entry, in log order. Entries at or after the end of the period are ignored. */
+	/**
+	 * Adds the next entry, in log order. Entries at or after the end of the period are ignored, unless they show that
+	 * the log lacks a part of the period.
+	 */
 	add(entry: Entry): void {
-		const { to } = this.scope;
-		if (to !== undefined && Date.parse(entry.time) >= Date.parse(to)) return;
+		this.#addOfRestore(entry);
+		if (this.#isAfterPeriod(entry.time)) return;
 		this.#addOfNode(entry);
 		this.approvals.add(entry);
 		if (entry.dataset !== undefined) this.#addOfDataset(entry.dataset, entry);
@@ -152,6 +166,38 @@ export class History {
 		return above.has(this.accountOf(account));
 	}
 
+	#isAfterPeriod(time: string): boolean {
+		return this.scope.to !== undefined && Date.parse(time) >= Date.parse(this.scope.to);
+	}
+
+	#addOfRestore(entry: Entry): void {
+		if (entry.type === "backup.restored") {
+			this.#formerPeers.add(entry.facts.formerPeer);
+			this.#latestRestore = this.#isAfterPeriod(entry.facts.takenAt) ? undefined : entry;
+			if (this.#latestRestore === undefined) return;
+
+			this.restores.push(entry);
+			for (const dataset of this.datasets.values())
+				if (dataset.removed === undefined) dataset.restored ??= entry;
+			// The restores of earlier builds logged no end for the jobs that were running.
+			for (const job of this.jobs.values())
+				if (job.proposed && job.firstUse && job.ended === undefined) job.restored ??= entry;
+		} else if (entry.type === "job.ended" && entry.facts.code === "job.restored") {
+			const job = this.jobs.get(entry.job ?? "");
+			if (job !== undefined) job.restored ??= this.#latestRestore;
+		}
+	}
+
+	/** A former identity that takes part beside the present one is another node, which may be in other hands. */
+	#addParticipants(job: JobHistory, { facts: { participants } }: Entry<"job.started">): void {
+		const self = this.node?.facts.peer;
+		const takesPart = participants.some(({ peer }) => peer === self);
+		for (const { peer, organization } of participants) {
+			job.participants.set(peer, organization);
+			if (takesPart ? peer === self : this.#formerPeers.has(peer)) job.ownPeers.add(peer);
+		}
+	}
+
 	#addOfNode(entry: Entry): void {
 		if (entry.type === "log.began") this.began ??= entry;
 		else if (entry.type === "node.started") this.node = entry;
@@ -192,8 +238,7 @@ export class History {
 				job.decided = entry;
 				break;
 			case "job.started":
-				for (const { peer, organization } of entry.facts.participants)
-					job.participants.set(peer, organization);
+				this.#addParticipants(job, entry);
 				break;
 			case "job.ended":
 				job.ended = entry;
@@ -237,7 +282,13 @@ export class History {
 	}
 
 	#job(id: string): JobHistory {
-		const job = this.jobs.get(id) ?? { id, participants: new Map(), exports: [], releases: 0 };
+		const job = this.jobs.get(id) ?? {
+			id,
+			participants: new Map(),
+			ownPeers: new Set(),
+			exports: [],
+			releases: 0,
+		};
 		this.jobs.set(id, job);
 		return job;
 	}

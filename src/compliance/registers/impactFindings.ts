@@ -65,6 +65,7 @@ export function findings(
 			unread ||
 				`Differential privacy was used in ${jobs.length - unbounded.length} of ${counted(jobs.length, "job")}.`,
 			budget && `The account has spent ${budgetText(budget)}.`,
+			record.caveat ?? null,
 			unbounded.length > 0 && `No epsilon bounds what is revealed by ${names(unbounded)}.`,
 			partlyExact.length > 0 && `Epsilon does not cover the exact results of ${names(partlyExact)}.`,
 		),

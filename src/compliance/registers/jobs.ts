@@ -5,12 +5,13 @@ import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import { unitText } from "../../privacy/budget/unitText.ts";
 import type { EntryRange } from "../assessment.ts";
 import { safeguardsIn } from "../evidence/safeguards.ts";
-import { PLAIN_WORDING, type Wording } from "../wordings.ts";
+import { PLAIN_WORDING, RESTORE_WORDING, type Wording } from "../wordings.ts";
 import type { History, JobHistory } from "./history.ts";
+import { type Incomplete, incompleteAfter } from "./restores.ts";
 
 export const REFUSED_HERE = "refused here";
 
-export interface JobRecord {
+export interface JobRecord extends Incomplete {
 	readonly job: string;
 	readonly name: string;
 	readonly technique: string | null;
@@ -48,6 +49,8 @@ export function jobRecords(history: History, wording: Wording): JobRecord[] {
 		const promise = proposed?.facts.privacy;
 		const standing = decided?.type === "job.accepted" ? decided.facts.standingApproval : undefined;
 		const rule = standing === undefined ? decided?.facts.by : `standing approval ${standing.id}`;
+		const isOwn = (peer: string) =>
+			wording >= RESTORE_WORDING ? job.ownPeers.has(peer) : peer === history.node?.facts.peer;
 		return {
 			job: job.id,
 			name: nameOf(job),
@@ -65,14 +68,13 @@ export function jobRecords(history: History, wording: Wording): JobRecord[] {
 			releases: job.releases,
 			usedRecords: job.firstUse !== undefined,
 			columnsRead: (use?.facts.columns.length ?? 0) + (use?.facts.furtherColumns ?? 0),
-			recipients: [...job.participants]
-				.flatMap(([peer, name]) => (peer === history.node?.facts.peer ? [] : [name]))
-				.sort(),
+			recipients: [...job.participants].flatMap(([peer, name]) => (isOwn(peer) ? [] : [name])).sort(),
 			safeguards: safeguardsOf(job),
 			promise: promise === undefined ? null : { epsilon: promise.epsilon, delta: promise.delta },
 			disclosure: proposed?.facts.disclosure,
 			unit: unitIn(job),
 			epsilonSpent: job.epsilonSpent ?? null,
+			...incompleteAfter(decided?.type === "job.refused" ? undefined : job.restored, "job", wording),
 			entries: [[first.index, last.index]],
 		};
 	});

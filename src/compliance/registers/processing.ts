@@ -7,11 +7,13 @@ import type { Law } from "../../audit/declarations/laws.ts";
 import type { Statement } from "../../audit/declarations/statement.ts";
 import type { Safeguard } from "../../audit/safeguards.ts";
 import type { EntryRange } from "../assessment.ts";
+import type { Wording } from "../wordings.ts";
 import { dayOf } from "./deadlines.ts";
 import { cited, type History } from "./history.ts";
 import type { JobRecord } from "./jobs.ts";
+import { type Incomplete, incompleteAfter } from "./restores.ts";
 
-export interface ProcessingRecord {
+export interface ProcessingRecord extends Incomplete {
 	readonly dataset: string;
 	readonly registeredAt: string | null;
 	readonly removedAt: string | null;
@@ -91,9 +93,10 @@ export function processingRecords(
 	jobs: readonly JobRecord[],
 	laws: readonly Law[],
 	asOf: string,
+	wording: Wording,
 ): ProcessingRecord[] {
 	const readers = readersOf(jobs);
-	return history.datasetsInScope().map(({ name, added, extended, removed, statements }) => {
+	return history.datasetsInScope().map(({ name, added, extended, removed, statements, restored }) => {
 		const stated = statements.at(-1);
 		const statement = stated?.facts ?? {};
 		const own = readers.get(name) ?? [];
@@ -128,6 +131,7 @@ export function processingRecords(
 				epsilonAfter === undefined || epsilonLimit === undefined
 					? null
 					: { epsilonSpent: epsilonAfter, epsilonLimit, ...(unit && { unit }) },
+			...incompleteAfter(restored, "dataset", wording),
 			entries: cited([added, extended, removed, stated, charge]),
 		};
 	});

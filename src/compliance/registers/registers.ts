@@ -10,6 +10,7 @@ import { type ImpactDraft, impactDrafts } from "./impact.ts";
 import { type JobRecord, jobRecords } from "./jobs.ts";
 import { type ProcessingRecord, processingRecords } from "./processing.ts";
 import { type RequestRecord, requestRecords } from "./requests.ts";
+import { type RestoreRecord, restoreRecords } from "./restores.ts";
 
 export interface Registers {
 	readonly jobs: readonly JobRecord[];
@@ -21,6 +22,8 @@ export interface Registers {
 	readonly exports: readonly ModelExport[];
 	readonly requests: readonly RequestRecord[];
 	readonly erasures: readonly ErasureRecord[];
+	/** Absent if there are none. */
+	readonly restores?: readonly RestoreRecord[];
 }
 
 /** @param asOf the ISO time at which deadlines are evaluated */
@@ -31,9 +34,10 @@ export function registersOf(
 	wording: Wording = WORDING,
 ): Registers {
 	const jobs = jobRecords(history, wording);
-	const processing = processingRecords(history, jobs, laws, asOf);
+	const processing = processingRecords(history, jobs, laws, asOf, wording);
 	const exports = modelExports(history);
 	const approvals = approvalRecords(history, jobs, asOf);
+	const restores = restoreRecords(history, wording);
 	return {
 		jobs,
 		...(approvals.length > 0 && { approvals }),
@@ -43,5 +47,6 @@ export function registersOf(
 		exports,
 		requests: requestRecords(history, asOf).filter(({ law }) => laws.includes(law)),
 		erasures: erasureRecords(history, wording),
+		...(restores.length > 0 && { restores }),
 	};
 }

@@ -6,6 +6,7 @@ import { csvLine } from "../../csv.ts";
 import { linesOf } from "../../documents/blocks.ts";
 import type { EntryRange } from "../assessment.ts";
 import type { JobRecord } from "../registers/jobs.ts";
+import type { Incomplete } from "../registers/restores.ts";
 import { STATEMENT_KEYS, statedText } from "../registers/wording.ts";
 import type { CsvTable } from "./formats.ts";
 import type { Report } from "./report.ts";
@@ -57,6 +58,7 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 				"jobs",
 				"recipients",
 				"safeguards",
+				...caveatColumns(registers.processing),
 			],
 		),
 	impact: ({ registers }) =>
@@ -89,6 +91,7 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 				"epsilonSpent",
 				...exactColumn(registers.jobs),
 				...(registers.jobs.some(({ unit }) => unit !== undefined) ? (["unit"] as const) : []),
+				...caveatColumns(registers.jobs),
 			],
 		),
 	disclosures: ({ registers }) =>
@@ -114,6 +117,7 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 				"sponsor",
 				"exemption",
 				...exactColumn(registers.disclosures),
+				...caveatColumns(registers.disclosures),
 			],
 		),
 	exports: ({ registers }) => rowsOf(registers.exports, ["job", "name", "at", "by", "file", "sha256"]),
@@ -162,6 +166,10 @@ function exactOf({ disclosure }: Stated): { revealedExactly: string[] } {
 /** No column where the log has no disclosure statement: reports of older logs must keep their bytes to verify. */
 function exactColumn(records: readonly Stated[]): "revealedExactly"[] {
 	return records.some(({ disclosure }) => disclosure !== undefined) ? ["revealedExactly"] : [];
+}
+
+function caveatColumns(records: readonly Incomplete[]): (keyof Incomplete)[] {
+	return records.some(({ caveat }) => caveat !== undefined) ? ["missingAfter", "caveat"] : [];
 }
 
 function rowsOf<const Key extends string>(

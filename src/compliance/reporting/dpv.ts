@@ -82,6 +82,7 @@ function processOf(record: ProcessingRecord, roles: readonly string[]): object {
 		"althing:epsilonSpent": budget?.epsilonSpent,
 		"althing:epsilonLimit": budget?.epsilonLimit,
 		"althing:privacyUnit": budget?.unit,
+		"althing:caveat": record.caveat,
 		"althing:notStated": record.gaps,
 		"althing:logRange": record.entries.map((range) => range.join("-")),
 	};

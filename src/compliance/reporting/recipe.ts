@@ -16,7 +16,7 @@ export const recipeSchema = z.strictObject({
 	/** The release that generates the report. Other releases may have different checks and wording. */
 	software: name,
 	/** Absent in reports with the first wording (firstWording.ts). */
-	wording: z.literal([2, 3, WORDING]).optional(),
+	wording: z.literal([2, 3, 4, WORDING]).optional(),
 	laws: z.array(z.enum(LAWS)).min(1).max(LAWS.length),
 	scope: z
 		.strictObject({

@@ -20,6 +20,7 @@ const PROSE: ReadonlySet<string> = new Set([
 	"text",
 	"title",
 ]);
+const REGISTER_PROSE: ReadonlySet<string> = new Set(["caveat"]);
 
 /**
  * Returns the SHA-256, in hex, of the states, outcomes, cited entries and registers. It does not depend on the format,
@@ -35,14 +36,14 @@ export function resultsDigest({
 }: Report): string {
 	const { impact, ...records } = registers;
 	return createHash("sha256")
-		.update(sortedJson({ ...head, root: recipe.root, records }))
+		.update(sortedJson({ ...head, root: recipe.root, records }, REGISTER_PROSE))
 		.update(sortedJson(assessment, PROSE))
 		.digest("hex");
 }
 
-function sortedJson(whole: object, omitted?: ReadonlySet<string>): string {
+function sortedJson(whole: object, omitted: ReadonlySet<string>): string {
 	return JSON.stringify(whole, (key, value: unknown) => {
-		if (omitted?.has(key)) return undefined;
+		if (omitted.has(key)) return undefined;
 		if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
 		return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 	});

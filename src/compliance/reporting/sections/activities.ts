@@ -2,9 +2,11 @@
 
 import { EXACT_TEXT, exactStated } from "../../../audit/statedDisclosure.ts";
 import {
+	type Block,
 	type Field,
 	fields,
 	heading,
+	linesOf,
 	paragraph,
 	type Section,
 	type Text,
@@ -15,6 +17,7 @@ import { dayOf } from "../../registers/deadlines.ts";
 import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";
 import { joined } from "../../registers/history.ts";
 import { type JobRecord, REFUSED_HERE } from "../../registers/jobs.ts";
+import type { RestoreRecord } from "../../registers/restores.ts";
 import { entriesText, epsilonText, listText, statedText, words } from "../../registers/wording.ts";
 import { counted } from "../../sentences.ts";
 import type { Recipe } from "../recipe.ts";
@@ -39,12 +42,13 @@ export function jobText({ name, job }: Pick<JobRecord, "name" | "job">): string 
 export function jobsSection({
 	recipe,
 	assessment,
-	registers: { jobs, exports, approvals = [] },
+	registers: { jobs, exports, approvals = [], restores },
 }: Report): Section {
 	const { exactJobs = [] } = assessment;
 	return {
 		title: "Jobs",
 		blocks: [
+			...restoreBlocks(restores),
 			table(
 				[
 					["Job", 18],
@@ -59,7 +63,9 @@ export function jobsSection({
 					job.dataset ?? "–",
 					revised(recipe, originText, earlierOriginText)(job),
 					`${job.state}\n${daysText(job)}`,
-					privacyText(job),
+					job.caveat === undefined
+						? privacyText(job)
+						: gap([...linesOf(privacyText(job)), job.caveat].join("\n")),
 					entriesText(job.entries),
 				]),
 				noneRecorded(recipe),
@@ -82,6 +88,10 @@ export function jobsSection({
 			),
 		],
 	};
+}
+
+function restoreBlocks(restores: readonly RestoreRecord[] = []): Block[] {
+	return restores.map(({ caveat }) => paragraph(gap(caveat)));
 }
 
 /** Who proposed a job, and how this organization decided. A query or tuning run has an actor and no decision. */
@@ -133,7 +143,7 @@ function daysText({ firstAt, lastAt }: Pick<JobRecord, "firstAt" | "lastAt">): s
 	return [...new Set([dayOf(firstAt), dayOf(lastAt)])].join(" to ");
 }
 
-export function disclosuresSection({ recipe, registers: { disclosures } }: Report): Section {
+export function disclosuresSection({ recipe, registers: { disclosures, restores } }: Report): Section {
 	const preface = paragraph(
 		`${revised(recipe, "This section lists every", "Every")} job in which something computed from our records went to another organization, however it was protected. An individual's information may or may not have been part of it: the node keeps no list of people. Addresses of recipients, and what became of exported models, have to be added from the organization's own files.`,
 	);
@@ -143,12 +153,12 @@ export function disclosuresSection({ recipe, registers: { disclosures } }: Repor
 	]);
 	return {
 		title: "Accounting of disclosures (45 CFR 164.528)",
-		blocks: blocks.length === 0 ? [] : [preface, ...blocks],
+		blocks: [...restoreBlocks(restores), ...(blocks.length === 0 ? [] : [preface, ...blocks])],
 	};
 }
 
 function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
-	const { statement, dataset, releases, recipients, safeguards, exemption, entries } = disclosure;
+	const { statement, dataset, releases, recipients, safeguards, exemption, caveat, entries } = disclosure;
 	const { purpose, sponsor, hipaaPermission } = statement;
 	const exact = exactStated(disclosure.disclosure && shownStatement(recipe, disclosure.disclosure)).map(
 		({ what }) => what,
@@ -160,6 +170,7 @@ function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
 			"What was disclosed",
 			`Contributions to ${counted(releases, "joint result")}, computed from ${spelled(recipe, "dataset")} ${dataset}. Safeguards: ${listText(safeguards.map(words))}.`,
 		],
+		...(caveat === undefined ? [] : [["Incomplete", gap(caveat)] as const]),
 		...(exact.length === 0 ? [] : [["Revealed exactly", gap(exact.join("\n"))] as const]),
 		["Type of information", statedText(statement, "categories") ?? NOT_STATED],
 		[

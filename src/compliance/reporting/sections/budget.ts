@@ -5,13 +5,15 @@ import { type Block, paragraph } from "../../../documents/blocks.ts";
 import { budgetText } from "../../registers/wording.ts";
 import type { Report } from "../report.ts";
 import { revised, spelled, worded } from "../wording.ts";
-import { muted } from "./marks.ts";
+import { gap, muted } from "./marks.ts";
 
 const MAX_BARS = 12;
 const EPSILON_NOTE =
 	"Epsilon bounds what all differentially private results together reveal about one record. Smaller is more private. It does not limit exact results. The bars include all jobs, even those outside this report. A budget has its own accounting method, so a bar is not the sum of the jobs' epsilons, and can exceed the epsilon of a dataset's only job.";
 const UNITS_NOTE =
 	'A bar marked "per person" bounds what they reveal about all rows of one person instead. A bar "in mixed units" adds charges per person to charges in another unit, and is not a guarantee per person.';
+const RESTORE_NOTE =
+	"This node was restored from a backup. The bars lack what the former node spent after it.";
 
 export function budgetChart({ recipe, registers }: Report): Block[] {
 	const bars = registers.processing.flatMap(({ dataset, budget }) => {
@@ -42,5 +44,6 @@ export function budgetChart({ recipe, registers }: Report): Block[] {
 			),
 		),
 		...(registers.processing.some(({ budget }) => budget?.unit) ? [paragraph(muted(UNITS_NOTE))] : []),
+		...(registers.processing.some(({ caveat }) => caveat) ? [paragraph(gap(RESTORE_NOTE))] : []),
 	];
 }

@@ -94,6 +94,7 @@ function observedFields(record: ProcessingRecord): Field[] {
 				? "no job"
 				: listText(record.safeguards.map((one) => `${words(one.safeguard)} (${one.jobs} of ${jobs})`)),
 		],
+		...(record.caveat === undefined ? [] : [["Incomplete", gap(record.caveat)] as const]),
 		["Entries", entriesText(record.entries)],
 	];
 }

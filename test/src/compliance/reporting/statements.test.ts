@@ -98,7 +98,7 @@ describe("a report's wording", () => {
 	});
 
 	it("cannot be a version that this release does not know", async () => {
-		await expect(fileOf(entries, { wording: 5 as never })).rejects.toThrow("wording");
+		await expect(fileOf(entries, { wording: (WORDING + 1) as never })).rejects.toThrow("wording");
 	});
 });
 

@@ -1,0 +1,114 @@
+/** The registers of a node that was restored from a backup. */
+import { describe, expect, it } from "vitest";
+import { encodeEntry } from "../../../../src/audit/entry.ts";
+import { csvOf } from "../../../../src/compliance/reporting/csv.ts";
+import type { Report } from "../../../../src/compliance/reporting/report.ts";
+import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
+import { documentOf } from "../../../../src/compliance/reporting/sections/sections.ts";
+import { WORDING } from "../../../../src/compliance/wordings.ts";
+import { htmlOf } from "../../../../src/documents/html.ts";
+import { changed, type Draft, day, draft, job, KEPT, STARTED, written } from "../keptLog.ts";
+
+const MORE = "only those up to the backup, and more may have left";
+
+function reportOf(drafts: readonly Draft[], order: Partial<ReportOrder> = {}): Report {
+	const usual = { software: "althing", wording: WORDING, scope: {}, format: "html" } as const;
+	const reader = new ReportReader({ ...usual, laws: ["gdpr", "hipaa"], ...order });
+	for (const entry of written(drafts)) reader.add(encodeEntry(entry));
+	return reader.report({ verified: true });
+}
+
+/** A restore on day `at`, from a backup of two days before. */
+function restore(formerPeer: string, peer: string, at: number, unfinished: string[] = []): Draft[] {
+	return [
+		draft("backup.restored", { takenAt: day(at - 2), formerPeer }),
+		...unfinished.map((id) => draft("job.ended", { state: "failed", code: "job.restored" }, { job: id })),
+		...changed("node.started", { peer }, STARTED.slice(1)),
+	].map((entry) => ({ ...entry, time: day(at) }));
+}
+
+function jobAmong(id: string, peers: string[], at: number): Draft[] {
+	const participants = peers.map((peer) => ({ peer, organization: peer.charAt(4) }));
+	return changed("job.started", { participants }, job(id, "wards", day(at)));
+}
+
+function jobBefore(type: Draft["type"], id: string): Draft[] {
+	const whole = job(id);
+	const end = whole.findIndex((entry) => entry.type === type);
+	return whole.slice(0, end);
+}
+
+const marked = (records: readonly { job: string; caveat?: string | undefined }[]) =>
+	records.flatMap(({ job: id, caveat }) => (caveat === undefined ? [] : id));
+
+const RUNNING = [...KEPT, ...jobBefore("job.ended", "long")];
+const RESTORED = [...RUNNING, ...restore("peerA", "peerA2", 3, ["long"])];
+
+describe("the recipients", () => {
+	it("never include the node, under any of its identities", () => {
+		const { jobs, disclosures, processing } = reportOf([
+			...RESTORED,
+			...jobAmong("second", ["peerA2", "peerB", "peerC"], 3),
+			...restore("peerA2", "peerA3", 6),
+			...jobAmong("third", ["peerA3", "peerB", "peerC"], 6),
+			...jobAmong("heard of", ["peerA", "peerB", "peerC"], 6),
+		]).registers;
+		const recipients = [...jobs, ...disclosures, processing[0]!].map((one) => one.recipients.join());
+		expect(recipients).toEqual(Array(11).fill("B,C"));
+	});
+
+	it("include a former identity that took part beside the node", () => {
+		const { jobs } = reportOf([...RESTORED, ...jobAmong("both", ["peerA", "peerA2", "peerB"], 3)]).registers;
+		expect(jobs.at(-1)?.recipients).toEqual(["A", "B"]);
+	});
+});
+
+describe("a job that was unfinished in the backup", () => {
+	it("is marked in JSON, CSV and HTML, and a finished one is not", () => {
+		const report = reportOf(RESTORED);
+		for (const table of ["jobs", "disclosures"] as const) {
+			expect(marked(report.registers[table])).toEqual(["long"]);
+			expect(report.registers[table][1]).toMatchObject({ releases: 1, missingAfter: day(1) });
+			const lines = csvOf(report, table).trim().split("\r\n");
+			expect(lines.map((line) => line.includes(MORE))).toEqual([false, false, true]);
+		}
+		expect(htmlOf(documentOf(report)).split(MORE)).toHaveLength(3);
+	});
+
+	it("is marked if the period ends between the backup and the restore, but not before the backup", () => {
+		const until = (days: number) => reportOf(RESTORED, { scope: { to: day(days) } }).registers;
+		expect(marked(until(2).disclosures)).toEqual(["long"]);
+		expect(until(2).restores).toMatchObject([{ missingAfter: day(1), restoredAt: day(3) }]);
+		expect(JSON.stringify(until(1))).not.toContain("backup");
+	});
+
+	it("is marked if the restore logged no end for it", () => {
+		const { jobs } = reportOf([...RUNNING, ...restore("peerA", "peerA2", 3)]).registers;
+		expect(marked(jobs)).toEqual(["long"]);
+	});
+
+	it("is marked even if it had read nothing yet", () => {
+		const { jobs, disclosures } = reportOf([
+			...KEPT,
+			...jobBefore("job.started", "accepted"),
+			...jobBefore("data.used", "started"),
+			...restore("peerA", "peerA2", 3, ["accepted", "started"]),
+		]).registers;
+		expect(marked(jobs)).toEqual(["accepted", "started"]);
+		expect(marked(disclosures)).toEqual(["started"]);
+	});
+});
+
+it("the datasets that the backup held, and their budgets, are said to lack later use", () => {
+	const report = reportOf(RESTORED);
+	expect(report.registers.processing).toMatchObject([{ dataset: "wards", missingAfter: day(1) }, {}]);
+	expect(report.registers.processing[1]).not.toHaveProperty("caveat");
+	expect(csvOf(report, "processing")).toContain("lack what the former node did");
+	expect(htmlOf(documentOf(report))).toMatch(/The bars lack.*including whole jobs/s);
+});
+
+it("a report in an earlier wording keeps its rows, so that it still verifies", () => {
+	const { registers } = reportOf(RESTORED, { wording: 4 });
+	expect(registers.disclosures[0]?.recipients).toEqual(["A", "B", "C"]);
+	expect(JSON.stringify(registers)).not.toContain("backup");
+});
