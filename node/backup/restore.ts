@@ -18,6 +18,7 @@ import { Budgets } from "../budget/budgets.ts";
 import { readExecuted } from "../budget/executed.ts";
 import { BUDGET_KIND } from "../budget/ledgerRecords.ts";
 import { keepProofs } from "../budget/restoredProofs.ts";
+import { freezeRestored } from "../budget/restoreFreeze.ts";
 import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
 import { createKeystore, KEYSTORE_FILE, type Keystore, unsealKeystore } from "../keystore/keystore.ts";
@@ -205,10 +206,7 @@ async function restoreStore(
 			losses.push(STANDING_APPROVALS);
 		const budgets = await settledBudgets(store, executed);
 		losses.push(...earlierFreezesOf(budgets));
-		return budgets.freezeAll(
-			`restored from a backup of ${takenAt}: what was spent later is not known here`,
-			"restore",
-		);
+		return freezeRestored(budgets, takenAt);
 	});
 	return { frozen, losses };
 }

@@ -18,6 +18,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 	const { epsilon, method, delegated } = ledger.totals.spent(id);
 	const { byUnit, ...unit } = ledger.totals.units(id);
 	const endsAt = periodEndsAt(account);
+	const frozenBy = freezeAbove(ledger, account);
 	return {
 		account: id,
 		kind,
@@ -41,6 +42,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 		},
 		delegated: account.delegated !== undefined,
 		...(frozen === undefined ? {} : { frozen }),
+		...(frozenBy && { frozenBy }),
 		...(expiresAt === undefined ? {} : { expiresAt }),
 		analysts: [...account.analysts].map(([analyst, { epsilonLimit }]) => ({
 			analyst,
@@ -55,6 +57,14 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 			})),
 		}),
 	};
+}
+
+function freezeAbove(ledger: BudgetLedger, { parent }: Account): BudgetAccount["frozenBy"] {
+	const above = parent === undefined ? undefined : ledger.account(parent);
+	if (above === undefined) return undefined;
+	return above.frozen === undefined
+		? freezeAbove(ledger, above)
+		: { account: above.id, reason: above.frozen };
 }
 
 /** Returns the balance of the most used among some of a dataset's delivery accounts. */

@@ -3,6 +3,7 @@
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { SigningKey } from "../../crypto/primitives/identity.ts";
+import type { Account } from "../../src/privacy/budget/account.ts";
 import { auditLedger } from "../../src/privacy/budget/audit.ts";
 import type { ChangeRecord } from "../../src/privacy/budget/changes.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
@@ -12,6 +13,7 @@ import type {
 	Budget,
 	BudgetAccount,
 	BudgetAudit,
+	BudgetDelegation,
 	BudgetLimits,
 	BudgetOpening,
 	BudgetReport,
@@ -21,6 +23,7 @@ import type {
 	BudgetTime,
 	BudgetTransfer,
 	StatedBudget,
+	UnfrozenAccount,
 } from "../api/data/budget.ts";
 import type { Store } from "../store/index.ts";
 import { accountView, budgetView } from "./accountView.ts";
@@ -28,6 +31,7 @@ import type { Budgets } from "./budgets.ts";
 import { readExecuted } from "./executed.ts";
 import { BUDGET_KIND } from "./ledgerRecords.ts";
 import { reportOf } from "./reporting.ts";
+import { isFrozenByRestore, UNFREEZE_NOTICE } from "./restoreFreeze.ts";
 import { statedBudget } from "./statedBudget.ts";
 
 export interface LocalBudgetServiceOptions {
@@ -46,11 +50,11 @@ export class LocalBudgetService implements BudgetService {
 
 	async show({ dataset }: { dataset?: string | undefined }): Promise<Budget[]> {
 		const { budgets } = this.#options;
-		if (dataset !== undefined) return [await this.#detail(dataset)];
+		if (dataset !== undefined) return this.completed([await this.#detail(dataset)]);
 		const { ledger } = budgets;
 		const charges = Map.groupBy(ledger.history(), (charge) => charge.dataset);
 		const datasets = ledger.accounts().filter(({ kind }) => kind === "dataset");
-		return datasets.map(({ id }) => budgetView(ledger, id, charges.get(id) ?? []));
+		return this.completed(datasets.map(({ id }) => budgetView(ledger, id, charges.get(id) ?? [])));
 	}
 
 	async tree(): Promise<BudgetAccount[]> {
@@ -61,7 +65,7 @@ export class LocalBudgetService implements BudgetService {
 		const children = Map.groupBy(accounts, ({ parent }) => parent);
 		const below = (parent: string | undefined): BudgetAccount[] =>
 			(children.get(parent) ?? []).flatMap(({ id }) => [accountView(ledger, id), ...below(id)]);
-		return below(undefined);
+		return this.completed(below(undefined));
 	}
 
 	async set({ dataset, epsilon, delta }: BudgetLimits, context: CallContext): Promise<Budget> {
@@ -69,9 +73,9 @@ export class LocalBudgetService implements BudgetService {
 			type: "limits",
 			account: dataset,
 			epsilonLimit: epsilon,
-			deltaLimit: delta,
+			deltaLimit: delta ?? this.#require(dataset).limits.delta,
 		});
-		return this.#detail(dataset);
+		return this.completed([await this.#detail(dataset)])[0]!;
 	}
 
 	open(params: BudgetOpening, context: CallContext): Promise<BudgetAccount> {
@@ -91,26 +95,26 @@ export class LocalBudgetService implements BudgetService {
 		return this.#change(context, { type: "place", ...params });
 	}
 
-	delegate(
-		params: { account: string; epsilon: number; delta: number },
-		context: CallContext,
-	): Promise<BudgetAccount> {
-		return this.#change(context, { type: "delegate", ...params });
+	async delegate(params: BudgetDelegation, context: CallContext): Promise<BudgetAccount> {
+		const { account, epsilon, delta = this.#require(account).limits.delta } = params;
+		return this.#change(context, { type: "delegate", account, epsilon, delta });
 	}
 
 	async transfer(params: BudgetTransfer, context: CallContext): Promise<BudgetAccount[]> {
 		const { budgets } = this.#options;
 		for (const account of [params.from, params.to]) this.#require(account);
 		await budgets.change({ type: "transfer", ...params }, personOf(context));
-		return [params.from, params.to].map((account) => accountView(budgets.ledger, account));
+		return this.completed([params.from, params.to].map((account) => accountView(budgets.ledger, account)));
 	}
 
 	freeze(params: { account: string; reason: string }, context: CallContext): Promise<BudgetAccount> {
 		return this.#change(context, { type: "freeze", ...params });
 	}
 
-	unfreeze(params: { account: string }, context: CallContext): Promise<BudgetAccount> {
-		return this.#change(context, { type: "unfreeze", ...params });
+	async unfreeze({ account }: { account: string }, context: CallContext): Promise<UnfrozenAccount> {
+		const wasRestored = isFrozenByRestore(this.#options.budgets, this.#require(account).id);
+		const unfrozen = await this.#change(context, { type: "unfreeze", account });
+		return { ...unfrozen, ...(wasRestored && { notice: UNFREEZE_NOTICE }) };
 	}
 
 	expire(params: { account: string; expiresAt: string }, context: CallContext): Promise<BudgetAccount> {
@@ -159,6 +163,11 @@ export class LocalBudgetService implements BudgetService {
 		const facts = { differences: found.differences.length, overdrawn: found.overdrawn.length, logSize };
 		await log.append({ type: "observed.ledger", facts });
 		return found;
+	}
+
+	/** Every account that the service returns passes through here, so that a subclass can add what the ledger lacks. */
+	protected completed<View extends BudgetAccount>(views: View[]): View[] {
+		return views;
 	}
 
 	async #auditTwice(): Promise<BudgetAudit> {
@@ -226,11 +235,12 @@ export class LocalBudgetService implements BudgetService {
 		if (change.type !== "open") this.#require(change.account);
 		const { budgets } = this.#options;
 		await budgets.change(change, personOf(context));
-		return accountView(budgets.ledger, change.account);
+		return this.completed([accountView(budgets.ledger, change.account)])[0]!;
 	}
 
-	#require(account: string): void {
-		if (this.#options.budgets.has(account)) return;
+	#require(account: string): Account {
+		const { budgets } = this.#options;
+		if (budgets.has(account)) return budgets.ledger.account(account) as Account;
 		throw new AlthingError(
 			"budget.not_found",
 			`There is no privacy budget named ${account}. Run \`althing budget tree\` to list the budgets.`,

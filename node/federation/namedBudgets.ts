@@ -39,7 +39,7 @@ export class NamedBudgets extends LocalBudgetService {
 
 	override async show(params: { dataset?: string | undefined }): Promise<Budget[]> {
 		const organizations = this.#names.organizations();
-		const budgets = this.#withExactResults(await super.show(params));
+		const budgets = await super.show(params);
 		return budgets.map((budget) => ({
 			...budget,
 			analysts: budget.analysts.map((limited) => {
@@ -50,13 +50,9 @@ export class NamedBudgets extends LocalBudgetService {
 	}
 
 	override async set(limits: BudgetLimits, context: CallContext): Promise<Budget> {
-		const [budget] = this.#withExactResults([await super.set(limits, context)]);
+		const budget = await super.set(limits, context);
 		const unaffordableJobs = this.#parts.budgets.commitments.unaffordable(limits.dataset);
-		return { ...(budget as Budget), ...(unaffordableJobs.length > 0 && { unaffordableJobs }) };
-	}
-
-	override async tree(): Promise<BudgetAccount[]> {
-		return this.#withExactResults(await super.tree());
+		return { ...budget, ...(unaffordableJobs.length > 0 && { unaffordableJobs }) };
 	}
 
 	/** @throws AlthingError `budget.analyst_not_found` for an unknown name, whose limit would have no effect */
@@ -93,7 +89,7 @@ export class NamedBudgets extends LocalBudgetService {
 	}
 
 	/** A job counts for its dataset's account, under any of the dataset's names, and for every account above it. */
-	#withExactResults<View extends BudgetAccount>(views: View[]): View[] {
+	protected override completed<View extends BudgetAccount>(views: View[]): View[] {
 		const { budgets, jobs } = this.#parts;
 		if (jobs === undefined) return views;
 		const accountOf = (name: string | undefined) =>

@@ -61,7 +61,10 @@ export const budgetAccount = z.object({
 	exactResults: count.optional(),
 	period: z.object({ number: count, startedAt: time, endsAt: time.optional() }),
 	delegated: z.boolean(),
+	/** The reason for the account's own freeze. */
 	frozen: z.string().optional(),
+	/** The nearest frozen account above this one. Its freeze blocks this account's charges too. */
+	frozenBy: z.object({ account: z.string(), reason: z.string() }).optional(),
 	expiresAt: time.optional(),
 	analysts: z.array(
 		z.object({ analyst: z.string(), name: z.string().optional(), epsilon, epsilonSpent: stated }),
@@ -107,7 +110,16 @@ export const budget = budgetAccount.extend({
 	changes: z.array(z.object({ at: time, by: z.string(), change: z.string() })).optional(),
 });
 
-export const budgetLimits = z.strictObject({ dataset: accountName, epsilon, delta });
+export const unfrozenAccount = budgetAccount.extend({
+	/** Present if the freeze was a restore's: what the ledger lacks, and what to do about it. */
+	notice: z.string().optional(),
+});
+
+const keptDelta = delta.optional().describe("Defaults to the account's current delta");
+
+export const budgetLimits = z.strictObject({ dataset: accountName, epsilon, delta: keptDelta });
+
+export const budgetDelegation = z.strictObject({ account: accountName, epsilon, delta: keptDelta });
 
 export const budgetOpening = z.strictObject({
 	account: accountName,
@@ -240,6 +252,8 @@ export const budgetAudit = z.object({
 export type BudgetAccount = z.infer<typeof budgetAccount>;
 export type Budget = z.infer<typeof budget>;
 export type BudgetLimits = z.infer<typeof budgetLimits>;
+export type BudgetDelegation = z.infer<typeof budgetDelegation>;
+export type UnfrozenAccount = z.infer<typeof unfrozenAccount>;
 export type BudgetOpening = z.infer<typeof budgetOpening>;
 export type BudgetTransfer = z.infer<typeof budgetTransfer>;
 export type BudgetReportQuery = z.infer<typeof budgetReportQuery>;
@@ -262,13 +276,10 @@ export interface BudgetService {
 	 */
 	open(params: BudgetOpening, context: CallContext): Promise<BudgetAccount>;
 	place(params: { account: string; parent: string }, context: CallContext): Promise<BudgetAccount>;
-	delegate(
-		params: { account: string; epsilon: number; delta: number },
-		context: CallContext,
-	): Promise<BudgetAccount>;
+	delegate(params: BudgetDelegation, context: CallContext): Promise<BudgetAccount>;
 	transfer(params: BudgetTransfer, context: CallContext): Promise<BudgetAccount[]>;
 	freeze(params: { account: string; reason: string }, context: CallContext): Promise<BudgetAccount>;
-	unfreeze(params: { account: string }, context: CallContext): Promise<BudgetAccount>;
+	unfreeze(params: { account: string }, context: CallContext): Promise<UnfrozenAccount>;
 	expire(params: { account: string; expiresAt: string }, context: CallContext): Promise<BudgetAccount>;
 	renew(params: { account: string }, context: CallContext): Promise<BudgetAccount>;
 	/** Omitting `epsilon` removes the analyst's limit. */

@@ -14,6 +14,7 @@ import { registerBudgetReview } from "./budgetReview.ts";
 
 const KINDS = ["federation", "organization", "unit", "dataset", "job"] as const;
 const LATEST_JOBS = 20;
+const DELTA_HELP = "delta at which epsilon is stated, e.g. 1e-6";
 const LEGEND = [
 	"",
 	"SPENT is enforced. It differs from the jobs' epsilons, because the budget has its own delta and accounting.",
@@ -48,11 +49,11 @@ export function registerBudget(program: Command, bind: Bind): void {
 
 	bind(budget.command("tree").description("list all accounts as a tree"), async ({ client, out }) => {
 		const answer = await (await client()).call("budget.tree", {});
-		out.result(answer, ({ accounts }) => accountTable(accounts, out));
+		out.result(answer, ({ accounts, notes = [] }) => withNotes(accountTable(accounts, out), notes));
 	});
 
-	bind<{ epsilon: number; delta: number }>(
-		withLimits(budget.command("set <account>").description("set an account's limits")),
+	bind<{ epsilon: number; delta?: number }>(
+		withNewLimits(budget.command("set <account>").description("set an account's limits")),
 		async ({ client, out }, [dataset = ""], { epsilon, delta }) => {
 			const limits = await (await client()).call("budget.set", { dataset, epsilon, delta });
 			out.result(limits, (value) => budgetTable([value], out));
@@ -123,8 +124,8 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ epsilon: number; delta: number }>(
-		withLimits(
+	bind<{ epsilon: number; delta?: number }>(
+		withNewLimits(
 			budget
 				.command("delegate <account>")
 				.description("reserve part of the parent's limits as this account's limits"),
@@ -160,7 +161,9 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind(
 		budget.command("unfreeze <account>").description("allow charges to a frozen account again"),
 		async ({ client, out }, [account = ""]) => {
-			changed(out, await (await client()).call("budget.unfreeze", { account }));
+			const unfrozen = await (await client()).call("budget.unfreeze", { account });
+			changed(out, unfrozen);
+			if (unfrozen.notice !== undefined) out.note(unfrozen.notice);
 		},
 	);
 
@@ -196,14 +199,25 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	);
 }
 
+function withEpsilon(command: Command): Command {
+	return command.requiredOption("--epsilon <epsilon>", "total epsilon that may be spent", parsePositive);
+}
+
 function withLimits(command: Command): Command {
-	return command
-		.requiredOption("--epsilon <epsilon>", "total epsilon that may be spent", parsePositive)
-		.requiredOption("--delta <delta>", "delta at which epsilon is stated, e.g. 1e-6", parseDelta);
+	return withEpsilon(command).requiredOption("--delta <delta>", DELTA_HELP, parseDelta);
+}
+
+/** For an account that exists, and so has a delta to keep. */
+function withNewLimits(command: Command): Command {
+	return withEpsilon(command).option("--delta <delta>", `${DELTA_HELP} (default: unchanged)`, parseDelta);
+}
+
+function withNotes(text: string, notes: readonly string[]): string {
+	return notes.length === 0 ? text : [text, "", ...notes.map((note) => printable(note))].join("\n");
 }
 
 function budgetTable(budgets: readonly Budget[], out: Output): string {
-	return table(
+	const text = table(
 		["DATASET", "EPSILON", "SPENT", "PLANNED", "LEFT", "DELTA", "CHARGES", "EXACT RESULTS", "UNIT"],
 		budgets.flatMap((one) => [
 			[
@@ -229,6 +243,10 @@ function budgetTable(budgets: readonly Budget[], out: Output): string {
 		"No budgets. Set one with althing budget set.",
 		out.colors.bold,
 	);
+	const freezes = budgets.flatMap((one) =>
+		freezeTexts(one, true).map((freeze) => `Nothing can be charged to ${one.dataset}. It is ${freeze}`),
+	);
+	return withNotes(text, freezes);
 }
 
 /** Returns the details of a budget that do not fit in its table row. */
@@ -325,9 +343,19 @@ function accountTable(accounts: readonly BudgetAccount[], out: Output): string {
 	);
 }
 
-function stateOf({ frozen, expiresAt, delegated, period }: BudgetAccount): string {
+/** Describes an account's own freeze, and the one that it is under. */
+function freezeTexts({ frozen, frozenBy }: BudgetAccount, withReasonAbove: boolean): string[] {
+	const because = (reason: string) => (reason === "" ? "" : `: ${reason}`);
+	return [
+		...(frozen === undefined ? [] : [`frozen${because(frozen)}`]),
+		...(frozenBy ? [`frozen by ${frozenBy.account}${withReasonAbove ? because(frozenBy.reason) : ""}`] : []),
+	];
+}
+
+function stateOf(account: BudgetAccount): string {
+	const { expiresAt, delegated, period } = account;
 	const states = [
-		...(frozen === undefined ? [] : [frozen === "" ? "frozen" : `frozen: ${frozen}`]),
+		...freezeTexts(account, false),
 		...(expiresAt === undefined ? [] : [`expires ${expiresAt}`]),
 		...(delegated ? ["delegated"] : []),
 		...(period.number === 0 ? [] : [`period ${period.number + 1}`]),

@@ -6,6 +6,7 @@ import {
 	budget,
 	budgetAccount,
 	budgetAudit,
+	budgetDelegation,
 	budgetLimits,
 	budgetOpening,
 	budgetReport,
@@ -14,13 +15,14 @@ import {
 	budgetTime,
 	budgetTransfer,
 	statedBudget,
+	unfrozenAccount,
 } from "../../api/data/budget.ts";
+import { lowerTotalNotes } from "../../api/data/lowerTotals.ts";
 import { defineMethod } from "../registry.ts";
 
 const everybody = ["data_scientist", "privacy_officer", "auditor"] as const;
 const account = accountName;
 const epsilon = z.number().positive().finite();
-const delta = z.number().gt(0).lt(1);
 const time = z.iso.datetime();
 
 export const budgetMethods = [
@@ -38,8 +40,16 @@ export const budgetMethods = [
 		summary: "List all accounts, parents before their children",
 		roles: everybody,
 		params: z.strictObject({}),
-		result: z.object({ accounts: z.array(budgetAccount) }),
-		handler: async (context) => ({ accounts: await context.services.budgets.tree(context) }),
+		result: z.object({
+			accounts: z.array(budgetAccount),
+			/** Why some accounts show less spent than one below them. Absent if none does. */
+			notes: z.array(z.string()).optional(),
+		}),
+		handler: async (context) => {
+			const accounts = await context.services.budgets.tree(context);
+			const notes = lowerTotalNotes(accounts);
+			return { accounts, ...(notes.length > 0 && { notes }) };
+		},
 	}),
 	defineMethod({
 		name: "budget.set",
@@ -72,7 +82,7 @@ export const budgetMethods = [
 		name: "budget.delegate",
 		summary: "Reserve part of the parent's limits for an account, and make that the account's limits",
 		roles: ["privacy_officer"],
-		params: z.strictObject({ account, epsilon, delta }),
+		params: budgetDelegation,
 		result: budgetAccount,
 		errors: [
 			"budget.exceeded",
@@ -108,7 +118,7 @@ export const budgetMethods = [
 		summary: "Allow charges to a frozen account again",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ account }),
-		result: budgetAccount,
+		result: unfrozenAccount,
 		errors: ["budget.not_found"],
 		handler: (context, params) => context.services.budgets.unfreeze(params, context),
 	}),

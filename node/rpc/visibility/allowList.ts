@@ -35,7 +35,7 @@ const TRAINER =
 const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerPerson requiredUnit
 	byUnit{ unit epsilon } epsilonSpent method epsilonDelegated epsilonRemaining epsilonLifetime exactResults
 	period{ number startedAt endsAt } delegated frozen expiresAt analysts{ analyst name epsilon epsilonSpent }
-	openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
+	frozenBy{ account reason } openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
 const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier noiseToSignal";
 
 const JOB = `id name technique techniqueTitle tracked singleOrganization dataset state decision proposer createdAt
@@ -148,7 +148,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"tuning.show": TUNING,
 	"budget.show": `budgets{ ${ACCOUNT} dataset epsilonPlanned chargeCount unaffordableJobs changes{ at by change }
 		charges{ at job round mechanism partition unit sitesPerPerson state analyst deliveries epsilonAfter } }`,
-	"budget.tree": `accounts{ ${ACCOUNT} }`,
+	"budget.tree": `accounts{ ${ACCOUNT} } notes`,
 	"budget.report": `rows{ dataset job spender purpose mechanism partition unit charges released held refunded firstAt
 			lastAt ${COST} method executions durationMs *metrics }
 		totals{ dataset unit epsilonSpent method epsilonPlanned delta }`,

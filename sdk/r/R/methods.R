@@ -124,10 +124,10 @@ methods_of <- function(call) {
     budget = list(
       show = function(dataset = NULL) call("budget.show", list(dataset = dataset)),
       tree = function() call("budget.tree", list()),
-      set = function(dataset, epsilon, delta) call("budget.set", list(dataset = dataset, epsilon = epsilon, delta = delta)),
+      set = function(dataset, epsilon, delta = NULL) call("budget.set", list(dataset = dataset, epsilon = epsilon, delta = delta)),
       open = function(account, kind, epsilon, delta, parent = NULL, composition = NULL, children = NULL, expiresAt = NULL, renewEveryDays = NULL) call("budget.open", list(account = account, kind = kind, epsilon = epsilon, delta = delta, parent = parent, composition = composition, children = children, expiresAt = expiresAt, renewEveryDays = renewEveryDays)),
       place = function(account, parent) call("budget.place", list(account = account, parent = parent)),
-      delegate = function(account, epsilon, delta) call("budget.delegate", list(account = account, epsilon = epsilon, delta = delta)),
+      delegate = function(account, epsilon, delta = NULL) call("budget.delegate", list(account = account, epsilon = epsilon, delta = delta)),
       transfer = function(from, to, epsilon, delta = NULL) call("budget.transfer", list(from = from, to = to, epsilon = epsilon, delta = delta)),
       freeze = function(account, reason = NULL) call("budget.freeze", list(account = account, reason = reason)),
       unfreeze = function(account) call("budget.unfreeze", list(account = account)),

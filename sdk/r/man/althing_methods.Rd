@@ -479,7 +479,7 @@ error of the class that is named here.
     Errors: \code{budget.not_found}.}
   \item{\code{node$budget$tree()}}{List all accounts, parents before their children.
     Roles: admin, data_scientist, privacy_officer, auditor.}
-  \item{\code{node$budget$set(dataset, epsilon, delta)}}{Set an account's limits on epsilon and delta.
+  \item{\code{node$budget$set(dataset, epsilon, delta = NULL)}}{Set an account's limits on epsilon and delta.
     \code{dataset}: text.
     \code{epsilon}: number.
     \code{delta}: number.
@@ -502,7 +502,7 @@ error of the class that is named here.
     \code{parent}: text.
     Roles: admin, privacy_officer.
     Errors: \code{budget.bad_place}, \code{budget.in_use}, \code{budget.not_found}.}
-  \item{\code{node$budget$delegate(account, epsilon, delta)}}{Reserve part of the parent's limits for an account, and make that the account's limits.
+  \item{\code{node$budget$delegate(account, epsilon, delta = NULL)}}{Reserve part of the parent's limits for an account, and make that the account's limits.
     \code{account}: text.
     \code{epsilon}: number.
     \code{delta}: number.

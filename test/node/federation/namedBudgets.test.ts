@@ -29,7 +29,12 @@ beforeEach(async () => {
 	await budgets.openAccount("patients");
 	const names = { organizations: () => organizations, tokens: () => ["carol"] };
 	office = new NamedBudgets(
-		{ budgets, store, key: { peer: "12D3KooWSelf", sign: () => new Uint8Array() } },
+		{
+			budgets,
+			store,
+			key: { peer: "12D3KooWSelf", sign: () => new Uint8Array() },
+			jobs: { datasetsWithExactResults: () => ["patients"] },
+		},
 		names,
 	);
 });
@@ -48,6 +53,26 @@ it("refuses a name that nobody has, or several", async () => {
 	await expect(limit("Nort Clinic", 1)).rejects.toMatchObject({ code: "budget.analyst_not_found" });
 	await expect(limit("Twin", 1)).rejects.toThrow(/is ambiguous/);
 	expect((await office.tree())[0]?.analysts ?? []).toEqual([]);
+});
+
+it("counts exact results in the account that any change returns", async () => {
+	const account = "patients";
+	const opened = {
+		kind: "dataset",
+		parent: "organization",
+		composition: "adaptive",
+		children: "sequential",
+	} as const;
+	const views = [
+		await office.open({ ...opened, account: "other", epsilon: 1, delta: 1e-6 }, context),
+		...(await office.transfer({ from: account, to: "other", epsilon: 1, delta: 0 }, context)),
+		await office.freeze({ account, reason: "" }, context),
+		await office.unfreeze({ account: "organization" }, context),
+		await office.set({ dataset: account, epsilon: 5 }, context),
+		await limit("carol", 1),
+		...(await office.show({ dataset: account })),
+	];
+	expect(views.map(({ exactResults }) => exactResults)).toEqual([0, 1, 0, 1, 1, 1, 1, 1]);
 });
 
 it("reports who spent the budget for what", async () => {

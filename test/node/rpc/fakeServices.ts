@@ -408,7 +408,7 @@ export function fakeServices(): Fakes {
 				if (name !== undefined && name !== budget.dataset) throw notFound("budget", name);
 				return [budget];
 			},
-			set: async (limits) => ({ ...budget, ...limits }),
+			set: async ({ delta = budget.delta, ...limits }) => ({ ...budget, ...limits, delta }),
 			tree: async () => [
 				{ ...account, account: "clinic", kind: "organization" },
 				{ ...account, parent: "clinic", frozen: "inquiry" },

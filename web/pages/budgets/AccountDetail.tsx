@@ -36,12 +36,26 @@ export function AccountDetail({
 	/** Shown when the budget is not forecast to run out. */
 	readonly withoutEnd: ComponentChildren;
 }) {
-	const { account, kind, epsilon, delta, epsilonSpent = Number.POSITIVE_INFINITY, frozen } = balance;
+	const {
+		account,
+		kind,
+		epsilon,
+		delta,
+		epsilonSpent = Number.POSITIVE_INFINITY,
+		frozen,
+		frozenBy,
+	} = balance;
 	const notes = unitNotes(balance, formatNumber);
 	const shown = useQuery("budget.show", { dataset: account }, WHEN_CHARGED);
 	return (
 		<>
 			{frozen && <Notice tone="warning">Frozen: {frozen}</Notice>}
+			{frozenBy && (
+				<Notice tone="warning">
+					Frozen by <AccountLink name={frozenBy.account} />
+					{frozenBy.reason && `: ${frozenBy.reason}`}
+				</Notice>
+			)}
 			{notes.length > 0 && (
 				<Notice tone={balance.byUnit || balance.unit === "mixed" ? "warning" : "neutral"}>
 					{notes.join(" ")}
@@ -172,12 +186,12 @@ function Changes({ budget: { changes = [] } }: OfBudget) {
 }
 
 export function AccountActions({ balance }: { readonly balance: Balance }) {
-	const { account, epsilon, delta, frozen, delegated } = balance;
+	const { account, epsilon, frozen, delegated } = balance;
 	if (!may("budget.set")) return null;
 	const setLimit = (limit: number) =>
 		delegated
-			? call("budget.delegate", { account, epsilon: limit, delta })
-			: call("budget.set", { dataset: account, epsilon: limit, delta });
+			? call("budget.delegate", { account, epsilon: limit })
+			: call("budget.set", { dataset: account, epsilon: limit });
 	return (
 		<>
 			<Confirm
@@ -209,7 +223,9 @@ export function AccountActions({ balance }: { readonly balance: Balance }) {
 					label="Unfreeze"
 					title={`Unfreeze ${account}?`}
 					onConfirm={() => call("budget.unfreeze", { account })}
-				/>
+				>
+					{frozen && <p>Reason for the freeze: {frozen}</p>}
+				</Confirm>
 			)}
 		</>
 	);

@@ -31,6 +31,11 @@ export function Budgets({ path: [name] }: Route) {
 						<>
 							<Headlines balances={balances} withoutEnd={withoutEnd} />
 							<Accounts title="Accounts" balances={balances} withoutEnd={withoutEnd} />
+							{tree.data?.notes?.map((note) => (
+								<p key={note} class="muted">
+									{note}
+								</p>
+							))}
 							<Spending />
 						</>
 					)}

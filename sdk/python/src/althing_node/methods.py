@@ -1689,6 +1689,11 @@ class BudgetPeriod(TypedDict):
     endsAt: NotRequired[str]
 
 
+class BudgetFrozenBy(TypedDict):
+    account: str
+    reason: str
+
+
 class BudgetAnalysts(TypedDict):
     analyst: str
     name: NotRequired[str]
@@ -1743,6 +1748,7 @@ class Budget(TypedDict):
     period: BudgetPeriod
     delegated: bool
     frozen: NotRequired[str]
+    frozenBy: NotRequired[BudgetFrozenBy]
     expiresAt: NotRequired[str]
     analysts: List[BudgetAnalysts]
     openedAt: str
@@ -1780,6 +1786,7 @@ class BudgetAccount(TypedDict):
     period: BudgetPeriod
     delegated: bool
     frozen: NotRequired[str]
+    frozenBy: NotRequired[BudgetFrozenBy]
     expiresAt: NotRequired[str]
     analysts: List[BudgetAnalysts]
     openedAt: str
@@ -1788,6 +1795,40 @@ class BudgetAccount(TypedDict):
 
 class BudgetTreeResult(TypedDict):
     accounts: List[BudgetAccount]
+    notes: NotRequired[List[str]]
+
+
+class BudgetTransferResult(TypedDict):
+    accounts: List[BudgetAccount]
+
+
+class UnfrozenAccount(TypedDict):
+    account: str
+    kind: Literal["federation", "organization", "unit", "dataset", "job"]
+    parent: NotRequired[str]
+    epsilon: float
+    delta: float
+    composition: Literal["adaptive", "planned"]
+    children: Literal["sequential", "disjoint"]
+    unit: NotRequired[Literal["record", "person", "mixed"]]
+    sitesPerPerson: NotRequired[int]
+    requiredUnit: NotRequired[Literal["person"]]
+    byUnit: NotRequired[List[BudgetByUnit]]
+    epsilonSpent: NotRequired[float]
+    method: str
+    epsilonDelegated: float
+    epsilonRemaining: float
+    epsilonLifetime: NotRequired[float]
+    exactResults: NotRequired[int]
+    period: BudgetPeriod
+    delegated: bool
+    frozen: NotRequired[str]
+    frozenBy: NotRequired[BudgetFrozenBy]
+    expiresAt: NotRequired[str]
+    analysts: List[BudgetAnalysts]
+    openedAt: str
+    deliveries: NotRequired[List[BudgetDeliveries]]
+    notice: NotRequired[str]
 
 
 class BudgetReportRows(TypedDict):
@@ -3194,7 +3235,7 @@ class BudgetMethods(Group):
         """
         return self._call("budget.tree", {})
 
-    def set(self, *, dataset: str, epsilon: float, delta: float) -> Budget:
+    def set(self, *, dataset: str, epsilon: float, delta: float | None = None) -> Budget:
         """Set an account's limits on epsilon and delta.
 
         Roles: admin, privacy_officer.
@@ -3218,7 +3259,7 @@ class BudgetMethods(Group):
         """
         return self._call("budget.place", {"account": account, "parent": parent})
 
-    def delegate(self, *, account: str, epsilon: float, delta: float) -> BudgetAccount:
+    def delegate(self, *, account: str, epsilon: float, delta: float | None = None) -> BudgetAccount:
         """Reserve part of the parent's limits for an account, and make that the account's limits.
 
         Roles: admin, privacy_officer.
@@ -3226,7 +3267,7 @@ class BudgetMethods(Group):
         """
         return self._call("budget.delegate", {"account": account, "epsilon": epsilon, "delta": delta})
 
-    def transfer(self, *, from_: str, to: str, epsilon: float, delta: float | None = None) -> BudgetTreeResult:
+    def transfer(self, *, from_: str, to: str, epsilon: float, delta: float | None = None) -> BudgetTransferResult:
         """Transfer part of an account's limits to a sibling.
 
         Roles: admin, privacy_officer.
@@ -3242,7 +3283,7 @@ class BudgetMethods(Group):
         """
         return self._call("budget.freeze", {"account": account, "reason": reason})
 
-    def unfreeze(self, *, account: str) -> BudgetAccount:
+    def unfreeze(self, *, account: str) -> UnfrozenAccount:
         """Allow charges to a frozen account again.
 
         Roles: admin, privacy_officer.
