@@ -211,7 +211,7 @@ function createModels(
 		own: (jobId) => localStates.latest(jobId),
 		held: (hash) => later.jobs?.state(hash),
 		signature: async (jobId) => later.keyUses?.signatureOf({ kind: "model", jobId }),
-		members: async (job) =>
+		job: async (job) =>
 			later.jobs?.show({ job }).catch((error: unknown) => {
 				// A model outlives its federation.
 				if (hasCode(error, "job.not_found") || hasCode(error, "federation.not_member")) return undefined;

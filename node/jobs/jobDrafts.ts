@@ -82,10 +82,8 @@ export class JobDrafts {
 		const { start } = traitsOf(spec);
 		if (start === undefined) return [];
 		const { startingModels } = this.#options;
-		if ((await startingModels.find(start)) !== undefined) {
-			const warning = await startingModels.columnsWarning(start, spec.data.description!);
-			return warning === undefined ? [] : [warning];
-		}
+		if ((await startingModels.find(start)) !== undefined)
+			return await startingModels.warnings(start, spec.data.description!);
 		throw new AlthingError(
 			"job.no_starting_model",
 			`model ${start.hash} is not on this node. Import it with \`althing model import\`, or use a hash from \`althing model show\`. A restarted trainer has new parameters, so copy \`model\` from \`althing trainer show\` again`,

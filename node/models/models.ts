@@ -13,6 +13,7 @@ import { isTreeJob } from "../../src/techniques/trees/job/treeKinds.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { FederationSignature } from "../api/federation/membership.ts";
+import type { JobDetail } from "../api/jobs/jobs.ts";
 import type {
 	ImportedModel,
 	ModelDetail,
@@ -41,11 +42,13 @@ import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { JobTrees, type TreeOptions } from "./trees/jobTrees.ts";
 
+type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds">;
+
 export interface ModelsOptions extends RecordedModelsOptions, NetworkOptions, TreeOptions {
 	/** Returns the federation's signature on a job's model, if it exists. */
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
-	/** Returns whom a job covers, if the node still knows the job. */
-	readonly members?: (jobId: string) => Promise<JobMembers | undefined>;
+	/** Returns whom a job covers and how far it is, if the node still knows the job. */
+	readonly job?: (jobId: string) => Promise<KnownJob | undefined>;
 	/** Looks up an attached trainer's initial parameters by hash, so that a job can start from them. */
 	readonly attached?: (hash: string) => Float32Array | undefined;
 	/**
@@ -71,7 +74,7 @@ export class Models implements ModelService {
 	readonly #encodersFolder: string | undefined;
 	readonly #recorded: RecordedModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
-	readonly #members: ModelsOptions["members"];
+	readonly #job: ModelsOptions["job"];
 	/**
 	 * The most recent export. A client lists the files and then fetches them one by one, and they must stay
 	 * consistent even if the job advances in between.
@@ -93,11 +96,15 @@ export class Models implements ModelService {
 			store,
 			trained: (hash) => this.#trainedAs(hash),
 			trainedWith: async (hash) => (await this.#withHash(hash))?.spec.data.description,
+			unfinishedWarning: async (hash) => {
+				const record = (await this.#withHash(hash))?.record;
+				return record && unfinishedWarningOf(record, await this.#job?.(record.jobId));
+			},
 			attached,
 			largestBytes: largestStartBytes,
 		});
 		this.#signature = signature;
-		this.#members = options.members;
+		this.#job = options.job;
 		this.#store = store;
 		this.#encodersFolder = options.encoders?.folder;
 		this.#recorded = new RecordedModels(options, ({ spec, ...source }) =>
@@ -144,12 +151,15 @@ export class Models implements ModelService {
 		// Every export starts here, so drop cached files that predate the signature.
 		if ("signature" in signed && this.#latest?.key.startsWith(`${record.id}/`) && !this.#latest.isSigned)
 			this.#latest = undefined;
+		const known = await this.#job?.(record.jobId);
+		const unfinishedWarning = unfinishedWarningOf(record, known);
 		return {
 			...summaryOf(loaded),
 			architecture: record.architecture as JsonObject,
 			records: spec.data.description as unknown as JsonObject,
-			card: await model.card({ ...(await this.#cardFacts(loaded)), ...signed }),
+			card: await model.card({ ...cardFacts(loaded, known), ...signed }),
 			formats: [...model.formats],
+			...(unfinishedWarning && { unfinishedWarning }),
 			...signed,
 			...(personal === undefined ? {} : { personal }),
 		};
@@ -180,7 +190,7 @@ export class Models implements ModelService {
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
-		const facts = { ...(await this.#cardFacts(loaded)), ...signed };
+		const facts = { ...cardFacts(loaded, await this.#job?.(loaded.record.jobId)), ...signed };
 		const files = await source.artifacts(format, facts, asked, showsOwnMetrics);
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
@@ -253,10 +263,6 @@ export class Models implements ModelService {
 		};
 	}
 
-	async #cardFacts(loaded: LoadedModel): Promise<ReturnType<typeof cardFacts>> {
-		return cardFacts(loaded, await this.#members?.(loaded.record.jobId));
-	}
-
 	async #signed(jobId: string): Promise<{ signature?: FederationSignature }> {
 		const signature = await this.#signature(jobId);
 		return signature === undefined ? {} : { signature };
@@ -295,6 +301,14 @@ async function personalView(
 
 	const evaluation = await model.personalEvaluation();
 	return evaluation && { id: `${record.id}${PERSONAL}`, ...(showsMetrics && evaluation) };
+}
+
+function unfinishedWarningOf(
+	{ round }: LoadedModel["record"],
+	job: KnownJob | undefined,
+): string | undefined {
+	if (job === undefined || job.state === "completed") return undefined;
+	return `The job is ${job.state}, so this is its model after ${round} of ${job.rounds} rounds.`;
 }
 
 function summaryOf({ record, job, spec }: LoadedModel): ModelSummary {

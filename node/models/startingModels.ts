@@ -27,6 +27,8 @@ export interface StartingModelsOptions {
 	readonly trained: (hash: string) => Promise<TrainedModel | undefined>;
 	/** Looks up the schema with which a local job trained the model with this hash. */
 	readonly trainedWith?: (hash: string) => Promise<DatasetSchema | undefined>;
+	/** Returns a warning if the local job that trained the model with this hash has not completed. */
+	readonly unfinishedWarning?: (hash: string) => Promise<string | undefined>;
 	/** Looks up an attached trainer's initial parameters by hash. */
 	readonly attached?: (hash: string) => Float32Array | undefined;
 	/** The maximum size of parameters that other members accept in one transfer. */
@@ -73,11 +75,21 @@ export class StartingModels {
 		return await this.#read(start);
 	}
 
+	/** Returns the warnings for the submitter of a job that starts from this model and reads this schema. */
+	async warnings(start: StartingModel, schema: DatasetSchema): Promise<string[]> {
+		const unfinished = await this.#options.unfinishedWarning?.(start.hash);
+		const columns = await this.#columnsWarning(start, schema);
+		return [
+			...(unfinished === undefined ? [] : [`The starting model is from an unfinished job. ${unfinished}`]),
+			...(columns === undefined ? [] : [columns]),
+		];
+	}
+
 	/**
 	 * Returns a warning if a job reads other columns than the local job that trained its starting model. The hash
 	 * fixes only their number. It is no error, since a model may be fine-tuned on purpose.
 	 */
-	async columnsWarning({ hash }: StartingModel, schema: DatasetSchema): Promise<string | undefined> {
+	async #columnsWarning({ hash }: StartingModel, schema: DatasetSchema): Promise<string | undefined> {
 		const trained = await this.#options.trainedWith?.(hash);
 		if (trained === undefined || (isSameShape(trained, schema) && hasSameExpressions(trained, schema)))
 			return undefined;

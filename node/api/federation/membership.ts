@@ -64,6 +64,8 @@ export const pendingRequest = z.object({
 	subject: peerId,
 	/** The member that made the request or issued the invitation. */
 	sponsor: peerId.optional(),
+	/** The name of the member that would leave or be expelled. `organization` names only a newcomer. */
+	memberName: z.string().optional(),
 	/** The reason for an expulsion. */
 	reason: z.string().optional(),
 	organization: z.string().optional(),

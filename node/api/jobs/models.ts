@@ -54,6 +54,10 @@ export const modelDetail = modelSummary.extend({
 	/** The federation's signature, once the job has ended. */
 	signature: federationSignature.optional(),
 	formats: z.array(modelFormat),
+	unfinishedWarning: z
+		.string()
+		.optional()
+		.describe("Present if the job has not completed. It says after how many rounds the model is."),
 	/**
 	 * For a job with personalization, this organization's personalized model and its metrics on the local test
 	 * set.

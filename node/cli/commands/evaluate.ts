@@ -14,6 +14,7 @@ import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText } from "../jobs/resultText.ts";
+import { warnAboutModel } from "../models/modelWarnings.ts";
 
 /** Matches the node's own timeout for this method. */
 const LONGEST_PASS_MS = 3_600_000;
@@ -94,6 +95,11 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })
 		.catch(suggestFederation);
 	const found = await withPassProgress(client, session.out, {}, asked);
+	const { against } = options;
+	warnAboutModel(session.out, await client.call("model.show", { job }));
+	if (against !== undefined)
+		warnAboutModel(session.out, await client.call("model.show", { job: against }), "--against");
+
 	const counted = found.unit === "person" ? "persons" : "records";
 	const weighting =
 		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";

@@ -10,6 +10,7 @@ import { parsePositive } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, shortId, table, timeText } from "../common/text.ts";
 import type { WrittenFile } from "../models/modelExport.ts";
+import { warnAboutModel } from "../models/modelWarnings.ts";
 import { registerEvaluate } from "./evaluate.ts";
 import { registerPredict } from "./predict.ts";
 
@@ -50,7 +51,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			out.result(answer, ({ card, personal }) =>
 				personal === undefined ? card : `${card}\n${personalText(personal)}`,
 			);
-			if (answer.erasureWarning !== undefined) out.note(`warning: ${answer.erasureWarning}`);
+			warnAboutModel(out, answer);
 		},
 	);
 
@@ -116,6 +117,7 @@ export function registerModel(program: Command, bind: Bind): void {
 		async ({ client, out }, [what = ""], { format, output, note, force }) => {
 			const { sealToFederation } = await import("../models/encryption.ts");
 			const sealed = await sealToFederation(await client(), {
+				onModel: (shown) => warnAboutModel(out, shown),
 				what,
 				format,
 				output,

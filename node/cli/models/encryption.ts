@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { OpeningView } from "../../api/federation/decryption.ts";
-import type { ModelFormat } from "../../api/jobs/models.ts";
+import type { ModelDetail, ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import {
 	fileName,
@@ -44,6 +44,8 @@ export async function sealToFederation(
 		output: string | undefined;
 		note: string | undefined;
 		replace: boolean;
+		/** Called with the job's model, unless `what` is a file. */
+		onModel?: (model: ModelDetail) => void;
 	},
 ): Promise<{ path: string; sizeBytes: number; threshold: number; holders: number }> {
 	const { what, format, note, replace } = request;
@@ -55,6 +57,7 @@ export async function sealToFederation(
 		);
 	const { id } = await client.call("federation.show", {});
 	const isFile = existsSync(what);
+	if (!isFile) request.onModel?.(await client.call("model.show", { job: what }));
 	const content = isFile ? [await fileContent(what)] : await modelContent(client, what, format);
 	const path = request.output ?? `${isFile ? basename(what) : `model-${what.slice(0, 12)}`}.sealed`;
 	const description = {

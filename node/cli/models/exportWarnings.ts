@@ -7,10 +7,11 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { needsDerivation } from "../../../src/learning/formats/derivationJson.ts";
 import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
-import type { ModelFormat, ModelSummary } from "../../api/jobs/models.ts";
+import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
 import type { WrittenFile } from "./modelExport.ts";
+import { modelWarnings } from "./modelWarnings.ts";
 import { datasetOf } from "./predictionFormats.ts";
 
 /** @param signedFiles the written files that the federation's signature should cover */
@@ -23,20 +24,12 @@ export async function exportWarnings(
 	const shown = await node.call("model.show", { job });
 	const schema = datasetSchemaShape.parse(shown.records);
 	return [
-		...(shown.erasureWarning === undefined ? [] : [shown.erasureWarning]),
-		...(await unfinishedWarnings(node, shown)),
+		...modelWarnings(shown),
 		...derivationWarnings(schema, format, shown.job),
 		...(await localFormatWarnings(node, shown.job)),
 		...(format === "tfjs" ? float32Warnings(schema) : []),
 		...signedFiles.flatMap((file) => signatureWarnings(file, shown.signature?.statement ?? "")),
 	].map(printable);
-}
-
-async function unfinishedWarnings(node: RpcClient, { job, round }: ModelSummary): Promise<string[]> {
-	const { jobs } = await node.call("job.list", {});
-	const summary = jobs.find(({ id }) => id === job);
-	if (summary === undefined || summary.state === "completed") return [];
-	return [`The job is ${summary.state}, so this is its model after ${round} of ${summary.rounds} rounds.`];
 }
 
 const APPLIED_BY = {

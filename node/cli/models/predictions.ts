@@ -19,6 +19,7 @@ import { jsonText, type Output } from "../common/output.ts";
 import { figure, printable } from "../common/text.ts";
 import type { InputFlags } from "../data/formatOptions.ts";
 import { rowsOfImages, withImages } from "./imageRows.ts";
+import { warnAboutModel } from "./modelWarnings.ts";
 import { predictionFormats } from "./predictionFormats.ts";
 import { type CheckedRows, withRows } from "./rowsFile.ts";
 
@@ -118,6 +119,7 @@ async function withModelRows(
 	use: (rows: OpenedRows) => Promise<void>,
 ): Promise<void> {
 	const shown = await node.call("model.show", { job });
+	warnAboutModel(out, shown);
 	const schema = datasetSchemaShape.parse(shown.records);
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
 	const images = await rowsOfImages(file, schema);

@@ -20,7 +20,7 @@ const RANGE = "deliveries{ first last }";
 const UPGRADE = "upgrade{ who to }";
 const SIGNATURE = "signature{ statement signature publicKey }";
 const REVIEW = "differences{ key before after risk } warnings refusal";
-const PENDING = `requestId kind subject sponsor reason organization requestedAt expiresAt approvals rejections
+const PENDING = `requestId kind subject sponsor memberName reason organization requestedAt expiresAt approvals rejections
 	approvalsNeeded awaitedByKey *declaration changes review{ ${REVIEW} }`;
 const FILES = "files{ name sizeBytes } sealedAt note";
 const OPENING = `id ${FILES} state reason needed agreed{ ${MEMBER} } waiting{ ${MEMBER} } refused{ ${MEMBER} reason } key`;
@@ -135,7 +135,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 
 	"model.list": `models{ ${MODEL} }`,
 	// A personal model has `rounds` only if the test set has a record.
-	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats
+	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats unfinishedWarning
 		personal{ id -rounds -records -personal -common }`,
 	"model.export": "model format files{ name mediaType sizeBytes sha256 path }",
 	"model.predict": "names outputs classes outsideCohort warning",

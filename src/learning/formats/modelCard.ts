@@ -240,7 +240,8 @@ function metricsSection(
 	table: readonly string[],
 	after: readonly string[] = [],
 ): string[] {
-	return ["## Metrics", "", ...table, ...[...metricNotes, ...after].flatMap((note) => ["", note]), ""];
+	const paragraphs = [...(table.length === 0 ? [] : [table.join("\n")]), ...metricNotes, ...after];
+	return paragraphs.length === 0 ? [] : ["## Metrics", "", ...paragraphs.flatMap((text) => [text, ""])];
 }
 
 function qualityLines(card: ModelCardFacts, { rows, warnings, figure }: CardQuality): string[] {
@@ -257,6 +258,7 @@ function qualityLines(card: ModelCardFacts, { rows, warnings, figure }: CardQual
 
 function metricLines({ metrics, intervals }: ModelCardFacts): string[] {
 	const rows = Object.entries(metrics).map(([name, value]): [string, string] => [name, `${value}`]);
+	if (rows.length === 0) return [];
 	if (intervals === undefined) return markdownTable(["Metric", "Value"], rows);
 	return markdownTable(
 		["Metric", "Value", "95 % interval"],

@@ -6,12 +6,14 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { Role } from "../../../node/api/common.ts";
+import type { JobState } from "../../../node/api/jobs/jobs.ts";
 import { defaultFormatOf } from "../../../node/cli/models/modelExport.ts";
 import { Models } from "../../../node/models/models.ts";
 import type { FinishedRound } from "../../../node/models/recordedModels.ts";
 import { StartingModels } from "../../../node/models/startingModels.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { prepare } from "../../../src/data/schema.ts";
+import type { StartingModel } from "../../../src/jobs/traits.ts";
 import { importLayersModel } from "../../../src/learning/formats/layersModelImport.ts";
 import { importOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../../src/learning/formats/safetensors.ts";
@@ -158,6 +160,23 @@ async function refusal(
 		(error) => error,
 	);
 }
+
+test("a model warns of its unfinished job, also as a starting model, and has no empty metrics table", async () => {
+	let state: JobState = "failed";
+	models = new Models({ ...noTrees, store, predict, own, job: async () => ({ state, rounds: 20 }) });
+	await finish(2, { metrics: {} });
+	const { unfinishedWarning, card, hash } = await models.show({ job: jobId });
+	const startWarnings = () => models.starting.warnings({ hash } as StartingModel, classes.data.description);
+	expect(unfinishedWarning).toBe("The job is failed, so this is its model after 3 of 20 rounds.");
+	expect(await startWarnings()).toEqual([expect.stringContaining(unfinishedWarning!)]);
+	expect(card).toContain(
+		"## Metrics\n\nThis model has no metrics, because its job has not run all rounds.\n\n##",
+	);
+
+	state = "completed";
+	expect(await models.show({ job: jobId })).not.toHaveProperty("unfinishedWarning");
+	expect(await startWarnings()).toEqual([]);
+});
 
 test("an export has the federation's signature, though the last one came before it", {
 	tags: "core",

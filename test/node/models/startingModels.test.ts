@@ -87,10 +87,10 @@ test("a job that reads other columns than its starting model gets a warning", as
 	const start = startingModelOf(
 		digitsJob({ model: { kind: "softmax_regression", start: "ab".repeat(32) } }),
 	)!;
-	expect(await own.columnsWarning(start, schemaOf({ where: "age > 80" }))).toBeUndefined();
+	expect(await own.warnings(start, schemaOf({ where: "age > 80" }))).toEqual([]);
 	const derive = COHORT.derive!.with(1, { name: "ill", expression: "severity = 0" });
 	for (const keys of [{ derive }, { features: ["bmi", "sex", "age"] }])
-		expect(await own.columnsWarning(start, schemaOf(keys))).toContain("other features");
+		expect(await own.warnings(start, schemaOf(keys))).toEqual([expect.stringContaining("other features")]);
 });
 
 test("what an attached trainer came with is kept once a job starts from it, and not before", async () => {

@@ -172,6 +172,7 @@ class PendingRequest(TypedDict):
     kind: Literal["join", "leave", "expel", "amend"]
     subject: str
     sponsor: NotRequired[str]
+    memberName: NotRequired[str]
     reason: NotRequired[str]
     organization: NotRequired[str]
     requestedAt: str
@@ -1240,6 +1241,7 @@ class ModelDetail(TypedDict):
     card: str
     signature: NotRequired[FederationSignature]
     formats: List[Literal["onnx", "tfjs", "safetensors", "xgboost"]]
+    unfinishedWarning: NotRequired[str]
     personal: NotRequired[ModelDetailPersonal]
 
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { tableOpener } from "../../../../node/cli/data/tableFile.ts";
 import { exportWarnings } from "../../../../node/cli/models/exportWarnings.ts";
 import { printInputs, printPredictions } from "../../../../node/cli/models/predictions.ts";
@@ -28,12 +28,11 @@ function read(text: string, schema: DatasetSchema, options = {}) {
 	}));
 }
 
-let jobState = "completed";
+let unfinishedWarning: string | undefined;
 const node = {
 	call: async (method: string, { rows = [] }: { rows?: unknown[] }) =>
 		({
-			"model.show": { id: "model", job: "job", round: 3, records: BMI_JOB },
-			"job.list": { jobs: [{ id: "job", state: jobState, rounds: 20 }] },
+			"model.show": { id: "model", job: "job", round: 3, records: BMI_JOB, unfinishedWarning },
 			"job.show": { spec: { data: {} } },
 			"model.predict": { outputs: rows.map(() => [1]) },
 		})[method],
@@ -132,9 +131,12 @@ test("an export names its cohort, and warns if its format cannot compute the fea
 		]);
 });
 
-test("an export warns if its job did not complete", async () => {
-	jobState = "aborted";
-	const warnings = await exportWarnings(node, "job", "onnx", []);
-	jobState = "completed";
-	expect(warnings).toContain("The job is aborted, so this is its model after 3 of 20 rounds.");
+test("an export and a prediction warn if their job did not complete", async () => {
+	unfinishedWarning = "The job is aborted, so this is its model after 3 of 20 rounds.";
+	onTestFinished(() => {
+		unfinishedWarning = undefined;
+	});
+	expect(await exportWarnings(node, "job", "onnx", [])).toContain(unfinishedWarning);
+	const { notes } = await printed((request) => printPredictions(request, false), '[[40, "X", 80, 2]]');
+	expect(notes).toContain(`warning: ${unfinishedWarning}`);
 });
