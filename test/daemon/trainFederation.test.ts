@@ -93,6 +93,8 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 	const card = await readFile(join(output, "model-card.md"), "utf8");
 	expect(card).toMatch(/patients.*Covers all 3 organizations/s);
 	expect(card).not.toContain("at most f");
+	expect(card).toContain(`| ${trained.jobEpsilonSpent?.toPrecision(4)} |`);
+	expect(trained.jobEpsilonSpent).toBeLessThanOrEqual(trained.jobEpsilon);
 	for (const node of fleet.nodes) {
 		const [account] = (await node.call("budget.show", { dataset: "patients" })).budgets;
 		expect(account!.epsilonSpent).toBeGreaterThan(1.5);

@@ -63,6 +63,7 @@ async function trainOn(run: Run, prepared: Prepared): Promise<Trained> {
 		rowsPerPerson: spec.privacy.rowsPerPerson as number | undefined,
 		cohort: schema.derivation && { size: Math.round(size.rows), facts: derivationFacts(schema) },
 		epsilon: spent,
+		jobEpsilon: spec.privacy.epsilon as number,
 		delta: options.delta,
 		warnings: [...new Set(warnings), ...(await qualityWarnings(client, model, schema))],
 	};

@@ -164,6 +164,7 @@ async function resultOf(
 		sitesPerPerson: spec.privacy.sitesPerPerson,
 		cohort: schema.derivation && { facts: derivationFacts(schema) },
 		epsilon: spent,
+		jobEpsilon: spec.privacy.epsilon,
 		delta,
 		warnings: [
 			...omittedLabelWarnings(schema, options),

@@ -8,7 +8,8 @@ import type { Trained } from "./trainedModel.ts";
 /** @param notProtected the facts that were released without noise */
 export function reportText(trained: Trained, notProtected: string): string {
 	const { files, epsilon, delta, budget, dataset, job, warnings, unit } = trained;
-	const { description, size, training } = epsilon;
+	const { description, size } = epsilon;
+	const training = trained.jobEpsilonSpent ?? trained.jobEpsilon;
 	const costs = [
 		...(description === 0 ? [] : [["schema", figure(description)]]),
 		...(size === 0 ? [] : [[`counting ${unit}s`, figure(size)]]),
@@ -25,12 +26,20 @@ export function reportText(trained: Trained, notProtected: string): string {
 		table(["PRIVACY COST", "EPSILON"], costs, ""),
 		"",
 		`At delta ${delta}${unit === "person" ? ", per person" : ""}. Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)} at delta ${budget.delta}.`,
+		...loweredLines(trained),
 		...(budget.unit === "mixed"
 			? ["That total includes charges per record, so it is not a guarantee per person."]
 			: []),
 		`Not protected: ${notProtected}.`,
 		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
 	].join("\n");
+}
+
+function loweredLines({ epsilon: { description, size, training }, jobEpsilon }: Trained): string[] {
+	if (jobEpsilon >= training) return [];
+	return [
+		`The training got epsilon ${figure(jobEpsilon)} instead of ${figure(training)}, so that the budget is charged at most ${figure(description + size + training)}. The ledger, which adds up all jobs, accounts less tightly than the model card.`,
+	];
 }
 
 function settingsLines(trained: Trained): string[] {

@@ -27,6 +27,8 @@ interface ExportedModel extends ShownMetrics {
 	readonly accuracyMargin?: number | undefined;
 	/** The half width of `accuracyInterval`. */
 	readonly accuracyHalfWidth?: number | undefined;
+	/** The epsilon that the job spent, as on the model card. It is at most the training's part of the command's. */
+	readonly jobEpsilonSpent?: number | undefined;
 	/** The ledger's total epsilon for these records, and its limit. */
 	readonly budget: {
 		readonly spent: number;
@@ -52,6 +54,8 @@ export interface Trained extends ExportedModel {
 	readonly cohort?: { readonly size?: number; readonly facts: readonly DerivationFact[] } | undefined;
 	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
 	readonly epsilon: Readonly<Run["spent"]>;
+	/** The job's own epsilon. It is below the training's part if the ledger would otherwise count too much. */
+	readonly jobEpsilon: number;
 	readonly delta: number;
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: readonly string[];
@@ -91,6 +95,7 @@ export async function exportTrainedModel(
 		dataset,
 		files,
 		budget,
+		jobEpsilonSpent: shown.epsilon,
 		...metrics,
 		accuracyMargin: leadMargin(metrics),
 		accuracyHalfWidth: interval && (interval[1] - interval[0]) / 2,

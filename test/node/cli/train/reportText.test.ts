@@ -1,0 +1,31 @@
+import { expect, it } from "vitest";
+import { reportText } from "../../../../node/cli/train/result/reportText.ts";
+import type { Trained } from "../../../../node/cli/train/result/trainedModel.ts";
+
+const TRAINED: Trained = {
+	job: "ab".repeat(16),
+	dataset: "credit",
+	files: [],
+	budget: { spent: 3, limit: 10, delta: 1e-5 },
+	unit: "record",
+	epsilon: { description: 0, size: 0, training: 2 },
+	jobEpsilon: 1.77,
+	jobEpsilonSpent: 1.76912,
+	delta: 1e-6,
+	warnings: [],
+};
+
+it("states the epsilon of the model card, and why it is below the one asked for", () => {
+	const text = reportText(TRAINED, "nothing");
+	expect(text).toMatch(/^training +1\.769\ntotal, at most +1\.769$/m);
+	expect(text).toContain("got epsilon 1.77 instead of 2, so that the budget is charged at most 2.");
+});
+
+it("adds the other steps, and explains nothing if the job got its whole part", () => {
+	const text = reportText(
+		{ ...TRAINED, epsilon: { description: 0.2, size: 0.03, training: 1.77 } },
+		"nothing",
+	);
+	expect(text).toMatch(/^total, at most +1\.999$/m);
+	expect(text).not.toContain("instead of");
+});
