@@ -17,11 +17,15 @@ export function pendingView(pending: PendingRequest, head: Charter, autoApproveJ
 	const { request, requestId, approvals, rejections, approvalsNeeded } = pending;
 	const { change, author } = request;
 	const joins = change.kind === "join";
+	const subject = change.kind === "expel" ? change.peer : author;
+	const departs = change.kind === "expel" || change.kind === "leave";
+	const member = departs ? head.members.find(({ peer }) => peer === subject) : undefined;
 	const expiresMs = expiryOf(request);
 	return {
 		requestId,
 		kind: change.kind === "rules" ? "amend" : change.kind,
-		subject: change.kind === "expel" ? change.peer : author,
+		subject,
+		...(member && { memberName: member.organization }),
 		...(joins ? { organization: change.declaration.organization } : {}),
 		sponsor: joins ? change.ticket.inviter : author,
 		...(change.kind === "expel" ? { reason: change.reason } : {}),

@@ -8,13 +8,27 @@ import { reviewText } from "../operations/reviewText.ts";
 import { termsText } from "./termsText.ts";
 
 export function decisionText(request: PendingRequest): string {
-	const { kind, organization, subject, approvals, approvalsNeeded, rejections } = request;
+	const { approvals, approvalsNeeded, rejections } = request;
 	if (request.awaitedByKey)
 		return `This node ${approvals.length > 0 ? "no longer withholds" : "withholds"} its key share because of request ${shortId(request.requestId)}.`;
 	const counts = `approved by ${approvals.length}, rejected by ${rejections.length}; ${approvalsNeeded} must approve.`;
 	const effect = approvals.length < approvalsNeeded ? "" : " It takes effect with the next charter version.";
-	const rules = request.review?.differences.map(({ key }) => key).join(", ");
-	return `${kind} of ${printable(rules || (organization ?? subject))}: ${counts}${effect}`;
+	return [
+		`${request.kind} of ${printable(subjectText(request))}: ${counts}${effect}`,
+		...reasonLines(request),
+	].join("\n");
+}
+
+/** A member comes with its peer ID, because a restored node joins under the name of the one that is expelled. */
+function subjectText({ review, organization, memberName, subject }: PendingRequest): string {
+	if (memberName !== undefined) return `${memberName} (${shortPeer(subject)})`;
+	return review?.differences.map(({ key }) => key).join(", ") || (organization ?? subject);
+}
+
+/** The reason is another member's text, so it is quoted and cannot pose as this node's. */
+function reasonLines({ requestId, reason }: PendingRequest): string[] {
+	if (reason === undefined) return [];
+	return [`Request ${shortId(requestId)} gives the reason ${printable(JSON.stringify(reason))}.`];
 }
 
 export function pendingText(pending: readonly PendingRequest[], out: Output): string {
@@ -24,7 +38,9 @@ export function pendingText(pending: readonly PendingRequest[], out: Output): st
 	const decided = pending.flatMap(({ requestId, awaitedByKey }) =>
 		awaitedByKey ? `Request ${shortId(requestId)}: ${AWAITED_BY_KEY}` : [],
 	);
-	return [pendingTable(pending, out), ...decided, ...amendments].join("\n\n");
+	return [pendingTable(pending, out), ...pending.flatMap(reasonLines), ...decided, ...amendments].join(
+		"\n\n",
+	);
 }
 
 function pendingTable(pending: readonly PendingRequest[], out: Output): string {
@@ -33,7 +49,7 @@ function pendingTable(pending: readonly PendingRequest[], out: Output): string {
 		pending.map((request) => [
 			shortId(request.requestId),
 			request.kind,
-			request.organization,
+			request.organization ?? request.memberName,
 			shortPeer(request.subject),
 			request.approvals.length,
 			request.approvalsNeeded,
