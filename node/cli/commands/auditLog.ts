@@ -23,6 +23,8 @@ const WAIT_SECONDS = 20;
 const PAUSE_MS = 50;
 /** Hashes and IDs, which `audit tail` omits for readability. `audit show` prints them. */
 const DETAILS = /Hash$|Ids?$|^(digest|note|root|sha256|dealing|event|extraDelta|configuration|rules)$/;
+/** The facts that the log counts from 0, and all output for people from 1. */
+const COUNTED_FROM_0 = new Set(["round", "attempt"]);
 
 export function registerAuditLog(audit: Command, bind: Bind): void {
 	bind<TailOptions>(
@@ -53,7 +55,11 @@ export function registerAuditLog(audit: Command, bind: Bind): void {
 		async ({ client, out }, [index]) => {
 			const shown = await (await client()).call("audit.show", { index: Number(index) });
 			out.result(shown, ({ entry: { facts, salt: _, ...header }, leafHash }) =>
-				fields([...flattened(header), ...flattened(facts), ["leaf hash", leafHash]]),
+				fields([
+					...flattened(header),
+					...flattened(renumbered(facts, (shown, stored) => `${shown} (stored as ${stored})`)),
+					["leaf hash", leafHash],
+				]),
 			);
 		},
 	);
@@ -85,11 +91,21 @@ async function tail({ client, out }: Session, options: TailOptions): Promise<voi
 }
 
 function lineOf({ index, time, type, actor, job, dataset, facts }: ShownEntry): string {
-	const told = Object.entries({ actor, job, dataset, ...facts })
+	const told = Object.entries({ actor, job, dataset, ...renumbered(facts, (shown) => shown) })
 		.filter(([name, value]) => value !== undefined && !DETAILS.test(name))
 		.map(([name, value]) => `${name}=${briefly(value)}`);
 	return printable(
 		`${String(index).padStart(6)}  ${time.slice(0, 19)}Z  ${type.padEnd(18)} ${told.join(" ")}`.trimEnd(),
+	);
+}
+
+/** Returns the facts with rounds and attempts counted from 1, as `write` states them. */
+function renumbered(facts: object, write: (shown: number, stored: number) => number | string): object {
+	return Object.fromEntries(
+		Object.entries(facts).map(([name, value]) => [
+			name,
+			COUNTED_FROM_0.has(name) && typeof value === "number" ? write(value + 1, value) : value,
+		]),
 	);
 }
 
