@@ -149,6 +149,7 @@ class Progress {
 	#isExact = false;
 	#delta: number | undefined;
 	readonly #curve = new Smoother<RoundView>();
+	#rounds = Infinity;
 	#lastRound = -1;
 	/** The last notice printed about the job exceeding its epsilon. */
 	#excess: unknown;
@@ -165,6 +166,7 @@ class Progress {
 		this.#hasLocalMetrics = job.localMetrics === true;
 		this.#isExact = revealsExactly(job);
 		this.#delta = job.promise?.delta;
+		this.#rounds = job.rounds;
 		for (const round of job.history) this.#round(round);
 		if (job.finalEvaluation !== undefined) this.#evaluated(job.finalEvaluation);
 		this.excess(job);
@@ -202,6 +204,11 @@ class Progress {
 		if (event.type === "job.coordinator" && !this.#out.json) {
 			if (message === this.#coordinator) return undefined;
 			this.#coordinator = String(message);
+			// Rounds are printed once they are certified, so earlier ones can still follow this line.
+			this.#out.line(event, () =>
+				this.#out.colors.dim(printable(`${message}${this.#since(event.data.round)}`)),
+			);
+			return undefined;
 		}
 		this.#out.line(event, ({ type, data }) =>
 			this.#out.colors.dim(
@@ -209,6 +216,11 @@ class Progress {
 			),
 		);
 		return undefined;
+	}
+
+	#since(round: unknown): string {
+		if (typeof round !== "number") return "";
+		return round < this.#rounds ? ` from round ${peoplesRound({ round })}` : " for the final evaluation";
 	}
 
 	#round(round: RoundView): void {

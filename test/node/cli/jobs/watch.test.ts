@@ -45,6 +45,26 @@ const watch = (...args: string[]) =>
 const roundsOf = (stdout: string) => [...stdout.matchAll(/^round (\d+)/gm)].map(([, round]) => Number(round));
 
 describe("job watch", () => {
+	it("says once from which round a coordinator leads", async () => {
+		finishRound(1);
+		const cli = watch();
+		await cli.printed("round 2");
+		const terms = [
+			["A", 0],
+			["A", 1],
+			["B", harness.fakes.job.rounds],
+		] as const;
+		for (const [name, round] of terms) {
+			const data = { message: `${name} is the coordinator`, round };
+			harness.events.publish({ type: "job.coordinator", job: "job-0001", data });
+		}
+		enter("completed");
+		expect((await cli.ended).stdout.match(/^. is the coordinator.*/gm)).toEqual([
+			"A is the coordinator from round 1",
+			"B is the coordinator for the final evaluation",
+		]);
+	});
+
 	it("prints each round once, whether it came before or while watching, and ends with the job", async () => {
 		finishRound(1);
 		const cli = watch();
