@@ -21,19 +21,25 @@ export function cardSection(
 ): string[] {
 	if (effects.length === 0) return [SECTION_TITLE, "", "No column yet: every record gets the same answer."];
 	const gain = captions.model.kind === "boosted_trees" ? ["Share of gain"] : [];
-	const rows = effects
-		.slice(0, MAX_ROWS)
-		.map((effect) => [
-			captions.effect(effect),
-			numberText(effect.importance),
-			...(effect.gainShare === undefined ? [] : [percentText(effect.gainShare)]),
-			...extremesOf(effect, captions),
-		]);
+	const listed = effects.slice(0, MAX_ROWS);
+	const whenMissing = listed.map((effect) => missingText(effect, captions));
+	const missing = whenMissing.some((text) => text !== "") ? ["If missing"] : [];
+	const rows = listed.map((effect, i) => [
+		captions.effect(effect),
+		numberText(effect.importance),
+		...(effect.gainShare === undefined ? [] : [percentText(effect.gainShare)]),
+		...extremesOf(effect, captions),
+		...missing.map(() => whenMissing[i]!),
+	]);
 	const undrawn = captions.columns.filter(isEmbedded).map(({ name }) => name);
 	const sentences = [
 		`Importance is how far a column moves ${captions.score}, up or down, on average.`,
 		...readingNotes(captions),
 		...(baseline.length === 1 ? [`The baseline is ${numberText(baseline[0]!, 4)}.`] : []),
+		...missing.map(
+			() =>
+				"Lowest and highest leave out missing values, whose effect is mostly noise if few or no records lack the value.",
+		),
 		...(rows.length < effects.length
 			? [`These are the ${rows.length} most important of ${effects.length}.`]
 			: []),
@@ -55,23 +61,44 @@ export function cardSection(
 		"",
 		escapeMarkdown(sentences.join(" ")),
 		"",
-		...markdownTable(["Column", "Importance", ...gain, "Lowest", "Highest"], rows),
+		...markdownTable(["Column", "Importance", ...gain, "Lowest", "Highest", ...missing], rows),
 		...pictures.flatMap((line) => ["", line]),
 	];
 }
 
-/** Where the effect is lowest and highest, for the output that it moves most. */
-function extremesOf({ axes, scores, importances }: Effect, captions: Captions): string[] {
+/** Returns an effect's score in each cell of its grid, for the output that it moves most. */
+function scoredCells({ axes, scores, importances }: Effect, captions: Captions) {
 	const output = importances.indexOf(Math.max(...importances));
-	const ascending = gridOf(axes)
-		.map((cells, i) => ({ cells, score: scores[output]![i]! }))
-		.filter(({ cells }) => cells.every((cell, i) => captions.isPossible(axes[i]!.column, cell)))
-		.sort((a, b) => a.score - b.score);
 	const whose = scores.length > 1 ? ` for ${captions.outputs[output]}` : "";
-	return [ascending[0]!, ascending.at(-1)!].map(({ cells, score }) => {
-		const where = cells.map((cell, i) => captions.cell(axes[i]!.column, cell));
-		return `${signedText(score)}${whose}: ${where.join(" and ")}`;
+	return gridOf(axes).map((cells, i) => {
+		const score = scores[output]![i]!;
+		return {
+			score,
+			text: `${signedText(score)}${whose}`,
+			where: cells.map((cell, axis) => captions.cell(axes[axis]!.column, cell)).join(" and "),
+			isMissing: cells.some((cell, axis) => captions.isMissing(axes[axis]!.column, cell)),
+			isPossible: cells.every((cell, axis) => captions.isPossible(axes[axis]!.column, cell)),
+		};
 	});
+}
+
+/**
+ * Where the effect is lowest and highest among the recorded values. The share of missing values is noisy, so it
+ * cannot tell whether any record stands behind their effect.
+ */
+function extremesOf(effect: Effect, captions: Captions): string[] {
+	const ascending = scoredCells(effect, captions)
+		.filter(({ isMissing }) => !isMissing)
+		.sort((a, b) => a.score - b.score);
+	return [ascending[0], ascending.at(-1)].map((cell) => (cell ? `${cell.text}: ${cell.where}` : ""));
+}
+
+/** The effect of a missing value. It is empty for an interaction, and if the value cannot be missing. */
+function missingText(effect: Effect, captions: Captions): string {
+	if (effect.axes.length > 1) return "";
+	const cell = scoredCells(effect, captions).find(({ isMissing, isPossible }) => isMissing && isPossible);
+	if (cell === undefined) return "";
+	return cell.where === "missing" ? cell.text : `${cell.text}: ${cell.where}`;
 }
 
 /** The text of {@link EFFECTS_FILE}: the explanation, with names for columns and cells and the exact edges of bins. */

@@ -76,6 +76,18 @@ describe("pictures and card", () => {
 		}
 	});
 
+	test("state the effect of a missing value apart from a column's range", () => {
+		const model = drawnModel("explainable_boosting", "binary");
+		const captions = new Captions(model, describedFor("binary"));
+		const { baseline, effects } = explain(model);
+		const born = effects.find((effect) => captions.effect(effect) === "born")!;
+		const { cells, column } = born.axes[0]!;
+		const scores = [cells.map((cell, i) => (captions.isMissing(column, cell) ? -9 : i))];
+		const card = cardSection({ baseline, effects: [{ ...born, scores }] }, captions, false);
+		expect(card).toContain("| Column | Importance | Lowest | Highest | If missing |");
+		expect(card.at(-3)).toMatch(/\| 0: under [^|]+\| \+\d+: from [^|]+\| -9 \|$/);
+	});
+
 	test("of a wide table come in pages, and a model without terms has none", () => {
 		const model = drawnModel("explainable_boosting", "binary");
 		const captions = new Captions(model, describedFor("binary"));
