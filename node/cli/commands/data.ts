@@ -12,6 +12,7 @@ import type { DescribeOptions } from "../data/describeFile.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
 import { encodingOption, type FormatFlags, formatOption, statedByFlags } from "../data/formatOptions.ts";
+import { formatsText } from "../data/formatsText.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
@@ -294,17 +295,4 @@ function datasetText(set: DatasetDetail, columns: string, mapping: string | unde
 		...(mapping === undefined ? [] : [mapping]),
 		...(set.formats === undefined ? [] : [formatsText(set.formats)]),
 	].join("\n\n");
-}
-
-function formatsText(formats: NonNullable<DatasetDetail["formats"]>): string {
-	return table(
-		["COLUMN", "DECIMAL", "DATE FORMAT", "MISSING VALUES"],
-		formats.map(({ column, decimal, dateFormat, missingValues }) => [
-			column,
-			decimal,
-			dateFormat,
-			missingValues?.join(", "),
-		]),
-		"No formats.",
-	);
 }

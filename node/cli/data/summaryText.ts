@@ -2,23 +2,42 @@
 import type { Summary } from "../../api/data/summary.ts";
 import { printable, table } from "../common/text.ts";
 
-const FINDINGS = [
-	["missing", "missing"],
-	["unreadable", "invalid value"],
-	["outside", "out of bounds"],
-] as const;
+type Column = Summary["columns"][number];
+
+/** Whether the column's `outside` counts values that its list lacks, rather than values beyond its bounds. */
+function hasList({ kind }: Column): boolean {
+	return kind === "category";
+}
+
+function findingsOf(column: Column) {
+	return [
+		["missing", "missing"],
+		["unreadable", "invalid value"],
+		["outside", hasList(column) ? "not listed" : "out of bounds"],
+	] as const;
+}
 
 export function summaryText({ rows, columns, persons, unseenClasses }: Summary): string {
 	const cells = table(
-		["COLUMN", "KIND", "MISSING", "INVALID", "OUT OF BOUNDS"],
-		columns.map(({ name, kind, missing, unreadable, outside }) => [name, kind, missing, unreadable, outside]),
+		["COLUMN", "KIND", "MISSING", "INVALID", "OUT OF BOUNDS", "NOT LISTED"],
+		columns.map((column) => {
+			const { name, kind, missing, unreadable, outside } = column;
+			return [
+				name,
+				kind,
+				missing,
+				unreadable,
+				...(hasList(column) ? [undefined, outside] : [outside, undefined]),
+			];
+		}),
 		"No columns.",
 	);
 	const unseen = unseenClasses.length === 0 ? "" : `\n\nNo record has the class ${unseenClasses.join(", ")}.`;
-	const places = columns.flatMap(({ name, where = {} }) =>
-		FINDINGS.flatMap(([key, finding]) =>
-			where[key] === undefined ? [] : [`\n${printable(name)}: ${finding} in ${printable(where[key])}`],
-		),
+	const places = columns.flatMap((column) =>
+		findingsOf(column).flatMap(([key, finding]) => {
+			const place = column.where?.[key];
+			return place === undefined ? [] : [`\n${printable(column.name)}: ${finding} in ${printable(place)}`];
+		}),
 	);
 	const lines = places.length === 0 ? "" : `\n${places.join("")}`;
 	const perPerson =

@@ -1,0 +1,17 @@
+/** The formats in which the node reads the cells of a dataset's file. */
+import type { DatasetDetail } from "../../api/data/datasets.ts";
+import { table } from "../common/text.ts";
+
+export function formatsText(formats: NonNullable<DatasetDetail["formats"]>): string {
+	const cells = table(
+		["COLUMN", "DECIMAL MARK", "DATE ORDER", "CODES FOR MISSING"],
+		formats.map(({ column, decimal, dateFormat, missingValues }) => [
+			column,
+			decimal,
+			dateFormat,
+			missingValues?.join(", "),
+		]),
+		"No formats.",
+	);
+	return `How the node reads the file (set with --decimal, --date-format and --missing-values of \`data add\`):\n${cells}`;
+}
