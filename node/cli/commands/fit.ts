@@ -6,6 +6,7 @@ import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { submittedUnapproved, UNAPPROVED } from "../../jobs/status/unapproved.ts";
 import {
 	parseDelta,
 	parseInteger,
@@ -103,6 +104,8 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 		out.result(check, () => jobCheckText(check, out));
 		return check.problems.length === 0 ? exitCodes.ok : exitCodes.refused;
 	}
+	const { notes = [] } = check;
+	for (const note of notes) if (note !== UNAPPROVED) out.note(printable(note));
 	if (check.problems.length > 0) throw refusalOf(check);
 	if (options.epsilon !== undefined && found.notices?.length && !options.force)
 		throw new AlthingError(
@@ -111,6 +114,7 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 			{ notices: found.notices },
 		);
 	const { id } = await client.call("job.submit", { spec });
+	if (notes.includes(UNAPPROVED)) out.note(`warning: ${submittedUnapproved(shortId(id))}`);
 	const proposed = await client.call("job.show", { job: id });
 	const about = {
 		job: id,
@@ -143,7 +147,6 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 function withWarnings(check: JobCheck, out: Output): JobCheck {
 	const notices = [...(check.notices ?? []), ...schemaProblems(check.schemas).map(({ message }) => message)];
 	for (const notice of notices) out.note(`warning: ${printable(notice)}`);
-	for (const note of check.notes ?? []) out.note(printable(note));
 	return { ...check, notices };
 }
 

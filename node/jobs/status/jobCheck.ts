@@ -20,6 +20,7 @@ import { organizationOf } from "../runs/jobEvents.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
 import { beyondQuorumNotes } from "./membersNeeded.ts";
 import { dependsOnSubmitter } from "./schemaFit.ts";
+import { UNAPPROVED } from "./unapproved.ts";
 
 /** A job as it would be signed, planned for all members. */
 export interface Draft {
@@ -38,9 +39,6 @@ type Problem = JobCheck["problems"][number];
 
 /** The file name that errors use for a job submitted over RPC. */
 const FILE = "job";
-
-const UNAPPROVED =
-	"This job reveals exact results, and no second person here will approve it, so compliance checks of data minimization will fail. To have it approved, set policy.exactDisclosures: require_approval in node.yaml first. A standing approval (`althing approval grant`) can then cover the whole project.";
 
 /** The job key that each refusal code refers to, for messages that do not start with a key. */
 const KEY_BY_CODE: Readonly<Record<string, string>> = {

@@ -3,6 +3,8 @@ import { expect, it } from "vitest";
 import { registerFit } from "../../../../node/cli/commands/fit.ts";
 import { createOutput } from "../../../../node/cli/common/output.ts";
 import type { Outcome, Session } from "../../../../node/cli/common/session.ts";
+import { UNAPPROVED } from "../../../../node/jobs/status/unapproved.ts";
+import { stubSession } from "../stubSession.ts";
 
 const job = { id: "3f2a", state: "completed", spec: { analyses: [{ kind: "glm", family: "binomial" }] } };
 
@@ -40,3 +42,26 @@ it("spends no budget on a fit that the check warns about, unless forced", { tags
 	expect(await ran(notices, "--epsilon", "1", "--force")).toEqual({ outcome: 0, isSubmitted: true });
 	expect(await ran([], "--epsilon", "1")).toEqual({ outcome: 0, isSubmitted: true });
 });
+
+it.each([[[UNAPPROVED]], [[]]])(
+	"says what to do once an exact fit is submitted unapproved: %#",
+	async (notes) => {
+		const { session, printed } = stubSession({
+			"data.show": () => ({ records: {} }),
+			"job.check": () => ({ problems: [], notes }),
+			"job.submit": () => job,
+			"job.show": () => job,
+			"job.status": () => job,
+		});
+		const program = new Command();
+		registerFit(program, (command, handler) =>
+			command.action(async () => {
+				await handler(session, command.args, command.opts() as never);
+			}),
+		);
+		await program.parseAsync(["fit", "died ~ age", "--data", "icu", "--no-wait"], { from: "user" });
+		const text = printed.join("");
+		expect(text).not.toContain(UNAPPROVED);
+		expect(/was submitted without.*`althing job abort 3f2a`/s.test(text)).toBe(notes.length > 0);
+	},
+);
