@@ -38,7 +38,8 @@ privacyFloor:
 dataRequirements:
   # Minimum number of records per participant.
   minimumRecords: 100
-# What a job gets unless it states its own waitFor and expires. Once one is set, release 0.3 cannot join.
+# What a job gets unless it states its own waitFor and expires. Once one is set, a build without the
+# capability `waiting` cannot join.
 jobDefaults:
   # all or quorum.
   waitFor: default

@@ -39,7 +39,8 @@ export function termsOf(rules: Rules): Terms {
 				"With two participants in a computation, each can subtract its own part from the result.",
 			rules.jobDefaults?.waitFor === "all" &&
 				"A job waits for every member's answer, unless its submitter chooses otherwise.",
-			rules.jobDefaults !== undefined && "Nodes of release 0.3 must upgrade before they join.",
+			rules.jobDefaults !== undefined &&
+				"Older builds, which lack the capability `waiting`, cannot join. This build has it.",
 			rules.maximumMembers !== undefined &&
 				"There is no threshold key, so the federation signs and decrypts nothing.",
 		),

@@ -115,7 +115,7 @@ export const rulesSchema = z.strictObject({
 		})
 		.optional()
 		.describe(
-			"What the submitting node writes into a new job. Release 0.3 cannot read a charter that has, or ever had, this rule.",
+			"What the submitting node writes into a new job. A build without the capability `waiting` cannot read a charter that has, or ever had, this rule.",
 		),
 	thresholdKey: z
 		.strictObject({

@@ -36,7 +36,7 @@ class TestFits(unittest.TestCase):
         self.assertRaisesRegex(ValueError, "no column 'tgrade'", predict, {"age": [50]})
         self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, {"age": [50], "tgrade": ["IV"]})
         self.assertRaisesRegex(ValueError, "type must be", predict, NEW, "terms")
-        self.assertRaisesRegex(althing.AlthingError, "release 0.3", quietly(STUDIES["exact"])[1].predict, NEW)
+        self.assertRaisesRegex(althing.AlthingError, "revised-studies", quietly(STUDIES["exact"])[1].predict, NEW)
 
     def test_tests_terms_as_r_does(self) -> None:
         assert_allclose(STUDY["size"].anova().loc[["tgrade", "age"], "statistic"], IN_R["f"], rtol=1e-5)

@@ -48,7 +48,9 @@ predict.althing_fit <- function(object, newdata, type = c("link", "response", "l
   if (se.fit) list(fit = fit, se.fit = slope * sqrt(rowSums((x %*% object$vcov) * x))) else fit
 }
 
-unsupported_by_fit <- function(lack) refusal(paste("This fit has no", lack, "ran with a node of release 0.3."), "study.unsupported")
+unsupported_by_fit <- function(lack) {
+  refusal(paste("This fit has no", lack, "ran with a build without the capability `revised-studies`."), "study.unsupported")
+}
 
 # A matrix of the offset, and then a column for each coefficient.
 model_rows <- function(predictor, data) {

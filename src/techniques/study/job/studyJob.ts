@@ -80,7 +80,9 @@ export const studyJobSchema = z.strictObject({
 	revision: z
 		.literal(REVISION)
 		.optional()
-		.describe("The revision of the study's sums. The node fills it in, unless a member runs release 0.3."),
+		.describe(
+			"The revision of the study's sums. The node fills it in, unless a member runs a build without the capability `revised-studies`.",
+		),
 	aggregation: z
 		.strictObject({
 			minimumSurvivors: minimumSurvivors.describe(

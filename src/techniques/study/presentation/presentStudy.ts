@@ -42,7 +42,7 @@ const GLM_TITLES = {
 const LATE_EVENTS = {
 	code: "study.outside_bounds",
 	message:
-		"This study ran as in release 0.3, where an event after the time's upper bound counts as an event at the bound. If follow-up can be longer, run it again once every member has upgraded.",
+		"This study ran as in a build without the capability `revised-studies`, where an event after the time's upper bound counts as an event at the bound. If follow-up can be longer, run it again once every member has upgraded.",
 };
 const NOISY = "All values include privacy noise, so counts may not add up.";
 

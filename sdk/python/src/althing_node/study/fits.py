@@ -83,7 +83,8 @@ class Fit(Analysis):
 
         Raises:
             ValueError: a column is missing, or has a level that the fit lacks.
-            AlthingError: `study.unsupported` for a GLM with `strata(site())`, or a study with a node of release 0.3.
+            AlthingError: `study.unsupported` for a GLM with `strata(site())`, or a study that ran with a build
+                without the capability `revised-studies`.
         """
         if type not in ("response", "link"):
             raise ValueError(f"type must be 'response' or 'link', not {type!r}.")
@@ -98,7 +99,8 @@ class Fit(Analysis):
         """Returns a Wald test of each term, given all others: chi-squared, or F for least squares.
 
         Raises:
-            AlthingError: `study.unsupported` for a study with a node of release 0.3.
+            AlthingError: `study.unsupported` for a study that ran with a build without the capability
+                `revised-studies`.
         """
         return _test_frame(self._field("terms", "tests of terms, because it"))
 
@@ -140,7 +142,8 @@ class Fit(Analysis):
     def _field(self, key: str, lack: str) -> Any:
         if key in self.answer:
             return self.answer[key]
-        raise AlthingError(f"This fit has no {lack} ran with a node of release 0.3.", code="study.unsupported")
+        message = f"This fit has no {lack} ran with a build without the capability `revised-studies`."
+        raise AlthingError(message, code="study.unsupported")
 
     def _quantile(self, probability: float) -> Any:
         # After imputation, each coefficient has its own degrees of freedom.

@@ -179,5 +179,5 @@ test.each([
 ])("warns of late events in a private curve with the keys %j: %s", (keys, warns) => {
 	const { job, answer } = finishedStudy([{ kind: "kaplan_meier", time: "time", event: "cens" }], 8, keys);
 	const { warnings } = presentStudy(job, { answer, nameOf: String, contributors: 3 }).result!.sections![0]!;
-	expect(warnings.some(({ message }) => message.includes("release 0.3"))).toBe(warns);
+	expect(warnings.some(({ message }) => message.includes("`revised-studies`"))).toBe(warns);
 });
