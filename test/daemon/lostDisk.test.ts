@@ -45,7 +45,7 @@ const OWN_MODEL = {
 
 /** The answers that may differ, by the subject under which `restore` prints that. */
 const PRINTED: Record<string, RegExp> = {
-	"frozen budgets": /^budget\.tree .*\.frozen:/,
+	"frozen budgets": /^budget\.(tree|show) .*\.frozen(By)?:/,
 	Identity:
 		/^(budget\.state \.(signature|statement\.organization)|audit\.(checkpoint|policy|prove)|node\.status \.peer)/,
 	Membership:
