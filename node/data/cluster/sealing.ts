@@ -10,9 +10,8 @@
 import { readFile } from "node:fs/promises";
 import { DefaultDeserializer, serialize } from "node:v8";
 import { AlthingError } from "../../../crypto/error.ts";
-import { AEAD_TAG_BYTES, open, seal } from "../../../crypto/primitives/aead.ts";
+import { AEAD_TAG_BYTES, SealingKey } from "../../../crypto/primitives/aead.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 import { MAX_BODY_BYTES } from "./frames.ts";
 
@@ -49,12 +48,12 @@ export async function readClusterKey(path: string): Promise<Uint8Array> {
 
 /** The node's or a worker's end of the channel. */
 export class Sealer {
-	readonly #clusterKey: Uint8Array;
+	readonly #clusterKey: SealingKey;
 	readonly build: string;
 
 	/** @param build 12 hexadecimal digits */
 	constructor(clusterKey: Uint8Array, build: string) {
-		this.#clusterKey = clusterKey;
+		this.#clusterKey = new SealingKey(clusterKey);
 		this.build = build;
 	}
 
@@ -74,12 +73,12 @@ export class Sealer {
 
 	/** @throws AlthingError `cluster.too_large` */
 	sealAnswer({ passKey, taskHash }: AnswerKey, answer: unknown): Uint8Array {
-		return boxed(passKey, taskHash, this.#encoded(answer));
+		return boxed(new SealingKey(passKey), taskHash, this.#encoded(answer));
 	}
 
 	/** @returns undefined if the answer was changed, or belongs to another task */
 	openAnswer({ passKey, taskHash }: AnswerKey, box: Uint8Array): Opened | undefined {
-		const plain = unboxed(passKey, taskHash, box);
+		const plain = unboxed(new SealingKey(passKey), taskHash, box);
 		return plain && this.#decoded(plain);
 	}
 
@@ -106,19 +105,18 @@ class CopyingDeserializer extends DefaultDeserializer {
 	}
 }
 
-function boxed(key: Uint8Array, context: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
+function boxed(key: SealingKey, context: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
 	if (parts.reduce((sum, { length }) => sum + length, NONCE_BYTES + AEAD_TAG_BYTES) > MAX_BODY_BYTES)
 		throw new AlthingError(
 			"cluster.too_large",
 			"A task or its answer exceeds 1 GiB. Export smaller files, or lower `data.streaming.batchMemoryMiB`.",
 		);
-	const nonce = randomBytes(NONCE_BYTES);
-	return Buffer.concat([nonce, seal(key, nonce, Buffer.concat(parts), context)]);
+	return key.seal(Buffer.concat(parts), context);
 }
 
-function unboxed(key: Uint8Array, context: Uint8Array, box: Uint8Array): Uint8Array | undefined {
+function unboxed(key: SealingKey, context: Uint8Array, box: Uint8Array): Uint8Array | undefined {
 	try {
-		return open(key, box.subarray(0, NONCE_BYTES), box.subarray(NONCE_BYTES), context);
+		return key.open(box, context);
 	} catch {
 		return undefined;
 	}
