@@ -1,6 +1,7 @@
 /** The operator's report on records that have just been read, for a new dataset and for a delivery alike. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { shortList } from "../../src/data/shortList.ts";
 import { nonRecordWarning } from "../../src/data/survey/nonRecords.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
@@ -64,9 +65,4 @@ function manyCells(found: DataSummary): string[] {
 	);
 }
 
-const MAX_LISTED = 10;
-
-export function shortList(items: readonly string[]): string {
-	const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : "";
-	return items.slice(0, MAX_LISTED).join(", ") + more;
-}
+export { shortList };

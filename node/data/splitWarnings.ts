@@ -1,6 +1,7 @@
 /** Registration warnings about repeated rows. They depend on exact counts, so only the operator sees them. */
 
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { shortList } from "../../src/data/shortList.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { RowWarning } from "../../src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "../../src/data/survey/repeatedKeys.ts";
@@ -9,7 +10,6 @@ import { isIdentifierName } from "./describing/identifiers.ts";
 import { personAdvice } from "./describing/repeatedIds.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
-import { shortList } from "./report.ts";
 import { fileName } from "./sources/folders/shownPaths.ts";
 import type { FolderLocation, StreamedLocation, UnreadFile } from "./sources/location.ts";
 

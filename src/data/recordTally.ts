@@ -36,13 +36,13 @@ export type Tallied = Pick<RecordTally, "count" | "first">;
 
 /**
  * Looks up the lines of all tallies in one pass.
- * @returns a function that names a tally's first records: `line 4`, `lines 4, 9, 12, ...`, `records 3, 8`, or
- *   `line 4 of a.csv; line 2 of b.csv`
+ * @returns a function that names a tally's first records: `line 4`, `lines 4, 9, 12 and 5 more`, `records 3, 8`, or
+ *   `line 4 of a.csv; lines 2, 7 of b.csv; and 5 more`. `isPartial` marks a count that has ended early.
  */
 export async function placeNamer(
 	tallies: readonly Tallied[],
 	linesOf: LineFinder | undefined,
-): Promise<(tally: Tallied) => string> {
+): Promise<(tally: Tallied, isPartial?: boolean) => string> {
 	const records = [...new Set(tallies.flatMap(({ first }) => first))].sort((a, b) => a - b);
 	const lines = records.length === 0 ? undefined : await linesOf?.(records);
 	const found = new Map(lines?.map((line, i) => [records[i]!, line]));
@@ -52,13 +52,16 @@ export async function placeNamer(
 			? line
 			: { unit: line === undefined ? "record" : "line", number: line ?? record };
 	};
-	return ({ count, first }) => {
+	return ({ count, first }, isPartial = false) => {
 		const byFile = [...Map.groupBy(first.map(placeOf), ({ file }) => file)];
-		const texts = byFile.map(([file, places], i) => {
-			const hasMore = count > first.length && i === byFile.length - 1;
-			const numbers = [...places.map(({ number }) => number), ...(hasMore ? ["..."] : [])];
-			return `${places[0]!.unit}${numbers.length === 1 ? "" : "s"} ${numbers.join(", ")}${file ? ` of ${file}` : ""}`;
+		const texts = byFile.map(([file, places]) => {
+			const numbers = places.map(({ number }) => number).join(", ");
+			return `${places[0]!.unit}${places.length === 1 ? "" : "s"} ${numbers}${file ? ` of ${file}` : ""}`;
 		});
-		return texts.join("; ");
+		const more =
+			count > first.length
+				? `${byFile[0]?.[0] ? ";" : ""} and ${isPartial ? "at least " : ""}${count - first.length} more`
+				: "";
+		return texts.join("; ") + more;
 	};
 }

@@ -1,5 +1,6 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import { COUNTED_TWICE } from "../../../src/data/survey/repeatedRecords.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
@@ -7,7 +8,6 @@ import type { Related } from "../accounts/recordIndex.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
 import { isRecordKeyName } from "../describing/identifiers.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
-import { shortList } from "../report.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import { digestsOf, filesOf } from "./joined.ts";
 

@@ -2,6 +2,7 @@
  * Warnings for the operator about how a delimited text file was parsed. They cite line numbers and column
  * names, never a cell.
  */
+import { shortList } from "../../../src/data/shortList.ts";
 import type { TextFormat } from "./textFormat.ts";
 
 const MAX_NAMED = 12;
@@ -23,11 +24,9 @@ export function textWarnings(format: TextFormat): string[] {
 }
 
 function totalsWarning(rows: readonly number[]): string {
-	const named = rows.slice(0, MAX_NAMED).join(", ") + (rows.length > MAX_NAMED ? ", ..." : "");
-	return `Rows that the workbook marks as totals, by a table or by their formulas, are left out (row${rows.length > 1 ? "s" : ""} ${named}). If one is a record, replace its formulas with their values.`;
+	return `Rows that the workbook marks as totals, by a table or by their formulas, are left out (row${rows.length > 1 ? "s" : ""} ${shortList(rows, MAX_NAMED)}). If one is a record, replace its formulas with their values.`;
 }
 
 export function headerlessWarning({ columns, headerRow }: TextFormat): string {
-	const order = columns.slice(0, MAX_NAMED).join(", ") + (columns.length > MAX_NAMED ? ", ..." : "");
-	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${order}. If it holds the column names, pass --header-line ${headerRow + 1} or use them in the schema. To change the order, list the columns under \`columnOrder\` in the schema.`;
+	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${shortList(columns, MAX_NAMED)}. If it holds the column names, pass --header-line ${headerRow + 1} or use them in the schema. To change the order, list the columns under \`columnOrder\` in the schema.`;
 }

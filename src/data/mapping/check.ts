@@ -7,6 +7,7 @@ import type { FeatureColumn } from "../features/featureColumns.ts";
 import { idColumnsOf } from "../features/keyColumns.ts";
 import { normalText } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
+import { shortList } from "../shortList.ts";
 import { type ColumnMapping, entriesOf, fileNamer, ignoredBy, type Mapping, mappingShape } from "./keys.ts";
 import { yesNoTarget } from "./localCodes.ts";
 
@@ -49,7 +50,7 @@ function problemsOf(mapping: Mapping, schema: DatasetSchema): Problem[] {
 		return [{ path: [], message: "The mapping is empty. Map a column, or omit the mapping." }];
 	const columns = mappableColumns(schema);
 	const names = Object.keys(mapping).filter((name) => !Array.isArray(mapping[name]));
-	const unknown = `is not a column of schema "${schema.name}". Keys are the schema's names: ${listed([...columns.keys()])}`;
+	const unknown = `is not a column of schema "${schema.name}". Keys are the schema's names: ${shortList([...columns.keys()], MAX_NAMED)}`;
 	return [
 		...repeated(names).map((name) => ({ path: [name], message: "is mapped twice" })),
 		...[...entries].flatMap(([name, entry]): Problem[] => {
@@ -93,7 +94,7 @@ function codeProblems(
 	column: Extract<FeatureColumn, { kind: "category" | "yes-no" }>,
 ): Problem[] {
 	const codeOf = column.kind === "yes-no" ? yesNoTarget(column) : valueReader(column, {});
-	const targets = listed(column.kind === "yes-no" ? ["yes", "no"] : column.values);
+	const targets = shortList(column.kind === "yes-no" ? ["yes", "no"] : column.values, MAX_NAMED);
 	const codes = Object.keys(values);
 	const twice = new Set(repeated(codes));
 	const missing = new Set(missingValues.map(categoryIndex(codes)));
@@ -130,9 +131,4 @@ function sharedColumns(mapping: Mapping, schema: DatasetSchema): Problem[] {
 /** The texts that equal an earlier one after normalization. */
 function repeated(texts: readonly string[]): string[] {
 	return [...Map.groupBy(texts, normalText).values()].flatMap((same) => same.slice(1));
-}
-
-function listed(names: readonly string[]): string {
-	const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "";
-	return names.slice(0, MAX_NAMED).join(", ") + more;
 }

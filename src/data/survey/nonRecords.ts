@@ -8,7 +8,7 @@ import { RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { addSums, type ColumnSums, noSums } from "./totals/columnSums.ts";
 import { isTotalOnTop, type KeptRow, totalsAnywhere, totalsAtEnd } from "./totals/grandTotals.ts";
-import { Subtotals } from "./totals/subtotals.ts";
+import { MAX_FOUND, Subtotals } from "./totals/subtotals.ts";
 
 /** The rows at the end of a file that may hold statistics, such as the sum, the mean and the extremes. */
 const LAST_ROWS = 6;
@@ -30,10 +30,12 @@ const FINDINGS = {
 	},
 };
 
+type Kind = keyof typeof FINDINGS;
+
 /** Rows of one kind that seem to be no records. */
 export interface NonRecordFinding {
-	readonly kind: keyof typeof FINDINGS;
-	/** The first of them, such as `lines 4, 9`. */
+	readonly kind: Kind;
+	/** The first of them, such as `lines 4, 9` or `line 9 of a.csv; lines 5, 8 of b.csv; and 15 more; 12 files in all`. */
 	readonly where: string;
 }
 
@@ -41,6 +43,8 @@ export interface NonRecordFinding {
 export interface NonRecordsPart {
 	readonly totals: Tallied;
 	readonly notes: Tallied;
+	/** The number of files with each finding. */
+	readonly files: Readonly<Record<Kind, number>>;
 	readonly sums: ColumnSums;
 }
 
@@ -50,6 +54,7 @@ type Kinds = readonly string[];
 export class NonRecords {
 	readonly #totals = new RecordTally();
 	readonly #notes = new RecordTally();
+	readonly #files = { totals: 0, notes: 0 };
 	readonly #kinds: Kinds;
 	readonly #sums: ColumnSums;
 	#file: { readonly index: number | undefined; readonly before: number; readonly rows: FileRows } | undefined;
@@ -70,21 +75,36 @@ export class NonRecords {
 	/** Ends the current file. */
 	part(): NonRecordsPart {
 		this.#endFile();
-		return { totals: this.#totals, notes: this.#notes, sums: this.#sums };
+		return { totals: this.#totals, notes: this.#notes, files: this.#files, sums: this.#sums };
 	}
 
 	/** Adds the findings in the next files, which follow `before` records. */
-	merge({ totals, notes, sums }: NonRecordsPart, before: number): void {
+	merge({ totals, notes, files, sums }: NonRecordsPart, before: number): void {
 		this.#totals.merge(totals, before);
 		this.#notes.merge(notes, before);
+		this.#files.totals += files.totals;
+		this.#files.notes += files.notes;
 		addSums(this.#sums, sums, before);
 	}
 
 	/** Ends the current file, and returns the findings in all files. */
-	finish(): Omit<NonRecordsPart, "sums"> {
+	finish(): Pick<NonRecordsPart, Kind> {
 		const { totals, notes, sums } = this.part();
 		// A table that was cut into files has its total in one of them.
 		return { totals: totals.count > 0 ? totals : tallyOf(totalsAnywhere(sums)), notes };
+	}
+
+	/** @param placesOf names the records of a tally from {@link finish} */
+	findings(placesOf: (tally: Tallied, isPartial: boolean) => string): NonRecordFinding[] {
+		const found = this.finish();
+		return (["totals", "notes"] as const).flatMap((kind) => {
+			const { count, first } = found[kind];
+			const files =
+				count > first.length && this.#files[kind] > 1 ? `; ${this.#files[kind]} files in all` : "";
+			return count === 0
+				? []
+				: { kind, where: placesOf(found[kind], kind === "totals" && count >= MAX_FOUND) + files };
+		});
 	}
 
 	#endFile(): void {
@@ -180,7 +200,8 @@ class FileRows {
 			for (let record = 1; record <= leading; record++) notes.add(record);
 			for (let record = this.#lastFilled + 1; record <= this.#rows; record++) notes.add(record);
 		}
-		return { totals, notes, sums: all };
+		const files = { totals: Math.sign(totals.count), notes: Math.sign(notes.count) };
+		return { totals, notes, files, sums: all };
 	}
 
 	#countEmptyRows(

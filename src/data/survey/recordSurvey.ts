@@ -192,11 +192,10 @@ export class RecordSurvey {
 	/** @param names the source's feature names, for a positional schema */
 	async summary(names: readonly string[], linesOf: LineFinder | undefined): Promise<DataSummary> {
 		const { label } = this.#description;
-		const nonRecords = this.#nonRecords.finish();
 		const placesOf = await placeNamer(
 			[
 				...this.#tallies.flatMap((tally) => FINDINGS.map((finding) => tally[finding])),
-				...Object.values(nonRecords),
+				...Object.values(this.#nonRecords.finish()),
 			],
 			linesOf,
 		);
@@ -206,9 +205,7 @@ export class RecordSurvey {
 		if (this.#label !== undefined && label.kind !== "none")
 			columns.push(summaryOf(label.column, "label", this.#label, placesOf));
 		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
-		const found = (["totals", "notes"] as const)
-			.filter((kind) => nonRecords[kind].count > 0)
-			.map((kind) => ({ kind, where: placesOf(nonRecords[kind]) }));
+		const found = this.#nonRecords.findings(placesOf);
 		return { rows: this.#rows, columns, unseenClasses, ...(found.length > 0 && { nonRecords: found }) };
 	}
 }

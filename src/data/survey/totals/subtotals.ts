@@ -16,7 +16,7 @@ const GUESSED_ROWS = 1000;
 /** The levels of subtotals, as in a ROLLUP of this many columns. */
 const LEVELS = 4;
 /** The search ends after this many subtotals, of which a warning names only the first. */
-const MAX_FOUND = 1000;
+export const MAX_FOUND = 1000;
 /** The rows that are summed at once. In most blocks, the extremes rule out any match. */
 const BLOCK_ROWS = 1024;
 
@@ -133,11 +133,16 @@ export class Subtotals {
 		const values = Float64Array.from(columns, (column) => column[row]!);
 		this.#giveUpBefore(record);
 
-		const ended = this.#below.flatMap((guess) => {
+		const matches = this.#below.flatMap((guess) => {
 			const level = guess.after === record - 1 ? guess.level + 1 : 1;
 			if (level > LEVELS) return [];
 			const bits = this.#bitsBelow(values, guess.starts[level - 1]!, level) + (hasGap ? GAP_BITS : 0);
-			const series = this.#continued(guess, record, bits);
+			return [{ guess, level, bits }];
+		});
+		// A total also roughly fits a guess that starts a few rows later, and must not prove that one.
+		const most = Math.max(...matches.map(({ bits }) => bits));
+		const ended = matches.flatMap(({ guess, level, bits }) => {
+			const series = most >= ENOUGH_BITS && bits < most ? undefined : this.#continued(guess, record, bits);
 			return series === undefined ? [] : [{ ...guess, ...series, level, after: record }];
 		});
 

@@ -85,12 +85,28 @@ it("reports subtotals of small counts once there are several", async () => {
 	const group = () => drawn(3, () => 1 + upTo(3)).map(([, cost]): Row => [0, cost, 0]);
 	const groups = Array.from({ length: 20 }, group).map((rows) => [...rows, total(rows, 0)]);
 	expect(await reported([...groups[0]!, ...group(), ...group()])).toBe("");
-	expect(await reported(groups.flat())).toBe("totals (records 4, 8, 12, ...)");
+	expect(await reported(groups.flat())).toMatch(/^totals \(records 4, 8, 12 and 1[67] more\)$/);
 });
 
 it("reports each file's total, and the total of a table that was cut into files", async () => {
 	expect(await reported(withTotal(stays(9)), stays(5), withTotal(stays(9)))).toBe("totals (records 10, 25)");
 	expect(await reported(ROWS.slice(0, 30), withTotal(ROWS).slice(30))).toBe("totals (record 61)");
+});
+
+it("says how many totals and files it does not name", async () => {
+	const files = Array.from({ length: 12 }, () => withTotal(stays(9)));
+	expect(await reported(stays(10), ...files)).toBe("totals (records 20, 30, 40 and 9 more; 12 files in all)");
+	expect(await reported(files.flat(), ...Array(1000).fill(files[0]))).toContain("and at least 1009 more");
+
+	const placeOf = (record: number) =>
+		({ file: record > 10 ? "2.csv" : "1.csv", unit: "line", number: record }) as const;
+	const { nonRecords } = await surveyOf(files).summary([], async (records) => records.map(placeOf));
+	expect(nonRecords?.[0]?.where).toBe("line 10 of 1.csv; lines 20, 30 of 2.csv; and 9 more; 12 files in all");
+});
+
+it("does not name a record that only repeats a small value of the one above", async () => {
+	const rows: Row[] = [[0, 700.5, 1], [0, 801.25, 1], ...stays(150)];
+	expect(await reported(withTotal(rows))).toBe("totals (record 153)");
 });
 
 it("reports notes at either end, unless records without values are common", async () => {
