@@ -39,7 +39,7 @@ export class EncodingSigns {
 	add(chunk: Buffer): void {
 		const whole = this.#cut.length === 0 ? chunk : Buffer.concat([this.#cut, chunk]);
 		const checked = withoutCutLetter(whole);
-		this.#cut = whole.subarray(checked.length);
+		this.#cut = Buffer.from(whole.subarray(checked.length));
 		this.#check(checked);
 	}
 

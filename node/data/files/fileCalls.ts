@@ -7,6 +7,7 @@ import * as files from "node:fs/promises";
 import { isMainThread } from "node:worker_threads";
 
 const MAX_WHOLE_BYTES = 2 ** 18;
+export const CHUNK_BYTES = 2 ** 20;
 
 export async function stat(path: string): Promise<Stats> {
 	return isMainThread ? files.stat(path) : statSync(path);
@@ -23,5 +24,25 @@ export function bytesIfSmall(path: string): Buffer | undefined {
 		return size > 0 && size <= MAX_WHOLE_BYTES ? readFileSync(path) : undefined;
 	} catch {
 		return undefined;
+	}
+}
+
+/**
+ * Yields a file's bytes.
+ * @param isTransient whether a chunk may overwrite the last, which spares full garbage collections
+ */
+export async function* chunksOf(path: string, isTransient: boolean): AsyncGenerator<Buffer> {
+	const whole = bytesIfSmall(path);
+	if (whole !== undefined) return yield whole;
+	const reused = isTransient ? Buffer.allocUnsafe(CHUNK_BYTES) : undefined;
+	const file = await files.open(path);
+	try {
+		for (;;) {
+			const { buffer, bytesRead } = await file.read(reused ?? Buffer.allocUnsafe(CHUNK_BYTES));
+			if (bytesRead === 0) return;
+			yield buffer.subarray(0, bytesRead);
+		}
+	} finally {
+		await file.close();
 	}
 }

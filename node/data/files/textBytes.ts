@@ -2,20 +2,17 @@
  * Streams a delimited text file in the form that DuckDB reads: decompressed, in UTF-8, with one separator
  * between cells.
  */
-import { createReadStream, createWriteStream, rmSync } from "node:fs";
-import { mkdtemp } from "node:fs/promises";
+import { createReadStream, rmSync } from "node:fs";
+import { mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
+import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
 import type { Encoding } from "../../../src/data/textEncoding.ts";
 import { BlanksToTabs } from "./blankSeparated.ts";
-import { bytesIfSmall } from "./fileCalls.ts";
+import { CHUNK_BYTES, chunksOf } from "./fileCalls.ts";
 import { brokenGzip, unreadable } from "./fileKind.ts";
 import type { Sheet } from "./workbook/sheet.ts";
-
-const CHUNK_BYTES = 2 ** 20;
 
 export interface PackedText {
 	readonly path: string;
@@ -28,37 +25,41 @@ export interface PackedText {
 
 /**
  * Yields the file's decompressed bytes.
+ * @param isTransient see {@link chunksOf}
  * @throws AlthingError `data.unreadable`
  */
-export async function* unpacked({ path, gzip, sheet }: PackedText): AsyncGenerator<Buffer> {
+export async function* unpacked(
+	{ path, gzip, sheet }: PackedText,
+	isTransient = false,
+): AsyncGenerator<Buffer> {
 	if (sheet !== undefined) {
 		yield* (await import("./workbook/sheetText.ts")).sheetText(path, sheet);
 		return;
 	}
-	const whole = gzip ? undefined : bytesIfSmall(path);
-	if (whole !== undefined) {
-		yield whole;
-		return;
-	}
-	const file = createReadStream(path, { highWaterMark: CHUNK_BYTES });
-	const bytes: Readable = gzip ? file.pipe(createGunzip({ chunkSize: CHUNK_BYTES })) : file;
-	file.on("error", (error) => bytes.destroy(error));
 	try {
-		for await (const chunk of bytes) yield chunk as Buffer;
+		// The pipeline's errors end the iteration.
+		yield* gzip
+			? pipeline(
+					createReadStream(path, { highWaterMark: CHUNK_BYTES }),
+					createGunzip({ chunkSize: CHUNK_BYTES }),
+					() => {},
+				)
+			: chunksOf(path, isTransient);
 	} catch (error) {
 		const { code = "unknown reason" } = error as NodeJS.ErrnoException;
 		throw code.startsWith("Z_") ? brokenGzip(path, error) : unreadable(path, code, error);
-	} finally {
-		file.destroy();
-		bytes.destroy();
 	}
 }
 
 /** The text for the engine. With `utf-8` nothing is decoded, so the bytes of Windows-1252 pass unchanged. */
-export async function* inUtf8(text: PackedText, encoding: Encoding): AsyncGenerator<Buffer> {
+export async function* inUtf8(
+	text: PackedText,
+	encoding: Encoding,
+	isTransient = false,
+): AsyncGenerator<Buffer> {
 	const decoder = encoding === "utf-8" ? undefined : new TextDecoder(encoding);
 	const blanks = text.blankSeparated && new BlanksToTabs();
-	for await (const chunk of unpacked(text)) {
+	for await (const chunk of unpacked(text, isTransient)) {
 		const bytes = decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
 		yield blanks?.convert(bytes) ?? bytes;
 	}
@@ -66,7 +67,11 @@ export async function* inUtf8(text: PackedText, encoding: Encoding): AsyncGenera
 }
 
 /** Whether the engine needs a {@link writeUtf8Copy} of the file. */
-export function needsCopy({ sheet, blankSeparated }: PackedText, encoding: Encoding): boolean {
+export function needsCopy({
+	sheet,
+	blankSeparated,
+	encoding,
+}: Omit<PackedText, "path"> & { encoding: Encoding }): boolean {
 	return encoding !== "utf-8" || sheet !== undefined || blankSeparated === true;
 }
 
@@ -84,7 +89,7 @@ export async function writeUtf8Copy(
 	const remove = () => rmSync(own, { recursive: true, force: true });
 	const path = join(own, "records.csv");
 	try {
-		await pipeline(Readable.from(inUtf8(text, encoding)), createWriteStream(path, { mode: 0o600 }));
+		await writeFile(path, inUtf8(text, encoding), { mode: 0o600 });
 		return { path, remove };
 	} catch (error) {
 		remove();

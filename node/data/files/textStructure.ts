@@ -55,7 +55,7 @@ async function scan(text: StatedText, guessed: Encoding, layout: ScannedLayout):
 	const structure = new TextScan(layout);
 	const signs = new EncodingSigns();
 	const isWide = guessed.startsWith("utf-16");
-	for await (const chunk of inUtf8(text, isWide ? guessed : "utf-8")) {
+	for await (const chunk of inUtf8(text, isWide ? guessed : "utf-8", true)) {
 		structure.add(chunk);
 		if (structure.isPastLimit) return { structure: structure.end(), encoding: guessed };
 		if (!isWide) signs.add(chunk);

@@ -20,8 +20,10 @@ export class PersonSketchBuilder {
 		this.#sample = new SmallestHashes(maxPersons, DIGEST_RANGE);
 	}
 
-	add(chunk: Pick<ColumnChunk, "rows" | "persons">): void {
-		for (let row = 0; row < chunk.rows; row++) this.#sample.add(this.#hash(chunk, row));
+	/** @param earlierRows for each row, how often its person has been added, if that is known */
+	add(chunk: Pick<ColumnChunk, "rows" | "persons">, earlierRows?: Uint32Array): void {
+		for (let row = 0; row < chunk.rows; row++)
+			if (!earlierRows?.[row]) this.#sample.add(this.#hash(chunk, row));
 	}
 
 	finish(): PersonSketch {

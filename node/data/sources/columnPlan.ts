@@ -47,12 +47,11 @@ export class ColumnPlan {
 
 	/** @returns the index of the buffer for a schema column's codes */
 	code(place: number, as: FeatureColumn): number {
-		const column = this.#table.columns[place]!;
-		const { name, type } = column;
+		const { name, type } = this.#table.columns[place]!;
 		if (as.kind === "number" && this.#isNumeric(place))
 			return this.#number(place, this.#codes.ofNumbers(name, as, type));
 		const codeOf = (read: ReadColumn) => this.#codes.ofTexts(name, read);
-		return this.#text(textSql(column), type === "BOOLEAN" ? booleanCodeOf(as, codeOf) : codeOf(as));
+		return this.text(place, type === "BOOLEAN" ? booleanCodeOf(as, codeOf) : codeOf(as));
 	}
 
 	/** @returns the index of the buffer for a column's raw codes */
@@ -68,6 +67,11 @@ export class ColumnPlan {
 		const isFloat32 = this.#table.columns[place]!.type === "FLOAT";
 		if (this.#isNumeric(place)) return this.#number(place, isFloat32 ? canonicalFloat32 : canonicalNumber);
 		return this.#text(textSql(this.#table.columns[place]!), canonicalText, CANONICAL);
+	}
+
+	/** @returns the index of the buffer for any code of a column's texts */
+	text(place: number, code: CellCode): number {
+		return this.#text(textSql(this.#table.columns[place]!), code);
 	}
 
 	asked(): Asked[] {

@@ -1,7 +1,6 @@
 /** The digest of a data file's bytes, and the check that a file still has its registered ones. */
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { bytesIfSmall, requireReadable, stat } from "../files/fileCalls.ts";
+import { chunksOf, requireReadable, stat } from "../files/fileCalls.ts";
 import { labelsBeside } from "./idxSource.ts";
 
 export interface DataFile {
@@ -32,8 +31,6 @@ export interface LostFile {
 	readonly fault: FileFault;
 }
 
-const CHUNK_BYTES = 2 ** 20;
-
 /**
  * Returns the SHA-256 of a file in hex, followed by that of its label file if it holds IDX images. It reads every byte,
  * so it belongs on a streaming thread. The digest would confirm a guess of the records, and must stay on this node.
@@ -45,9 +42,10 @@ export async function digestOf(file: DataFile, signal?: AbortSignal): Promise<st
 	try {
 		for (const path of pathsOf(file)) {
 			const hash = createHash("sha256");
-			const whole = signal?.aborted ? undefined : bytesIfSmall(path);
-			const chunks = whole ? [whole] : createReadStream(path, { highWaterMark: CHUNK_BYTES, signal });
-			for await (const chunk of chunks) hash.update(chunk);
+			for await (const chunk of chunksOf(path, true)) {
+				signal?.throwIfAborted();
+				hash.update(chunk);
+			}
 			digest += hash.digest("hex");
 		}
 	} catch {

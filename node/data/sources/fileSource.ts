@@ -137,7 +137,7 @@ async function openText(
 ): Promise<{ readonly table: Table; readonly engine: LockedEngine }> {
 	const format = known ?? (await formerFormat({ path, gzip: (await fileKind(path)).gzip }));
 	const text = { ...format, path };
-	const copy = needsCopy(text, format.encoding)
+	const copy = needsCopy(format)
 		? await writeUtf8Copy(text, format.encoding, options.copiesFolder)
 		: undefined;
 	try {

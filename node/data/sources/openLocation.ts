@@ -23,7 +23,7 @@ import {
 	type StreamSettings,
 	type UnreadFile,
 } from "./location.ts";
-import { withFormats } from "./sourceFormats.ts";
+import { type EarlyPass, withFormats } from "./sourceFormats.ts";
 import type { TableSourceOptions } from "./tableSource.ts";
 
 interface Opening extends TableSourceOptions {
@@ -128,6 +128,7 @@ interface Examining extends Pick<Opening, "signal" | "shared"> {
 	/** For a delivery: how the dataset's earlier files are read. */
 	readonly earlier?: EarlierReading | undefined;
 	readonly passes?: ExaminingPasses | undefined;
+	readonly earlyPass?: EarlyPass | undefined;
 }
 
 /**
@@ -141,7 +142,7 @@ export async function examined(
 	settings: StreamSettings,
 	{ stated = statedOf(unread), ...how }: Examining = {},
 ): ReturnType<typeof withFormats> {
-	const { signal, shared, passes, earlier } = how;
+	const { signal, shared, passes, earlier, earlyPass } = how;
 	const listed: Parts =
 		unread.kind === "file"
 			? await partsOf({ ...unread, stated }, description, settings, how)
@@ -152,7 +153,7 @@ export async function examined(
 	const source = await openLocation(found, description, settings, { raw: false, signal, shared });
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
 	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
-		...{ stated, signal, gather },
+		...{ stated, signal, gather, earlyPass },
 		earlier: earlier?.formats,
 	}).finally(() => source.close());
 	return { location, warnings: [...ofFiles, ...warnings] };

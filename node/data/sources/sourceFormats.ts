@@ -10,6 +10,8 @@ import { decideFormats, type FormatRequest } from "../../../src/data/formats/dec
 import type { Convention } from "../../../src/data/formats/formatChoice.ts";
 import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { needsCopy } from "../files/textBytes.ts";
+import { CellCounts } from "./columns/cellCounts.ts";
 import { describedColumns, rowNamesWarning } from "./engine/rowNames.ts";
 import { labelColumn } from "./engine/table.ts";
 import { inOneNotation } from "./folders/notation.ts";
@@ -23,6 +25,15 @@ export function pointConventionOf(location: StreamedLocation): Convention {
 	return format === undefined || format.separator === "," || format.blankSeparated ? "weak" : "none";
 }
 
+/** Reads all records once, under guessed formats. */
+export type EarlyPass = (guessed: StreamedLocation, counts: CellCounts) => Promise<void>;
+
+interface Deciding extends Pick<FormatRequest, "stated" | "gather" | "earlier"> {
+	readonly signal: AbortSignal | undefined;
+	/** A pass that the caller needs anyway. If the first records show the right formats, they need no pass of their own. */
+	readonly earlyPass?: EarlyPass | undefined;
+}
+
 /**
  * @param source the location's source, with all columns of a text file opened as text
  * @returns the location with its formats, and warnings for the operator
@@ -32,11 +43,7 @@ export async function withFormats(
 	given: StreamedLocation,
 	source: RecordSource,
 	description: DatasetSchema,
-	{
-		stated,
-		signal,
-		...more
-	}: Pick<FormatRequest, "stated" | "gather" | "earlier"> & { readonly signal: AbortSignal | undefined },
+	{ stated, signal, earlyPass, ...more }: Deciding,
 ): Promise<{ readonly location: StreamedLocation; readonly warnings: readonly string[] }> {
 	const { name, texts } = source;
 	if (texts === undefined) return { location: given, warnings: [] };
@@ -46,7 +53,7 @@ export async function withFormats(
 		...features,
 		...(label === undefined ? [] : [{ ...label, as: labelColumn(description) }]),
 	];
-	const { formats, plain, ...decided } = await decideFormats({
+	const request = {
 		source: name,
 		texts: textsUntil(source, signal),
 		...more,
@@ -54,7 +61,25 @@ export async function withFormats(
 		columns: described.map(({ place, as }) => ({ place, as, name: header[place]! })),
 		stated: overriding(formatsIn(description), stated),
 		pointConvention: pointConventionOf(given),
-	});
+	};
+	const { groups } = request.texts;
+	async function* countedEarly(places: readonly number[]) {
+		const counts = new CellCounts(places, source.records!);
+		try {
+			const guess = await decideFormats({ ...request, texts: firstChunkOf(request.texts) });
+			await earlyPass!({ ...given, formats: guess.formats }, counts);
+			yield counts.groups();
+		} catch (error) {
+			// The guess may be the cause. Any other fault shows again, in its turn.
+			if (!(error instanceof AlthingError) || error.code === "data.pass_ended") throw error;
+			yield* groups!(places);
+		}
+	}
+	// A second reader would take the disk space of a second copy.
+	const isEarly = groups && earlyPass && !textFormatsOf(given).some(needsCopy);
+	const { formats, plain, ...decided } = await decideFormats(
+		isEarly ? { ...request, texts: { ...request.texts, groups: countedEarly } } : request,
+	);
 	await requireOneMark(name, texts, formats);
 	const warnings = [
 		...(texts.warnings ?? []),
@@ -73,6 +98,15 @@ export async function withFormats(
 	const parsed = new Set(plain[format.decimal === "," ? "comma" : "point"]);
 	const unparsed = described.filter(({ as, place }) => as.kind === "number" && !parsed.has(place));
 	return { location: { ...location, formats, texts: unparsed.map(({ place }) => place) }, warnings };
+}
+
+function firstChunkOf(texts: SourceTexts): SourceTexts {
+	return {
+		columns: texts.columns,
+		async *chunks(...asked) {
+			for await (const chunk of texts.chunks(...asked)) return yield chunk;
+		},
+	};
 }
 
 /** Returns a table's texts, whose passes end when the signal aborts. */

@@ -17,15 +17,11 @@ import { digestColumn } from "../../../src/data/features/embeddedCells.ts";
 import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { noHashes } from "../../../src/data/hashing/textHash.ts";
-import {
-	hashPlainId,
-	PERSON_WORDS,
-	type PersonColumn,
-	personHashes,
-} from "../../../src/data/persons/personIds.ts";
+import { type PersonColumn, personHashesOfBytes } from "../../../src/data/persons/personIds.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
+import type { CellCounts } from "./columns/cellCounts.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
 import { NumberColumn } from "./columns/numberColumn.ts";
 import { ChunkCells, textsOf, wholeText } from "./engine/chunkTexts.ts";
@@ -45,6 +41,8 @@ export interface TableSourceOptions {
 	readonly cells?: boolean;
 	/** Read only the key and person columns. */
 	readonly keysOnly?: boolean;
+	/** Receives the cells of every pass. */
+	readonly counts?: CellCounts | undefined;
 	/** The formats detected at registration. */
 	readonly formats?: DecidedFormats | undefined;
 }
@@ -66,6 +64,8 @@ export class TableSource implements RecordSource {
 	readonly #raw: readonly number[];
 	readonly #cells: readonly number[];
 	readonly #cellDigests: readonly (number | undefined)[];
+	readonly #counts: CellCounts | undefined;
+	readonly #counted: readonly number[];
 	readonly #rooms: number;
 	readonly #key: string | undefined;
 	readonly #person: (PersonColumn & { readonly sql: string }) | undefined;
@@ -76,7 +76,7 @@ export class TableSource implements RecordSource {
 		engine: LockedEngine,
 		table: Table,
 		description: DatasetSchema,
-		{ raw, cells = false, keysOnly = false, formats }: TableSourceOptions,
+		{ raw, cells = false, keysOnly = false, counts, formats }: TableSourceOptions,
 	) {
 		const described = describedColumns(description, table.columns, table.name);
 		const keys = described.keys.map(({ place }) => textSql(table.columns[place]!));
@@ -103,6 +103,8 @@ export class TableSource implements RecordSource {
 			const digested = cells ? digestColumn(as) : undefined;
 			return digested && plan.code(place, digested);
 		});
+		this.#counts = counts;
+		this.#counted = counts?.places.map((place) => plan.text(place, counts.codeOf(place))) ?? [];
 		this.#rooms = plan.rooms;
 		this.#asked = plan.asked();
 	}
@@ -181,6 +183,7 @@ export class TableSource implements RecordSource {
 		});
 		for await (const chunk of chunks) {
 			read += chunk.rows;
+			for (const place of this.#counted) this.#counts!.add(room[place]!, chunk.rows);
 			if (!lazy) decodeNumbers(0, chunk.rows, columns);
 			yield lazy ? { ...chunk, decode: (row) => decodeNumbers(row, row + 1, columns) } : chunk;
 		}
@@ -219,25 +222,15 @@ function personColumn(
 
 /** @param first the index of the chunk's first record in the source */
 function personsIn(vector: Vector, rows: number, person: PersonColumn, first: number): Uint32Array {
-	const words = new Uint32Array(rows * PERSON_WORDS);
 	const cells = new ChunkCells(vector, rows);
-	for (let row = 0; row < rows; row++) {
-		cells.seek(row);
-		const { bytes, start, end } = cells;
-		if (person.type !== "float32" && hashPlainId(bytes, start, end, words, row)) continue;
-		words.set(personHashes([wholeText(bytes, start, end)], person, first + row), row * PERSON_WORDS);
-	}
-	return words;
+	return personHashesOfBytes((row) => cells.seek(row), rows, person, first);
 }
 
 function keysIn(vector: Vector, rows: number, isHashed = false): Pick<ColumnChunk, "keys" | "keyHashes"> {
 	if (!isHashed) return { keys: textsOf(vector, rows, normalKey) };
 	const keyHashes = noHashes(rows);
 	const cells = new ChunkCells(vector, rows);
-	for (let row = 0; row < rows; row++) {
-		cells.seek(row);
-		hashKeyBytes(cells.bytes, cells.start, cells.end, keyHashes, row);
-	}
+	for (let row = 0; row < rows; row++) hashKeyBytes(cells.seek(row), keyHashes, row);
 	return { keyHashes };
 }
 

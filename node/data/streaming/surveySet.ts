@@ -3,6 +3,7 @@
  * train/test split.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
@@ -27,6 +28,7 @@ import {
 } from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
 import { PersonSketchBuilder } from "../overlap/personSketch.ts";
+import type { CellCounts } from "../sources/columns/cellCounts.ts";
 import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
@@ -54,10 +56,16 @@ export async function surveySet(
 	const mapper = executor && { executor, signal };
 	// Starting an engine takes longer than reading a small file, so a file's passes share one.
 	const shared = new SharedEngine(given.kind === "file" ? [given] : [], limitsOf(settings));
-	const surveyOf = (location: StreamedLocation) => {
+	const surveyOf = (location: StreamedLocation, counts?: CellCounts) => {
 		// A person's rows are counted together, and may be in any file.
 		const isSharded = location.kind === "folder" && description.person === undefined;
-		const opening = openLocation(location, description, settings, { raw: true, cells: true, signal, shared });
+		const opening = openLocation(location, description, settings, {
+			raw: true,
+			cells: true,
+			counts,
+			signal,
+			shared,
+		});
 		return closingAfter(opening, (source) =>
 			surveyAt({ ...set, location }, source, signal, isSharded ? mapper : undefined),
 		);
@@ -68,9 +76,21 @@ export async function surveySet(
 			const found = given.kind === "file" ? await recognized(given, description) : given;
 			return await surveyOf({ ...found, ...known });
 		}
+
+		let early: Surveyed | undefined;
+		const earlyPass = async (guessed: StreamedLocation, counts: CellCounts) => {
+			early = await surveyOf(guessed, counts);
+		};
 		const how = { stated, signal, shared, except, earlier, passes: mapper && examiningPasses(set, mapper) };
-		const { location, warnings } = await examined(given, description, settings, how);
-		const surveyed = await surveyOf(location);
+		// The split of release 0.1 takes a second pass, which would count every cell again.
+		const { location, warnings } = await examined(given, description, settings, {
+			...how,
+			...(set.split !== "scaled" && { earlyPass }),
+		});
+		const surveyed =
+			early !== undefined && isDeepStrictEqual(early.location.formats, location.formats)
+				? { ...early, location: { ...early.location, ...location } }
+				: await surveyOf(location);
 		return { ...surveyed, summary: withWarnings(surveyed.summary, warnings) };
 	} finally {
 		await shared.close();
@@ -97,8 +117,8 @@ async function surveyAt(
 	if (mapper !== undefined) await validateShards(set, folderRows, totals, mapper);
 	else
 		await totals.read(signal, (chunk) => {
-			personSurvey?.add(chunk);
-			personSketch?.add(chunk);
+			const earlierRows = personSurvey?.add(chunk);
+			personSketch?.add(chunk, earlierRows);
 		});
 	const { records, keys, sketch, rawHeldOutRows } = totals;
 	const summary = await records.summary(source.columns, source.texts?.linesOf);

@@ -52,23 +52,36 @@ export class CellDictionary {
 	 * @param words from index `at` on, the cell's length and three words with its bytes, padded with zeros
 	 */
 	numberOfShort(words: Int32Array, at: number): number {
-		const length = words[at]!;
-		const a = words[at + 1]!;
-		const b = words[at + 2]!;
-		const c = words[at + 3]!;
-		const sum = Math.imul(a, 0x85ebca6b) + Math.imul(b ^ (b >>> 16), 0xc2b2ae35) + Math.imul(c, 0x27d4eb2f);
-		const hash = Math.imul(sum ^ (sum >>> 15), 0x9e3779b1);
-		const number = this.#slots[hash >>> (Math.clz32(this.#slots.length) + 1)]! - 1;
-		if (number >= 0) {
-			const keys = this.#keys;
-			const from = this.#starts[number]!;
-			this.isNew = false;
-			if (keys[from] === length && keys[from + 1] === a && keys[from + 2] === b && keys[from + 3] === c)
-				return number;
-		}
-
 		for (let i = 0; i <= MIN_WORDS; i++) key[i] = words[at + i]!;
-		return this.#numberOfKey(1 + MIN_WORDS, hash);
+		return this.#numberOfKey(1 + MIN_WORDS, hashOfShort(key[1]!, key[2]!, key[3]!));
+	}
+
+	/**
+	 * Writes {@link numberOfShort} for consecutive cells of four words, as long as they are short and known.
+	 * @returns the first other row, or `to`
+	 */
+	numberKnown(words: Int32Array, from: number, to: number, into: Int32Array): number {
+		const slots = this.#slots;
+		const starts = this.#starts;
+		const keys = this.#keys;
+		const shift = Math.clz32(slots.length) + 1;
+		const mask = (slots.length - 1) | 0;
+		for (let row = from; row < to; row++) {
+			const length = words[row << 2]!;
+			if (length > 4 * MIN_WORDS) return row;
+			const a = words[(row << 2) | 1]!;
+			const b = words[(row << 2) | 2]!;
+			const c = words[(row << 2) | 3]!;
+			for (let slot = (hashOfShort(a, b, c) >>> shift) | 0; ; slot = (slot + 1) & mask) {
+				const number = slots[slot]! - 1;
+				if (number < 0) return row;
+				into[row] = number;
+				const at = starts[number]!;
+				if (((keys[at]! ^ length) | (keys[at + 1]! ^ a) | (keys[at + 2]! ^ b) | (keys[at + 3]! ^ c)) === 0)
+					break;
+			}
+		}
+		return to;
 	}
 
 	#numberOfKey(words: number, hash: number): number {
@@ -107,6 +120,12 @@ export class CellDictionary {
 		this.#starts = new Int32Array(this.capacity);
 		this.#keys = new Int32Array(this.capacity * ENTRY_WORDS);
 	}
+}
+
+function hashOfShort(a: number, b: number, c: number): number {
+	const sum =
+		(Math.imul(a, 0x85ebca6b) + Math.imul(b ^ (b >>> 16), 0xc2b2ae35) + Math.imul(c, 0x27d4eb2f)) | 0;
+	return Math.imul(sum ^ (sum >>> 15), 0x9e3779b1);
 }
 
 /** @returns the number of words in {@link key} */

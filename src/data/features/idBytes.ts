@@ -8,15 +8,21 @@ export const UPPER = 2;
 const OTHER = 8;
 
 /** The kind of each byte, as one bit. */
-export const KINDS = Uint8Array.from({ length: 256 }, (_, byte) => {
+const KINDS = Uint8Array.from({ length: 256 }, (_, byte) => {
 	const kind = [/\d/, /[A-Z]/, /[a-z_-]/].findIndex((letters) => letters.test(String.fromCharCode(byte)));
 	return kind < 0 ? OTHER : 2 ** kind;
 });
 
 /** Returns the union of the kinds of the bytes in [start, end). */
-export function kindsIn(bytes: Uint8Array, start: number, end: number): number {
+export function kindsIn(view: DataView, start: number, end: number): number {
 	let kinds = 0;
-	for (let at = start; at < end; at++) kinds |= KINDS[bytes[at]!]!;
+	let at = start;
+	for (; at + 4 <= end; at += 4) {
+		const word = view.getInt32(at, true);
+		kinds |=
+			KINDS[word & 255]! | KINDS[(word >> 8) & 255]! | KINDS[(word >> 16) & 255]! | KINDS[word >>> 24]!;
+	}
+	for (; at < end; at++) kinds |= KINDS[view.getUint8(at)]!;
 	return kinds;
 }
 

@@ -24,13 +24,14 @@ export async function mappedSource(
 		throw hasCode(error, "data.wrong_columns") ? withMappingAdvice(error as AlthingError) : error;
 	});
 	const named = "columns" in schema.features ? schema.features.columns : [];
-	const { allColumns, allPlaces, cellColumns, texts } = source;
+	const { allColumns, allPlaces, cellColumns, records, texts } = source;
 	return {
 		name: source.name,
 		columns: source.columns.map((name, i) => named[i]?.name ?? name),
 		...(allColumns && { allColumns }),
 		...(allPlaces && { allPlaces }),
 		...(cellColumns && { cellColumns }),
+		...(records !== undefined && { records }),
 		...(texts && { texts }),
 		parts: async () => source.parts?.(),
 		async *chunks(parts, options) {

@@ -6,6 +6,7 @@
  */
 import { hash } from "node:crypto";
 import { AlthingError } from "../../../crypto/error.ts";
+import { type CellBytes, viewOf } from "../features/cellBytes.ts";
 import { DIGIT, isPlainId, kindsIn, PLAIN_ID, UPPER } from "../features/idBytes.ts";
 import { normalText } from "../features/text.ts";
 import { AS_WRITTEN, readField } from "../keys/fields.ts";
@@ -79,31 +80,48 @@ export function personHashes(cells: readonly string[], column: PersonColumn, fir
 /** The prefix, followed by room for an id. A view of each length spares an allocation for each id. */
 const input = Buffer.from(PREFIX.padEnd(PREFIX.length + 64));
 const inputs = Array.from({ length: 65 }, (_, length) => input.subarray(0, PREFIX.length + length));
+const inputId = viewOf(input.subarray(PREFIX.length));
 /** The id in {@link input}, which the next row often has too. */
 const last = { length: 0, digest: "" };
 
 /**
- * Hashes the id in the UTF-8 bytes [start, end) as {@link personHashes} does, if its normal form is plain to see.
- * @param words receives the hash of row `row`
- * @returns false for any other id
+ * As {@link personHashes}, from the cells' bytes. An id whose normal form is plain to see needs no string.
+ * @param cellAt returns a row's cell, valid until the next call
  */
-export function hashPlainId(
-	bytes: Uint8Array,
-	start: number,
-	end: number,
-	words: Uint32Array,
-	row: number,
-): boolean {
-	const kinds = kindsIn(bytes, start, end);
+export function personHashesOfBytes(
+	cellAt: (row: number) => CellBytes,
+	rows: number,
+	column: PersonColumn,
+	first: number,
+): Uint32Array {
+	const words = new Uint32Array(rows * PERSON_WORDS);
+	for (let row = 0; row < rows; row++) {
+		const cell = cellAt(row);
+		if (column.type !== "float32" && hashPlainId(cell, words, row)) continue;
+		const text = cell.bytes.toString("utf8", cell.start, cell.end);
+		words.set(personHashes([text], column, first + row), row * PERSON_WORDS);
+	}
+	return words;
+}
+
+/** Writes the hash of row `row`. @returns false if the id may need normalizing */
+function hashPlainId({ bytes, view, start, end }: CellBytes, words: Uint32Array, row: number): boolean {
+	const kinds = kindsIn(view, start, end);
 	let from = start;
 	while (kinds === DIGIT && from < end - 1 && bytes[from] === ZERO) from++;
 	const length = end - from;
 	if (length >= inputs.length || !isPlainId(kinds) || (kinds & UPPER && length === UUID_LENGTH)) return false;
 
 	let changes = length ^ last.length;
-	for (let at = 0; at < length; at++) {
-		changes |= input[PREFIX.length + at]! ^ bytes[from + at]!;
-		input[PREFIX.length + at] = bytes[from + at]!;
+	let at = 0;
+	for (; at + 4 <= length; at += 4) {
+		const word = view.getInt32(from + at, true);
+		changes |= inputId.getInt32(at, true) ^ word;
+		inputId.setInt32(at, word, true);
+	}
+	for (; at < length; at++) {
+		changes |= inputId.getUint8(at) ^ bytes[from + at]!;
+		inputId.setUint8(at, bytes[from + at]!);
 	}
 	if (changes !== 0) last.digest = hash("sha256", inputs[length]!, "binary");
 	last.length = length;

@@ -38,8 +38,11 @@ export class PersonSurvey {
 		this.#maxPersons = maxPersons;
 	}
 
-	/** @throws AlthingError `data.too_many_persons`, `data.no_person` */
-	add(chunk: ColumnChunk): void {
+	/**
+	 * @returns for each row, the number of its person's earlier rows; valid until the next call
+	 * @throws AlthingError `data.too_many_persons`, `data.no_person`
+	 */
+	add(chunk: ColumnChunk): Uint32Array {
 		const { rows, persons } = chunk;
 		if (persons === undefined) throw noPerson();
 		// Persons are counted by 96 bits of their hash.
@@ -54,6 +57,7 @@ export class PersonSurvey {
 			this.#heldOutRows++;
 			if (earlierRows === 0) this.#heldOutPersons++;
 		}
+		return counts;
 	}
 
 	finish(): {

@@ -23,9 +23,22 @@ export function addDigests(one: number, other: number): number {
 	return sum < DIGEST_RANGE ? sum : sum - DIGEST_RANGE;
 }
 
+function sumOfDigests(digests: Float64Array): number {
+	let sum = 0;
+	for (let i = 0; i < digests.length; i++) sum = addDigests(sum, digests[i]!);
+	return sum;
+}
+
+function countBelow(hashes: Float64Array, threshold: number): number {
+	let count = 0;
+	for (let i = 0; i < hashes.length; i++) count += Number(hashes[i]! < threshold);
+	return count;
+}
+
 export interface SurveyedSplit {
 	/** `cells` if occurrences were not requested or the dataset is too large. */
 	readonly kind: "occurrences" | "cells";
+	/** 0 if the split is by persons, or that of an earlier release. */
 	readonly heldOutRows: number;
 	/** Rows whose occurrence number is above 0. */
 	readonly repeatedRows: number;
@@ -57,6 +70,7 @@ export class SplitSurvey {
 	readonly #hashes: RowHashes;
 	readonly #threshold: number;
 	readonly #maxTrainingRows: number;
+	readonly #splitsCells: boolean;
 	#counted: CountedRows | undefined;
 	/** A shard lists its rows instead of counting them, because they may recur in other shards. */
 	readonly #listed: number[] | undefined;
@@ -81,6 +95,7 @@ export class SplitSurvey {
 		this.#hashes = new RowHashes(key);
 		this.#threshold = heldOutThreshold(heldOutFraction);
 		this.#maxTrainingRows = maxTrainingRows;
+		this.#splitsCells = kind === "occurrences" || kind === "cells";
 		if (kind !== "occurrences") return;
 		if (isShard) this.#listed = [];
 		else this.#counted = new CountedRows(this.#hashes, this.#threshold, rows);
@@ -90,24 +105,16 @@ export class SplitSurvey {
 		const { rows } = chunk;
 		const [contents, hashes, readings] = this.#roomFor(rows);
 		this.#hashes.contents(chunk, contents);
+		this.#fingerprint = addDigests(this.#fingerprint, sumOfDigests(contents));
+		if (!this.#splitsCells) return;
+
 		this.#hashes.firstSplits(contents, hashes);
-		this.#tally(contents, hashes);
+		this.#heldOutRows += countBelow(hashes, this.#threshold);
 		if (this.#listed === undefined && this.#counted === undefined) return;
 
 		this.#hashes.readings(chunk, contents, readings);
 		this.#count(contents, readings, hashes);
 		if (this.#listed) for (let row = 0; row < rows; row++) this.#listed.push(contents[row]!, readings[row]!);
-	}
-
-	#tally(contents: Float64Array, hashes: Float64Array): void {
-		let fingerprint = this.#fingerprint;
-		let heldOutRows = 0;
-		for (let row = 0; row < contents.length; row++) {
-			fingerprint = addDigests(fingerprint, contents[row]!);
-			heldOutRows += Number(hashes[row]! < this.#threshold);
-		}
-		this.#fingerprint = fingerprint;
-		this.#heldOutRows += heldOutRows;
 	}
 
 	get fingerprint(): number {
@@ -189,15 +196,13 @@ class CountedRows {
 	/** @param firstHashes the split hash of each content's first occurrence */
 	addAll(contents: Float64Array, readings: Float64Array, firstHashes: Float64Array): void {
 		const occurrences = this.counter.addAll(contents, readings);
-		let sum = this.readings;
 		for (let row = 0; row < contents.length; row++) {
 			const occurrence = occurrences[row]!;
 			if (occurrence > 0) this.repeatedRows++;
 			const hash = occurrence === 0 ? firstHashes[row]! : this.#hashes.split(contents[row]!, occurrence);
 			this.heldOutRows += Number(hash < this.#threshold);
-			sum = addDigests(sum, readings[row]!);
 		}
-		this.readings = sum;
+		this.readings = addDigests(this.readings, sumOfDigests(readings));
 		this.#rows += contents.length;
 	}
 

@@ -1,7 +1,7 @@
 /** Tells which of some columns have a value in several rows, from a sample of the codes that a pass has anyway. */
 import type { ColumnChunk, RecordSource } from "../columns.ts";
+import { scramble } from "../hashing/scramble.ts";
 import { SmallestHashes } from "../hashing/smallestHashes.ts";
-import { mixed } from "../hashing/textHash.ts";
 
 const SAMPLED_VALUES = 2 ** 15;
 /** Each takes 768 KiB. Further columns are taken to repeat. */
@@ -69,8 +69,8 @@ function addCodes(sample: SmallestHashes, raw: Float32Array, cells: Float64Array
 	const cellWords = new Int32Array(cells.buffer, cells.byteOffset, 2 * rows);
 	for (let row = 0; row < rows; row++) {
 		if (Number.isNaN(cells[row])) continue;
-		const low = mixed(mixed(cellWords[2 * row]!) ^ cellWords[2 * row + 1]!);
-		const high = mixed(mixed(low + rawWords[row]!));
+		const low = scramble(scramble(cellWords[2 * row]!) ^ cellWords[2 * row + 1]!);
+		const high = scramble(low + rawWords[row]!);
 		sample.add((high >>> 0) * 2 ** 16 + (low >>> 16));
 	}
 }

@@ -1,4 +1,5 @@
 /** Finds keys that occur in several rows. The counts are exact, so they are for the operator only. */
+import type { CellBytes } from "../features/cellBytes.ts";
 import { isPlainId, kindsIn, PLAIN_ID } from "../features/idBytes.ts";
 import { normalText } from "../features/text.ts";
 import { hashBytes, hashText, noHashes, type TextHashes } from "../hashing/textHash.ts";
@@ -21,9 +22,9 @@ function hashKey(key: string, into: TextHashes, row: number): void {
 	if (!PLAIN_ID.test(key) && matchesNobody(key)) into[0][row] = NOBODY;
 }
 
-/** As {@link hashesOfKeys}, for the cell in the UTF-8 bytes [start, end). */
-export function hashKeyBytes(bytes: Buffer, start: number, end: number, into: TextHashes, row: number): void {
-	if (isPlainId(kindsIn(bytes, start, end))) hashBytes(bytes, start, end, into, row);
+/** As {@link hashesOfKeys}, for the bytes of a cell. */
+export function hashKeyBytes({ bytes, view, start, end }: CellBytes, into: TextHashes, row: number): void {
+	if (isPlainId(kindsIn(view, start, end))) hashBytes(view, start, end, into, row);
 	else hashKey(normalText(bytes.toString("utf8", start, end)), into, row);
 }
 

@@ -11,6 +11,7 @@ import { ofShortened, shortenedSql } from "../../../node/data/sources/columns/sh
 import { TextColumn } from "../../../node/data/sources/columns/textColumn.ts";
 import { withTimestamps } from "../../../node/data/sources/columns/timestampCodes.ts";
 import { sqlText } from "../../../node/data/sources/engine/sql.ts";
+import { viewOf } from "../../../src/data/features/cellBytes.ts";
 
 const rawCode = legacyRawCodeOf({ decimal: "." });
 const rawWithComma = legacyRawCodeOf({ decimal: ",", slashDates: "day-first" });
@@ -44,7 +45,7 @@ it("reads ids from their bytes as from their text", () => {
 	];
 	for (const cell of [...edges, ...fc.sample(cells, { seed: 51, numRuns: 30_000 })]) {
 		const bytes = Buffer.from(`1${cell}1`);
-		if (!readId(bytes, 1, bytes.length - 1, codes)) continue;
+		if (!readId({ bytes, view: viewOf(bytes), start: 1, end: bytes.length - 1 }, codes)) continue;
 		read++;
 		const isRaw = codes[RAW] === rawCode(cell) && codes[RAW] === rawWithComma(cell);
 		if (!isRaw || codes[CANONICAL] !== canonicalText(cell)) wrong.push(cell);
@@ -63,18 +64,28 @@ it("reads timestamps as the frozen codes do", () => {
 });
 
 it("scans a text alike whether or not it skims", () => {
-	const lines = joined([",", ",", "a", "bc", " ", '"', "\n", "\n", "\r", "\r\n"], 30);
+	const lines = joined(
+		[",", ",", "a", "bc", " ", '"', "\n", "\n", "\r", "\r\n", "a,b\n", "a,b\r\n", "a longer cell é,"],
+		30,
+	);
 	fc.assert(
-		fc.property(fc.array(lines, { size: "max", maxLength: 4 }), (rest) => {
-			const scanned = (chunks: readonly string[]) => {
-				const scan = new TextScan({ separator: ",", headerRow: 0, cells: 2 });
-				for (const chunk of chunks) scan.add(Buffer.from(chunk));
-				return scan.end();
-			};
-			// Only a chunk that begins after a full record is skimmed.
-			const chunks = ["x,y\n1,2\n", ...rest];
-			expect(scanned(chunks)).toEqual(scanned([chunks.join("")]));
-		}),
+		fc.property(
+			fc.array(lines, { size: "max", maxLength: 4 }),
+			fc.constantFrom("\n", "\r\n"),
+			(rest, end) => {
+				const scanned = (chunks: readonly string[]) => {
+					const places: number[] = [];
+					const scan = new TextScan({ separator: ",", headerRow: 0, cells: 2 }, (...place) =>
+						places.push(...place),
+					);
+					for (const chunk of chunks) scan.add(Buffer.from(chunk));
+					return [scan.end(), places];
+				};
+				// Only a chunk that begins after a full record is skimmed.
+				const chunks = [`x,y${end}1,2${end}`, ...rest];
+				expect(scanned(chunks)).toEqual(scanned([chunks.join("")]));
+			},
+		),
 		{ seed: 51, numRuns: 1500 },
 	);
 });
@@ -117,4 +128,17 @@ it("decodes a column as stored datasets were, within the schema and outside it",
 	}
 	expect(rows).toBe(listed.length);
 	connection.closeSync();
+});
+
+it.each(["\n", "\r\n"])("finds the one short line of a long text with %j, wherever its pieces end", (end) => {
+	const lines = Array.from({ length: 30_000 }, (_, i) =>
+		i === 20_000 ? "short" : `${i},${"x".repeat(i % 40)}`,
+	);
+	const scan = new TextScan({ separator: ",", headerRow: 0, cells: 2 });
+	scan.add(Buffer.from(lines.join(end)));
+	expect(scan.end()).toMatchObject({
+		records: 29_999,
+		oneLineEnd: true,
+		faults: [{ kind: "cells", count: 1, lines: [20_001] }],
+	});
 });

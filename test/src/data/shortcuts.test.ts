@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import { viewOf } from "../../../src/data/features/cellBytes.ts";
 import { CellDictionary } from "../../../src/data/features/cellDictionary.ts";
 import { dateParts, dayWithin } from "../../../src/data/features/dateTexts.ts";
 import { normalText } from "../../../src/data/features/text.ts";
@@ -12,7 +13,7 @@ import { noHashes, textHashes } from "../../../src/data/hashing/textHash.ts";
 import { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
 import { matchesNobody } from "../../../src/data/keys/fields.ts";
 import { OccurrenceCounter } from "../../../src/data/occurrenceCounter.ts";
-import { hashPlainId, personHashes } from "../../../src/data/persons/personIds.ts";
+import { personHashes, personHashesOfBytes } from "../../../src/data/persons/personIds.ts";
 import { hashesOfKeys, hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
 import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
 
@@ -149,21 +150,31 @@ const ids = fc.sample(
 	{ seed: 51, numRuns: 3000, examples: ["17", "17", "017", "1", "1".repeat(64), "1".repeat(65)] },
 );
 
-it("hashes a person from bytes as from text", () => {
-	const words = new Uint32Array(4);
-	const plain = ids.filter((id) => {
-		if (!hashPlainId(Buffer.from(`0${id}0`), 1, 1 + Buffer.byteLength(id), words, 0)) return false;
-		for (const type of ["text", "number"] as const)
-			expect(words.join()).toBe(personHashes([id], { source: "", name: "", type }, 0).join());
-		return true;
-	});
-	expect(plain.length).toBeGreaterThan(1000);
+function bytesOf(cell: string) {
+	const bytes = Buffer.from(`0${cell}0`);
+	return { bytes, view: viewOf(bytes), start: 1, end: bytes.length - 1 };
+}
+
+it.each(["text", "number"] as const)("hashes persons of type %s from bytes as from text", (type) => {
+	const column = { source: "The table", name: "id", type };
+	const isPerson = (id: string) => {
+		try {
+			return personHashes([id], column, 0).length > 0;
+		} catch {
+			return false;
+		}
+	};
+	const fromBytes = (some: readonly string[]) =>
+		personHashesOfBytes((row) => bytesOf(some[row]!), some.length, column, 10);
+	const persons = [...ids.filter(isPerson), "1".repeat(99), "1".repeat(100)];
+	expect(persons.length).toBeGreaterThan(2048);
+	expect(fromBytes(persons).join()).toBe(personHashes(persons, column, 0).join());
+	expect(() => fromBytes([...persons, "NA"])).toThrow(`record ${persons.length + 11}:`);
 });
 
 it("hashes a key from bytes as from text, and leaves out only placeholders", () => {
 	const hashes = noHashes(ids.length);
-	for (const [row, id] of ids.entries())
-		hashKeyBytes(Buffer.from(`0${id}0`), 1, 1 + Buffer.byteLength(id), hashes, row);
+	for (const [row, id] of ids.entries()) hashKeyBytes(bytesOf(id), hashes, row);
 	expect(hashes).toEqual(hashesOfKeys(ids.map(normalText)));
 	expect(Array.from(hashes[0], (hash) => hash === 2 ** 48)).toEqual(ids.map(matchesNobody));
 });

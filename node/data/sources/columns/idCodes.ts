@@ -2,7 +2,8 @@
  * The raw and canonical codes of identifiers, straight from their bytes. Ids seldom repeat, so no dictionary helps.
  * The results must equal those of the FROZEN files/legacyRawCode.ts and files/canonicalCell.ts.
  */
-import { DIGIT, isPlainId, KINDS } from "../../../../src/data/features/idBytes.ts";
+import type { CellBytes } from "../../../../src/data/features/cellBytes.ts";
+import { isPlainId, kindsIn } from "../../../../src/data/features/idBytes.ts";
 import { canonicalNumber, MONTHS } from "../../files/canonicalCell.ts";
 import { LONG, LONG_DIGITS } from "../../files/legacyRawCode.ts";
 
@@ -17,32 +18,30 @@ const MONTH_WORDS = new Set(MONTHS.map((name) => Buffer.from(name).readUIntBE(0,
 const MAX_DIGITS = 15;
 
 /**
- * Reads the cell in [start, end) if it is a whole number, or letters and digits that are surely no word, number or date.
+ * Reads a cell if it is a whole number, or letters and digits that are surely no word, number or date.
  * @param codes receives the codes at {@link RAW} and {@link CANONICAL}
  * @returns false for any other cell
  */
-export function readId(bytes: Uint8Array, start: number, end: number, codes: Float64Array): boolean {
+export function readId({ bytes, view, start, end }: CellBytes, codes: Float64Array): boolean {
 	if (start === end) return false;
 	const afterDigits = endOfDigits(bytes, start, end);
 	if (afterDigits === end) return end - start <= MAX_DIGITS && readInteger(bytes, start, end, codes);
 	const isShort = end - start <= 1 + LONG_DIGITS;
-	const isMarked = bytes[start] === MARK;
 	if (afterDigits > start ? mayBeValue(bytes, start, afterDigits, end) : !isShort || bytes[start] === HYPHEN)
 		return false;
+	// No word for a missing value or a truth value has a digit.
+	if (!isPlainId(kindsIn(view, bytes[start] === MARK ? start + 1 : start, end))) return false;
 
 	let high = 0x811c9dc5 | 0;
 	let low = 0x9e3779b1 | 0;
-	let kinds = 0;
 	for (let at = start; at < end; at++) {
 		const byte = bytes[at]!;
-		if (at > start || !isMarked) kinds |= KINDS[byte]!;
 		high = Math.imul(high ^ byte, 0x01000193);
 		low = Math.imul((low ^ (low >>> 15)) + byte, 0x85ebca6b);
 	}
 	codes[RAW] = (high ^ (high >>> 24)) & 0xffffff;
 	codes[CANONICAL] = ((high >>> 12) * 2 ** 32 + (low >>> 0) + 1) * 2 ** 512;
-	// No word for a missing value or a truth value has a digit.
-	return isPlainId(kinds);
+	return true;
 }
 
 function readInteger(bytes: Uint8Array, start: number, end: number, codes: Float64Array): true {
@@ -66,6 +65,6 @@ function mayBeValue(bytes: Uint8Array, start: number, at: number, end: number): 
 
 function endOfDigits(bytes: Uint8Array, start: number, end: number): number {
 	let at = start;
-	while (at < end && KINDS[bytes[at]!] === DIGIT) at++;
+	while (at < end && (bytes[at]! - ZERO!) >>> 0 < 10) at++;
 	return at;
 }

@@ -3,7 +3,7 @@ import type { Vector } from "@duckdb/node-bindings";
 import type { Floats } from "../../../../src/data/dataset.ts";
 import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
 import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
-import { CELL_WORDS, ChunkCells, SHORT_BYTES, wholeText } from "../engine/chunkTexts.ts";
+import { ChunkCells, wholeText } from "../engine/chunkTexts.ts";
 import { type FrozenCode, readId } from "./idCodes.ts";
 
 const idCodes = new Float64Array(2);
@@ -12,10 +12,12 @@ export class TextColumn {
 	readonly #codes: readonly CellCode[];
 	readonly #frozen: readonly FrozenCode[] | undefined;
 	readonly #dictionary: CellDictionary;
-	/** The codes of each cell in the dictionary. */
-	#known = new Float64Array(0);
-	/** The codes of a chunk, one code after the other. Arrays of one type keep the loops fast. */
-	#decoded = new Float64Array(0);
+	/** For each code, its value for each cell in the dictionary, and after those for each id in the chunk. */
+	#known: Float64Array[] = [];
+	/** The number that was learned last. */
+	#learned = -1;
+	/** For each row of a chunk, its index in `known`. */
+	#numbers = new Int32Array(0);
 
 	/**
 	 * @param columns the number of text columns in the pass
@@ -32,36 +34,71 @@ export class TextColumn {
 	 * @param into one array for each code
 	 */
 	copy(vector: Vector, rows: number, into: readonly Floats[]): void {
-		if (this.#decoded.length < rows * into.length) this.#decoded = new Float64Array(rows * into.length);
 		const cells = new ChunkCells(vector, rows);
-		if (this.#frozen === undefined) for (let row = 0; row < rows; row++) this.#lookUp(cells, row, rows);
-		else for (let row = 0; row < rows; row++) this.#readId(cells, row, rows);
-		for (const [i, codes] of into.entries()) codes.set(this.#decoded.subarray(i * rows, (i + 1) * rows));
+		if (this.#numbers.length < rows) this.#numbers = new Int32Array(rows);
+		this.#makeRoom();
+
+		let written = 0;
+		for (let row = this.#number(cells, 0, rows); row < rows; row = this.#number(cells, row + 1, rows)) {
+			// The dictionary gives a number to another cell, so the rows above need their codes now.
+			if (this.#numbers[row]! <= this.#learned) {
+				this.#write(written, row, into);
+				written = row;
+			}
+			this.#learn(cells, row);
+		}
+		this.#write(written, rows, into);
 	}
 
-	#readId(cells: ChunkCells, row: number, rows: number): void {
-		const frozen = this.#frozen!;
-		cells.seek(row);
-		if (!readId(cells.bytes, cells.start, cells.end, idCodes)) this.#lookUp(cells, row, rows);
-		else for (let i = 0; i < frozen.length; i++) this.#decoded[i * rows + row] = idCodes[frozen[i]!]!;
+	/** Numbers the rows up to the first new cell. @returns its row, or `to` */
+	#number(cells: ChunkCells, from: number, to: number): number {
+		const dictionary = this.#dictionary;
+		const numbers = this.#numbers;
+		const frozen = this.#frozen;
+		for (let row = from; row < to; row++) {
+			if (frozen === undefined) row = dictionary.numberKnown(cells.words, row, to, numbers);
+			if (row === to || (frozen !== undefined && this.#readId(cells, row, frozen))) continue;
+			numbers[row] = cells.numberIn(dictionary, row);
+			if (dictionary.isNew) return row;
+		}
+		return to;
 	}
 
-	#lookUp(cells: ChunkCells, row: number, rows: number): void {
-		const { length } = this.#codes;
-		const isShort = cells.words[row * CELL_WORDS]! <= SHORT_BYTES;
-		if (!isShort) cells.seek(row);
-		const number = isShort
-			? this.#dictionary.numberOfShort(cells.words, row * CELL_WORDS)
-			: this.#dictionary.numberOf(cells.bytes, cells.start, cells.end);
-		if (this.#dictionary.isNew) this.#learn(cells, row, number * length);
-		for (let i = 0; i < length; i++) this.#decoded[i * rows + row] = this.#known[number * length + i]!;
+	#readId(cells: ChunkCells, row: number, frozen: readonly FrozenCode[]): boolean {
+		if (!readId(cells.seek(row), idCodes)) return false;
+		const number = this.#dictionary.capacity + row;
+		this.#numbers[row] = number;
+		for (let i = 0; i < frozen.length; i++) this.#known[i]![number] = idCodes[frozen[i]!]!;
+		return true;
 	}
 
-	#learn(cells: ChunkCells, row: number, place: number): void {
-		const size = this.#dictionary.capacity * this.#codes.length;
-		if (this.#known.length < size) this.#known = new Float64Array(size);
+	#learn(cells: ChunkCells, row: number): void {
+		this.#makeRoom();
+		this.#learned = this.#numbers[row]!;
 		cells.seek(row);
 		const text = wholeText(cells.bytes, cells.start, cells.end);
-		for (let i = 0; i < this.#codes.length; i++) this.#known[place + i] = this.#codes[i]!(text);
+		for (const [i, code] of this.#codes.entries()) this.#known[i]![this.#learned] = code(text);
+	}
+
+	#makeRoom(): void {
+		const size = this.#dictionary.capacity + (this.#frozen ? this.#numbers.length : 0);
+		if ((this.#known[0]?.length ?? 0) >= size) return;
+		this.#known = this.#codes.map((_, i) => {
+			const larger = new Float64Array(size);
+			larger.set(this.#known[i] ?? []);
+			return larger;
+		});
+	}
+
+	#write(from: number, to: number, into: readonly Floats[]): void {
+		const numbers = this.#numbers;
+		for (let i = 0; i < into.length; i++) {
+			const known = this.#known[i]!;
+			const codes = into[i]!;
+			// A loop that sees one type of array is twice as fast.
+			if (codes instanceof Float32Array)
+				for (let row = from; row < to; row++) codes[row] = known[numbers[row]!]!;
+			else for (let row = from; row < to; row++) codes[row] = known[numbers[row]!]!;
+		}
 	}
 }

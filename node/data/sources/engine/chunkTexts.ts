@@ -2,10 +2,12 @@
 import { isAscii } from "node:buffer";
 import type { Vector } from "@duckdb/node-bindings";
 import bindings from "@duckdb/node-bindings";
+import { type CellBytes, viewOf } from "../../../../src/data/features/cellBytes.ts";
+import type { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
 
 /** The size of a DuckDB string cell: its length, followed by the inlined text or a pointer to it. */
 const CELL_BYTES = 16;
-export const CELL_WORDS = CELL_BYTES / 4;
+const CELL_WORDS = CELL_BYTES / 4;
 const POINTER_AT = 8;
 /** The length of the longest inlined string. */
 export const SHORT_BYTES = 12;
@@ -14,39 +16,52 @@ const ALIGNED_BYTES = 8;
 
 export const wholeText = (bytes: Buffer, start: number, end: number) => bytes.toString("utf8", start, end);
 
-/** The cells of a chunk as UTF-8 bytes. */
-export class ChunkCells {
-	/** After {@link seek}, the cell is `bytes` in [start, end). */
+/** The cells of a chunk as UTF-8 bytes. After {@link seek}, it is one of them. */
+export class ChunkCells implements CellBytes {
 	bytes: Buffer;
+	view: DataView;
 	start = 0;
 	end = 0;
 	/** {@link CELL_WORDS} for each row: the cell's length and, up to {@link SHORT_BYTES}, its text padded with zeros. */
 	readonly words: Int32Array;
 	readonly #inlined: Buffer;
+	readonly #inlinedView: DataView;
 	/** Some adjacent long strings, and their address. */
-	#run: Buffer = Buffer.alloc(0);
+	#run: Buffer;
+	#runView: DataView;
 	#first = Number.POSITIVE_INFINITY;
 
 	/** @param vector a VARCHAR vector without NULLs, valid as long as its chunk */
 	constructor(vector: Vector, rows: number) {
 		const { buffer, byteOffset } = bindings.vector_get_data(vector, rows * CELL_BYTES);
-		this.#inlined = Buffer.from(buffer, byteOffset, rows * CELL_BYTES);
-		this.bytes = this.#inlined;
+		this.bytes = this.#run = this.#inlined = Buffer.from(buffer, byteOffset, rows * CELL_BYTES);
+		this.view = this.#runView = this.#inlinedView = viewOf(this.bytes);
 		this.words = new Int32Array(buffer, byteOffset, rows * CELL_WORDS);
 	}
 
-	seek(row: number): void {
+	seek(row: number): this {
 		const length = this.words[row * CELL_WORDS]!;
 		if (length <= SHORT_BYTES) {
 			this.bytes = this.#inlined;
+			this.view = this.#inlinedView;
 			this.start = row * CELL_BYTES + 4;
 		} else {
 			const address = addressOf(this.words, row);
 			if (address < this.#first || address + length > this.#first + this.#run.length) this.#fetchRun(row);
 			this.bytes = this.#run;
+			this.view = this.#runView;
 			this.start = (address - this.#first) | 0;
 		}
 		this.end = this.start + length;
+		return this;
+	}
+
+	/** Returns the number of a row's cell. */
+	numberIn(dictionary: CellDictionary, row: number): number {
+		if (this.words[row * CELL_WORDS]! <= SHORT_BYTES)
+			return dictionary.numberOfShort(this.words, row * CELL_WORDS);
+		this.seek(row);
+		return dictionary.numberOf(this.bytes, this.start, this.end);
 	}
 
 	/** Long strings are mostly contiguous in DuckDB's memory. One buffer for all is several times cheaper than one each. */
@@ -57,6 +72,7 @@ export class ChunkCells {
 		const pointer = byteOffset + row * CELL_BYTES + POINTER_AT;
 		const found = bindings.get_data_from_pointer(buffer as ArrayBuffer, pointer, size);
 		this.#run = Buffer.from(found.buffer, found.byteOffset, size);
+		this.#runView = viewOf(this.#run);
 	}
 }
 

@@ -53,9 +53,9 @@ export function alikeBatches(
 }
 
 function areReadAlike(folder: string, first: FolderFile, next: FolderFile): boolean {
-	const { kind, format, path } = first;
+	const { kind, format } = first;
 	// The filter for blank rows would join the chunks of several files.
-	const isPlain = format?.blankRows === "none" && !needsCopy({ ...format, path }, format.encoding);
+	const isPlain = format?.blankRows === "none" && !needsCopy(format);
 	// A small gzip file may hold a large text, which stays alone.
 	const readerOf = ({ kind, format, delivery, path }: FolderFile) => [
 		kind,
