@@ -240,3 +240,19 @@ export class RecordShaper {
 		);
 	}
 }
+
+/** Returns a source that leaves everything to another, to be spread into one that differs in some members. */
+export function delegatingTo(source: RecordSource): RecordSource {
+	const { name, columns, allColumns, allPlaces, cellColumns, records, texts } = source;
+	return {
+		...{ name, columns, records },
+		...(allColumns && { allColumns }),
+		...(allPlaces && { allPlaces }),
+		...(cellColumns && { cellColumns }),
+		...(texts && { texts }),
+		parts: async () => source.parts?.(),
+		chunks: (...asked) => source.chunks(...asked),
+		interrupt: () => source.interrupt(),
+		close: () => source.close(),
+	};
+}

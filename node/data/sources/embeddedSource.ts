@@ -3,7 +3,7 @@
  * cells of the files before. It depends on other records, so it must serve only to find the embedding.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
+import { delegatingTo, type RecordSource } from "../../../src/data/columns.ts";
 import { withCellCodes } from "../../../src/data/features/embeddedCells.ts";
 import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -55,20 +55,12 @@ export async function embeddedSource(
 	try {
 		for (const column of wanted) openFiles(folder, column, stored, opened.get(column.name)!);
 		const source = await open(schemaOf);
-		const { name, columns, allColumns, allPlaces, cellColumns, records, texts } = source;
 		return {
-			...{ name, columns, records },
-			...(allColumns && { allColumns }),
-			...(allPlaces && { allPlaces }),
-			...(cellColumns && { cellColumns }),
-			...(texts && { texts }),
+			...delegatingTo(source),
 			embeddings(column, code) {
 				const { firstCode, reader } = opened.get(column)!.findLast((one) => one.firstCode <= code)!;
 				return orLost(column, () => reader.embedding(code - firstCode));
 			},
-			parts: async () => source.parts?.(),
-			chunks: (...asked) => source.chunks(...asked),
-			interrupt: () => source.interrupt(),
 			close: () => source.close().finally(closeFiles),
 		};
 	} catch (error) {

@@ -71,12 +71,15 @@ export function groupingOf({ settings }: StreamedSet) {
 	return { memoryMiB: settings.batchMemoryMiB, folder: settings.copiesFolder };
 }
 
-/** @param source from {@link openWithSplit} */
-export function heldOutOf(set: RegisteredStream, source: RecordSource, signal: AbortSignal): HeldOutRecords {
+/** Runs one pass over the test set. */
+export function readingHeldOut<T>(
+	set: RegisteredStream,
+	read: (records: HeldOutRecords) => Promise<T>,
+	signal: AbortSignal,
+): Promise<T> {
 	const { description, heldOutRows } = set;
 	const isShard = set.shardRows !== undefined;
-	return {
-		source,
+	const records = {
 		description,
 		split: splitIn(set),
 		heldOutRows,
@@ -84,4 +87,5 @@ export function heldOutOf(set: RegisteredStream, source: RecordSource, signal: A
 		signal,
 		grouping: groupingOf(set),
 	};
+	return readingWithSplit(set, (source) => read({ ...records, source }), signal);
 }

@@ -4,7 +4,14 @@ import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import { openLocation } from "../sources/openLocation.ts";
-import { groupingOf, heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
+import {
+	groupingOf,
+	reading,
+	readingHeldOut,
+	readingWithSplit,
+	recordsOf,
+	withCohortSizes,
+} from "./cohortSet.ts";
 import { BLOCK_ROWS, passOfJob } from "./jobRecords.ts";
 import { coinsOf } from "./shards.ts";
 import type { MapTask, StreamResult } from "./streamTasks.ts";
@@ -40,11 +47,7 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 		case "tally": {
 			const { exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 			const set = await withCohortSizes(task.set, signal);
-			const sums = await readingWithSplit(
-				set,
-				(source) => exactTally(heldOutOf(set, source, signal), task.question),
-				signal,
-			);
+			const sums = await readingHeldOut(set, (records) => exactTally(records, task.question), signal);
 			return { kind: "sums", sums };
 		}
 		case "histogramTotals": {
@@ -82,11 +85,7 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 		case "metrics": {
 			const { metricsPart } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 			const { set, question } = task;
-			const part = await readingWithSplit(
-				set,
-				(source) => metricsPart(heldOutOf(set, source, signal), question),
-				signal,
-			);
+			const part = await readingHeldOut(set, (records) => metricsPart(records, question), signal);
 			return { kind: "metrics", part };
 		}
 		default:

@@ -13,7 +13,14 @@ import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { withVersions } from "../sources/location.ts";
 import { openLocation } from "../sources/openLocation.ts";
-import { groupingOf, heldOutOf, reading, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
+import {
+	groupingOf,
+	reading,
+	readingHeldOut,
+	readingWithSplit,
+	recordsOf,
+	withCohortSizes,
+} from "./cohortSet.ts";
 import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import { splitIn } from "./jobRecords.ts";
@@ -123,11 +130,7 @@ async function run(
 			const { question } = task;
 			const testMetrics = shards
 				? await metricsOfParts(set, question, (take) => shards.metrics(question, take))
-				: await readingWithSplit(
-						set,
-						(source) => exactMetrics(heldOutOf(set, source, signal), question),
-						signal,
-					);
+				: await readingHeldOut(set, (records) => exactMetrics(records, question), signal);
 			return { result: { kind: "testMetrics", testMetrics } };
 		}
 		case "studyProgress": {

@@ -32,8 +32,9 @@ import type { CellCounts } from "../sources/columns/cellCounts.ts";
 import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
-import { closingAfter, examined, limitsOf, openLocation } from "../sources/openLocation.ts";
+import { examined, limitsOf } from "../sources/openLocation.ts";
 import { hasIds, repeatedFileWarnings, repeatedKeyWarning, wholeColumns } from "../splitWarnings.ts";
+import { reading } from "./cohortSet.ts";
 import { splitIn } from "./jobRecords.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { withImages } from "./registration/imageSurvey.ts";
@@ -59,16 +60,9 @@ export async function surveySet(
 	const surveyOf = (location: StreamedLocation, counts?: CellCounts) => {
 		// A person's rows are counted together, and may be in any file.
 		const isSharded = location.kind === "folder" && description.person === undefined;
-		const opening = openLocation(location, description, settings, {
-			raw: true,
-			cells: true,
-			counts,
-			signal,
-			shared,
-		});
-		return closingAfter(opening, (source) =>
-			surveyAt({ ...set, location }, source, signal, isSharded ? mapper : undefined),
-		);
+		const survey = (source: RecordSource) =>
+			surveyAt({ ...set, location }, source, signal, isSharded ? mapper : undefined);
+		return reading({ ...set, location }, survey, { raw: true, cells: true, counts, signal, shared });
 	};
 
 	try {

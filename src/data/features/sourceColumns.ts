@@ -1,6 +1,7 @@
 /** Matches the header of a file or table with the columns of a schema. */
 
 import { AlthingError } from "../../../crypto/error.ts";
+import { shortList } from "../shortList.ts";
 import { columnsOf, type FeatureColumn, type Features } from "./featureColumns.ts";
 import { idColumnsOf, keyColumnsOf } from "./keyColumns.ts";
 import { caseless, normalText } from "./text.ts";
@@ -181,10 +182,10 @@ function wrongColumns(
 		return other === undefined ? [] : [{ name, other }];
 	});
 	const quoted = (names: readonly string[]) =>
-		names
-			.slice(0, MAX_LISTED)
-			.map((name) => `"${name}"`)
-			.join(", ") + (names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : "");
+		shortList(
+			names.map((name) => `"${name}"`),
+			MAX_LISTED,
+		);
 	const gone = missing.filter((name) => !renamed.some((pair) => pair.name === name));
 	const added = extra.filter((name) => !renamed.some((pair) => pair.other === name));
 	const problems = [

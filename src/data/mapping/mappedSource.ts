@@ -4,7 +4,7 @@
  * and the overlap sketches describe the file, whatever its mapping.
  */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { ColumnChunk, RecordSource } from "../columns.ts";
+import { type ColumnChunk, delegatingTo, type RecordSource } from "../columns.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { type Conversion, restated } from "./fileSchema.ts";
 import type { Mapping } from "./keys.ts";
@@ -24,21 +24,12 @@ export async function mappedSource(
 		throw hasCode(error, "data.wrong_columns") ? withMappingAdvice(error as AlthingError) : error;
 	});
 	const named = "columns" in schema.features ? schema.features.columns : [];
-	const { allColumns, allPlaces, cellColumns, records, texts } = source;
 	return {
-		name: source.name,
+		...delegatingTo(source),
 		columns: source.columns.map((name, i) => named[i]?.name ?? name),
-		...(allColumns && { allColumns }),
-		...(allPlaces && { allPlaces }),
-		...(cellColumns && { cellColumns }),
-		...(records !== undefined && { records }),
-		...(texts && { texts }),
-		parts: async () => source.parts?.(),
 		async *chunks(parts, options) {
 			for await (const chunk of source.chunks(parts, options)) yield converted(chunk, features, label);
 		},
-		interrupt: () => source.interrupt(),
-		close: () => source.close(),
 	};
 }
 

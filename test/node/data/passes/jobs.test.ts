@@ -2,12 +2,7 @@
 
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { schemaFrom } from "../../../../node/data/declarations.ts";
-import {
-	heldOutOf,
-	readingWithSplit,
-	recordsOf,
-	withCohortSizes,
-} from "../../../../node/data/streaming/cohortSet.ts";
+import { readingHeldOut, recordsOf, withCohortSizes } from "../../../../node/data/streaming/cohortSet.ts";
 import { HistogramStream } from "../../../../node/data/streaming/histogramStream.ts";
 import { passOfJob } from "../../../../node/data/streaming/jobRecords.ts";
 import { JobStream } from "../../../../node/data/streaming/jobStream.ts";
@@ -190,9 +185,7 @@ describe("a job over shards", { tags: "slow" }, () => {
 
 	it("evaluates a model with one reader's exact AUC", async () => {
 		const question = { models: [{ spec, parameters }], by: undefined };
-		const { measures } = await readingWithSplit(set, (source) =>
-			exactMetrics(heldOutOf(set, source, signal), question),
-		);
+		const { measures } = await readingHeldOut(set, (records) => exactMetrics(records, question), signal);
 		const spread = await metricsOfParts(set, question, (take) => sharded(unruly(9)).metrics(question, take));
 		expect(spread.measures).toMatchObject({ auc: measures.auc, accuracy: measures.accuracy });
 	});
