@@ -220,10 +220,19 @@ describe("the federation's key", () => {
 		}
 	});
 
+	it("compares a model with one that is given by name", { timeout: TEST_MS }, async () => {
+		const node = fleet.node(0);
+		const { name } = await node.call("job.show", { job });
+		const against = (other: string) => json(node, "model", "evaluate", job, "--against", other);
+		expect(await against(name)).toEqual(await against(job));
+		expect((await althing(node, "model", "evaluate", job, "--against", "no")).stderr).toMatch(/no job no\./);
+	});
+
 	it("opens a sealed model when another organization agrees", { timeout: TEST_MS }, async () => {
 		const [sealer, asker, other] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const sealed = join(sealer.directory, "model.sealed");
-		await json(sealer, "model", "encrypt", job, "--output", sealed, "--note", "for the review");
+		const { name } = await sealer.call("job.show", { job });
+		await json(sealer, "model", "encrypt", name, "--output", sealed, "--note", "for the review");
 		const directory = join(asker.directory, "opened");
 		const early = await althing(asker, "model", "decrypt", sealed, "--output", directory, "--timeout", "0.1");
 		expect(early.code).toBe(7);

@@ -8,6 +8,7 @@ import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
+import { jobIdOf, namedModels } from "../common/names.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { withPassProgress } from "../data/passProgress.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
@@ -70,7 +71,11 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				"stop waiting for the federation after this long, with exit code 7",
 				parsePositive,
 			),
-		(session, [job = ""], options) => (options.federation ? acrossFederation : here)(session, job, options),
+		async (session, [job = ""], options) => {
+			const against = options.against && (await jobIdOf(session, options.against, { list: namedModels }));
+			const evaluate = options.federation ? acrossFederation : here;
+			return evaluate(session, job, against ? { ...options, against } : options);
+		},
 	);
 }
 

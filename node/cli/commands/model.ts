@@ -1,5 +1,6 @@
 /** `althing model`: lists, imports, exports, encrypts and decrypts models. */
 
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
@@ -7,6 +8,7 @@ import { modelCaveat, scoreText } from "../../../src/techniques/training/evaluat
 import { modelFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelDetail, ModelFormat } from "../../api/jobs/models.ts";
 import { parsePositive } from "../common/arguments.ts";
+import { jobIdOf, namedModels } from "../common/names.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, shortId, table, timeText } from "../common/text.ts";
 import type { WrittenFile } from "../models/modelExport.ts";
@@ -114,7 +116,8 @@ export function registerModel(program: Command, bind: Bind): void {
 			.option("--output <file>", "output file (default: NAME.sealed)")
 			.option("--note <text>", "note for the members who approve decryption; it is not encrypted")
 			.option("--force", "overwrite an existing file"),
-		async ({ client, out }, [what = ""], { format, output, note, force }) => {
+		async ({ client, out }, [given = ""], { format, output, note, force }) => {
+			const what = existsSync(given) ? given : await jobIdOf({ client, out }, given, { list: namedModels });
 			const { sealToFederation } = await import("../models/encryption.ts");
 			const sealed = await sealToFederation(await client(), {
 				onModel: (shown) => warnAboutModel(out, shown),

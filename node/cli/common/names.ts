@@ -6,7 +6,7 @@ import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "./output.ts";
-import type { Bind } from "./session.ts";
+import type { Bind, Session } from "./session.ts";
 import { shortId, timeText } from "./text.ts";
 import { Awaited, waitFor, waitOption } from "./waiting.ts";
 
@@ -193,29 +193,49 @@ export function takingJobNames(
 				const text = isFirst ? args[0] : options[option];
 				const timeoutSeconds = isFirst && canWait ? options.wait : undefined;
 				if (text === undefined) return handler(session, args, options);
-				if (looksLikeId(text) && timeoutSeconds === undefined) {
-					if (!isWholeId(text)) requireNameOrId(await list(await session.client()), text);
-					return handler(session, args, options);
-				}
 
-				const node = await session.client();
-				const job = await waitFor(session.out, timeoutSeconds, async () => {
-					const how = { use: USES[command.name()], out: session.out, mayWait: timeoutSeconds !== undefined };
-					const id = idChosen(await list(node), text, how);
-					// The node knows more ids than it lists, and explains the absence of others.
-					if (id !== undefined || (timeoutSeconds === undefined && text.length >= SHORTEST_ID))
-						return id ?? text;
-					const error = new AlthingError(
-						"job.not_found",
-						`There is no job ${text}. List jobs with \`althing job ls\`.`,
-						{ job: text },
-					);
-					return new Awaited(`a member to propose the job ${text}`, error);
-				});
+				const job = await jobIdOf(session, text, { list, use: USES[command.name()], timeoutSeconds });
 				if (!isFirst) return handler(session, args, { ...options, [option]: job });
 				const isNamed = canWait && job !== text && !looksLikeId(text);
 				return handler(session, args.with(0, job), isNamed ? { ...options, isNamed } : options);
 			},
 		);
 	};
+}
+
+/**
+ * Returns the id of the job that a text names. An id, or the start of one, is returned as it is.
+ * @param how.timeoutSeconds how long to wait for a job that has yet to reach this node
+ * @throws AlthingError `job.not_found`, `usage.ambiguous_name`
+ */
+export async function jobIdOf(
+	{ client, out }: Pick<Session, "client" | "out">,
+	text: string,
+	how: {
+		readonly list: typeof namedJobs;
+		readonly use?: Use | undefined;
+		readonly timeoutSeconds?: number | undefined;
+	},
+): Promise<string> {
+	const { list, use, timeoutSeconds } = how;
+	const mayWait = timeoutSeconds !== undefined;
+	if (looksLikeId(text) && !mayWait) {
+		if (!isWholeId(text)) requireNameOrId(await list(await client()), text);
+		return text;
+	}
+
+	const node = await client();
+	return waitFor(out, timeoutSeconds, async () => {
+		const id = idChosen(await list(node), text, { use, out, mayWait });
+		// The node knows more ids than it lists, and explains the absence of others.
+		if (id !== undefined || (!mayWait && text.length >= SHORTEST_ID)) return id ?? text;
+		const error = new AlthingError(
+			"job.not_found",
+			`There is no job ${text}. List jobs with \`althing job ls\`.`,
+			{
+				job: text,
+			},
+		);
+		return new Awaited(`a member to propose the job ${text}`, error);
+	});
 }
