@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { partnersOf } from "../../web/pages/registers/partners.ts";
 import { refusalText } from "../../web/pages/registers/refusals.ts";
 import { changesIn } from "../../web/pages/registers/statement.ts";
 
@@ -44,4 +45,14 @@ describe("a refusal", () => {
 			"The audit log has no dataset named a.b.",
 		);
 	});
+});
+
+it("asks a restored node for no agreement with its former self", () => {
+	const charter = (...peers: string[]) => ({
+		type: "charter.changed",
+		facts: { members: peers.map((peer) => ({ peer, organization: peer[0] })) },
+	});
+	const restored = { type: "backup.restored", facts: { formerPeer: "a" } };
+	const entries = [charter("a", "b", "c"), restored, charter("a2", "b")];
+	expect(partnersOf(entries as never, "a2").map(({ name }) => name)).toEqual(["b", "c, former member"]);
 });

@@ -97,7 +97,7 @@ export class History {
 	readonly erasures: Entry<"erasure.ordered">[] = [];
 	/** Jobs by the hash of their model after any round. Without noise, several jobs may share a hash. */
 	readonly makers = new Map<string, Set<string>>();
-	/** The latest charge of each account. */
+	/** The latest charge of each account. A repeated one states no total, and is passed over. */
 	readonly lastCharges = new Map<string, Entry<"budget.charged">>();
 	/** The restores from backups that were taken before the end of the period. */
 	readonly restores: Entry<"backup.restored">[] = [];
@@ -221,7 +221,8 @@ export class History {
 		else if (entry.type === "data.removed") this.#dataset(name).removed = entry;
 		else if (entry.type === "processing.stated") this.#dataset(name).statements.push(entry);
 		else if (entry.type === "erasure.ordered") this.erasures.push(entry);
-		else if (entry.type === "budget.charged") this.lastCharges.set(this.accountOf(name), entry);
+		else if (entry.type === "budget.charged" && !entry.facts.repeatsCharge)
+			this.lastCharges.set(this.accountOf(name), entry);
 	}
 
 	#addOfJob(id: string, entry: Entry): void {

@@ -1,7 +1,4 @@
-/** The agreements with present and former members. */
-import type { Entry } from "../../../src/audit/entry.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import { type Agreement, inForceAt } from "../../../src/compliance/registers/agreements.ts";
+import { inForceAt } from "../../../src/compliance/registers/agreements.ts";
 import { dayOf } from "../../../src/compliance/registers/deadlines.ts";
 import { Confirm, Field, Loaded, Section, Status, Table } from "../../components/index.ts";
 import { href } from "../../route.ts";
@@ -9,18 +6,12 @@ import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { useEntries } from "./entries.ts";
 import { CountryField, type Fields, submit, useDocument } from "./forms.tsx";
+import { type Partner, partnersOf } from "./partners.ts";
 import { LABELS } from "./refusals.ts";
-
-interface Partner {
-	readonly peer: string;
-	readonly name: string;
-	/** In log order. */
-	readonly agreements: readonly Agreement[];
-}
 
 export function Agreements() {
 	const node = useQuery("node.status", {});
-	const entries = useEntries("charter.changed", "compliance.agreement");
+	const entries = useEntries("charter.changed", "compliance.agreement", "backup.restored");
 	return (
 		<Loaded query={node}>
 			{({ peer }) => (
@@ -28,22 +19,6 @@ export function Agreements() {
 			)}
 		</Loaded>
 	);
-}
-
-function partnersOf(
-	entries: readonly Entry<"charter.changed" | "compliance.agreement">[],
-	self: string,
-): Partner[] {
-	const members = entries.flatMap((entry) => (entry.type === "charter.changed" ? entry.facts.members : []));
-	const present = entries.findLast((entry) => entry.type === "charter.changed")?.facts.members ?? [];
-	const agreements = entries.filter((entry) => entry.type === "compliance.agreement");
-	return [...new Set(members.map(({ peer }) => peer))]
-		.filter((peer) => peer !== self)
-		.map((peer) => ({
-			peer,
-			name: `${distinctName(members, peer)}${present.some((one) => one.peer === peer) ? "" : ", former member"}`,
-			agreements: agreements.filter(({ facts }) => facts.peer === peer),
-		}));
 }
 
 function Partners({ partners }: { readonly partners: readonly Partner[] }) {

@@ -1,4 +1,4 @@
-/** The registers of a node that was restored from a backup. */
+/** The registers of a node that was restored from a backup, or that repeated a charge. */
 import { describe, expect, it } from "vitest";
 import { encodeEntry } from "../../../../src/audit/entry.ts";
 import { csvOf } from "../../../../src/compliance/reporting/csv.ts";
@@ -111,4 +111,12 @@ it("a report in an earlier wording keeps its rows, so that it still verifies", (
 	const { registers } = reportOf(RESTORED, { wording: 4 });
 	expect(registers.disclosures[0]?.recipients).toEqual(["A", "B", "C"]);
 	expect(JSON.stringify(registers)).not.toContain("backup");
+});
+
+it("keeps a dataset's spending when its last charge is repeated", () => {
+	const whole = job("again");
+	const charged = whole.find(({ type }) => type === "budget.charged")!;
+	const facts = { ...charged.facts, attempt: 1, epsilonAfter: undefined, repeatsCharge: true };
+	const [record] = reportOf([...KEPT, ...whole, { ...charged, facts } as Draft]).registers.processing;
+	expect(record!.budget).toEqual({ epsilonSpent: 1, epsilonLimit: 10 });
 });
