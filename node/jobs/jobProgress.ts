@@ -169,18 +169,32 @@ export class JobProgress {
 			case "round":
 				await this.#onRound(job, event);
 				return;
-			case "restored": {
-				const { spec, jobId } = job;
-				const restored = { dataset: spec.data.set, jobId, round: event.model.round };
-				const spending = await keeping.spendingAt(restored, traitsOf(spec).promise);
-				await this.#options.onRound(job, event.model, spending?.epsilon ?? 0);
-				if (event.attendance !== undefined) await keeping.recoverAttendance(job, event.attendance);
+			case "restored":
+				await this.#onRestored(job, event);
 				return;
-			}
 			case "done":
 				await this.#onDone(job, event.failure);
 				return;
 		}
+	}
+
+	async #onRestored(
+		job: JobRuntime,
+		{ model, session }: Extract<JobEvent, { kind: "restored" }>,
+	): Promise<void> {
+		const { keeping, history } = this.#parts;
+		const { spec, jobId } = job;
+		const { round, stateHash } = model;
+		const spending = await keeping.spendingAt(
+			{ dataset: spec.data.set, jobId, round },
+			traitsOf(spec).promise,
+		);
+		await this.#options.onRound(job, model, spending?.epsilon ?? 0);
+
+		// Recovery has completed the history from the journal.
+		const view = await history.at(jobId, round);
+		if (session !== undefined && view !== undefined)
+			await keeping.recoverAttendance(job, view, { ...session, stateHash });
 	}
 
 	async #onWithdrawn(

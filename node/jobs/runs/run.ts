@@ -137,7 +137,12 @@ export type RunEvent =
 	/** With `postpone`, only the ledger is read at once, and the round is recorded later. */
 	| { readonly kind: "round"; readonly finished: FinishedRound; readonly postpone?: Postpone }
 	/** The run resumed after this round, whose effects may not all be recorded yet. */
-	| { readonly kind: "restored"; readonly model: RoundModel; readonly attendance?: Attendance }
+	| {
+			readonly kind: "restored";
+			readonly model: RoundModel;
+			/** Absent if the round had no joint computation. */
+			readonly session?: { readonly type: string; readonly outcome: FinishedRound["outcome"] };
+	  }
 	/** The last round is certified. With `failure` the job has no result, but the run keeps serving lagging peers. */
 	| { readonly kind: "done"; readonly failure?: AlthingError | undefined };
 
@@ -170,12 +175,6 @@ export interface FinishedRound extends RoundModel {
 	/** Describes the joint computation for auditors; absent if there was none. */
 	readonly session?: { readonly type: string; readonly parameters: object };
 }
-
-/** Who took part in a round, and in which joint computation. */
-export type Attendance = Pick<
-	FinishedRound,
-	"round" | "attempt" | "outcome" | "invited" | "survivors" | "stateHash" | "session"
-> & { readonly usage: Pick<RoundUsage, "coordinator" | "seconds"> };
 
 /** The privacy cost of this node's contribution. */
 export interface Payment {

@@ -9,13 +9,20 @@ import type { Specification } from "../../../src/jobs/specification.ts";
 import type { PrivacyGuarantee } from "../../../src/jobs/traits.ts";
 import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
 import { mechanismOf } from "../../../src/privacy/budget/report.ts";
+import type { RoundView } from "../../api/jobs/jobs.ts";
 import type { Budgets, JobSpending } from "../../budget/budgets.ts";
 import { CURVE_POINT } from "../../models/evaluationView.ts";
 import type { MechanismExecution, Participant, Store } from "../../store/index.ts";
-import type { Attendance, FinishedRound, Payment, Recovered } from "../runs/run.ts";
+import type { FinishedRound, Payment, Recovered } from "../runs/run.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 type Facts = MechanismExecution["parameters"];
+
+/** Who took part in a round, and in which joint computation. */
+type Attendance = Pick<
+	FinishedRound,
+	"round" | "attempt" | "outcome" | "invited" | "survivors" | "stateHash" | "session"
+> & { readonly usage: Pick<RoundView, "coordinator" | "seconds"> };
 
 export class RecordKeeping {
 	readonly #store: Store;
@@ -82,12 +89,20 @@ export class RecordKeeping {
 		]);
 	}
 
-	/** Records a certified round's participants and session, if a crash came before they were written. */
-	async recoverAttendance(job: JobRuntime, attendance: Attendance): Promise<void> {
-		// The final evaluation is no round.
-		if (attendance.round >= traitsOf(job.spec).rounds) return;
-		if ((await this.#store.sessions.get(sessionId(job, attendance))) === undefined)
-			await this.#recordAttendance(job, attendance);
+	/**
+	 * Records a certified round's participants and session, if a crash came before they were written. The session's
+	 * parameters are unknown, and mark it as recovered.
+	 */
+	async recoverAttendance(
+		job: JobRuntime,
+		view: RoundView,
+		{ type, ...result }: Pick<Attendance, "outcome" | "stateHash"> & { readonly type: string },
+	): Promise<void> {
+		const isEvaluation = view.round >= traitsOf(job.spec).rounds;
+		if (isEvaluation || (await this.#store.sessions.get(sessionId(job, view))) !== undefined) return;
+
+		const session = { type, parameters: { recovered: true } };
+		await this.#recordAttendance(job, { ...view, ...result, invited: view.cohort, usage: view, session });
 	}
 
 	/** Records the mechanism executions and budget use of a release. */
@@ -263,7 +278,7 @@ function withoutCurves(metrics: Execution["metrics"]): Execution["metrics"] {
 	return Object.fromEntries(Object.entries(metrics).filter(([name]) => !CURVE_POINT.test(name)));
 }
 
-function sessionId({ jobId }: JobRuntime, { round, attempt }: Attendance): string {
+function sessionId({ jobId }: JobRuntime, { round, attempt }: Pick<Attendance, "round" | "attempt">): string {
 	return `${jobId}/${round}/${attempt}`;
 }
 

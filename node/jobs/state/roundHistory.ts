@@ -60,12 +60,16 @@ export class RoundHistory {
 		return views;
 	}
 
+	at(jobId: string, round: number): Promise<RoundView | undefined> {
+		return this.#stored.get(keyOf(jobId, round));
+	}
+
 	/** Returns the rounds from `first` on, without reading the earlier ones. */
 	async from(jobId: string, first: number): Promise<RoundView[]> {
 		if (first === 0) return this.of(jobId);
 		const views: RoundView[] = [];
 		for (let round = first, over = await this.roundsOver(jobId); round < over; round++) {
-			const view = await this.#stored.get(keyOf(jobId, round));
+			const view = await this.at(jobId, round);
 			if (view !== undefined) views.push(view);
 		}
 		return views;

@@ -49,8 +49,8 @@ export class Combiner {
 	readonly #speakers = new Map<number, PeerId>();
 	/** For each cohort, the members that reported that it will not produce a sum. */
 	readonly #absent = new Map<number, Set<PeerId>>();
-	/** Cohorts that did not check a root in time. */
-	readonly #silent = new Set<number>();
+	/** The cohorts that did not check a root in time, each with that root's value. */
+	readonly #silent = new Map<number, Uint8Array>();
 	#waited = false;
 	#proposal: Proposal | undefined;
 	#attested: TreeMessageOf<"attested"> | undefined;
@@ -104,18 +104,18 @@ export class Combiner {
 	/** Handles the timeout for late sums or for root certificates. */
 	expired(out: TreeCollector, timer: string): void {
 		if (timer !== TIMER || this.#attested !== undefined) return;
+		const { cohorts, combineTimeoutMs } = this.#config;
 		this.#waited = true;
 		const proposal = this.#proposal;
 		if (proposal !== undefined) {
-			const late = proposal.included
-				.map(({ cohort }) => cohort)
-				.filter((one) => !proposal.certificates.has(one));
+			const late = proposal.included.filter(({ cohort }) => !proposal.certificates.has(cohort));
+			const remaining = this.#sums.size - this.#silent.size - late.length;
 			// Without them there would be no root, so they must still be able to answer.
-			if (!isMajority(this.#sums.size - this.#silent.size - late.length, this.#config.cohorts.length)) {
-				out.timer(TIMER, this.#config.combineTimeoutMs);
+			if (!isMajority(remaining, cohorts.length)) {
+				out.timer(TIMER, combineTimeoutMs);
 				return;
 			}
-			for (const cohort of late) this.#silent.add(cohort);
+			for (const { cohort } of late) this.#silent.set(cohort, proposal.value);
 			this.#proposal = undefined;
 		}
 		this.#propose(out);
@@ -182,9 +182,10 @@ export class Combiner {
 			this.#answer(out, cohort, from);
 			return;
 		}
+		// A cohort that answers late is back, and the next root may need it.
+		if (this.#certifiesRoot(cohort, certificate, this.#silent.get(cohort))) this.#silent.delete(cohort);
 		const proposal = this.#proposal;
-		if (proposal === undefined || !equalBytes(attestedValue(certificate), proposal.value)) return;
-		if (!this.#isCertified(cohort, certificate, rootSlot(this.#config, cohort, proposal.value))) return;
+		if (proposal === undefined || !this.#certifiesRoot(cohort, certificate, proposal.value)) return;
 		proposal.certificates.set(cohort, certificate);
 		const { additionsHash, included } = proposal;
 		if (!included.every((one) => proposal.certificates.has(one.cohort))) return;
@@ -226,17 +227,10 @@ export class Combiner {
 		if (speaker !== undefined && path !== undefined) out.send(speaker, path.message, path.totals);
 	}
 
-	#isCertified(cohort: number, certificate: Certificate, slot: ReturnType<typeof rootSlot>): boolean {
-		const { cohorts } = this.#config;
-		return (
-			certifiedBy(
-				cohorts,
-				[{ cohort, certificate }],
-				() => slot,
-				attestedValue(certificate),
-				this.#computations,
-			).size === 1
-		);
+	#certifiesRoot(cohort: number, certificate: Certificate, root: Uint8Array | undefined): boolean {
+		if (root === undefined || !equalBytes(attestedValue(certificate), root)) return false;
+		const slot = () => rootSlot(this.#config, cohort, root);
+		return certifiedBy(this.#config.cohorts, [{ cohort, certificate }], slot, root, this.#computations).size === 1;
 	}
 
 	get #computations(): PublicComputations {

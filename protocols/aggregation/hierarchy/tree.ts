@@ -81,6 +81,8 @@ export class TreeMember {
 	 */
 	#sumVote: SignedStatement | undefined;
 	#vote: Vote | undefined;
+	/** The hex value of the root that {@link #vote} attests to. */
+	#votedRoot: string | undefined;
 	#repeatMs = REPEAT_MS;
 
 	/** @throws AlthingError `hierarchy.not_dealt` */
@@ -252,6 +254,9 @@ export class TreeMember {
 		// forwarded: another member's would use up this node's quota at its cohort.
 		const forwards = this.#isSpeaker && from === this.#combiner;
 		this.#relay.takePath(root.value, message, blob, forwards ? out : undefined);
+		// A retransmission is answered with the path, so voting again at once would undo the backoff.
+		if (key === this.#votedRoot) return;
+		this.#votedRoot = key;
 		const slot = rootSlot(this.#config, this.#cohort.index, root.value);
 		this.#say(out, { kind: "rootVote", signed: attest(this.#config.self, slot, root.value) });
 	}

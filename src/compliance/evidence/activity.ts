@@ -122,7 +122,10 @@ export class Activity {
 				return { withinLimit: epsilonAfter <= epsilonLimit + EPSILON_TOLERANCE };
 			}
 			case "budget.refunded":
-				if (this.#unspent.get(entry.facts.chargeId)?.attempt === entry.facts.attempt)
+				if (
+					!entry.facts.staysCharged &&
+					this.#unspent.get(entry.facts.chargeId)?.attempt === entry.facts.attempt
+				)
 					this.#unspent.delete(entry.facts.chargeId);
 				return undefined;
 			case "release.made":

@@ -1,7 +1,9 @@
 /** Whole jobs whose rounds are summed over a tree of cohorts: 12 participants in three cohorts of four. */
 import { describe, expect, test } from "vitest";
 import { assignCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
+import { decodeTreeMessage } from "../../../protocols/aggregation/hierarchy/messages.ts";
 import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
+import type { TrainingMessage } from "../../../protocols/training/index.ts";
 import { contributionOf, inMemory, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const TREE = { cohortSize: 4, toleratedDropout: 0.25 };
@@ -24,6 +26,11 @@ function treeJob(settings: JobSimulationOptions = {}) {
 	/** Participants of a cohort that does not have the job's coordinator. */
 	const bystanders = () => cohorts.find((cohort) => !cohort.includes(job.coordinator)) as number[];
 	return { job, cohorts, cohortOf, bystanders };
+}
+
+function treeKindOf(message: TrainingMessage) {
+	if (message.kind !== "sum" || message.round !== 0 || message.message.kind !== "tree") return undefined;
+	return decodeTreeMessage(message.message.body).kind;
 }
 
 describe("a job over a tree of cohorts", () => {
@@ -175,6 +182,42 @@ describe("a job over a tree of cohorts", () => {
 			expect(simulation.nowMs).toBeGreaterThan(40_000);
 		},
 	);
+
+	test("asks a late cohort again once another is lost", { tags: "slow" }, () => {
+		const { job, cohorts } = treeJob({ rounds: 1, latencyMs: [8, 12] });
+		const { simulation } = job;
+		const [steady, failing, late] = cohorts as [number[], number[], number[]];
+		const backMs = 600_000;
+		let lost: number[] | undefined;
+		simulation.intercept(({ from, to, message }) => {
+			const sender = job.peers.indexOf(from);
+			if (treeKindOf(message) !== "rootVote") return undefined;
+			if (failing.includes(sender) && lost === undefined) {
+				lost = failing.filter((one) => one !== job.peers.indexOf(to) && one !== job.coordinator).slice(0, 2);
+				for (const one of lost) simulation.at(simulation.nowMs + 500, () => job.crash(one));
+			}
+			return late.includes(sender) && simulation.nowMs < backMs ? [] : undefined;
+		});
+
+		const isDone = () => [...steady, ...late].every((one) => job.job(one).done);
+		job.run(backMs + 120_000, isDone);
+		expect(isDone()).toBe(true);
+	});
+
+	test("sends few vectors while it waits for a cohort", { tags: "slow" }, () => {
+		const { job, cohorts } = treeJob({ members: 8, rounds: 1 });
+		let vectors = 0;
+		job.simulation.intercept(({ from, message }) => {
+			const kind = treeKindOf(message);
+			if ((kind === "cohortSum" || kind === "path") && job.simulation.nowMs >= 180_000) vectors++;
+			return kind === "rootVote" && cohorts[1]!.includes(job.peers.indexOf(from)) ? [] : undefined;
+		});
+
+		job.run(240_000);
+		// Each of eight speakers repeats its sum at most three times a minute, and is answered with the path.
+		expect(vectors).toBeGreaterThan(0);
+		expect(vectors).toBeLessThanOrEqual(8 * 3 * 2);
+	});
 
 	test("ends every round under crashes, restarts and losses with one chain of results", {
 		tags: "slow",

@@ -46,6 +46,7 @@ import { SharedTrainingWork } from "./sharedTrainingWork.ts";
 import { TrainerWait } from "./trainerWait.ts";
 
 const NAME = defineRecordKind("training_on_shares", "discard");
+const SESSION_TYPE = "secret_sharing";
 const WHY_GONE: Readonly<Record<Gone["why"], string>> = {
 	cheated: "violated the protocol",
 	restarted: "restarted too often",
@@ -161,8 +162,9 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 		const { last } = this.#machine;
 		const { onEvent } = this.node;
 		if (last !== undefined) {
-			// A crash may have come between a round and its model record. Recording is idempotent.
-			await onEvent({ kind: "restored", model: modelAfter(last, this.job.jobId) });
+			// A crash may have come between a round and its records. Recording is idempotent.
+			const session = { type: SESSION_TYPE, outcome: "released" } as const;
+			await onEvent({ kind: "restored", model: modelAfter(last, this.job.jobId), session });
 			await onEvent({ kind: "continues" });
 		}
 		this.channel.start();
@@ -289,7 +291,7 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 			...(excluded.length === 0 ? {} : { excluded }),
 			metrics,
 			usage: this.channel.usage(),
-			session: { type: "secret_sharing", parameters: { parties: shape.parties, threshold, circuits } },
+			session: { type: SESSION_TYPE, parameters: { parties: shape.parties, threshold, circuits } },
 		});
 		await this.node.onEvent(event);
 	}

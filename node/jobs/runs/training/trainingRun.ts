@@ -427,11 +427,8 @@ class TrainingRun implements Run {
 	/** A crash may have come between a certificate and its records. Recording is idempotent. */
 	async #reportRestored(lastRound: RoundResult): Promise<void> {
 		const { onEvent } = this.#node;
-		const { coordinator = this.#machine.coordinator, survivors } = lastRound;
-		// A result does not name the generation that ran it, and so not the session's parameters.
-		const session = { type: SESSION_TYPE, parameters: { recovered: true } };
-		const attendance = { ...lastRound, invited: survivors, usage: { coordinator, seconds: 0 }, session };
-		await onEvent({ kind: "restored", model: modelAfter(lastRound), attendance });
+		const session = { type: SESSION_TYPE, outcome: lastRound.outcome };
+		await onEvent({ kind: "restored", model: modelAfter(lastRound), session });
 		await onEvent({ kind: "continues" });
 	}
 

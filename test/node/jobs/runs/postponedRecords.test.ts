@@ -76,10 +76,9 @@ it("recovers a round's records, without the charge that overtook them", async ()
 	expect(models.get(site.peer)!.get(0)).toBe(models.get(other.peer)!.get(0));
 
 	await site.until(job, "completed");
-	const session = await site.options.store.sessions.get(`${job}/0/0`);
-	const { parties, resultHash } = (await other.options.store.sessions.get(`${job}/0/0`))!;
-	expect(session).toMatchObject({ parties, resultHash, securityParameters: { recovered: true } });
 	const sessions = await site.options.store.sessions.list();
+	const { id, parties, resultHash } = (await other.options.store.sessions.list())[0]!;
+	expect(sessions[0]).toMatchObject({ id, parties, resultHash, securityParameters: { recovered: true } });
 	expect((await site.options.store.participants.get(`${job}/${other.peer}`))!.participationRounds).toBe(
 		sessions.filter((one) => one.parties.includes(other.peer)).length,
 	);

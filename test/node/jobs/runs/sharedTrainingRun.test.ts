@@ -13,6 +13,7 @@ import { LocalBudgetService } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
 import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
+import { RecordKeeping } from "../../../../node/jobs/state/recordKeeping.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { parseAnyJob } from "../../../../src/catalog/specification.ts";
@@ -169,6 +170,36 @@ it("pays for updates that are private before they are shared, once a round", {
 		const key = { peer: keys[0]!.peer, sign: () => new Uint8Array() };
 		expect((await new LocalBudgetService({ budgets, store, key }).audit()).differences).toEqual([]);
 	}
+});
+
+it("recovers the records of a round that a failure interrupted", { tags: "slow" }, async () => {
+	const { recordRound } = RecordKeeping.prototype;
+	const [site, other] = [nodes[1]!, nodes[2]!];
+	let job = "";
+	using _ = vi.spyOn(RecordKeeping.prototype, "recordRound").mockImplementation(async function (
+		this: RecordKeeping,
+		...given
+	) {
+		if (given[0].self !== keys[1]!.peer || job !== "") return recordRound.apply(this, given);
+		job = given[0].jobId;
+		throw new Error("interrupted");
+	});
+	const until = ({ jobs }: typeof site, state: string) =>
+		vi.waitUntil(async () => job !== "" && (await jobs.show({ job })).state === state, 50_000);
+
+	const ending = ended();
+	await until(site, "failed");
+	await site.jobs.resume({ job });
+	await Promise.all([ending, until(site, "completed")]);
+
+	const recordsOf = async ({ store }: typeof site) => ({
+		rounds: (await Array.fromAsync(store.sessions.keys(`${job}/`))).map((id) => id.split("/")[1]),
+		counts: (await Array.fromAsync(store.participants.entries(`${job}/`))).map(
+			([, one]) => one.participationRounds,
+		),
+	});
+	expect(await recordsOf(other)).toEqual({ rounds: ["0", "1"], counts: [2, 2, 2, 2] });
+	expect(await recordsOf(site)).toEqual(await recordsOf(other));
 });
 
 it("goes on without a site that shares what is no vote, and says whose doing it is", {
