@@ -6,7 +6,6 @@ import { hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { roundsReleased } from "../../protocols/gossip/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
-import type { PsiJob } from "../../src/techniques/psi/specification.ts";
 import type { JobSummary, RoundView } from "../api/jobs/jobs.ts";
 import { parseConfig } from "../config/loadConfig.ts";
 import { createContext, type NodeContext } from "../daemon/context.ts";
@@ -29,8 +28,6 @@ import { createLogger } from "../logging/logger.ts";
 import { Connector } from "../outbound/connector.ts";
 import type { Store } from "../store/index.ts";
 import { TRAINERS } from "../trainers/approvals.ts";
-
-const RUNS_OF_ALL: readonly string[] = ["mpc", "encryption", "psi", "psi_of_many", "training_on_shares"];
 
 const UNFINISHED =
 	"The job had not finished on this node when its backup was taken, and a restored node resumes no job. Ask the other participants for its outcome.";
@@ -145,12 +142,9 @@ async function readJobs(
 	};
 }
 
-/**
- * The rounds were rebuilt from the journal. They lack charges without a recorded execution, and name only this node for
- * the runs that need all their parties.
- */
+/** The rounds were rebuilt from the journal, and lack charges without a recorded execution. */
 async function completeRounds(
-	{ jobId, spec, self, participants = [] }: JobRuntime,
+	{ jobId, spec, self }: JobRuntime,
 	isCompleted: boolean,
 	{ store, data }: LocalParts,
 ): Promise<void> {
@@ -174,13 +168,6 @@ async function completeRounds(
 		const firstPaid = rounds.findIndex(({ epsilonSpent }) => epsilonSpent > 0);
 		for (const round of spec.technique === "vertical_learning" ? rounds.slice(0, Math.max(0, firstPaid)) : [])
 			await history.put(jobId, { ...round, epsilonSpent: (rounds[firstPaid] as RoundView).epsilonSpent });
-	}
-
-	if (!RUNS_OF_ALL.includes(run)) return;
-	const named: readonly PeerId[] | undefined = run === "psi" ? (spec as PsiJob).data.from : undefined;
-	for (const round of rounds) {
-		const parties = (named ?? participants).filter((peer) => !round.excluded?.includes(peer));
-		await history.put(jobId, { ...round, cohort: parties, survivors: parties });
 	}
 }
 

@@ -2,7 +2,7 @@
 import { isStoreFailure } from "../store/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { RunKind } from "./runs/run.ts";
-import { recordedSettlement, type Settlement } from "./runs/settlement.ts";
+import { type RecordedJob, recordedJob } from "./runs/settlement.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
 type Parts = Pick<SharedParts, "history" | "runs" | "keeping" | "states" | "entries">;
@@ -31,7 +31,7 @@ export class JournalRecovery {
 			if (run === undefined) continue;
 			try {
 				const agreement = this.#options.records.get(`agreement/${run.jobId}`) ?? [];
-				await this.recoverJob(run.jobId, run.kind, written, recordedSettlement(agreement));
+				await this.recoverJob(run.jobId, run.kind, written, recordedJob(agreement));
 			} catch (error) {
 				if (isStoreFailure(error)) throw error;
 				this.#options.log.error({ job: run.jobId, err: error }, "could not reconcile a job with the journal");
@@ -48,12 +48,12 @@ export class JournalRecovery {
 		jobId: string,
 		kind: RunKind,
 		written: readonly Uint8Array[],
-		settlement: Settlement,
+		job: RecordedJob,
 	): Promise<void> {
 		const { keeping, states, entries, history } = this.#parts;
-		const recovered = await kind.recover(jobId, written, settlement);
+		const recovered = await kind.recover(jobId, written, job);
 
-		await keeping.recover(recovered, settlement.promise);
+		await keeping.recover(recovered, job.promise);
 		// A job may have failed between a round's certificate and its audit entry.
 		if (!states.hasEnded(jobId) || states.isStopped(jobId)) await entries.recover(jobId, recovered);
 		await history.complete(jobId, recovered.rounds);

@@ -89,10 +89,11 @@ export class Resumptions {
 	/** Completes the records of a round that was certified just before the job failed. */
 	async #reconcile(job: JobRuntime): Promise<void> {
 		const { runs, launcher, recovery } = this.#parts;
-		const { jobId, spec } = job;
+		const { jobId, spec, participants = [] } = job;
 		const kind = runs.of(spec);
 		const written = await launcher.recordsOf(channelOf(kind, jobId));
-		if (written.length > 0) await recovery.recoverJob(jobId, kind, written, settlementOf(spec));
+		if (written.length > 0)
+			await recovery.recoverJob(jobId, kind, written, { ...settlementOf(spec), spec, participants });
 	}
 
 	/** @throws AlthingError `job.ended` */

@@ -32,4 +32,4 @@ export {
 	verifyProposal,
 } from "./messages.ts";
 export { acceptancesNeeded } from "./validity.ts";
-export { proposalAmong } from "./writeAhead.ts";
+export { participantsAmong, proposalAmong } from "./writeAhead.ts";

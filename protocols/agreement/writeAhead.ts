@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import type { PeerId } from "../contract.ts";
 import { ballotSchema, keptSchema } from "../decision/index.ts";
 import { bytes } from "../wire.ts";
 import {
@@ -74,4 +75,13 @@ export function proposalAmong(writeAheads: readonly Uint8Array[]): JobProposal |
 		if (writeAhead.kind === "proposal") return writeAhead.proposal;
 	}
 	return undefined;
+}
+
+/**
+ * Finds the participants of the job's latest start in its journal records, or none if it has not started.
+ * @throws AlthingError `agreement.bad_record`
+ */
+export function participantsAmong(writeAheads: readonly Uint8Array[]): PeerId[] {
+	const latest = writeAheads.map(decodeWriteAhead).findLast((writeAhead) => writeAhead.kind === "start");
+	return latest?.start.participants.map(({ response }) => response.peer) ?? [];
 }

@@ -24,7 +24,7 @@ import type { Postpone } from "../../postponedWork.ts";
 import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";
 import type { JobEventData } from "./jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";
-import type { Settlement } from "./settlement.ts";
+import type { RecordedJob } from "./settlement.ts";
 
 /**
  * Opens the runs of one protocol. There is one instance per node, because its in-memory job state outlives
@@ -36,7 +36,7 @@ export interface RunKind {
 	/** @throws AlthingError if the journal's records are inconsistent */
 	open(job: StartedJob, node: RunSurroundings): Promise<Run>;
 	/** Reconciles the ledger with the job's journal records at startup, before any run opens. */
-	recover(jobId: string, records: readonly Uint8Array[], settlement: Settlement): Promise<Recovered>;
+	recover(jobId: string, records: readonly Uint8Array[], job: RecordedJob): Promise<Recovered>;
 	/**
 	 * Returns those of the participants that are gone for good without which the job cannot finish. If absent, it needs
 	 * them all.

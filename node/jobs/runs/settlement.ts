@@ -1,7 +1,8 @@
 /** The properties of a job that decide which attempts of its rounds can be refunded, and how their cost is stated. */
 import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { proposalAmong } from "../../../protocols/agreement/index.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { participantsAmong, proposalAmong } from "../../../protocols/agreement/index.ts";
 import { checkSignedJob, type ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { isPrivateWithoutMasks } from "../../../src/jobs/smallSums.ts";
@@ -24,16 +25,25 @@ export function settlementOf(spec: ResolvedSpecification): Settlement {
 	};
 }
 
+/** What recovery knows of a job. */
+export interface RecordedJob extends Settlement {
+	/** Absent if it cannot be read. */
+	readonly spec?: ResolvedSpecification;
+	readonly participants: readonly PeerId[];
+}
+
 /**
- * Like {@link settlementOf}, before the job is opened. A job that cannot be read gets no refund.
+ * Reads a job before it is opened. One that cannot be read gets no refund.
  * @param agreement the journal records of the job's agreement
  */
-export function recordedSettlement(agreement: readonly Uint8Array[]): Settlement {
+export function recordedJob(agreement: readonly Uint8Array[]): RecordedJob {
 	const proposal = proposalAmong(agreement);
+	const participants = participantsAmong(agreement);
 	try {
-		if (proposal !== undefined) return settlementOf(checkSignedJob(decodeCanonical(proposal.spec)));
+		const spec = proposal && checkSignedJob(decodeCanonical(proposal.spec));
+		if (spec !== undefined) return { ...settlementOf(spec), spec, participants };
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 	}
-	return { hasCohorts: hasCohorts(agreement), keepsCharges: true };
+	return { hasCohorts: hasCohorts(agreement), keepsCharges: true, participants };
 }

@@ -66,7 +66,7 @@ export function computationRuns(
 	return {
 		name,
 		open: (job, node) => MpcRun.open(name, job, node, work, computationOf(job, node.self.peer)),
-		recover: (jobId, records) => work.recover(jobId, records),
+		recover: (jobId, records, { participants }) => work.recover(jobId, records, participants),
 		forget: (jobId) => work.forget(jobId),
 	};
 }

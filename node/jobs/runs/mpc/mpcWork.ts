@@ -153,12 +153,15 @@ export class MpcWork {
 	}
 
 	/** Reconciles the ledger with the stages that the journal proves complete, after a restart. */
-	async recover(jobId: string, records: readonly Uint8Array[]): Promise<Recovered> {
+	async recover(
+		jobId: string,
+		records: readonly Uint8Array[],
+		survivors: readonly PeerId[],
+	): Promise<Recovered> {
 		const charges: ChargeView[] = [];
 		const rounds: ProvenRound[] = [];
 		for (const { stage, attempt = 0 } of standingIn(records).complete) {
-			const survivors = [this.#site.self];
-			await this.settle(jobId, { stage, attempt }, survivors);
+			await this.settle(jobId, { stage, attempt }, [this.#site.self]);
 			charges.push(...this.#site.charges.finalCharges(jobId, stage));
 			rounds.push({ round: stage, attempt, survivors, metrics: {} });
 		}

@@ -36,9 +36,9 @@ export function multiPartyPsiRuns(site: LocalWork): RunKind {
 			if (!parties.includes(node.self.peer)) return onlooker(node);
 			return PsiOfManyRun.open(job, node, site, keys, parties, recipients);
 		},
-		recover: async (_, records): Promise<Recovered> => {
+		recover: async (_, records, job): Promise<Recovered> => {
 			const { isOver } = standingIn(records);
-			const round = { round: 0, attempt: 0, survivors: [site.self], metrics: {} };
+			const round = { round: 0, attempt: 0, survivors: comparedAmong(job.participants, job), metrics: {} };
 			return { charges: [], rounds: isOver ? [round] : [] };
 		},
 		lacks: comparedAmong,

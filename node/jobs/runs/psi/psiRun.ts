@@ -64,11 +64,16 @@ export function psiRuns(site: LocalWork): RunKind {
 			const meter = await site.keyQuota.meter(job, (reason) => node.onEvent({ kind: "waits", reason }));
 			return new PsiRun(job, [first, second], node, keys, suites, meter, await keys.interrupted(job.jobId));
 		},
-		recover: async (jobId, records): Promise<Recovered> => {
+		recover: async (jobId, records, job): Promise<Recovered> => {
 			const { isComplete, attempt } = standingIn(records);
 			if (!isComplete) return { charges: [], rounds: [] };
 			await keys.settle(jobId, attempt);
-			const round = { round: 0, attempt: attempt ?? 0, survivors: [site.self], metrics: {} };
+			const round = {
+				round: 0,
+				attempt: attempt ?? 0,
+				survivors: comparedAmong(job.participants, job),
+				metrics: {},
+			};
 			return { charges: keys.finalCharges(jobId), rounds: [round] };
 		},
 		lacks: comparedAmong,
@@ -101,8 +106,8 @@ function comparedIn({ spec, participants }: StartedJob): readonly [PeerId, PeerI
 }
 
 /** Returns those of the peers whose records a job compares. The other participants only look on. */
-export function comparedAmong(peers: readonly PeerId[], { spec }: Pick<Lineup, "spec">): PeerId[] {
-	return peers.filter((peer) => (spec as PsiJob).data.from?.includes(peer) ?? true);
+export function comparedAmong(peers: readonly PeerId[], { spec }: Partial<Pick<Lineup, "spec">>): PeerId[] {
+	return peers.filter((peer) => (spec as PsiJob | undefined)?.data.from?.includes(peer) ?? true);
 }
 
 /** @throws AlthingError `job.missing_participant` if a named organization is not a participant */

@@ -64,7 +64,7 @@ export function sharedTrainingRuns(site: LocalWork): RunKind {
 				work,
 				new TrainerWait(() => site.nextAttachment(job), node),
 			),
-		recover: (jobId, records) => work.recover(jobId, records),
+		recover: (jobId, records, { participants }) => work.recover(jobId, records, participants),
 		// Only the plan knows how many may leave, so the run decides.
 		lacks: () => [],
 		forget: (jobId) => work.forget(jobId),

@@ -196,13 +196,22 @@ export class SharedTrainingWork {
 	}
 
 	/** Reconciles the ledger with the rounds that the journal proves, after a restart. */
-	async recover(jobId: string, records: readonly Uint8Array[]): Promise<Recovered> {
+	async recover(
+		jobId: string,
+		records: readonly Uint8Array[],
+		participants: readonly PeerId[],
+	): Promise<Recovered> {
 		const rounds: ProvenRound[] = [];
-		const survivors: PeerId[] = [this.#site.self];
 		const { applied, written } = roundsIn(records);
 		for (const { round, attempt, metrics } of applied) {
-			await this.#site.charges.finalise(jobId, { round, attempt, outcome: "released", survivors });
+			await this.#site.charges.finalise(jobId, {
+				round,
+				attempt,
+				outcome: "released",
+				survivors: [this.#site.self],
+			});
 			const excluded = written(round).gone.map(({ peer }) => peer);
+			const survivors = participants.filter((peer) => !excluded.includes(peer));
 			rounds.push({ round, attempt, survivors, ...(excluded.length > 0 && { excluded }), metrics });
 		}
 		const last = rounds.at(-1);

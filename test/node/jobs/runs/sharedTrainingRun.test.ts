@@ -12,6 +12,7 @@ import {
 import { LocalBudgetService } from "../../../../node/budget/budgetService.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
+import { recordedJob } from "../../../../node/jobs/runs/settlement.ts";
 import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
 import { RecordKeeping } from "../../../../node/jobs/state/recordKeeping.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
@@ -226,10 +227,14 @@ it("goes on without a site that shares what is no vote, and says whose doing it 
 	// A restore has only the journal, and must not count the cheater's records.
 	const { id, history } = others[0]!;
 	const records = await Array.fromAsync(nodes[1]!.store.journal.replay(`training_on_shares/${id}`));
+	const agreement = await Array.fromAsync(nodes[1]!.store.journal.replay(`agreement/${id}`));
 	const site = { self: keys[1]!.peer, tasks() {}, charges: { finalise() {}, finalCharges: () => [] } };
 	const { rounds } = await new SharedTrainingWork(site as never).recover(
 		id,
 		records.map(({ body }) => body),
+		recordedJob(agreement.map(({ body }) => body)).participants,
 	);
-	expect(rounds.slice(0, history.length)).toMatchObject(history.map(({ excluded }) => ({ excluded })));
+	expect(rounds.slice(0, history.length)).toMatchObject(
+		history.map(({ excluded, survivors }) => ({ excluded, survivors })),
+	);
 });
