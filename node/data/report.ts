@@ -64,5 +64,3 @@ function manyCells(found: DataSummary): string[] {
 		names.length === 0 ? [] : `Many cells ${what}: ${shortList(names)}. ${advice}.`,
 	);
 }
-
-export { shortList };

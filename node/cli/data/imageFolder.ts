@@ -6,7 +6,7 @@ import type { Dirent } from "node:fs";
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
-import { shortList } from "../../data/report.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import { IMAGE_NAME } from "../../encoders/images.ts";
 import type { Output } from "../common/output.ts";
 

@@ -5,11 +5,11 @@
 
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { MAX_NUMERIC_CLASSES } from "../../data/measuring/findings.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
-import { shortList } from "../../data/report.ts";
 
 interface Estimate {
 	readonly plan: MeasuringPlan;
