@@ -4,11 +4,12 @@
  */
 import { nearest } from "../../yaml/nearest.ts";
 import { categoryIndex } from "../features/categories.ts";
+import { shortList } from "../shortList.ts";
 import type { CategoryType } from "./expression.ts";
 import { invalid } from "./limits.ts";
 import { excerpt, literalNumber, type Operand, type Typed } from "./operands.ts";
 import type { StepList, Term } from "./stepList.ts";
-import { quotedText, shortList } from "./syntax.ts";
+import { CHOICES_SHOWN, quotedText } from "./syntax.ts";
 
 export type Category = Operand & { readonly type: CategoryType };
 
@@ -52,7 +53,7 @@ function choices(text: string, { values }: CategoryType): string {
 	// Edit distance is quadratic, and a peer chooses the text.
 	const meant = text.length > 64 ? undefined : nearest(text, values);
 	if (meant !== undefined) return `Did you mean ${quotedText(meant)}?`;
-	return `Use one of ${shortList(values, quotedText)}.`;
+	return `Use one of ${shortList(values.map(quotedText), CHOICES_SHOWN)}.`;
 }
 
 /** Tests whether a category is one of some literals, in one step. */

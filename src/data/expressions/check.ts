@@ -1,5 +1,6 @@
 /** Parses and type-checks an expression. Only its text and the public schema decide whether it is accepted. */
 import { nearest } from "../../yaml/nearest.ts";
+import { shortList } from "../shortList.ts";
 import { literalDay, validDate } from "./calendar.ts";
 import type { Expression, ValueType } from "./expression.ts";
 import { functionOf } from "./functions.ts";
@@ -8,7 +9,7 @@ import { type Operand, type Typed, termAs, typed } from "./operands.ts";
 import { additive, among, applied, cast, equal, greater, less, unified } from "./operations.ts";
 import { parse } from "./parse.ts";
 import { StepList, type Term } from "./stepList.ts";
-import { canonicalText, caseParts, quotedName, type Syntax, shortList } from "./syntax.ts";
+import { CHOICES_SHOWN, canonicalText, caseParts, quotedName, type Syntax } from "./syntax.ts";
 
 interface Scope {
 	readonly steps: StepList;
@@ -125,7 +126,7 @@ function columnAdvice(name: string, names: readonly string[]): string {
 	// Edit distance is quadratic, and a peer chooses the name.
 	const meant = name.length > 64 ? undefined : nearest(name, names);
 	if (meant !== undefined) return `Did you mean ${quotedName(meant)}?`;
-	return `Use one of ${shortList(names, quotedName)}, and put texts in 'single quotes'.`;
+	return `Use one of ${shortList(names.map(quotedName), CHOICES_SHOWN)}, and put texts in 'single quotes'.`;
 }
 
 /** SQL accepts `x = null`, which no row satisfies. With noise, the empty cohort would cost budget and go unnoticed. */

@@ -52,7 +52,8 @@ export const BINARY_LEVELS: ReadonlyMap<string, number> = new Map([
 	...["*", "/", "%"].map((symbol) => [symbol, LEVEL.product] as const),
 ]);
 
-const ITEMS_SHOWN = 8;
+/** The number of choices that an error lists. */
+export const CHOICES_SHOWN = 8;
 
 /** Splits the operands of a `case` into its subject, its pairs of `when` and `then`, and its `else`. */
 export function caseParts<Part>(
@@ -74,12 +75,6 @@ export function quotedText(text: string): string {
 
 export function quotedName(name: string): string {
 	return isPlainName(name) ? name : `"${name.replaceAll('"', '""')}"`;
-}
-
-/** Lists the first few items for a message. */
-export function shortList(items: readonly string[], quoted: (item: string) => string): string {
-	const shown = items.slice(0, ITEMS_SHOWN).map(quoted).join(", ");
-	return items.length > ITEMS_SHOWN ? `${shown} and ${items.length - ITEMS_SHOWN} more` : shown;
 }
 
 /**
