@@ -75,8 +75,8 @@ export async function withFormats(
 			yield* groups!(places);
 		}
 	}
-	// A second reader would take the disk space of a second copy.
-	const isEarly = groups && earlyPass && !textFormatsOf(given).some(needsCopy);
+	// A second reader would take the disk space of a second copy, or of a second download.
+	const isEarly = groups && earlyPass && "path" in given && !textFormatsOf(given).some(needsCopy);
 	const { formats, plain, ...decided } = await decideFormats(
 		isEarly ? { ...request, texts: { ...request.texts, groups: countedEarly } } : request,
 	);

@@ -179,9 +179,11 @@ export class History {
 			this.restores.push(entry);
 			for (const dataset of this.datasets.values())
 				if (dataset.removed === undefined) dataset.restored ??= entry;
-			// The restores of earlier builds logged no end for the jobs that were running.
-			for (const job of this.jobs.values())
-				if (job.proposed && job.firstUse && job.ended === undefined) job.restored ??= entry;
+			for (const job of this.jobs.values()) {
+				// The restores of earlier builds logged no end for the jobs that were running. A failed job can be resumed.
+				const couldRun = job.ended === undefined ? job.firstUse : job.ended.facts.state === "failed";
+				if (job.proposed && couldRun) job.restored ??= entry;
+			}
 		} else if (entry.type === "job.ended" && entry.facts.code === "job.restored") {
 			const job = this.jobs.get(entry.job ?? "");
 			if (job !== undefined) job.restored ??= this.#latestRestore;

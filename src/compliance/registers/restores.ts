@@ -21,9 +21,9 @@ export interface RestoreRecord extends Incomplete {
 }
 
 const CONSEQUENCES = {
-	job: "The job had not ended then, so its state is not its outcome. Its figures are only those up to the backup, and more may have left this organization.",
+	job: "The job could still run then, so its state may not be its outcome. Its figures are only those up to the backup, and more may have left this organization.",
 	dataset: "The jobs, recipients and privacy spending shown lack what the former node did after that.",
-	log: "What the former node did after that is missing here, including whole jobs. Ask the other members for their records.",
+	log: "What the former node did after that is missing here, including whole jobs, and what was done about requests and erasures. Consult saved reports and the other members' records.",
 } as const;
 
 function markOf({ facts: { takenAt } }: Entry<"backup.restored">, subject: keyof typeof CONSEQUENCES) {

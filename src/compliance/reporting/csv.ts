@@ -67,7 +67,8 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 			["dataset", "provision", "question", "finding", "open"],
 		),
 	jobs: ({ registers }) =>
-		rowsOf(
+		eventRows(
+			registers,
 			registers.jobs.map((job) => ({
 				...job,
 				...exactOf(job),
@@ -91,11 +92,11 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 				"epsilonSpent",
 				...exactColumn(registers.jobs),
 				...(registers.jobs.some(({ unit }) => unit !== undefined) ? (["unit"] as const) : []),
-				...caveatColumns(registers.jobs),
 			],
 		),
 	disclosures: ({ registers }) =>
-		rowsOf(
+		eventRows(
+			registers,
 			registers.disclosures.map((disclosure) => ({
 				...disclosure,
 				...exactOf(disclosure),
@@ -117,12 +118,12 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 				"sponsor",
 				"exemption",
 				...exactColumn(registers.disclosures),
-				...caveatColumns(registers.disclosures),
 			],
 		),
-	exports: ({ registers }) => rowsOf(registers.exports, ["job", "name", "at", "by", "file", "sha256"]),
+	exports: ({ registers }) =>
+		eventRows(registers, registers.exports, ["job", "name", "at", "by", "file", "sha256"]),
 	requests: ({ registers }) =>
-		rowsOf(registers.requests, [
+		eventRows(registers, registers.requests, [
 			"reference",
 			"law",
 			"right",
@@ -134,7 +135,8 @@ const TABLES: Readonly<Record<CsvTable, (report: Report) => Value[][]>> = {
 			"standing",
 		]),
 	erasures: ({ registers }) =>
-		rowsOf(
+		eventRows(
+			registers,
 			registers.erasures.flatMap((erasure) => [
 				erasure,
 				...erasure.jobs.map((job) => ({
@@ -170,6 +172,16 @@ function exactColumn(records: readonly Stated[]): "revealedExactly"[] {
 
 function caveatColumns(records: readonly Incomplete[]): (keyof Incomplete)[] {
 	return records.some(({ caveat }) => caveat !== undefined) ? ["missingAfter", "caveat"] : [];
+}
+
+/** Like {@link rowsOf}, with a last row for each restore, which stands for the rows that are missing. */
+function eventRows<const Key extends string>(
+	{ restores = [] }: Report["registers"],
+	records: readonly (Cited & Incomplete & Partial<Record<NoInfer<Key>, Value>>)[],
+	keys: readonly Key[],
+): Value[][] {
+	const all: readonly (Cited & Incomplete)[] = [...records, ...restores];
+	return rowsOf<string>(all as readonly (Cited & Record<string, never>)[], [...keys, ...caveatColumns(all)]);
 }
 
 function rowsOf<const Key extends string>(

@@ -2,7 +2,6 @@
 
 import { EXACT_TEXT, exactStated } from "../../../audit/statedDisclosure.ts";
 import {
-	type Block,
 	type Field,
 	fields,
 	heading,
@@ -17,14 +16,13 @@ import { dayOf } from "../../registers/deadlines.ts";
 import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";
 import { joined } from "../../registers/history.ts";
 import { type JobRecord, REFUSED_HERE } from "../../registers/jobs.ts";
-import type { RestoreRecord } from "../../registers/restores.ts";
 import { entriesText, epsilonText, listText, statedText, words } from "../../registers/wording.ts";
 import { counted } from "../../sentences.ts";
 import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
 import { noneRecorded, revised, spelled, worded } from "../wording.ts";
 import { approvalBlocks } from "./approvals.ts";
-import { gap, NOT_STATED } from "./marks.ts";
+import { gap, NOT_STATED, restoreBlocks } from "./marks.ts";
 import { shownStatement } from "./statements.ts";
 import { exactParagraph } from "./summary.ts";
 
@@ -88,10 +86,6 @@ export function jobsSection({
 			),
 		],
 	};
-}
-
-function restoreBlocks(restores: readonly RestoreRecord[] = []): Block[] {
-	return restores.map(({ caveat }) => paragraph(gap(caveat)));
 }
 
 /** Who proposed a job, and how this organization decided. A query or tuning run has an actor and no decision. */
@@ -187,10 +181,11 @@ function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
 	];
 }
 
-export function requestsSection({ recipe, registers: { requests } }: Report): Section {
+export function requestsSection({ recipe, registers: { requests, restores } }: Report): Section {
 	return {
 		title: worded(recipe, "requests", "Data subject requests"),
 		blocks: [
+			...restoreBlocks(restores),
 			table(
 				[
 					["Reference", 17],

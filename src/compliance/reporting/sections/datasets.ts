@@ -28,7 +28,7 @@ import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
 import { phrased, revised, spelled, wordingOf } from "../wording.ts";
 import { jobText } from "./activities.ts";
-import { failed, gap, muted, NOT_STATED, passed } from "./marks.ts";
+import { failed, gap, muted, NOT_STATED, passed, restoreBlocks } from "./marks.ts";
 
 const MAX_COLUMNS = 24;
 
@@ -132,29 +132,32 @@ export function impactSection({ recipe, registers }: Report): Section {
 export function erasureSection({ recipe, registers }: Report): Section {
 	return {
 		title: "Erasure and retraining",
-		blocks: registers.erasures.flatMap(({ dataset, orderedAt, by, reference, jobs, entries }) => [
-			heading(`${spelled(recipe, "Dataset")} ${dataset}`),
-			paragraph(
-				`${revised(recipe, "The dataset was withdrawn", "Withdrawn")} on ${dayOf(orderedAt)} by ${actorText(by, wordingOf(recipe))}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. ${phrased(recipe, "Their holders must be notified.", "Their holders have to be told.")}`,
-			),
-			table(
-				[
-					["Job", 18],
-					["Why it is affected", 22],
-					["Held by", 28],
-					["Retraining", 18],
-					["Entries", 14],
-				],
-				jobs.map((job) => [
-					jobText(job),
-					descentText(job, revised(recipe, jobs, [])),
-					`${job.heldBy.length === 0 ? "not recorded" : listText(job.heldBy)}\n${counted(job.exportedFiles, "file")} exported here`,
-					retrainingText(job, recipe),
-					entriesText(job.entries),
-				]),
-				"No job had read it.",
-			),
-		]),
+		blocks: [
+			...restoreBlocks(registers.restores),
+			...registers.erasures.flatMap(({ dataset, orderedAt, by, reference, jobs, entries }) => [
+				heading(`${spelled(recipe, "Dataset")} ${dataset}`),
+				paragraph(
+					`${revised(recipe, "The dataset was withdrawn", "Withdrawn")} on ${dayOf(orderedAt)} by ${actorText(by, wordingOf(recipe))}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. ${phrased(recipe, "Their holders must be notified.", "Their holders have to be told.")}`,
+				),
+				table(
+					[
+						["Job", 18],
+						["Why it is affected", 22],
+						["Held by", 28],
+						["Retraining", 18],
+						["Entries", 14],
+					],
+					jobs.map((job) => [
+						jobText(job),
+						descentText(job, revised(recipe, jobs, [])),
+						`${job.heldBy.length === 0 ? "not recorded" : listText(job.heldBy)}\n${counted(job.exportedFiles, "file")} exported here`,
+						retrainingText(job, recipe),
+						entriesText(job.entries),
+					]),
+					"No job had read it.",
+				),
+			]),
+		],
 	};
 }
 

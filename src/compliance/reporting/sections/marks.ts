@@ -1,6 +1,7 @@
 /** How a report marks what passed, failed or is missing. */
 import type { ControlState } from "../../../audit/declarations/laws.ts";
-import type { Text, Tone } from "../../../documents/blocks.ts";
+import { type Block, paragraph, type Text, type Tone } from "../../../documents/blocks.ts";
+import type { RestoreRecord } from "../../registers/restores.ts";
 
 export const STATE_TONES: Readonly<Record<ControlState, Tone>> = {
 	checks_passed: "passed",
@@ -16,3 +17,8 @@ export const gap = (text: string): Text => ({ text, tone: "gap" });
 export const muted = (text: string): Text => ({ text, tone: "muted" });
 
 export const NOT_STATED = gap("not stated");
+
+/** Says at the head of a register what each restore has left out of it. */
+export function restoreBlocks(restores: readonly RestoreRecord[] = []): Block[] {
+	return restores.map(({ caveat }) => paragraph(gap(caveat)));
+}

@@ -70,7 +70,7 @@ describe("a job that was unfinished in the backup", () => {
 			expect(marked(report.registers[table])).toEqual(["long"]);
 			expect(report.registers[table][1]).toMatchObject({ releases: 1, missingAfter: day(1) });
 			const lines = csvOf(report, table).trim().split("\r\n");
-			expect(lines.map((line) => line.includes(MORE))).toEqual([false, false, true]);
+			expect(lines.map((line) => line.includes(MORE))).toEqual([false, false, true, false]);
 		}
 		expect(htmlOf(documentOf(report)).split(MORE)).toHaveLength(3);
 	});
@@ -85,6 +85,12 @@ describe("a job that was unfinished in the backup", () => {
 	it("is marked if the restore logged no end for it", () => {
 		const { jobs } = reportOf([...RUNNING, ...restore("peerA", "peerA2", 3)]).registers;
 		expect(marked(jobs)).toEqual(["long"]);
+	});
+
+	it("is marked if it had failed, because it could be resumed", () => {
+		const failed = changed("job.ended", { state: "failed" }, job("resumable"));
+		const { jobs } = reportOf([...KEPT, ...failed, ...restore("peerA", "peerA2", 3)]).registers;
+		expect(marked(jobs)).toEqual(["resumable"]);
 	});
 
 	it("is marked even if it had read nothing yet", () => {
@@ -105,6 +111,15 @@ it("the datasets that the backup held, and their budgets, are said to lack later
 	expect(report.registers.processing[1]).not.toHaveProperty("caveat");
 	expect(csvOf(report, "processing")).toContain("lack what the former node did");
 	expect(htmlOf(documentOf(report))).toMatch(/The bars lack.*including whole jobs/s);
+});
+
+it("every register of events says that it lacks those after the backup", () => {
+	const report = reportOf([...KEPT, ...restore("peerA", "peerA2", 30)]);
+	for (const table of ["jobs", "disclosures", "exports", "requests", "erasures"] as const) {
+		expect(csvOf(report, table).trim().split("\r\n").at(-1)).toContain("is missing here");
+		expect(csvOf(reportOf(KEPT), table)).not.toContain("caveat");
+	}
+	expect(htmlOf(documentOf(report)).split("is missing here")).toHaveLength(5);
 });
 
 it("a report in an earlier wording keeps its rows, so that it still verifies", () => {
