@@ -44,7 +44,7 @@ export const CORE = {
 		"limits/**",
 		"src/privacy/budget/**",
 		"src/techniques/training/evaluation/evaluationBudget",
-		"node/cli/{budget,train/registered,train/trainingJob}",
+		"node/cli/{budget*,train/registered,train/trainingJob}",
 		"node/{budget,compliance,backup,inbox,schedules}/**",
 		"node/analysis/{privacy/**,queries/**,trainAccounts}",
 		"node/data/{deliveries/*,measuring/measuring,offers,overlap/*,sameTable}",

@@ -27,7 +27,8 @@ from althing_node.trainer import _Node, SocketConnection as Link
 def attach(token=None, name="ward"):
     node = _Node("ward", None)
     node._token, node._path = token or node._token, f"/trainers/{name}/"
-    arrays = {"digests": numpy.zeros(8, "u4"), "parameters": numpy.zeros(1, "f4")}
+    # With another token, the refusal comes while this is still being sent.
+    arrays = {"digests": numpy.zeros(8, "u4"), "parameters": numpy.zeros(2**20 if token else 1, "f4")}
     return node, node.say("attach", {"protocol": 1, "layout": [["w", [1]]], "base": "0" * 64}, arrays)
 def call(number, *given):
     return ctypes.CDLL(None, use_errno=True).syscall(number, *given) >= 0 or errno.errorcode[ctypes.get_errno()]

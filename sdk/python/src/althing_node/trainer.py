@@ -271,9 +271,11 @@ class _Node:
             connection.putheader("althing-session", self._session)
             connection.putheader("content-length", str(sum(len(piece) for piece in body)))
             connection.endheaders()
-            for piece in body:
-                for at in range(0, len(piece), SENT_BYTES):
-                    connection.send(piece[at : at + SENT_BYTES])
+            # The node refuses without reading the rest, and its answer says why.
+            with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+                for piece in body:
+                    for at in range(0, len(piece), SENT_BYTES):
+                        connection.send(piece[at : at + SENT_BYTES])
             response = connection.getresponse()
             return response, response.read()
         except (OSError, http.client.HTTPException) as error:
