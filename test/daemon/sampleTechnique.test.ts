@@ -61,7 +61,9 @@ it("a technique needs one folder and one catalog line", async () => {
 
 	// This CLI and this dashboard come from the unchanged sources, so they cannot know the technique.
 	const { stdout } = await runCli(["--data-dir", other.directory, "job", "show", id]);
-	expect(stdout).toMatch(/tally\nORGANIZATIONS +RECORDS +AVERAGE\n3 +1797 +599\n\nThese counts are exact\./);
+	expect(stdout).toMatch(
+		/tally\nORGANIZATIONS +RECORDS +AVERAGE\n3 +1797 +599\n\nCovers all 3 organizations.*\n+These counts are exact\./,
+	);
 	const [table] = answerTables(job.presentation!.result!);
 	expect(table).toMatchObject({ title: "Tally", head: ["Organizations", "Records", "Average"] });
 	expect(table!.rows[0]!.map(answerCellText)).toEqual(["3", "1,797", "599"]);
