@@ -230,7 +230,9 @@ export class Combiner {
 	#certifiesRoot(cohort: number, certificate: Certificate, root: Uint8Array | undefined): boolean {
 		if (root === undefined || !equalBytes(attestedValue(certificate), root)) return false;
 		const slot = () => rootSlot(this.#config, cohort, root);
-		return certifiedBy(this.#config.cohorts, [{ cohort, certificate }], slot, root, this.#computations).size === 1;
+		return (
+			certifiedBy(this.#config.cohorts, [{ cohort, certificate }], slot, root, this.#computations).size === 1
+		);
 	}
 
 	get #computations(): PublicComputations {
