@@ -82,6 +82,10 @@ export function proposalAmong(writeAheads: readonly Uint8Array[]): JobProposal |
  * @throws AlthingError `agreement.bad_record`
  */
 export function participantsAmong(writeAheads: readonly Uint8Array[]): PeerId[] {
-	const latest = writeAheads.map(decodeWriteAhead).findLast((writeAhead) => writeAhead.kind === "start");
-	return latest?.start.participants.map(({ response }) => response.peer) ?? [];
+	for (const record of writeAheads.toReversed()) {
+		const writeAhead = decodeWriteAhead(record);
+		if (writeAhead.kind === "start")
+			return writeAhead.start.participants.map(({ response }) => response.peer);
+	}
+	return [];
 }
