@@ -461,9 +461,11 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 		}
 		const { stage, attempt, state } = stored;
 		this.#heardAll(out);
-		if (stored !== this.#stored) out.persist(stores(stored, new Uint8Array()));
+		const complete = { ...stored, common };
+		// An input client learns only now which attempt counts, and its common state.
+		if (!this.#computes) out.persist(stores(complete, new Uint8Array()));
 		out.persist(completes(stage));
-		this.#complete.push({ ...stored, common });
+		this.#complete.push(complete);
 		this.#restarts = new RestartCount(this.round);
 		this.#shared.clear();
 		this.#stored = undefined;

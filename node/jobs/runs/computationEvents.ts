@@ -9,10 +9,13 @@ import type { RoundUsage } from "./roundMeter.ts";
 import {
 	type FinishedRound,
 	paymentOf,
+	type RoundModel,
 	type RunEvent,
 	type RunSurroundings,
 	type StartedJob,
 } from "./run.ts";
+
+const PSI_SESSION = "psi";
 
 /** The outputs that these protocols have in common. */
 type ComputationOutput =
@@ -76,22 +79,33 @@ export function released(plan: JobPlan, charges: readonly ChargeView[], round: R
 	return { kind: "round", finished };
 }
 
+/** Returns the event for a round that the journal proves complete, and whose records a crash may have lost. */
+export function restored(
+	round: Pick<RoundModel, "round" | "stateHash" | "resultHash">,
+	sessionType: string,
+): RunEvent {
+	const session = { type: sessionType, outcome: "released" } as const;
+	return { kind: "restored", model: { ...round, commonMetrics: {} }, session };
+}
+
 /** Returns the public event for a completed PSI, which reveals only that it took place. */
 export function comparedBy(
-	{ jobId, plan }: StartedJob,
+	job: StartedJob,
 	parties: readonly PeerId[],
 	protocol: string,
 	usage: RoundUsage,
 	charges: readonly ChargeView[],
 ): RunEvent {
+	const session = { type: PSI_SESSION, parameters: { protocol } };
+	return released(job.plan, charges, { ...comparisonOf(job), survivors: parties, usage, session });
+}
+
+/** Like {@link comparedBy}, for a PSI that an earlier run completed. */
+export function comparedEarlier(job: StartedJob): RunEvent {
+	return restored(comparisonOf(job), PSI_SESSION);
+}
+
+function comparisonOf({ jobId, plan }: StartedJob) {
 	const hash = hashFields("althing/psi-compared/1", jobId, plan.hash);
-	const session = { type: "psi", parameters: { protocol } };
-	return released(plan, charges, {
-		round: 0,
-		survivors: parties,
-		stateHash: hash,
-		resultHash: hash,
-		usage,
-		session,
-	});
+	return { round: 0, stateHash: hash, resultHash: hash };
 }

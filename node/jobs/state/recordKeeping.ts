@@ -99,7 +99,9 @@ export class RecordKeeping {
 		{ type, ...result }: Pick<Attendance, "outcome" | "stateHash"> & { readonly type: string },
 	): Promise<void> {
 		const isEvaluation = view.round >= traitsOf(job.spec).rounds;
-		if (isEvaluation || (await this.#store.sessions.get(sessionId(job, view))) !== undefined) return;
+		// Any attempt counts: earlier versions rebuilt a PSI's history with another attempt than its session has.
+		const recorded = await Array.fromAsync(this.#store.sessions.keys(`${job.jobId}/${view.round}/`));
+		if (isEvaluation || recorded.length > 0) return;
 
 		const session = { type, parameters: { recovered: true } };
 		await this.#recordAttendance(job, { ...view, ...result, invited: view.cohort, usage: view, session });

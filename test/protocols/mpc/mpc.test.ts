@@ -5,6 +5,7 @@ import {
 	encodeMpcMessage,
 	type MpcMessage,
 	type MpcOptions,
+	standingIn,
 } from "../../../protocols/mpc/index.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { MpcSimulation } from "./mpcSimulation.ts";
@@ -15,6 +16,15 @@ describe("a computation on shares", () => {
 		run.run();
 		run.checkResults();
 		for (let index = 0; index < parties; index++) expect(run.outputs(index, "done")).toHaveLength(1);
+	});
+
+	it("journals each stage's common state, also at an input client", () => {
+		const run = new MpcSimulation({ parties: 4, computing: 3 });
+		run.run();
+		const reported = run.outputs(0, "stage").map(({ common }) => ({ common }));
+		expect(reported).toHaveLength(2);
+		for (const peer of run.peers)
+			expect(standingIn(run.simulation.durable(peer)).complete).toMatchObject(reported);
 	});
 
 	it("comes to its end although a fifth of all messages is lost", () => {

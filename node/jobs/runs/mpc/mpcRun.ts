@@ -17,13 +17,15 @@ import {
 	type MpcOutput,
 	type MpcTask,
 	type MpcTaskResult,
+	type StoredStage,
+	standingIn,
 } from "../../../../protocols/mpc/index.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import type { JsonObject } from "../../../api/common.ts";
 import type { RecordKind } from "../../../api/restoreRules.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
-import { released, reportOutput } from "../computationEvents.ts";
+import { released, reportOutput, restored } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf,
@@ -85,6 +87,11 @@ class MpcRun extends ChannelRun {
 		work: MpcWork,
 		computation: Computation,
 	): Promise<MpcRun> {
+		// A crash may have come between a stage and its records. This cannot wait for `start`, because a run receives
+		// messages from then on, and its machine must have started before the first.
+		const last = standingIn(job.records).complete.at(-1);
+		if (last !== undefined) await node.onEvent(restored(roundOf(last), computation.session(last.stage).type));
+
 		const stored = await storedFor(bytesNeeded(job.records), node);
 		return new MpcRun(name, job, node, work, computation, stored);
 	}
@@ -182,14 +189,16 @@ class MpcRun extends ChannelRun {
 		const { jobId, participants, plan } = this.job;
 		const charges = await this.#work.settle(jobId, { stage, attempt }, participants);
 		const event = released(plan, charges, {
-			round: stage,
+			...roundOf({ stage, common }),
 			attempt: attempt ?? 0,
 			survivors: participants,
-			stateHash: common,
-			resultHash: sha256(common),
 			usage: this.channel.usage(),
 			session: this.#computation.session(stage),
 		});
 		await this.node.onEvent(event);
 	}
+}
+
+function roundOf({ stage, common }: Pick<StoredStage, "stage" | "common">) {
+	return { round: stage, stateHash: common, resultHash: sha256(common) };
 }

@@ -11,7 +11,7 @@ import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
 import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
-import { comparedBy, reportOutput } from "../computationEvents.ts";
+import { comparedBy, comparedEarlier, reportOutput } from "../computationEvents.ts";
 import {
 	channelOf,
 	connectedAmong,
@@ -202,7 +202,8 @@ class PsiOfManyRun extends ChannelRun {
 			await reportOutput(output, this.node, "comparison");
 			return;
 		}
-		if (!this.#wasDone) await this.#onCompared();
+		if (this.#wasDone) await this.node.onEvent(comparedEarlier(this.job));
+		else await this.#onCompared();
 		await this.node.onEvent({ kind: "done" });
 	}
 

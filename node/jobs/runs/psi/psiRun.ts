@@ -30,7 +30,7 @@ import { defineRecordKind } from "../../../api/restoreRules.ts";
 import type { KeyMeter } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun, type RunChannel } from "../channelRun.ts";
-import { comparedBy, reportOutput } from "../computationEvents.ts";
+import { comparedBy, comparedEarlier, reportOutput } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf as jobChannelOf,
@@ -68,12 +68,7 @@ export function psiRuns(site: LocalWork): RunKind {
 			const { isComplete, attempt } = standingIn(records);
 			if (!isComplete) return { charges: [], rounds: [] };
 			await keys.settle(jobId, attempt);
-			const round = {
-				round: 0,
-				attempt: attempt ?? 0,
-				survivors: comparedAmong(job.participants, job),
-				metrics: {},
-			};
+			const round = { round: 0, attempt: 0, survivors: comparedAmong(job.participants, job), metrics: {} };
 			return { charges: keys.finalCharges(jobId), rounds: [round] };
 		},
 		lacks: comparedAmong,
@@ -273,7 +268,8 @@ class PsiRun extends ChannelRun {
 	async #onOutput(output: PsiOutput): Promise<void> {
 		if (output.kind === "done" || output.kind === "ended") await this.#meter.stop();
 		if (output.kind === "done") {
-			if (!this.#wasComplete) await this.#onCompared();
+			if (this.#wasComplete) await this.node.onEvent(comparedEarlier(this.job));
+			else await this.#onCompared();
 			await this.node.onEvent({ kind: "done" });
 		} else if (!this.#meter.overrides(output)) {
 			const missing = [this.#setting.other];
