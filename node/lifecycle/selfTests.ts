@@ -5,10 +5,11 @@ import { failingPrimitives } from "../../crypto/selfTest.ts";
 import { WORDS_HASH_KERNEL } from "../../src/data/hashing/wordsHashBytes.ts";
 import { PASSES_KERNEL } from "../../src/learning/vectors/passesBytes.ts";
 import { WASM_NOISE_KERNEL } from "../../src/privacy/samplers/wasmNoiseBytes.ts";
+import { REGULAR_ROWS_KERNEL } from "../data/files/regularRowsBytes.ts";
 
 /** Runs all tests on this thread, and returns the names of those that fail. */
 export function failingSelfTests(): string[] {
-	const kernels = [WORDS_HASH_KERNEL, PASSES_KERNEL, WASM_NOISE_KERNEL].filter(
+	const kernels = [REGULAR_ROWS_KERNEL, WORDS_HASH_KERNEL, PASSES_KERNEL, WASM_NOISE_KERNEL].filter(
 		(kernel) => !passesSelfTest(kernel),
 	);
 	return [...failingPrimitives(), ...kernels.map(({ name }) => name)];

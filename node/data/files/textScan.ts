@@ -4,6 +4,8 @@
  * after an unmatched quote), so every file is scanned once before DuckDB reads it.
  */
 import { MAX_LINE_BYTES } from "./limits.ts";
+import { MAX_TEXT_BYTES, type RegularRun, regularRunsIn } from "./regularRows.ts";
+import { SEPARATORS } from "./separator.ts";
 
 const OTHER = 0;
 const BLANK = 1;
@@ -22,6 +24,7 @@ const QUOTED = 2;
 const AT_QUOTE = 3;
 const CLOSED = 4;
 
+const MARK_BYTES = 3;
 /** The number of lines cited for each kind of fault. */
 const NAMED_LINES = 3;
 
@@ -72,6 +75,7 @@ export interface ScannedLayout {
 
 export class TextScan {
 	readonly #kinds = new Uint8Array(256);
+	readonly #layout: ScannedLayout;
 	readonly #headerRow: number;
 	readonly #firstRecordRow: number;
 	readonly #cells: number;
@@ -80,6 +84,8 @@ export class TextScan {
 	readonly #linesAreRows: boolean;
 	readonly #isFilled: Uint8Array;
 	readonly #onRecord: ((record: number, line: number) => void) | undefined;
+	/** The columns without a value so far. */
+	#unfilled: number;
 	#state = START;
 	#afterReturn = false;
 	#line = 1;
@@ -108,12 +114,14 @@ export class TextScan {
 		this.#kinds["\n".charCodeAt(0)] = LINE_FEED;
 		this.#kinds["\r".charCodeAt(0)] = CARRIAGE_RETURN;
 		this.#kinds[separator.charCodeAt(0)] = SEPARATOR;
+		this.#layout = layout;
 		this.#headerRow = headerRow;
 		this.#firstRecordRow = header === "none" ? headerRow : headerRow + 1;
 		this.#cells = cells;
 		this.#swallowed = layout.blankSeparated ? 0 : cells - 1;
 		this.#linesAreRows = layout.linesAreRows ?? false;
 		this.#isFilled = new Uint8Array(cells);
+		this.#unfilled = cells;
 		this.#onRecord = onRecord;
 	}
 
@@ -125,33 +133,53 @@ export class TextScan {
 	/** @param chunk text in an ASCII-compatible encoding */
 	add(chunk: Uint8Array): void {
 		const hasMark = this.#bytes === 0 && chunk[0] === 0xef && chunk[1] === 0xbb && chunk[2] === 0xbf;
-		const bytes = hasMark ? chunk.subarray(3) : chunk;
+		if (hasMark) this.#bytes = MARK_BYTES;
+		for (let at = hasMark ? MARK_BYTES : 0; at < chunk.length; at += MAX_TEXT_BYTES)
+			this.#addPiece(chunk.subarray(at, at + MAX_TEXT_BYTES));
+	}
+
+	#addPiece(bytes: Uint8Array): void {
+		const canSkip = this.#onRecord === undefined && SEPARATORS.includes(this.#layout.separator);
+		let runFrom: ((start: number) => RegularRun) | undefined;
+		for (let at = 0; at < bytes.length; at = this.#readRow(bytes, at)) {
+			// A regular row tells nothing new once every column is known to have a value.
+			if (!canSkip || this.#unfilled > 0 || this.#firstByte !== this.#bytes + at || this.#afterReturn)
+				continue;
+			runFrom ??= regularRunsIn(bytes, this.#layout);
+			at = this.#skip(runFrom(at));
+		}
+		this.#bytes += bytes.length;
+	}
+
+	/** Reads up to the next line feed. @returns the offset after it, or the end */
+	#readRow(bytes: Uint8Array, from: number): number {
 		const kinds = this.#kinds;
 		let state = this.#state;
-		this.#bytes += chunk.length;
-		const offset = this.#bytes - bytes.length;
-		const canSkim = !this.#isFilled.includes(0);
-		for (let i = 0; i < bytes.length; i++) {
-			if (canSkim && state === START) {
-				i = this.#skim(bytes, i);
-				if (this.#filled > this.#cell) state = PLAIN;
-				if (i === bytes.length) break;
-			}
-			const kind = kinds[bytes[i]!]!;
-			if (kind === OTHER) {
-				if (state === PLAIN) continue;
-				if (state === START) state = PLAIN;
-				else if (state !== QUOTED) {
-					this.#fault("quote");
-					state = PLAIN;
-				}
+		let at = from;
+		for (let kind = OTHER; at < bytes.length && kind !== LINE_FEED; at++) {
+			kind = kinds[bytes[at]!]!;
+			if (kind !== OTHER) state = this.#special(kind, state, this.#bytes + at);
+			else if (state !== PLAIN) {
+				if (state > QUOTED) this.#fault("quote");
+				if (state !== QUOTED) state = PLAIN;
 				this.#afterReturn = false;
 				this.#filled = this.#cell + 1;
-				continue;
 			}
-			state = this.#special(kind, state, offset + i);
 		}
 		this.#state = state;
+		return at;
+	}
+
+	/** Counts a run of rows without reading them. @returns its end */
+	#skip({ end, rows, pairs }: RegularRun): number {
+		this.#records += rows;
+		this.#row += rows;
+		this.#line += rows;
+		this.#pairs += pairs;
+		this.#loneFeeds += rows - pairs;
+		this.#firstLine = this.#line;
+		this.#firstByte = this.#bytes + end;
+		return end;
 	}
 
 	end(): TextStructure {
@@ -168,33 +196,6 @@ export class TextScan {
 			faults: [...this.#faults].map(([kind, fault]) => ({ kind, ...fault })),
 			spans: this.#spans,
 		};
-	}
-
-	/**
-	 * Passes from the start of a cell to the next quote or line end, and only counts separators on the way. That takes
-	 * no branch for each cell, and suffices once every column is known to have a value.
-	 * @returns the offset of the first byte that is left
-	 */
-	#skim(bytes: Uint8Array, from: number): number {
-		const kinds = this.#kinds;
-		let cell = this.#cell;
-		let end = from;
-		for (; end < bytes.length; end++) {
-			const kind = kinds[bytes[end]!]!;
-			if (kind >= QUOTE) break;
-			// Of the kinds below a quote, only a separator has this bit.
-			cell += kind >> 1;
-		}
-		this.#cell = cell;
-		if (end > from) this.#afterReturn = false;
-
-		let last = end - 1;
-		for (; last >= from && kinds[bytes[last]!] !== OTHER; last--) {
-			if (kinds[bytes[last]!] === SEPARATOR) cell--;
-			else this.#hasBytes = true;
-		}
-		if (last >= from) this.#filled = cell + 1;
-		return end;
 	}
 
 	#special(kind: number, state: number, byte: number): number {
@@ -239,7 +240,10 @@ export class TextScan {
 	}
 
 	#endCell(): void {
-		if (this.#filled > this.#cell && this.#row >= this.#firstRecordRow) this.#isFilled[this.#cell] = 1;
+		if (this.#filled > this.#cell && this.#row >= this.#firstRecordRow && this.#isFilled[this.#cell] === 0) {
+			this.#isFilled[this.#cell] = 1;
+			this.#unfilled--;
+		}
 		this.#cell++;
 	}
 

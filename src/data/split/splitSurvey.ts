@@ -196,14 +196,20 @@ class CountedRows {
 	/** @param firstHashes the split hash of each content's first occurrence */
 	addAll(contents: Float64Array, readings: Float64Array, firstHashes: Float64Array): void {
 		const occurrences = this.counter.addAll(contents, readings);
-		for (let row = 0; row < contents.length; row++) {
-			const occurrence = occurrences[row]!;
-			if (occurrence > 0) this.repeatedRows++;
-			const hash = occurrence === 0 ? firstHashes[row]! : this.#hashes.split(contents[row]!, occurrence);
-			this.heldOutRows += Number(hash < this.#threshold);
-		}
+		this.heldOutRows += countBelow(firstHashes, this.#threshold);
+		this.#addRepeated(contents, occurrences, firstHashes);
 		this.readings = addDigests(this.readings, sumOfDigests(readings));
 		this.#rows += contents.length;
+	}
+
+	/** Corrects the counts for later occurrences, which have a split hash of their own. */
+	#addRepeated(contents: Float64Array, occurrences: Uint32Array, firstHashes: Float64Array): void {
+		for (let row = 0; row < contents.length; row++) {
+			if (occurrences[row] === 0) continue;
+			const hash = this.#hashes.split(contents[row]!, occurrences[row]!);
+			this.heldOutRows += Number(hash < this.#threshold) - Number(firstHashes[row]! < this.#threshold);
+			this.repeatedRows++;
+		}
 	}
 
 	exceeds(maxTrainingRows: number): boolean {

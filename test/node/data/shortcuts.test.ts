@@ -5,6 +5,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { canonicalText } from "../../../node/data/files/canonicalCell.ts";
 import { BLANKS, legacyRawCodeOf } from "../../../node/data/files/legacyRawCode.ts";
+import { regularRunsIn } from "../../../node/data/files/regularRows.ts";
 import { TextScan } from "../../../node/data/files/textScan.ts";
 import { CANONICAL, RAW, readId } from "../../../node/data/sources/columns/idCodes.ts";
 import { ofShortened, shortenedSql } from "../../../node/data/sources/columns/shortenedTexts.ts";
@@ -63,31 +64,41 @@ it("reads timestamps as the frozen codes do", () => {
 	expect(texts.map(withTimestamps(canonicalText, CANONICAL))).toEqual(texts.map(canonicalText));
 });
 
-it("scans a text alike whether or not it skims", () => {
-	const lines = joined(
-		[",", ",", "a", "bc", " ", '"', "\n", "\n", "\r", "\r\n", "a,b\n", "a,b\r\n", "a longer cell é,"],
-		30,
-	);
+it("scans a text alike whether or not it skips regular rows", () => {
+	const regular = ["a,b\n", "a,b\r\n", '"a,""b""",c\n', 'a,"a cell of more than 16 bytes"\r\n', '"",""\n'];
+	const others = [",", ",", "a", "!", " ", "\t", '"', '""', "\n", "\n", "\r", "\r\n", "a longer cell é,"];
 	fc.assert(
 		fc.property(
-			fc.array(lines, { size: "max", maxLength: 4 }),
-			fc.constantFrom("\n", "\r\n"),
-			(rest, end) => {
-				const scanned = (chunks: readonly string[]) => {
-					const places: number[] = [];
-					const scan = new TextScan({ separator: ",", headerRow: 0, cells: 2 }, (...place) =>
-						places.push(...place),
-					);
-					for (const chunk of chunks) scan.add(Buffer.from(chunk));
-					return [scan.end(), places];
+			fc.array(joined([...regular, ...others], 30), { size: "max", maxLength: 4 }),
+			fc.constantFrom("x,y\n1,2\n", "\ufeffx,y\r\n1,2\r\n", "x,y\n1,\n", "x,y\r1,2\r"),
+			fc.constantFrom(",", "\t"),
+			fc.constantFrom(true, undefined),
+			(rest, start, separator, literalQuotes) => {
+				const scanned = (onRecord?: () => void) => {
+					const scan = new TextScan({ separator, headerRow: 0, cells: 2, literalQuotes }, onRecord);
+					for (const chunk of [start, ...rest]) scan.add(Buffer.from(chunk.replaceAll(",", separator)));
+					return scan.end();
 				};
-				// Only a chunk that begins after a full record is skimmed.
-				const chunks = [`x,y${end}1,2${end}`, ...rest];
-				expect(scanned(chunks)).toEqual(scanned([chunks.join("")]));
+				// A scan that reports each record reads every row.
+				expect(scanned()).toEqual(scanned(() => {}));
 			},
 		),
-		{ seed: 51, numRuns: 1500 },
+		{ seed: 51, numRuns: 5000 },
 	);
+});
+
+it("skips quoted and plain rows, up to the first irregular one", () => {
+	const regular = 'a cell of many bytes,1\n"b,""c""",2\r\n,"3"\n';
+	for (const irregular of ['"d"e,3\n', '"d\ne",3\n', "d\n", "d,e,f\n", " ,\n", "d,e\r", "d,e", ""]) {
+		const runFrom = regularRunsIn(Buffer.from(regular + irregular), { separator: ",", cells: 2 });
+		expect(runFrom(0)).toEqual({ end: regular.length, rows: 3, pairs: 1 });
+	}
+});
+
+it("scans a chunk of several mebibytes", () => {
+	const scan = new TextScan({ separator: ",", headerRow: 0, cells: 2 });
+	scan.add(Buffer.from(`x,y\n${'"a,b",1234\r\n'.repeat(300_000)}short\n`));
+	expect(scan.end()).toMatchObject({ records: 300_001, faults: [{ kind: "cells", lines: [300_002] }] });
 });
 
 /** The expressions with which stored datasets were registered, without their test for composed letters. */
