@@ -8,6 +8,7 @@ import { isChange } from "./ledgerRecords.ts";
 /**
  * Returns the audit entry for a ledger entry. Routine clock readings have none. Neither do finalizations,
  * because the release has its own entry.
+ * @param ledger with the entry applied
  * @param actor the person who made the change, if any
  */
 export function budgetEntry(
@@ -28,7 +29,7 @@ export function budgetEntry(
 	if (record.type === "refund") {
 		const { chargeId, attempt } = record;
 		const charge = ledger.charge(chargeId);
-		const stays = charge.liveAttempts.some((other) => other !== attempt) && { staysCharged: true };
+		const stays = charge.state !== "refunded" && { staysCharged: true };
 		return {
 			type: "budget.refunded",
 			job: charge.jobId,

@@ -468,18 +468,24 @@ export class Budgets {
 		this.ledger.apply(entry);
 	}
 
-	/** Refunds an attempt that was not released and never will be. */
+	/**
+	 * Refunds an attempt that was not released and never will be, unless it is refunded already. The refund counts
+	 * at once, so that concurrent entries describe the ledger as the journal will. A charge that uses the freed budget
+	 * is written after it, and so cannot outlast it in a crash.
+	 */
 	async refund(chargeId: string, attempt: number): Promise<void> {
 		const entry = this.ledger.refund(chargeId, attempt, this.#stamp(NODE));
-		await this.#write(entry);
+		if (this.ledger.charge(chargeId).deadAttempts.includes(attempt)) return;
+
 		this.ledger.apply(entry);
+		await this.#write(entry);
 	}
 
 	/** Makes a charge final once its round is certified. */
 	async finalise(chargeId: string): Promise<void> {
 		const entry = this.ledger.finalise(chargeId, this.#stamp(NODE));
-		await this.#write(entry);
 		this.ledger.apply(entry);
+		await this.#write(entry);
 	}
 
 	/**

@@ -219,7 +219,7 @@ export class BudgetLedger {
 
 	/**
 	 * Returns the entry that refunds an attempt that was not released and never will be. The budget is restored
-	 * once the charge has no live attempt. Pass the entry to `apply` after it is durable.
+	 * once the charge has no live attempt. Pass the entry to `apply`, and write it to the journal before any later one.
 	 * @throws AlthingError `budget.unknown_charge`, or `budget.final` for a final charge
 	 */
 	refund(chargeId: string, attempt: number, stamp: Stamp): LedgerEntry {

@@ -165,7 +165,8 @@ it("puts the entry of a charge before the charge, and enters refunds and refusal
 	expect(await wholeLog()).not.toContain("Ann objects");
 });
 
-it("marks the attempts that share one charge", async () => {
+/** Opens a ledger with one charge, for these attempts. */
+async function chargedFor(...attempts: number[]) {
 	const { journal, audit } = store;
 	const budgets = new Budgets({ journal, audit, records: [], defaults: { epsilon: 2, delta: 1e-5 } });
 	await budgets.openAccount("people");
@@ -178,7 +179,13 @@ it("marks the attempts that share one charge", async () => {
 		chargeId: "c",
 		event,
 	} as const;
-	for (const attempt of [0, 1]) await budgets.charge([{ ...charge, attempt, extraDelta: 0 }]);
+	const chargeFor = (attempt: number) => budgets.charge([{ ...charge, attempt, extraDelta: 0 }]);
+	for (const attempt of attempts) await chargeFor(attempt);
+	return { budgets, chargeFor };
+}
+
+it("marks the attempts that share one charge", async () => {
+	const { budgets } = await chargedFor(0, 1);
 	for (const attempt of [0, 1]) await budgets.refund("c", attempt);
 
 	const [first, second] = await facts("budget.charged");
@@ -188,6 +195,34 @@ it("marks the attempts that share one charge", async () => {
 		{ chargeId: "c", round: 4, attempt: 0, staysCharged: true },
 		{ chargeId: "c", round: 4, attempt: 1 },
 	]);
+});
+
+it("gives a charge back once, whether refunds overlap or repeat", async () => {
+	const { budgets } = await chargedFor(0, 1);
+	await Promise.all([0, 1, 1].map((attempt) => budgets.refund("c", attempt)));
+	await budgets.refund("c", 0);
+
+	expect(await facts("budget.refunded")).toEqual([
+		{ chargeId: "c", round: 4, attempt: 0, staysCharged: true },
+		{ chargeId: "c", round: 4, attempt: 1 },
+	]);
+});
+
+it("charges again while a refund is being written", async () => {
+	const { budgets, chargeFor } = await chargedFor(0);
+	await Promise.all([budgets.refund("c", 0), chargeFor(1)]);
+
+	expect(await facts("budget.refunded")).toEqual([{ chargeId: "c", round: 4, attempt: 0 }]);
+	expect((await facts("budget.charged"))[1]).not.toHaveProperty("repeatsCharge");
+});
+
+it("logs no refund of a charge that is becoming final", async () => {
+	const { budgets } = await chargedFor(0);
+	const finalised = budgets.finalise("c");
+	await expect(budgets.refund("c", 0)).rejects.toMatchObject({ code: "budget.final" });
+	await finalised;
+
+	expect(await facts("budget.refunded")).toEqual([]);
 });
 
 it.each(["psi", "mpc-joined-correlation", "breast-cancer-encrypted", "breast-cancer-vertical"])(
