@@ -224,7 +224,7 @@ export class LocalBudgetService implements BudgetService {
 		await budgets.answers(budgets.ledger.totals.periodQueries(id));
 		return {
 			...budgetView(budgets.ledger, id, budgets.ledger.history(id)),
-			changes: budgets.changesOf(id),
+			changes: budgets.changesOf(id).map(changeView),
 		};
 	}
 
@@ -257,6 +257,10 @@ function timeView({ wallMs, trustedMs, hasJumped }: Budgets["time"]): BudgetTime
 /** Parses entries lazily, because a long history would not fit in memory. */
 function* entriesIn(records: readonly Uint8Array[]): Generator<LedgerEntry> {
 	for (const record of records) yield parseEntry(decodeCanonical(record));
+}
+
+function changeView({ at, by, record: { type, ...details } }: LedgerEntry) {
+	return { at, by, change: `${type} ${JSON.stringify(details)}` };
 }
 
 /** Returns the author to record for a change: a person, or else the token's name and ID. */

@@ -553,12 +553,10 @@ export class Budgets {
 	}
 
 	/** Returns the changes to an account, oldest first. */
-	changesOf(account: string): { at: string; by: string; change: string }[] {
-		return this.#changes.flatMap(({ at, by, record }) => {
-			const { type, ...details } = record;
-			if (!Object.values(details).includes(account)) return [];
-			return [{ at, by, change: `${type} ${JSON.stringify(details)}` }];
-		});
+	changesOf(account: string): LedgerEntry[] {
+		return this.#changes.filter(({ record: { type: _, ...details } }) =>
+			Object.values(details).includes(account),
+		);
 	}
 
 	/** Starts the new period of each account at or above a dataset whose period has ended. */

@@ -20,8 +20,6 @@ export function freezeRestored(budgets: Budgets, takenAt: string): Promise<strin
 /** Whether unfreezing an account would lift a restore's freeze, even if a later freeze has replaced its reason. */
 export function isFrozenByRestore(budgets: Budgets, account: string): boolean {
 	const changes = budgets.changesOf(account);
-	const unfrozenAt = changes.findLastIndex(({ change }) => change.startsWith("unfreeze "));
-	return changes
-		.slice(unfrozenAt + 1)
-		.some(({ by, change }) => by === AUTHOR && change.startsWith("freeze "));
+	const unfrozenAt = changes.findLastIndex(({ record }) => record.type === "unfreeze");
+	return changes.slice(unfrozenAt + 1).some(({ by, record }) => by === AUTHOR && record.type === "freeze");
 }

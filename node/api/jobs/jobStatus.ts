@@ -39,10 +39,11 @@ export const jobStatus = jobSummary.extend({
 export const jobCheck = z.object({
 	/** The job's retired options with what replaces them, and its technique's warnings about the result. */
 	notices: z.array(z.string()).optional(),
-	notes: z
-		.array(z.string())
+	notes: z.array(z.string()).optional().describe("Who must take part, where that may surprise."),
+	unapprovedNote: z
+		.string()
 		.optional()
-		.describe("Who must take part and who approves, where that may surprise."),
+		.describe("Present if the job reveals exact results, and no second person here will approve it."),
 	cannotRun: z
 		.object({ code: z.string(), message: z.string() })
 		.optional()

@@ -6,7 +6,7 @@ import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import { submittedUnapproved, UNAPPROVED } from "../../jobs/status/unapproved.ts";
+import { submittedUnapproved } from "../../jobs/status/unapproved.ts";
 import {
 	parseDelta,
 	parseInteger,
@@ -104,8 +104,7 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 		out.result(check, () => jobCheckText(check, out));
 		return check.problems.length === 0 ? exitCodes.ok : exitCodes.refused;
 	}
-	const { notes = [] } = check;
-	for (const note of notes) if (note !== UNAPPROVED) out.note(printable(note));
+	for (const note of check.notes ?? []) out.note(printable(note));
 	if (check.problems.length > 0) throw refusalOf(check);
 	if (options.epsilon !== undefined && found.notices?.length && !options.force)
 		throw new AlthingError(
@@ -114,7 +113,7 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 			{ notices: found.notices },
 		);
 	const { id } = await client.call("job.submit", { spec });
-	if (notes.includes(UNAPPROVED)) out.note(`warning: ${submittedUnapproved(shortId(id))}`);
+	if (check.unapprovedNote !== undefined) out.note(`warning: ${submittedUnapproved(shortId(id))}`);
 	const proposed = await client.call("job.show", { job: id });
 	const about = {
 		job: id,

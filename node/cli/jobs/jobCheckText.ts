@@ -7,7 +7,8 @@ import { schemaFitBlocks } from "../data/offerText.ts";
 import { costText, disclosureBlocks } from "./disclosureText.ts";
 
 /** Renders the job's disclosure statement, cost and fit to members' schemas, if it can be planned, followed by its problems. */
-export function jobCheckText({ problems, cost, schemas, notes = [] }: JobCheck, out: Output): string {
+export function jobCheckText(check: JobCheck, out: Output): string {
+	const { problems, cost, schemas, notes = [], unapprovedNote } = check;
 	const verdict =
 		problems.length === 0
 			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
@@ -25,6 +26,7 @@ export function jobCheckText({ problems, cost, schemas, notes = [] }: JobCheck, 
 		costs,
 		...(schemas ? schemaFitBlocks(schemas) : []),
 		...notes,
+		...(unapprovedNote === undefined ? [] : [unapprovedNote]),
 		verdict,
 	].join("\n\n");
 }

@@ -122,16 +122,15 @@ export async function judgeDraft(
 	const { deliveries } = rangeField(verdict.dataset);
 	const who = deliveries ? decisions.expected(spec, charter, verdict.dataset) : drafted;
 	const notices = [...ofDraft, ...spentNotices(spec.data.set, deliveries)];
-	const notes = [
-		...(spec.waitFor === "quorum" ? beyondQuorumNotes(job) : []),
-		...(verdict.decision === "accept" && exactDisclosureOf(spec) !== undefined ? [UNAPPROVED] : []),
-	];
+	const notes = spec.waitFor === "quorum" ? beyondQuorumNotes(job) : [];
+	const isUnapproved = verdict.decision === "accept" && exactDisclosureOf(spec) !== undefined;
 	const problems = verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [];
 	return {
 		problems,
 		...(problems.length > 0 &&
 			dependsOnSubmitter({ spec, charter, submitter }) && { cannotRun: problems[0] }),
 		...(notes.length === 0 ? {} : { notes }),
+		...(isUnapproved && { unapprovedNote: UNAPPROVED }),
 		...(notices.length === 0 ? {} : { notices }),
 		cost: {
 			participants: who.participants,

@@ -104,7 +104,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
 
 	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} }`,
-	"job.check": `notices notes cannotRun{ ${MESSAGE} } problems{ ${MESSAGE} key line } *spec
+	"job.check": `notices notes unapprovedNote cannotRun{ ${MESSAGE} } problems{ ${MESSAGE} key line } *spec
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
 			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,

@@ -108,7 +108,8 @@ describe("the budgets as the admin RPC sees them", () => {
 		await office.renew({ account: "patients" }, context);
 		const shown = await office.renew({ account: "patients" }, context);
 		expect(shown).toMatchObject({ epsilon: 6, period: { number: 2 }, expiresAt: "2030-01-01T00:00:00.000Z" });
-		expect(budgets.changesOf("patients").map(({ by, change }) => `${by} ${change.split(" ")[0]}`)).toEqual([
+		const [detail] = await office.show({ dataset: "patients" });
+		expect(detail!.changes!.map(({ by, change }) => `${by} ${change.split(" ")[0]}`)).toEqual([
 			"node open",
 			"ann (t1) limits",
 			"ann (t1) freeze",

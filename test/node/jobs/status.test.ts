@@ -107,8 +107,8 @@ function untilWaiting(at: number, job: string, step: string, awaited: readonly n
 }
 
 it("says beforehand that no second person will approve an exact job", async () => {
-	const { notes, cannotRun } = await nodes[0]!.jobs.judge(SPEC);
-	expect(notes).toEqual([expect.stringContaining("policy.exactDisclosures: require_approval")]);
+	const { unapprovedNote, cannotRun } = await nodes[0]!.jobs.judge(SPEC);
+	expect(unapprovedNote).toContain("policy.exactDisclosures: require_approval");
 	expect(cannotRun).toBeUndefined();
 });
 

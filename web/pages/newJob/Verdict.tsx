@@ -26,6 +26,7 @@ export function Verdict({
 	problems,
 	notices = [],
 	notes = [],
+	unapprovedNote,
 	spec,
 	cost,
 	schemas,
@@ -56,7 +57,7 @@ export function Verdict({
 				</Notice>
 			))}
 			{absence}
-			{[...notices, ...notes].map((text) => (
+			{[...notices, ...notes, ...(unapprovedNote === undefined ? [] : [unapprovedNote])].map((text) => (
 				<Notice key={text} tone="neutral">
 					{text}
 				</Notice>

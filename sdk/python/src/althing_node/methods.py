@@ -667,6 +667,7 @@ class JobCheckResultCost(TypedDict):
 class JobCheckResult(TypedDict):
     notices: NotRequired[List[str]]
     notes: NotRequired[List[str]]
+    unapprovedNote: NotRequired[str]
     cannotRun: NotRequired[SubmittedJobCannotRun]
     problems: List[JobCheckResultProblems]
     spec: NotRequired[dict[str, Any]]

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { registerFit } from "../../../../node/cli/commands/fit.ts";
 import { createOutput } from "../../../../node/cli/common/output.ts";
 import type { Outcome, Session } from "../../../../node/cli/common/session.ts";
-import { UNAPPROVED } from "../../../../node/jobs/status/unapproved.ts";
+import { jobCheckText } from "../../../../node/cli/jobs/jobCheckText.ts";
 import { stubSession } from "../stubSession.ts";
 
 const job = { id: "3f2a", state: "completed", spec: { analyses: [{ kind: "glm", family: "binomial" }] } };
@@ -43,12 +43,12 @@ it("spends no budget on a fit that the check warns about, unless forced", { tags
 	expect(await ran([], "--epsilon", "1")).toEqual({ outcome: 0, isSubmitted: true });
 });
 
-it.each([[[UNAPPROVED]], [[]]])(
+it.each(["Nobody will approve it.", undefined])(
 	"says what to do once an exact fit is submitted unapproved: %#",
-	async (notes) => {
+	async (unapprovedNote) => {
 		const { session, printed } = stubSession({
 			"data.show": () => ({ records: {} }),
-			"job.check": () => ({ problems: [], notes }),
+			"job.check": () => ({ problems: [], unapprovedNote }),
 			"job.submit": () => job,
 			"job.show": () => job,
 			"job.status": () => job,
@@ -61,7 +61,13 @@ it.each([[[UNAPPROVED]], [[]]])(
 		);
 		await program.parseAsync(["fit", "died ~ age", "--data", "icu", "--no-wait"], { from: "user" });
 		const text = printed.join("");
-		expect(text).not.toContain(UNAPPROVED);
-		expect(/was submitted without.*`althing job abort 3f2a`/s.test(text)).toBe(notes.length > 0);
+		expect(text).not.toContain("Nobody will approve it.");
+		expect(/was submitted without.*`althing job abort 3f2a`/s.test(text)).toBe(unapprovedNote !== undefined);
 	},
 );
+
+it("shows in a check that nobody will approve the job", () => {
+	const cost = { participants: 3, rounds: 1, messageBytes: 1 };
+	const check = { problems: [], cost, unapprovedNote: "Nobody will approve it." };
+	expect(jobCheckText(check, stubSession({}).session.out)).toContain(check.unapprovedNote);
+});
