@@ -165,6 +165,12 @@ export class Models implements ModelService {
 		};
 	}
 
+	async progress({ job }: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">> {
+		const { record } = await this.#recorded.find(job);
+		const unfinishedWarning = unfinishedWarningOf(record, await this.#job?.(record.jobId));
+		return { job: record.jobId, ...(unfinishedWarning && { unfinishedWarning }) };
+	}
+
 	/**
 	 * Returns a model's exported files.
 	 * @param params.model a model id, job id or unambiguous job id prefix; append `-personal` for the personal

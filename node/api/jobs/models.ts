@@ -74,6 +74,9 @@ export const modelDetail = modelSummary.extend({
 		.optional(),
 });
 
+/** What a user of a model must know about it. */
+export const modelWarnings = modelDetail.pick({ erasureWarning: true, unfinishedWarning: true });
+
 export const importedModel = z.object({
 	/** The hash by which a job file refers to the model. */
 	hash: z.string(),
@@ -123,6 +126,7 @@ export const predictions = z.object({
 export type ModelFormat = z.infer<typeof modelFormat>;
 export type ModelSummary = z.infer<typeof modelSummary>;
 export type ModelDetail = z.infer<typeof modelDetail>;
+export type ModelWarnings = z.infer<typeof modelWarnings>;
 export type ImportedModel = z.infer<typeof importedModel>;
 export type PredictedRow = z.infer<typeof predictedRow>;
 export type Predictions = z.infer<typeof predictions>;
@@ -146,6 +150,8 @@ export interface ModelService {
 	list(context: CallContext): Promise<ModelSummary[]>;
 	/** Returns the latest model of a job. Throws `model.not_found`, as the methods below do. */
 	show(params: { job: string }, context: CallContext): Promise<ModelDetail>;
+	/** Returns the part of {@link show} that says whether the model's job has completed, without building the card. */
+	progress(params: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">>;
 	/**
 	 * Returns all files of a format, main file first (for tfjs: model.json, then weights.bin). `model` is a
 	 * model ID, optionally followed by `-personal`.

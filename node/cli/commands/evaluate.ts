@@ -100,10 +100,8 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })
 		.catch(suggestFederation);
 	const found = await withPassProgress(client, session.out, {}, asked);
-	const { against } = options;
-	warnAboutModel(session.out, await client.call("model.show", { job }));
-	if (against !== undefined)
-		warnAboutModel(session.out, await client.call("model.show", { job: against }), "--against");
+	warnAboutModel(session.out, found);
+	warnAboutModel(session.out, found.against ?? {}, "--against");
 
 	const counted = found.unit === "person" ? "persons" : "records";
 	const weighting =

@@ -7,7 +7,9 @@ import {
 	localEvaluationRequest,
 } from "../../api/jobs/evaluation.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
+import { modelWarnings } from "../../api/jobs/models.ts";
 import { defineMethod } from "../registry.ts";
+import { warningsAbout } from "./modelWarnings.ts";
 
 const errors = [
 	"model.not_found",
@@ -26,11 +28,21 @@ export const evaluationMethods = [
 			"Evaluate a job's latest model on this organization's test set; the metrics are exact and nothing is charged",
 		roles: ["privacy_officer", "auditor"],
 		params: localEvaluationRequest,
-		result: localEvaluation,
+		result: localEvaluation.extend({
+			...modelWarnings.shape,
+			against: modelWarnings.optional().describe("The warnings about the model that it is compared against"),
+		}),
 		errors: [...errors, "model.no_personal", "model.not_finite", "evaluation.no_records"],
 		// This reads every record.
 		timeoutMs: 3_600_000,
-		handler: (context, params) => context.services.evaluations.evaluate(params, context),
+		handler: async (context, params) => {
+			const { services } = context;
+			const warnings = await warningsAbout(params.job, services);
+			const against =
+				params.against === undefined ? undefined : await warningsAbout(params.against, services);
+			const found = await services.evaluations.evaluate(params, context);
+			return { ...found, ...warnings, ...(against && { against }) };
+		},
 	}),
 	defineMethod({
 		name: "model.proposeEvaluation",

@@ -9,10 +9,12 @@ import {
 	modelFile,
 	modelFormat,
 	modelSummary,
+	modelWarnings,
 	predictedRow,
 	predictions,
 } from "../../api/jobs/models.ts";
 import { defineMethod } from "../registry.ts";
+import { warningsAbout } from "./modelWarnings.ts";
 
 const personal = z
 	.boolean()
@@ -83,7 +85,12 @@ export const modelMethods = [
 		summary: "List the files of a job's latest model in a given format, with their hashes and download paths",
 		roles: ["data_scientist"],
 		params: z.strictObject({ job, format: modelFormat, personal }),
-		result: z.object({ model: z.string(), format: modelFormat, files: z.array(modelFile) }),
+		result: z.object({
+			model: z.string(),
+			format: modelFormat,
+			files: z.array(modelFile),
+			...modelWarnings.shape,
+		}),
 		errors: [
 			"model.not_found",
 			"model.no_personal",
@@ -92,6 +99,7 @@ export const modelMethods = [
 			"job.not_disclosed",
 		],
 		handler: async (context, { job, format, personal = false }) => {
+			const warnings = await warningsAbout(job, context.services);
 			const shown = await context.services.models.show({ job }, context);
 			const id = personal ? `${shown.id}-personal` : shown.id;
 			const artifacts = await context.services.models.artifacts({ model: id, format }, context);
@@ -102,7 +110,7 @@ export const modelMethods = [
 				sha256: toHex(sha256(bytes)),
 				path: modelFilePath(id, format, name, index === 0),
 			}));
-			return { model: id, format, files };
+			return { model: id, format, files, ...warnings };
 		},
 	}),
 	defineMethod({
@@ -110,7 +118,7 @@ export const modelMethods = [
 		summary: "Apply a job's latest model to rows of features",
 		roles: ["data_scientist"],
 		params: z.strictObject({ job, rows: z.array(predictedRow).min(1).max(10_000), personal }),
-		result: predictions,
+		result: predictions.extend(modelWarnings.shape),
 		errors: [
 			"model.not_found",
 			"model.bad_input",
@@ -119,6 +127,9 @@ export const modelMethods = [
 			"model.clustered",
 			"job.not_disclosed",
 		],
-		handler: (context, params) => context.services.models.predict(params, context),
+		handler: async (context, params) => {
+			const warnings = await warningsAbout(params.job, context.services);
+			return { ...(await context.services.models.predict(params, context)), ...warnings };
+		},
 	}),
 ] as const;

@@ -137,8 +137,9 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	// A personal model has `rounds` only if the test set has a record.
 	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats unfinishedWarning
 		personal{ id -rounds -records -personal -common }`,
-	"model.export": "model format files{ name mediaType sizeBytes sha256 path }",
-	"model.predict": "names outputs classes outsideCohort warning",
+	"model.export":
+		"model format files{ name mediaType sizeBytes sha256 path } erasureWarning unfinishedWarning",
+	"model.predict": "names outputs classes outsideCohort warning erasureWarning unfinishedWarning",
 	"model.proposeEvaluation": JOB,
 
 	"query.ask": `id *answer charged{ ${COST} } ${RANGE}`,

@@ -30,6 +30,23 @@ class TestWarnings(unittest.TestCase):
             warnings.simplefilter("error")
             shown({"state": "running", "coverage": coverage})
 
+    def test_warns_when_an_unfinished_model_is_used(self) -> None:
+        node = althing.Node("unused", "token")
+        header = json.dumps({"__metadata__": {"model": "{}"}}).encode()
+        result = {"files": [{"name": "model.safetensors", "path": "/file"}], "unfinishedWarning": "After 3 of 20 rounds."}
+
+        def fetch(_method: str, path: str, *_: Any) -> bytes:
+            return len(header).to_bytes(8, "little") + header if path == "/file" else json.dumps(result).encode()
+
+        for use in (lambda: node.model.predict(job="3f2a", rows=[[1]]), lambda: althing.fetch_weights(node, "3f2a")):
+            with mock.patch.object(node, "_fetch", fetch), self.assertWarnsRegex(althing.AnswerWarning, "3 of 20") as caught:
+                use()
+            self.assertEqual((caught.warning.code, caught.filename), ("model.unfinished", __file__))
+
+    def test_warns_of_erased_records_in_a_compared_model(self) -> None:
+        with self.assertWarnsRegex(althing.AnswerWarning, r"against: Retrain it. \(model.erased_records\)"):
+            shown({"against": {"erasureWarning": "Retrain it."}})
+
     def test_is_silent_without_warnings(self) -> None:
         with warnings.catch_warnings():
             warnings.simplefilter("error")

@@ -6,14 +6,23 @@ refusal <- function(message, code, facts = list(), status = NULL) {
   )
 }
 
-# Signals each warning in the answer of a job or query, or on a trained model's coverage, as a condition of its code's
+# Signals each warning in the answer of a job or query, or about a trained model, as a condition of its code's
 # class. Returns `result`.
 warn_about <- function(result) {
   # A release of several queries has one list of warnings beside its answers.
   answer <- if (!is.list(result)) NULL else if (is.null(result[["answers"]])) result[["answer"]] else result
   if (is.null(answer) && is.list(result) && identical(result[["state"]], "completed")) answer <- result[["coverage"]]
   for (one in if (is.list(answer)) answer[["warnings"]]) warning(coded_caution(one))
+  warn_about_model(result)
+  if (is.list(result)) warn_about_model(result[["against"]], "against: ")
   result
+}
+
+warn_about_model <- function(model, prefix = NULL) {
+  codes <- c(erasureWarning = "model.erased_records", unfinishedWarning = "model.unfinished")
+  for (field in intersect(names(codes), names(model))) {
+    warning(coded_caution(list(message = model[[field]], code = codes[[field]]), prefix))
+  }
 }
 
 # A warning of class `code`.

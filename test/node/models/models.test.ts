@@ -168,6 +168,7 @@ test("a model warns of its unfinished job, also as a starting model, and has no 
 	const { unfinishedWarning, card, hash } = await models.show({ job: jobId });
 	const startWarnings = () => models.starting.warnings({ hash } as StartingModel, classes.data.description);
 	expect(unfinishedWarning).toBe("The job is failed, so this is its model after 3 of 20 rounds.");
+	expect(await models.progress({ job: jobId.slice(0, 8) })).toEqual({ job: jobId, unfinishedWarning });
 	expect(await startWarnings()).toEqual([expect.stringContaining(unfinishedWarning!)]);
 	expect(card).toContain(
 		"## Metrics\n\nThis model has no metrics, because its job has not run all rounds.\n\n##",
@@ -175,6 +176,7 @@ test("a model warns of its unfinished job, also as a starting model, and has no 
 
 	state = "completed";
 	expect(await models.show({ job: jobId })).not.toHaveProperty("unfinishedWarning");
+	expect(await models.progress({ job: jobId })).toEqual({ job: jobId });
 	expect(await startWarnings()).toEqual([]);
 });
 

@@ -361,6 +361,7 @@ export function fakeServices(): Fakes {
 					formats: ["onnx", "tfjs"],
 				};
 			},
+			progress: async () => ({ job: "job-0001" }),
 			artifacts: async ({ model, format }) => {
 				if (model !== "model-1") throw notFound("model", model);
 				const main = {

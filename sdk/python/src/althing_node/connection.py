@@ -56,7 +56,7 @@ class Node(Methods, StudyCalls):
     def call(self, method: str, /, **parameters: Any) -> Any:
         """Calls an RPC method by name, including methods that are newer than this package.
 
-        Each warning in the result of a job or query is issued as an `AnswerWarning`.
+        Each warning in the result of a job or query, or about a model, is issued as an `AnswerWarning`.
 
         Raises:
             AlthingError: the node refused the call, or did not respond (`node.unreachable`).

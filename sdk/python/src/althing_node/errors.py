@@ -46,15 +46,24 @@ class AnswerWarning(UserWarning):
 
 
 def warn_about(result: Any) -> None:
-    """Issues an `AnswerWarning` for each warning in the `answer` of a job or query, or on a trained model's coverage."""
+    """Issues an `AnswerWarning` for each warning in the `answer` of a job or query, or about a trained model."""
     if not isinstance(result, dict):
         return
+    _warn_about_model(result)
+    if isinstance(result.get("against"), dict):
+        _warn_about_model(result["against"], "against: ")
     # A release of several queries has one list of warnings beside its answers.
     answer = result if "answers" in result else result.get("answer")
     if answer is None and result.get("state") == "completed":
         answer = result.get("coverage")
     for one in answer.get("warnings", []) if isinstance(answer, dict) else []:
         warn(one["message"], one["code"])
+
+
+def _warn_about_model(model: dict[str, Any], prefix: str = "") -> None:
+    for field, code in (("erasureWarning", "model.erased_records"), ("unfinishedWarning", "model.unfinished")):
+        if field in model:
+            warn(prefix + model[field], code)
 
 
 def warn(message: str, code: str) -> None:

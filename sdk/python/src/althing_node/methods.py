@@ -1268,14 +1268,18 @@ class ModelExportResult(TypedDict):
     model: str
     format: Literal["onnx", "tfjs", "safetensors", "xgboost"]
     files: List[ModelFile]
+    erasureWarning: NotRequired[str]
+    unfinishedWarning: NotRequired[str]
 
 
-class Predictions(TypedDict):
+class ModelPredictResult(TypedDict):
     names: NotRequired[List[str]]
     outputs: List[List[float]]
     classes: NotRequired[List[Any]]
     outsideCohort: NotRequired[int]
     warning: NotRequired[str]
+    erasureWarning: NotRequired[str]
+    unfinishedWarning: NotRequired[str]
 
 
 class ModelEvaluateBy21(TypedDict):
@@ -1328,6 +1332,11 @@ class ModelEvaluateResultDistance(TypedDict):
     accuracyLost: NotRequired[ModelEvaluateResultMeasuresAccuracy]
 
 
+class ModelWarnings(TypedDict):
+    erasureWarning: NotRequired[str]
+    unfinishedWarning: NotRequired[str]
+
+
 class ModelEvaluateResult(TypedDict):
     model: str
     dataset: str
@@ -1336,6 +1345,9 @@ class ModelEvaluateResult(TypedDict):
     measures: ModelEvaluateResultMeasures
     groups: NotRequired[ModelEvaluateResultGroups]
     distance: NotRequired[ModelEvaluateResultDistance]
+    erasureWarning: NotRequired[str]
+    unfinishedWarning: NotRequired[str]
+    against: NotRequired[ModelWarnings]
 
 
 class MlflowStatusResultJobs(TypedDict):
@@ -2956,7 +2968,7 @@ class ModelMethods(Group):
         """
         return self._call("model.export", {"job": job, "format": format, "personal": personal})
 
-    def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None) -> Predictions:
+    def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None) -> ModelPredictResult:
         """Apply a job's latest model to rows of features.
 
         Roles: admin, data_scientist.

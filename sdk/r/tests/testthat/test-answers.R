@@ -69,6 +69,14 @@ test_that("a completed training warns of the organizations that it lacks", {
   expect_silent(warn_about(answer_of(sprintf(job, "running"))))
 })
 
+test_that("a model warns of its unfinished job and of erased records", {
+  predicted <- answer_of('{"outputs":[[0.5]],"unfinishedWarning":"After 3 of 20 rounds."}')
+  expect_warning(warn_about(predicted), "3 of 20", class = "model.unfinished")
+  compared <- answer_of('{"against":{"erasureWarning":"Retrain it."}}')
+  expect_warning(warn_about(compared), "against: Retrain it", class = "model.erased_records")
+  expect_silent(warn_about(answer_of('{"outputs":[[0.5]],"against":{}}')))
+})
+
 test_that("printed answers keep the digits that tell an interval's ends apart", {
   mean <- answer_of('{"answer":{"estimate":{"value":50.00001,"interval":[49.99968,50.00032]}}}')
   expect_output(print(mean), "49.99968 50.00032", fixed = TRUE)

@@ -1,0 +1,52 @@
+/** Every use of a model carries its warnings, from the RPC methods to the commands. */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
+import { type Harness, startHarness } from "../rpc/harness.ts";
+import { runCli } from "./cli.ts";
+
+const job = "job-0001";
+const WARNINGS = { unfinishedWarning: "The job is aborted.", erasureWarning: "It contains erased records." };
+
+let harness: Harness;
+let client: RpcClient;
+beforeEach(async () => {
+	harness = await startHarness();
+	const token = await harness.token("data_scientist");
+	client = createRpcClient({ endpoint: { socketPath: harness.socketPath }, token });
+});
+afterEach(() => harness.stop());
+
+function addWarnings(): void {
+	const { models, registers } = harness.fakes.services;
+	vi.spyOn(models, "progress").mockImplementation(async (asked) => ({
+		job: asked.job,
+		unfinishedWarning: asked.job === job ? WARNINGS.unfinishedWarning : "The other job is running.",
+	}));
+	vi.spyOn(registers, "erasureWarnings").mockResolvedValue(new Map([[job, WARNINGS.erasureWarning]]));
+}
+
+const althing = (...args: string[]) => runCli(["model", ...args, "--data-dir", harness.directory]);
+
+it("predictions and exports carry the model's warnings", async () => {
+	const uses = () =>
+		Promise.all([
+			client.call("model.predict", { job, rows: [[1, 2]] }),
+			client.call("model.export", { job, format: "onnx" }),
+		]);
+	expect(JSON.stringify(await uses())).not.toContain("Warning");
+
+	addWarnings();
+	expect(await uses()).toMatchObject([WARNINGS, WARNINGS]);
+});
+
+it("evaluate warns of both models without building their cards", { tags: "slow" }, async () => {
+	addWarnings();
+	const show = vi.spyOn(harness.fakes.services.models, "show");
+	const { stderr } = await althing("evaluate", job, "--against", "job-0002");
+	expect(stderr.trim().split("\n")).toEqual([
+		`warning: ${WARNINGS.erasureWarning}`,
+		`warning: ${WARNINGS.unfinishedWarning}`,
+		"warning: --against: The other job is running.",
+	]);
+	expect(show).not.toHaveBeenCalled();
+});
